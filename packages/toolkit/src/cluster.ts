@@ -226,14 +226,15 @@ export class Cluster implements AsyncDisposable {
     to: Target,
     name: string,
     data: Parameters<Asked>[0],
-    options: AskOptions = {},
+    options?: AskOptions,
   ): Promise<Awaited<ReturnType<Asked>>> {
     this.road.checkOpen(`"${name}" cannot be asked`)
-    checkOptionsOf('ask', options, 'timeoutMs', 'signal')
+    if (options !== undefined) checkOptionsOf('ask', options, 'timeoutMs', 'signal')
     const { requests, membership } = this.road
     const { key, target } = targetOf(to, name, membership, this.roster)
     this.asked++
-    return (await requests.ask({ target, key, name, data }, options)) as Awaited<ReturnType<Asked>>
+    const answer = await requests.ask({ target, key, name, data }, options ?? {})
+    return answer as Awaited<ReturnType<Asked>>
   }
 
   /**

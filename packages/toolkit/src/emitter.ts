@@ -27,9 +27,15 @@ export function checkFunction(given: unknown, what = 'A listener'): void {
   throw new HearsayError('ERR_CONFIG', `${what} must be a function, not ${typeof given}.`)
 }
 
+interface Listener<Arguments extends readonly unknown[]> {
+  readonly call: (...given: Arguments) => unknown
+}
+
 /** Listeners. An error in one of them affects neither the others nor the process. */
 export class Emitter<Arguments extends readonly unknown[]> {
-  private readonly listeners = new Set<{ readonly call: (...given: Arguments) => unknown }>()
+  private readonly listeners = new Set<Listener<Arguments>>()
+  /** A copy, since listeners may come and go while they are called. */
+  private called: readonly Listener<Arguments>[] | undefined
   private readonly failed: (error: unknown) => void
 
   /** @param failed called when a listener throws or rejects */
@@ -49,11 +55,16 @@ export class Emitter<Arguments extends readonly unknown[]> {
     checkFunction(call)
     const listener = { call }
     this.listeners.add(listener)
-    return () => this.listeners.delete(listener)
+    this.called = undefined
+    return () => {
+      this.called = undefined
+      return this.listeners.delete(listener)
+    }
   }
 
   emit(...given: Arguments): void {
-    for (const { call } of [...this.listeners]) {
+    this.called ??= [...this.listeners]
+    for (const { call } of this.called) {
       try {
         const result = call(...given)
         if (result instanceof Promise) result.catch(this.failed)

@@ -60,14 +60,23 @@ export class KeepAlive {
     })
   }
 
-  async during<Result>(work: Promise<Result>): Promise<Result> {
+  /** Work has begun that the process waits for, even when it was asked to end. */
+  began(): void {
     this.working++
     this.update()
+  }
+
+  finished(): void {
+    this.working--
+    this.update()
+  }
+
+  async during<Result>(work: Promise<Result>): Promise<Result> {
+    this.began()
     try {
       return await work
     } finally {
-      this.working--
-      this.update()
+      this.finished()
     }
   }
 

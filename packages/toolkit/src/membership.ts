@@ -1,3 +1,4 @@
+import type { LastWords } from '@hearsay/memberlist/internal'
 import { Emitter } from './emitter.ts'
 import { HearsayError } from './errors.ts'
 import { type MemberThread, onThisThread, onWorker } from './member/member-thread.ts'
@@ -180,8 +181,8 @@ export class Membership {
   }
 
   /** Leaves while the process is exiting. */
-  leaveNow(withinMs: number): void {
-    this.thread.leaveNow(withinMs)
+  leaveNow(withinMs: number, lastWords: readonly LastWords[]): void {
+    this.thread.leaveNow(withinMs, lastWords)
   }
 
   private hear(message: FromMember): void {

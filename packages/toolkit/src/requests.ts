@@ -24,6 +24,12 @@ export type Handler<Data = never, Result = unknown> = (
   asking: Asking,
 ) => Result | Promise<Result>
 
+/** A handler that reads and writes the bytes itself. It neither throws nor rejects. */
+export type Responder = (
+  question: Pick<Request, 'form' | 'data'>,
+  asking: Asking,
+) => GivenAnswer | Promise<GivenAnswer>
+
 export interface AskOptions {
   /** Default 5,000. */
   readonly timeoutMs?: number
@@ -41,6 +47,8 @@ export interface Asked {
   readonly name: string
   readonly data: unknown
 }
+
+type Posed = Omit<Question, 'answered'>
 
 export interface RequestRoad {
   /** Returns what gives it up. Undefined: too many are under way. */
@@ -81,7 +89,7 @@ class Asker implements Asking {
 export class Requests {
   private readonly road: RequestRoad
   private readonly keepAlive: KeepAlive
-  private readonly handlers = new Map<string, { readonly run: Handler<unknown> }>()
+  private readonly handlers = new Map<string, Responder>()
   /** Handlers that others wait for. */
   private running = 0
   private idle: () => void = () => undefined
@@ -96,20 +104,25 @@ export class Requests {
    * still there.
    */
   handle<Data, Result>(name: string, handler: Handler<Data, Result>): () => boolean {
-    const registered = { run: handler as Handler<unknown> }
-    this.handlers.set(name, registered)
-    return () => this.handlers.get(name) === registered && this.handlers.delete(name)
+    return this.respond(name, (question, asking) => {
+      try {
+        const result = handler(decodeOne(question) as Data, asking)
+        if (!isThenable(result)) return returned(result)
+        return Promise.resolve(result).then(returned).catch(threw)
+      } catch (error) {
+        return threw(error)
+      }
+    })
+  }
+
+  /** As `handle`, for those with an encoding of their own. */
+  respond(name: string, responder: Responder): () => boolean {
+    this.handlers.set(name, responder)
+    return () => this.handlers.get(name) === responder && this.handlers.delete(name)
   }
 
   /** Keeps the process alive until it is over. */
-  ask(asked: Asked, options: AskOptions): Promise<unknown> {
-    return this.keepAlive.during(this.answerTo(asked, options))
-  }
-
-  private async answerTo(
-    asked: Asked,
-    { timeoutMs = 5_000, signal }: AskOptions,
-  ): Promise<unknown> {
+  async ask(asked: Asked, { timeoutMs = 5_000, signal }: AskOptions): Promise<unknown> {
     const { form, data } = encodeSmall(asked.data)
     let leftMs = Math.min(timeoutMs, LONGEST_TIMEOUT_MS)
     const deadline = performance.now() + leftMs
@@ -136,42 +149,64 @@ export class Requests {
 
   private askOnce(
     member: string,
-    question: Omit<Question, 'answered'>,
+    question: Posed,
     signal: AbortSignal | undefined,
   ): Promise<Answer> {
-    const { handler, key, timeoutMs, form, data } = question
+    if (signal === undefined) return new Promise((resolve) => this.send(member, question, resolve))
     const aborted = (): HearsayError =>
       new HearsayError(
         'ERR_ABORTED',
-        `Asking "${handler}" at ${member} was given up.`,
-        signal?.reason,
+        `Asking "${question.handler}" at ${member} was given up.`,
+        signal.reason,
       )
-    if (signal?.aborted) return Promise.reject(aborted())
+    if (signal.aborted) return Promise.reject(aborted())
     return new Promise((resolve, reject) => {
-      const answered = (answer: Answer): void => {
-        signal?.removeEventListener('abort', abort)
-        resolve(answer)
-      }
       const abort = (): void => {
-        giveUp?.()
+        giveUp()
         reject(aborted())
       }
-      signal?.addEventListener('abort', abort, { once: true })
-      const giveUp = this.road.ask(member, { handler, key, timeoutMs, form, data, answered })
-      if (giveUp === undefined) answered({ outcome: 'overload', form: 0, data: NOTHING })
+      signal.addEventListener('abort', abort, { once: true })
+      const giveUp = this.send(member, question, (answer) => {
+        signal.removeEventListener('abort', abort)
+        resolve(answer)
+      })
     })
   }
 
+  /** One question, as bytes. Keeps the process alive until it is over. Returns what gives it up. */
+  send(member: string, question: Posed, told: (answer: Answer) => void): () => void {
+    const { handler, key, timeoutMs, form, data } = question
+    const answered = (answer: Answer): void => {
+      this.keepAlive.finished()
+      told(answer)
+    }
+    const giveUp = this.road.ask(member, { handler, key, timeoutMs, form, data, answered })
+    this.keepAlive.began()
+    if (giveUp === undefined) answered({ outcome: 'overload', form: 0, data: NOTHING })
+    return () => {
+      giveUp?.()
+      this.keepAlive.finished()
+    }
+  }
+
   /** A member asks us. */
-  async asked(request: Request): Promise<void> {
+  asked(request: Request): void {
     const asker = new Asker(request.link.peer.name)
+    this.running++
+    const answer = this.run(request, asker)
+    const reply = (given: GivenAnswer): void => {
+      this.road.answer(request, given)
+      if (!asker.isGone) this.ended()
+    }
+    if (!(answer instanceof Promise)) {
+      reply(answer)
+      return
+    }
     request.cancelled = () => {
       asker.abort()
       this.ended()
     }
-    this.running++
-    this.road.answer(request, await this.run(request, asker))
-    if (!asker.isGone) this.ended()
+    void answer.then(reply)
   }
 
   /** One that never answers ends when the caller gives up. */
@@ -200,7 +235,7 @@ export class Requests {
     }
     // If this thread was blocked, what the handler waits for may have come already.
     const timer = setTimeout(() => setImmediate(late), question.timeoutMs)
-    void this.run(question, asker).then((answer) => {
+    void Promise.resolve(this.run(question, asker)).then((answer) => {
       isAnswered = true
       clearTimeout(timer)
       if (!asker.isGone) answered(answer)
@@ -211,21 +246,27 @@ export class Requests {
     }
   }
 
-  private async run(
-    { handler: name, key, form, data }: Pick<Request, 'handler' | 'key' | 'form' | 'data'>,
-    asking: Asking,
-  ): Promise<GivenAnswer> {
-    const handler = this.handlers.get(name)
-    if (handler === undefined) return NO_HANDLER
-    if (key !== undefined && !this.road.owns(key, name))
-      return { ...NO_HANDLER, outcome: 'not-owner' }
-    try {
-      const result = encodeSmall(await handler.run(decodeOne({ form, data }), asking))
-      return { outcome: 'value', form: result.form, data: result.data }
-    } catch (error) {
-      return { outcome: 'threw', ...encodeOne(described(error)) }
-    }
+  private run(question: Posed, asking: Asking): ReturnType<Responder> {
+    const { handler, key } = question
+    const responder = this.handlers.get(handler)
+    if (responder === undefined) return NO_HANDLER
+    if (key === undefined || this.road.owns(key, handler)) return responder(question, asking)
+    return { ...NO_HANDLER, outcome: 'not-owner' }
   }
+}
+
+/** Query builders and promises of other realms are no instances of `Promise`. */
+function isThenable(value: unknown): boolean {
+  return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
+}
+
+function returned(result: unknown): GivenAnswer {
+  const { form, data } = encodeSmall(result)
+  return { outcome: 'value', form, data }
+}
+
+function threw(error: unknown): GivenAnswer {
+  return { outcome: 'threw', ...encodeOne(described(error)) }
 }
 
 /**

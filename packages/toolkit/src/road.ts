@@ -11,7 +11,7 @@ import { HearsayError } from './errors.ts'
 import { KeepAlive } from './keep-alive.ts'
 import type { PlainMember } from './member/messages.ts'
 import { type Member, Membership } from './membership.ts'
-import { Outbox } from './outbox.ts'
+import { Outbox, type OutboxRoad, type Published } from './outbox.ts'
 import { type RequestRoad, Requests } from './requests.ts'
 import type { ClusterSettings } from './settings.ts'
 import { tellWhatIsSeen } from './sight.ts'
@@ -45,12 +45,18 @@ export class Road {
     this.hooks = hooks
     const { discovery } = settings
     this.keepAlive = new KeepAlive(discovery.by === 'nobody' && discovery.isTest)
-    this.outbox = new Outbox(async (topic, publication, self) => {
-      const isOurs = self && this.listening.has(topic)
-      if (isOurs) this.deliver(topic, this.self.name, publication)
-      const others = await this.links?.publish(topic, publication)
-      return (others ?? 0) + (isOurs ? 1 : 0)
-    })
+    const outboxRoad: OutboxRoad = {
+      send: (topic, publication, settled) => {
+        if (this.links === undefined) settled(0)
+        else this.links.publish(topic, publication, settled)
+      },
+      deliver: (topic, publication) => {
+        const isListening = this.listening.has(topic)
+        if (isListening) this.deliver(topic, this.self.name, publication)
+        return isListening
+      },
+    }
+    this.outbox = new Outbox(outboxRoad, this.keepAlive)
     const requestRoad: RequestRoad = {
       ask: (name, question) =>
         name === this.self.name
@@ -116,13 +122,10 @@ export class Road {
     logger.info(`${this.self.name} is in "${app}", ${found} (${how}; ${secured})`)
   }
 
-  /**
-   * Resolves with the number of processes that listen.
-   * @throws HearsayError ERR_CLOSED, ERR_DATA, ERR_TOO_LARGE
-   */
-  publish(topic: string, data: unknown, self: boolean): Promise<number> {
-    this.checkOpen(`nothing can be published on "${topic}"`)
-    return this.keepAlive.during(this.outbox.add(topic, data, self))
+  /** @throws HearsayError ERR_CLOSED, ERR_DATA, ERR_TOO_LARGE */
+  publish(topic: string, data: unknown, self: boolean): Promise<Published> {
+    if (this.isLeaving) this.checkOpen(`nothing can be published on "${topic}"`)
+    return this.outbox.add(topic, data, self)
   }
 
   setListening(topic: string, isListening: boolean): void {
@@ -152,8 +155,7 @@ export class Road {
     if (this.isLeaving) return
     this.settings.neighbours?.leave()
     this.outbox.flush()
-    this.links?.leaveNow()
-    this.membership.leaveNow(withinMs)
+    this.membership.leaveNow(withinMs, this.links?.leaveNow() ?? [])
   }
 
   private meetNeighbours(): string[] {
@@ -184,7 +186,7 @@ export class Road {
         this.settings.logger.warn(text)
       },
       asked: (request) => {
-        if (member?.messages.take(request) !== true) void this.requests.asked(request)
+        if (member?.messages.take(request) !== true) this.requests.asked(request)
       },
     })
   }

@@ -1,6 +1,7 @@
 import type { GapReason } from '@hearsay/memberlist/internal'
 import { checkOptionsOf } from './checks.ts'
 import { checkEvent, checkFunction, Emitter, type Stop, stopOf } from './emitter.ts'
+import type { Published } from './outbox.ts'
 
 /** Where a message came from. */
 export interface Delivery {
@@ -33,7 +34,7 @@ export interface TopicStats {
 
 /** What a topic needs of its cluster. */
 export interface TopicRoad {
-  publish(topic: string, data: unknown, self: boolean): Promise<number>
+  publish(topic: string, data: unknown, self: boolean): Promise<Published>
   /** Called when the first listener subscribes, and when the last one ends. */
   setListening(topic: string, isListening: boolean): void
   failed(what: string, error: unknown): void
@@ -80,7 +81,7 @@ export class Topic<Data> {
     if (options !== undefined) checkOptionsOf('publish', options, 'self')
     const publishing = this.road.publish(this.name, data, options?.self ?? true)
     this.published++
-    return { receivers: await publishing }
+    return await publishing
   }
 
   /**

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer'
 import { ByteReader, ByteWriter, type Run } from '@hearsay/memberlist/internal'
 import { HearsayError } from './errors.ts'
 
@@ -46,7 +47,7 @@ export function decodeValues({
   if (form === BYTES) return count === 1 ? [Uint8Array.from(data)] : undefined
   if (form === MARKED_JSON) return count === 1 ? decodeMarked(data) : undefined
   if (form !== JSON_VALUES) return undefined
-  const values = parse(Buffer.from(data.buffer, data.byteOffset, data.length).toString('utf8'))
+  const values = parse((Buffer.isBuffer(data) ? data : Buffer.from(data)).toString())
   return Array.isArray(values) && values.length === count ? values : undefined
 }
 

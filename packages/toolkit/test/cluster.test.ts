@@ -261,10 +261,27 @@ describe.concurrent('a process that stops', () => {
   })
 
   const secret = randomBytes(32).toString('base64')
-  it.for([
+  const keys = [
     ['without a key', {}],
     ['with a key', { HEARSAY_KEY: secret, HEARSAY_BIND: '127.0.0.1' }],
-  ] as const)(
+  ] as const
+  it.for(keys)(
+    'sends what it published in the turn of process.exit: %s',
+    async ([, key], { machine }) => {
+      const shop = machine.checkout('shop')
+      const [stays, exits] = [machine.start(shop, key), machine.start(shop, key)]
+      stays.tell('subscribe')
+      await stays.says('subscribed')
+      exits.tell('publish zero')
+      await stays.says('got zero')
+      exits.tell('last-words')
+      await Promise.all([stays.says('got three'), exits.ended])
+      const heard = stays.lines.filter((line) => /^(?:got|gap)/.test(line))
+      expect(heard.map((line) => line.split(' ')[1])).toEqual(['zero', 'one', 'two', 'three'])
+    },
+  )
+
+  it.for(keys)(
     'is seen to leave however it ends, but for a crash; only then something may be missing: %s',
     async ([, key], { machine }) => {
       const shop = machine.checkout('shop')

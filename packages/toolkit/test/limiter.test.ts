@@ -1,11 +1,13 @@
+import { ByteReader } from '@hearsay/memberlist/internal'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { KeepAlive } from '../src/keep-alive.ts'
 import { Counts, type Take, type Taken } from '../src/limiter/counts.ts'
 import { Limiter, type LimiterOptions } from '../src/limiter/limiter.ts'
 import { Limiters } from '../src/limiter/limiters.ts'
-import { type AskedTakes, countListed, listTakes, takenAt } from '../src/limiter/lists.ts'
+import { countListed, listTakes, readTaken } from '../src/limiter/lists.ts'
 import { Refusals } from '../src/limiter/refusals.ts'
+import { ownerOf } from '../src/owner.ts'
 import { Requests } from '../src/requests.ts'
 
 const PROCESSES = 4
@@ -28,10 +30,10 @@ class Processes {
     this.limiters = all.map((counts, index) => {
       return new Limiter('logins', options, {
         count: (take) => count(counts, take),
-        ask: (take) => {
+        ask: (take, answered) => {
           this.asked++
           const isAnswered = this.answers || index === 0
-          return Promise.resolve(isAnswered ? count(all[0], take) : undefined)
+          answered(isAnswered ? count(all[0], take) : undefined)
         },
         processes: () => PROCESSES,
         now: () => this.now,
@@ -141,7 +143,7 @@ describe('a limiter', () => {
 describe('refusals', () => {
   it('are forgotten when their window is over, and have a bound before', () => {
     const refusals = new Refusals(2)
-    const take = { limiter: 'l', cost: 1, limit: 1, windowMs: 1_000, anew: false }
+    const take = { cost: 1, limit: 1, windowMs: 1_000, anew: false }
     const refused = { allowed: false, remaining: 0, retryAfterMs: 1_000, resetAfterMs: 1_000 }
     for (const key of ['ann', 'bob', 'cat']) refusals.add(0, { ...take, key }, refused)
     const known = (now: number): string[] =>
@@ -154,7 +156,7 @@ describe('what is counted', () => {
   it('is forgotten when its window is over, and has a bound before', () => {
     const counts = new Counts(2)
     const take = (now: number, key: string): Taken =>
-      counts.take(now, { limiter: 'l', key, cost: 1, limit: 1, windowMs: 1_000, anew: false })
+      counts.take(now, { key, cost: 1, limit: 1, windowMs: 1_000, anew: false })
     for (const key of ['ann', 'bob', 'cat']) take(0, key)
     expect(
       [take(1, 'cat'), take(1, 'ann'), take(1_000, 'cat')].map((each) => each.allowed),
@@ -163,23 +165,31 @@ describe('what is counted', () => {
 })
 
 describe('takes that travel together', () => {
-  const rules = fc.record({
-    limiter: fc.constantFrom('logins', 'api'),
-    limit: fc.constantFrom(5, 100),
-    windowMs: fc.constantFrom(1_000, 60_000),
+  const take = fc.record({
+    key: fc.string({ unit: 'binary' }),
+    cost: fc.double(),
+    limit: fc.double(),
+    windowMs: fc.double({ min: 0.1, noNaN: true }),
     anew: fc.boolean(),
   })
-  const take = fc.record({ key: fc.string(), cost: fc.integer() })
-  const batch = fc.array(fc.tuple(rules, fc.array(take, { maxLength: 5 })))
+
+  it('are counted only as far as they are whole', () => {
+    fc.assert(
+      fc.property(take, fc.nat(), (one, cut) => {
+        const list = listTakes([{ take: one }])
+        const told = countListed(list.subarray(0, cut % list.length), () => expect.unreachable())
+        expect(readTaken(new ByteReader(told))).toBeUndefined()
+      }),
+    )
+  })
 
   it('arrive as they are, in their order, and so do the results', () => {
     fc.assert(
-      fc.property(batch, (groups) => {
-        const takes = groups.flatMap(([rule, each]) => each.map((one) => ({ ...rule, ...one })))
+      fc.property(fc.array(take), (takes) => {
         const arrived: Take[] = []
         const results: Taken[] = []
-        const list: unknown = JSON.parse(JSON.stringify(listTakes(takes)))
-        const told = countListed(list as AskedTakes, (one) => {
+        const list = listTakes(takes.map((one) => ({ take: one })))
+        const told = countListed(list, (one) => {
           const allowed = arrived.push(one) % 2 === 0
           const resetAfterMs = arrived.length
           const retryAfterMs = allowed ? 0 : resetAfterMs
@@ -187,7 +197,8 @@ describe('takes that travel together', () => {
           return results[results.length - 1]
         })
         expect(arrived).toEqual(takes)
-        expect(takes.map((_, place) => takenAt(told, place))).toEqual(results)
+        const reader = new ByteReader(told)
+        expect(takes.map(() => readTaken(reader))).toEqual(results)
       }),
     )
   })
@@ -197,7 +208,7 @@ describe('a window', () => {
   it('lasts as long as its first take said, until one begins anew', () => {
     const counts = new Counts()
     const take = (now: number, windowMs: number, anew = false): Taken =>
-      counts.take(now, { limiter: 'l', key: 'ann', cost: 1, limit: 9, windowMs, anew })
+      counts.take(now, { key: 'ann', cost: 1, limit: 9, windowMs, anew })
     expect([
       take(0, 1_000),
       take(100, 5_000),
@@ -212,23 +223,29 @@ describe('a window', () => {
   })
 })
 
-describe('the limiters of two processes', () => {
+describe('the limiters of several processes', () => {
   afterEach(() => {
     vi.useRealTimers()
   })
 
-  /** b owns every key. */
-  function pair(): { readonly limiters: readonly Limiters[]; cut: () => void } {
-    let isCut = false
+  /** @param delayMs how long a question takes to get there */
+  function start(
+    names: readonly string[],
+    owner: (key: string) => string | undefined,
+    delayMs: () => number,
+  ): Limiters[] {
     const byName = new Map<string, Requests>()
-    const limiters = ['a', 'b'].map((name) => {
+    return names.map((name) => {
       const requests: Requests = new Requests(
         {
           ask: (to, question) => {
-            if (!isCut) return byName.get(to)?.askOurselves(name, question)
-            const late = { outcome: 'late', isUnsent: false } as const
-            const timer = setTimeout(() => question.answered(late), question.timeoutMs)
-            return () => clearTimeout(timer)
+            const afterMs = delayMs()
+            const arrive = (): unknown => byName.get(to)?.askOurselves(name, question)
+            const late = (): void => question.answered({ outcome: 'late', isUnsent: false })
+            if (afterMs === 0) arrive()
+            else if (afterMs < question.timeoutMs) setTimeout(arrive, afterMs)
+            else setTimeout(late, question.timeoutMs)
+            return () => undefined
           },
           answer: () => undefined,
           owns: () => true,
@@ -236,13 +253,53 @@ describe('the limiters of two processes', () => {
         new KeepAlive(),
       )
       byName.set(name, requests)
-      return new Limiters({ requests, self: () => name, owner: () => 'b', processes: () => 2 })
+      return new Limiters({ requests, self: () => name, owner, processes: () => names.length })
     })
-    return { limiters, cut: () => (isCut = true) }
   }
 
+  /** b owns every key. */
+  function pair(): { readonly limiters: readonly Limiters[]; cut: () => void } {
+    let delayMs = 0
+    const limiters = start(
+      ['a', 'b'],
+      () => 'b',
+      () => delayMs,
+    )
+    return { limiters, cut: () => (delayMs = Number.POSITIVE_INFINITY) }
+  }
+
+  it('give each of 10,000 clients its limit, within 50 ms, while the owners answer in that time', async () => {
+    vi.useFakeTimers()
+    const names = ['a', 'b', 'c', 'd']
+    let asked = 0
+    const all = start(
+      names,
+      (key) => ownerOf(key, names),
+      () => 49 - (asked++ % 49),
+    )
+    const limiters = all.map((each) => each.get('l', { limit: 3, windowMs: 60_000 }))
+    const allowed = new Uint8Array(10_000)
+    for (let take = 0; take < 5 * allowed.length; take++) {
+      const client = Math.floor(take / 5)
+      void limiters[take % 4]
+        .take(`${client}`)
+        .then((taken) => (allowed[client] += Number(taken.allowed)))
+      if (take % 2_001 === 0) await vi.advanceTimersByTimeAsync(3)
+    }
+    await vi.advanceTimersByTimeAsync(50)
+    expect(new Set(allowed)).toEqual(new Set([3]))
+  })
+
+  it('count a key with half a character together', async () => {
+    const [a, b] = pair().limiters.map((each) => each.get('l', { limit: 1, windowMs: 60_000 }))
+    expect([await a.take('\ud83d'), await b.take('\ud83d')]).toMatchObject([
+      { allowed: true },
+      { allowed: false },
+    ])
+  })
+
   it('count at the owner, and for themselves after 50 ms without its answer', async () => {
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+    vi.useFakeTimers()
     const { limiters, cut } = pair()
     const [a, b] = limiters.map((each) => each.get('l', { limit: 4, windowMs: 60_000 }))
     expect([await a?.take('x', 3), await b?.take('x')]).toMatchObject([

@@ -54,7 +54,7 @@ it('a presence has those who came before it was asked for, and have not gone', (
 })
 
 it('maps and limiters that nobody uses any more are let go, but not a map that somebody listens to', async () => {
-  const requests = { handle: () => () => true } as unknown as Requests
+  const requests = { respond: () => () => true } as unknown as Requests
   const maps = new Maps(requests, silent)
   const self = (): string => 'a'
   const limiters = new Limiters({ requests, self, owner: self, processes: () => 1 })

@@ -53,8 +53,8 @@ it('a process that ends does not wait for a handler that never answers once its 
   const link = { peer: { name: 'other' } } as Request['link']
   const { form, data } = encodeOne(1)
   const asked = { id: 1, handler: 'stuck', key: undefined, timeoutMs: 100, form, data, link }
-  const request: Request = { ...asked, cancelled: undefined }
-  void requests.asked(request)
+  const request: Request = { ...asked, isOpen: true, cancelled: undefined }
+  requests.asked(request)
   const settled = requests.settled(LONGEST_TIMEOUT_MS)
   request.cancelled?.()
   await settled

@@ -3,7 +3,7 @@ import { Topic } from '../src/topic.ts'
 
 it('a loop over a topic that falls too far behind is told of each publisher whose messages it misses', async () => {
   const topic = new Topic<number>('t', {
-    publish: () => Promise.resolve(0),
+    publish: () => Promise.resolve({ receivers: 0 }),
     setListening: () => undefined,
     failed: () => undefined,
   })

@@ -2,11 +2,18 @@ import { Buffer } from 'node:buffer'
 import type { Publication } from '@hearsay/memberlist/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { KeepAlive } from '../src/keep-alive.ts'
 import { Outbox } from '../src/outbox.ts'
 import { decodeValues, frozen } from '../src/values.ts'
 
 function collecting(sent: Publication[]): Outbox {
-  return new Outbox((_topic, publication) => Promise.resolve(sent.push(publication)))
+  return new Outbox(
+    {
+      send: (_topic, publication, settled) => settled(sent.push(publication)),
+      deliver: () => false,
+    },
+    new KeepAlive(),
+  )
 }
 
 /** Publishes the values in one turn, and gives what is read of each run. */
@@ -61,8 +68,8 @@ describe('a value', () => {
     expect(() => travel({ toJSON: () => 1n })).toThrow(refusal)
   })
 
-  it('travels with others of the same turn, in one run', () => {
-    expect(travel(1, { two: 2 }, '3')).toEqual([[1, { two: 2 }, '3']])
+  it('travels in one run with others of the same turn, but for the first', () => {
+    expect(travel(0, 1, { two: 2 }, '3')).toEqual([[0], [1, { two: 2 }, '3']])
     expect(travel(1, 2n, 3)).toEqual([[1], [2n], [3]])
   })
 

@@ -1,6 +1,6 @@
 import type { Ask, FrameOf } from './frame.ts'
 import type { Parcel } from './lanes.ts'
-import { type LinkLimits, linkLimits } from './limits.ts'
+import type { LinkLimits } from './limits.ts'
 import type { Link, Peer } from './link.ts'
 
 /** What became of a question. */
@@ -23,12 +23,11 @@ export interface Question extends Omit<Ask, 'id'> {
 /** Says whether it never went out, so that it cannot have run. */
 export type GiveUp = (now: number) => boolean
 
-/** More than may be under way to one peer. */
-const PLACES = linkLimits.questions
-
 /** Something that a peer asks us, to be answered once. */
 export interface Request extends Ask {
   readonly link: Link
+  /** Neither answered nor cancelled. */
+  isOpen: boolean
   /** Called when nobody waits for the answer any more. To be set by who works on it. */
   cancelled: (() => void) | undefined
 }
@@ -51,16 +50,18 @@ interface Asked {
 class UnderWay {
   size = 0
   bytes = 0
-  private readonly places: (Asked | undefined)[] = []
-  private readonly free: number[] = []
-  private turn = 0
+  /** A question's place is its number modulo the length. At most half of them are used. */
+  private places: (Asked | undefined)[] = [undefined, undefined]
+  private lastId = 0
 
-  /** Its number tells its place, and is never used again. */
+  /** Its number is never used again. */
   add(question: Question, until: number): Asked {
-    const place = this.free.pop() ?? this.places.length
-    const id = ++this.turn * PLACES + place
+    if (2 * this.size >= this.places.length) this.grow()
+    const { places } = this
+    let id = ++this.lastId
+    while (places[id % places.length] !== undefined) id = ++this.lastId
     const asked: Asked = { id, question, until, link: undefined, parcel: undefined }
-    this.places[place] = asked
+    places[id % places.length] = asked
     this.size++
     this.bytes += question.data.length
     return asked
@@ -68,11 +69,10 @@ class UnderWay {
 
   /** Undefined: it is over already. */
   end(id: number): Asked | undefined {
-    const place = id % PLACES
+    const place = id % this.places.length
     const asked = this.places[place]
     if (asked?.id !== id) return undefined
     this.places[place] = undefined
-    this.free.push(place)
     this.size--
     this.bytes -= asked.question.data.length
     return asked
@@ -82,6 +82,12 @@ class UnderWay {
   get all(): Asked[] {
     const all = this.places.filter((asked) => asked !== undefined)
     return all.sort((one, other) => one.id - other.id)
+  }
+
+  private grow(): void {
+    const places = Array.from<Asked | undefined>({ length: 2 * this.places.length })
+    for (const asked of this.all) places[asked.id % places.length] = asked
+    this.places = places
   }
 }
 
@@ -113,11 +119,14 @@ export class Asks {
 
   /** Returns what gives it up. Undefined: too many are under way. */
   ask(now: number, peer: Peer, question: Question): GiveUp | undefined {
-    const toPeer = this.asked.get(peer) ?? new UnderWay()
+    let toPeer = this.asked.get(peer)
+    if (toPeer === undefined) {
+      toPeer = new UnderWay()
+      this.asked.set(peer, toPeer)
+    }
     const { questions, questionsBytes } = this.limits
     const bytes = toPeer.bytes + question.data.length
     if (toPeer.size >= questions || bytes > questionsBytes) return undefined
-    this.asked.set(peer, toPeer)
     const until = now + question.timeoutMs
     const asked = toPeer.add(question, until)
     if (peer.link !== undefined) write(now, peer.link, asked)
@@ -128,10 +137,10 @@ export class Asks {
   tick(now: number): number {
     let next = Number.POSITIVE_INFINITY
     for (const toPeer of this.asked.values()) {
+      if (toPeer.size === 0) continue
       for (const asked of toPeer.all) {
         if (asked.until > now) next = Math.min(next, asked.until)
-        else {
-          toPeer.end(asked.id)
+        else if (toPeer.end(asked.id) !== undefined) {
           asked.question.answered({ outcome: 'late', isUnsent: takeBack(now, asked) })
         }
       }
@@ -140,10 +149,13 @@ export class Asks {
   }
 
   /** Once for a request; one that was cancelled is passed over. False: the peer takes no answers. */
-  answer(now: number, { link, id }: Request, answer: GivenAnswer): boolean {
-    if (this.requests.get(link)?.delete(id) !== true) return true
+  answer(now: number, request: Request, answer: GivenAnswer): boolean {
+    if (!request.isOpen) return true
+    request.isOpen = false
+    const { link, id } = request
     const { outcome, form, data } = answer
     link.send(now, { type: 'answer', id, outcome, form, data })
+    this.requests.get(link)?.delete(id)
     return link.lanes.waitingBytes <= this.limits.questionsBytes
   }
 
@@ -158,7 +170,7 @@ export class Asks {
         this.settle(link.peer, asked.id, { outcome: 'lost' })
       } else asked.link = undefined
     }
-    for (const request of this.requests.get(link)?.values() ?? []) request.cancelled?.()
+    for (const request of this.requests.get(link)?.values() ?? []) cancel(request)
     this.requests.delete(link)
   }
 
@@ -174,21 +186,35 @@ export class Asks {
       this.settle(link.peer, frame.id, frame)
       return
     }
-    const ofLink = this.requests.get(link) ?? new Map<number, Request>()
+    const ofLink = this.requests.get(link)
     if (frame.type === 'cancel') {
-      const request = ofLink.get(frame.id)
-      if (ofLink.delete(frame.id)) request?.cancelled?.()
+      const request = ofLink?.get(frame.id)
+      ofLink?.delete(frame.id)
+      if (request !== undefined) cancel(request)
       return
     }
-    if (ofLink.size >= this.limits.questions) {
+    if (ofLink !== undefined && ofLink.size >= this.limits.questions) {
       link.send(now, { type: 'answer', id: frame.id, outcome: 'overload', form: 0, data: NOTHING })
       return
     }
     // Named one by one, here and below: a spread takes longer than all the rest of a question.
     const { id, handler, key, timeoutMs, form, data } = frame
-    const request = { id, handler, key, timeoutMs, form, data, link, cancelled: undefined }
-    this.requests.set(link, ofLink.set(frame.id, request))
+    const request: Request = {
+      id,
+      handler,
+      key,
+      timeoutMs,
+      form,
+      data,
+      link,
+      isOpen: true,
+      cancelled: undefined,
+    }
     this.effects.asked(request)
+    // Most are answered at once, and need not be remembered.
+    if (!request.isOpen) return
+    if (link.peer.link !== link) cancel(request)
+    else this.requests.set(link, (ofLink ?? new Map<number, Request>()).set(id, request))
   }
 
   private settle(peer: Peer, id: number, answer: Answer): void {
@@ -197,6 +223,11 @@ export class Asks {
 }
 
 const NOTHING = new Uint8Array(0)
+
+function cancel(request: Request): void {
+  request.isOpen = false
+  request.cancelled?.()
+}
 
 function write(now: number, link: Link, asked: Asked): void {
   const { handler, key, timeoutMs, form, data } = asked.question

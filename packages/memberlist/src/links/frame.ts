@@ -7,94 +7,6 @@ import { linkLimits } from './limits.ts'
 // Integers are unsigned varints in their shortest form; text has its length before it. New fields
 // are added at the end of a body, and readers pass over what they do not know.
 
-/** How one field stands on the wire. */
-interface Field<Value> {
-  write(writer: ByteWriter, value: Value): void
-  read(reader: ByteReader): Value
-}
-
-type Fields = Readonly<Record<string, Field<unknown>>>
-type Values<Named extends Fields> = {
-  readonly [Name in keyof Named]: Named[Name] extends Field<infer Value> ? Value : never
-}
-
-const byte: Field<number> = {
-  write: (writer, value) => writer.byte(value),
-  read: (reader) => reader.byte(),
-}
-const uint: Field<number> = {
-  write: (writer, value) => writer.uint(value),
-  read: (reader) => reader.uint(),
-}
-/** 0: none; else the value and one. */
-const uintOrNone: Field<number | undefined> = {
-  write: (writer, value) => writer.uint(value === undefined ? 0 : value + 1),
-  read: (reader) => {
-    const value = reader.uint()
-    return value === 0 ? undefined : value - 1
-  },
-}
-const name: Field<string> = {
-  write: (writer, value) => writer.text(value),
-  read: (reader) => reader.text(linkLimits.nameBytes),
-}
-const nameOrNone: Field<string | undefined> = {
-  write: (writer, value) => {
-    writer.byte(value === undefined ? 0 : 1)
-    if (value !== undefined) writer.text(value)
-  },
-  read: (reader) => (reader.byte() === 0 ? undefined : name.read(reader)),
-}
-/** 8 bytes, as hex. */
-const life: Field<string> = {
-  write: (writer, value) => writer.raw(Buffer.from(value, 'hex')),
-  read: (reader) => Buffer.from(reader.raw(8)).toString('hex'),
-}
-/** All that is left: a view of the bytes. */
-const rest: Field<Uint8Array> = {
-  write: (writer, value) => writer.raw(value),
-  read: (reader) => reader.rest(),
-}
-
-/** @param later what a value of a later release means at least */
-function oneOf<Value extends string>(values: readonly Value[], later: Value): Field<Value> {
-  return {
-    write: (writer, value) => writer.byte(values.indexOf(value)),
-    read: (reader) => values[reader.byte()] ?? later,
-  }
-}
-
-function group<Named extends Fields>(fields: Named): Field<Values<Named>> {
-  const named = Object.entries(fields)
-  return {
-    write: (writer, value) => {
-      for (const [key, field] of named) field.write(writer, value[key])
-    },
-    read: (reader) => {
-      const value: Record<string, unknown> = {}
-      for (const [key, field] of named) value[key] = field.read(reader)
-      return value as Values<Named>
-    },
-  }
-}
-
-/** @param leastBytes of one of them: a count that cannot be true is refused */
-function list<Value>(field: Field<Value>, leastBytes: number): Field<readonly Value[]> {
-  return {
-    write: (writer, values) => {
-      writer.uint(values.length)
-      for (const value of values) field.write(writer, value)
-    },
-    read: (reader) => {
-      const values: Value[] = []
-      for (let left = reader.count(leastBytes); left > 0 && !reader.failed; left--) {
-        values.push(field.read(reader))
-      }
-      return values
-    },
-  }
-}
-
 /** `value`: what the handler returned; `threw`: what it threw. The others ran nothing. */
 export const askOutcomes = ['value', 'threw', 'no-handler', 'overload', 'not-owner'] as const
 
@@ -102,94 +14,88 @@ export const askOutcomes = ['value', 'threw', 'no-handler', 'overload', 'not-own
 export const byeReasons = ['leaving', 'protocol', 'limit'] as const
 
 /** That a member listens to a topic, and how far it got. */
-const wish = group({
-  topic: name,
+export interface Wish {
+  readonly topic: string
   /** Names this subscription: a later one of the same topic has another. */
-  ticket: uint,
+  readonly ticket: number
   /** The last number that it had from this life of the publisher; undefined: none yet. */
-  have: uintOrNone,
+  readonly have: number | undefined
   /** How long ago it subscribed. */
-  elapsedMs: uint,
-})
+  readonly elapsedMs: number
+}
 
-/** What is in a frame of each type, in the order of the wire. The first one has type 1. */
-const bodies = {
-  hello: { from: name, to: name, life, version: byte },
-  welcome: { life, version: byte },
+interface Content {
+  /** How `data` is to be read; the protocol does not look at it. */
+  readonly form: number
+  readonly data: Uint8Array
+}
+
+/** Messages of one topic that were published in one turn, numbered from `first`. */
+export interface Run extends Content {
+  readonly topicId: number
+  readonly first: number
+  readonly count: number
+}
+
+export interface Ask extends Content {
+  readonly id: number
+  readonly handler: string
+  /** The peer is asked because it owns this key; undefined: it is meant itself. */
+  readonly key: string | undefined
+  /** For how long the answer is of use. */
+  readonly timeoutMs: number
+}
+
+/** What is in a frame of each type. A `life` is 8 bytes, as hex. */
+interface Bodies {
+  hello: { from: string; to: string; life: string; version: number }
+  welcome: { life: string; version: number }
   /** All topics that the sender listens to. The first frame of both sides on every link. */
-  listens: { wishes: list(wish, 5) },
-  listen: { wish },
-  unlisten: { ticket: uint },
+  listens: { wishes: readonly Wish[] }
+  listen: { wish: Wish }
+  unlisten: { ticket: number }
   position: {
-    topicId: uint,
-    ticket: uint,
+    topicId: number
+    ticket: number
     /** The messages that follow have greater numbers. */
-    number: uint,
+    number: number
     /** Since the message with that number was published; undefined: nothing was, before. */
-    ageMs: uintOrNone,
-  },
-  /** Messages of one topic that were published in one turn, numbered from `first`. */
-  messages: {
-    topicId: uint,
-    first: uint,
-    count: uint,
-    /** How `data` is to be read; the protocol does not look at it. */
-    form: byte,
-    data: rest,
-  },
-  ask: {
-    id: uint,
-    handler: name,
-    /** The peer is asked because it owns this key; undefined: it is meant itself. */
-    key: nameOrNone,
-    /** For how long the answer is of use. */
-    timeoutMs: uint,
-    form: byte,
-    data: rest,
-  },
-  answer: { id: uint, outcome: oneOf(askOutcomes, 'overload'), form: byte, data: rest },
-  cancel: { id: uint },
+    ageMs: number | undefined
+  }
+  messages: Run
+  ask: Ask
+  answer: { id: number; outcome: (typeof askOutcomes)[number] } & Content
+  cancel: { id: number }
   /** A piece of a frame that is too large to travel at once. */
   part: {
     /** Parts of one lane come one after the other, and so do the frames in it. */
-    lane: uint,
+    lane: number
     /** Bytes of the frame that are still to come. Nothing here and nothing to come: it was given up. */
-    left: uint,
-    data: rest,
-  },
+    left: number
+    data: Uint8Array
+  }
   /** So many more bytes may follow in that lane. */
-  taken: { lane: uint, bytes: uint },
-  ping: {},
-  bye: { reason: oneOf(byeReasons, 'protocol') },
+  taken: { lane: number; bytes: number }
+  ping: object
+  bye: { reason: (typeof byeReasons)[number] }
 }
-type Bodies = typeof bodies
 
 export type FrameOf<Type extends keyof Bodies> = {
-  [Each in Type]: { readonly type: Each } & Values<Bodies[Each]>
+  [Each in Type]: { readonly type: Each } & Readonly<Bodies[Each]>
 }[Type]
 export type Frame = FrameOf<keyof Bodies>
-export type Wish = FrameOf<'listen'>['wish']
-export type Run = Values<Bodies['messages']>
-export type Ask = Values<Bodies['ask']>
-
-const types = Object.keys(bodies) as (keyof Bodies)[]
-const layouts = Object.values(bodies).map((fields) => group<Fields>(fields))
 
 /** Frames of a type from here on may be passed over; an unknown one below closes the link. */
-const FIRST_OPTIONAL_TYPE = 128
-const NO_LENGTH = new Uint8Array(4)
+export const FIRST_OPTIONAL_TYPE = 128
+
+// Small frames share memory with those that live as long: messages stay in the log for a while.
+const logged = new ByteWriter(8_192)
+const brief = new ByteWriter(8_192)
 
 /** With its length before it, as it goes on the wire. */
 export function encodeFrame(frame: Frame): Uint8Array {
-  // Messages stay in the log for a while.
-  const isBrief = frame.type !== 'messages'
-  const writer = new ByteWriter('data' in frame ? 64 + frame.data.length : 64, isBrief)
-  const place = types.indexOf(frame.type)
-  writer.raw(NO_LENGTH)
-  writer.byte(place + 1)
-  layouts[place].write(writer, frame)
-  writer.patchUint32(0, writer.length - 4)
-  return writer.take()
+  const writer = frame.type === 'messages' ? logged : brief
+  return writeBody(writer.beginFrame(), frame).takeFrame()
 }
 
 /**
@@ -198,10 +104,150 @@ export function encodeFrame(frame: Frame): Uint8Array {
  */
 export function decodeFrame(bytes: Uint8Array): Frame | 'unknown' | undefined {
   const reader = new ByteReader(bytes)
-  const number = reader.byte()
-  if (number >= FIRST_OPTIONAL_TYPE) return 'unknown'
-  const type = types.at(number - 1)
-  if (number === 0 || type === undefined) return undefined
-  const frame = Object.assign(layouts[number - 1].read(reader), { type }) as Frame
+  const type = reader.byte()
+  if (type >= FIRST_OPTIONAL_TYPE) return 'unknown'
+  const frame = readBody(reader, type)
   return reader.failed ? undefined : frame
+}
+
+// Both directions are spelt out. A table of fields is shorter, but Node cannot compile it to fast code.
+
+function writeBody(out: ByteWriter, frame: Frame): ByteWriter {
+  switch (frame.type) {
+    case 'hello':
+      out.byte(1).text(frame.from).text(frame.to)
+      return out.raw(Buffer.from(frame.life, 'hex')).byte(frame.version)
+    case 'welcome':
+      return out.byte(2).raw(Buffer.from(frame.life, 'hex')).byte(frame.version)
+    case 'listens':
+      return frame.wishes.reduce(writeWish, out.byte(3).uint(frame.wishes.length))
+    case 'listen':
+      return writeWish(out.byte(4), frame.wish)
+    case 'unlisten':
+      return out.byte(5).uint(frame.ticket)
+    case 'position':
+      out.byte(6).uint(frame.topicId).uint(frame.ticket).uint(frame.number)
+      return writeOptional(out, frame.ageMs)
+    case 'messages':
+      out.byte(7).uint(frame.topicId).uint(frame.first).uint(frame.count)
+      return out.byte(frame.form).raw(frame.data)
+    case 'ask':
+      out.byte(8).uint(frame.id).text(frame.handler)
+      if (frame.key === undefined) out.byte(0)
+      else out.byte(1).text(frame.key)
+      return out.uint(frame.timeoutMs).byte(frame.form).raw(frame.data)
+    case 'answer':
+      out.byte(9).uint(frame.id).byte(askOutcomes.indexOf(frame.outcome))
+      return out.byte(frame.form).raw(frame.data)
+    case 'cancel':
+      return out.byte(10).uint(frame.id)
+    case 'part':
+      return out.byte(11).uint(frame.lane).uint(frame.left).raw(frame.data)
+    case 'taken':
+      return out.byte(12).uint(frame.lane).uint(frame.bytes)
+    case 'ping':
+      return out.byte(13)
+    case 'bye':
+      return out.byte(14).byte(byeReasons.indexOf(frame.reason))
+  }
+}
+
+function readBody(from: ByteReader, type: number): Frame | undefined {
+  switch (type) {
+    case 1:
+      return { type: 'hello', from: readName(from), to: readName(from), ...readGreeting(from) }
+    case 2:
+      return { type: 'welcome', ...readGreeting(from) }
+    case 3:
+      return { type: 'listens', wishes: readWishes(from) }
+    case 4:
+      return { type: 'listen', wish: readWish(from) }
+    case 5:
+      return { type: 'unlisten', ticket: from.uint() }
+    case 6:
+      return {
+        type: 'position',
+        topicId: from.uint(),
+        ticket: from.uint(),
+        number: from.uint(),
+        ageMs: readOptional(from),
+      }
+    case 7:
+      return {
+        type: 'messages',
+        topicId: from.uint(),
+        first: from.uint(),
+        count: from.uint(),
+        form: from.byte(),
+        data: from.rest(),
+      }
+    case 8:
+      return {
+        type: 'ask',
+        id: from.uint(),
+        handler: readName(from),
+        key: from.byte() === 0 ? undefined : readName(from),
+        timeoutMs: from.uint(),
+        form: from.byte(),
+        data: from.rest(),
+      }
+    case 9:
+      return {
+        type: 'answer',
+        id: from.uint(),
+        // One of a later release means at least that nothing ran.
+        outcome: askOutcomes.at(from.byte()) ?? 'overload',
+        form: from.byte(),
+        data: from.rest(),
+      }
+    case 10:
+      return { type: 'cancel', id: from.uint() }
+    case 11:
+      return { type: 'part', lane: from.uint(), left: from.uint(), data: from.rest() }
+    case 12:
+      return { type: 'taken', lane: from.uint(), bytes: from.uint() }
+    case 13:
+      return { type: 'ping' }
+    case 14:
+      return { type: 'bye', reason: byeReasons.at(from.byte()) ?? 'protocol' }
+    default:
+      return undefined
+  }
+}
+
+function writeWish(out: ByteWriter, { topic, ticket, have, elapsedMs }: Wish): ByteWriter {
+  return writeOptional(out.text(topic).uint(ticket), have).uint(elapsedMs)
+}
+
+function readWish(from: ByteReader): Wish {
+  return {
+    topic: readName(from),
+    ticket: from.uint(),
+    have: readOptional(from),
+    elapsedMs: from.uint(),
+  }
+}
+
+function readWishes(from: ByteReader): Wish[] {
+  const wishes: Wish[] = []
+  for (let left = from.count(5); left > 0 && !from.failed; left--) wishes.push(readWish(from))
+  return wishes
+}
+
+/** 0: none; else the value and one. */
+function writeOptional(out: ByteWriter, value: number | undefined): ByteWriter {
+  return out.uint(value === undefined ? 0 : value + 1)
+}
+
+function readOptional(from: ByteReader): number | undefined {
+  const value = from.uint()
+  return value === 0 ? undefined : value - 1
+}
+
+function readName(from: ByteReader): string {
+  return from.text(linkLimits.nameBytes)
+}
+
+function readGreeting(from: ByteReader): Bodies['welcome'] {
+  return { life: Buffer.from(from.raw(8)).toString('hex'), version: from.byte() }
 }

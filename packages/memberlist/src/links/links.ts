@@ -1,3 +1,4 @@
+import { Alarm } from './alarm.ts'
 import { Arrivals } from './arrivals.ts'
 import {
   type AskEffects,
@@ -43,8 +44,9 @@ export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
  * The links of one member: topics over one kept connection with each peer.
  *
  * A program without I/O, as the membership protocol is. Each call is synchronous and is given the
- * time (monotonic ms); what follows from it goes out through `LinkEffects` and the pipes. None of
- * these may call back within the call.
+ * time (monotonic ms); what follows from it goes out through `LinkEffects` and the pipes. Those
+ * that reach the application may publish, subscribe, ask and answer within the call; the others may
+ * not call back.
  *
  * What holds for each subscriber, topic and publisher's life:
  *
@@ -56,7 +58,6 @@ export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
  *   recovery   once the faults are over, every new message arrives
  */
 export class Links {
-  private readonly effects: LinkEffects
   private readonly connector: Connector
   private readonly publisher: Publisher
   private readonly subscriber: Subscriber
@@ -64,22 +65,20 @@ export class Links {
   private readonly asks: Asks
   private readonly arrivals: Arrivals
   private readonly limits: LinkLimits
-  /** When `tick` is called next. */
-  private wakeAt = Number.POSITIVE_INFINITY
+  private readonly alarm: Alarm
 
   constructor(options: LinksOptions, effects: LinkEffects) {
-    this.effects = effects
+    this.alarm = new Alarm((delayMs) => effects.wakeAfter(delayMs))
     this.limits = options.limits ?? linkLimits
     this.publisher = new Publisher(this.limits)
     this.subscriber = new Subscriber(effects)
-    this.receipts = new Receipts(this.limits)
     this.asks = new Asks(effects, this.limits)
     this.arrivals = new Arrivals(this.limits)
     this.connector = new Connector(
       { ...options, limits: this.limits },
       {
         dial: (dialling) => effects.dial(dialling),
-        wakeAfter: (now, delayMs) => this.wakeAfter(now, delayMs),
+        wakeAfter: (now, delayMs) => this.alarm.watchAfter(now, delayMs),
         isNeeded: (peer) =>
           this.publisher.hasPublished || peer.publisher !== undefined || this.asks.isWaiting(peer),
         opened: (now, link) => this.opened(now, link),
@@ -94,6 +93,7 @@ export class Links {
         crowded: () => effects.crowded(),
       },
     )
+    this.receipts = new Receipts(this.connector.peers, this.limits)
   }
 
   // What the application asks for.
@@ -141,7 +141,7 @@ export class Links {
       return () => true
     }
     const giveUp = this.asks.ask(now, peer, question)
-    this.wakeAfter(now, question.timeoutMs)
+    this.alarm.ringAfter(now, question.timeoutMs)
     this.connector.dialIfNeeded(now, peer)
     return giveUp
   }
@@ -200,7 +200,7 @@ export class Links {
     peer.retryAt = now
     peer.forgive()
     this.connector.dialIfNeeded(now, peer)
-    this.wakeAfter(now, WATCH_MS)
+    this.alarm.watchAfter(now, WATCH_MS)
   }
 
   /** That member left or failed. A link that talks knows better than gossip, and stays. */
@@ -257,14 +257,15 @@ export class Links {
 
   /** To be called after what `wakeAfter` says, and after the sockets were read. */
   tick(now: number): void {
-    this.wakeAt = Number.POSITIVE_INFINITY
+    const isDue = this.alarm.rang(now)
+    this.alarm.ringAfter(now, this.asks.tick(now) - now)
+    if (!isDue) return
     this.publisher.log.trim(now)
     for (const link of this.arrivals.stalled(now)) this.connector.drop(now, link)
     for (const peer of this.connector.peers.values()) this.watch(now, peer)
     this.connector.tick(now)
-    this.wakeAfter(now, this.asks.tick(now) - now)
     this.settle(now)
-    if (this.connector.peers.size > 0) this.wakeAfter(now, WATCH_MS)
+    if (this.connector.peers.size > 0) this.alarm.watchAfter(now, WATCH_MS)
   }
 
   /** Takes it; false: it has no place here. */
@@ -323,15 +324,8 @@ export class Links {
   }
 
   private settle(now: number): void {
-    const { peers } = this.connector
-    const againMs = this.receipts.settle(now, peers.values())
-    if (againMs !== undefined) this.wakeAfter(now, againMs)
-  }
-
-  private wakeAfter(now: number, delayMs: number): void {
-    if (this.wakeAt <= now + delayMs) return
-    this.wakeAt = now + delayMs
-    this.effects.wakeAfter(delayMs)
+    const againMs = this.receipts.settle(now)
+    if (againMs !== undefined) this.alarm.watchAfter(now, againMs)
   }
 
   private listen(now: number, link: Link, wishes: readonly Wish[]): boolean {
@@ -342,15 +336,16 @@ export class Links {
   }
 
   private opened(now: number, link: Link): void {
+    link.place = this.publisher.log.end
+    // Whole, however large: what is listened to later comes after it.
+    link.connection.send({ type: 'listens', wishes: this.subscriber.wishes(now, link) })
+    this.asks.opened(now, link)
+    // Last, since whoever hears of the gap may ask or publish on this link.
     const { peer, life } = link
     if (peer.publisher !== undefined && peer.publisher.life !== life) {
       this.subscriber.lost(peer, 'restarted')
       this.subscriber.forget(peer)
     }
-    link.place = this.publisher.log.end
-    // Whole, however large: what is listened to later comes after it.
-    link.connection.send({ type: 'listens', wishes: this.subscriber.wishes(now, link) })
-    this.asks.opened(now, link)
   }
 
   private lost(peer: Peer): void {

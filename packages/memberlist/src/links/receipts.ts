@@ -16,9 +16,11 @@ interface Receipt {
  */
 export class Receipts {
   private readonly waiting: Receipt[] = []
+  private readonly peers: ReadonlyMap<string, Peer>
   private readonly limits: LinkLimits
 
-  constructor(limits: LinkLimits) {
+  constructor(peers: ReadonlyMap<string, Peer>, limits: LinkLimits) {
+    this.peers = peers
     this.limits = limits
   }
 
@@ -27,22 +29,20 @@ export class Receipts {
   }
 
   /** When to look again if nothing else happens, in ms; undefined: nobody waits. */
-  settle(now: number, peers: Iterable<Peer>): number | undefined {
-    if (this.waiting.length === 0) return undefined
-    const present = [...peers].filter(({ isPresent }) => isPresent)
-    let done = 0
-    for (const { entry, settled } of this.waiting) {
-      const holdUpMs = now - entry.publishedAt
-      const late = present.filter((peer) => !hasTaken(peer, entry) && !this.isExcused(now, peer))
-      if (late.length > 0 && holdUpMs < this.limits.holdUpMs) break
-      for (const peer of late) peer.excusedAt = now
-      done++
+  settle(now: number): number | undefined {
+    const { waiting } = this
+    while (waiting.length > 0) {
+      const { entry, settled } = waiting[0]
+      const leftMs = entry.publishedAt + this.limits.holdUpMs - now
+      for (const peer of this.peers.values()) {
+        if (!peer.isPresent || hasTaken(peer, entry) || this.isExcused(now, peer)) continue
+        if (leftMs > 0) return Math.max(1, leftMs)
+        peer.excusedAt = now
+      }
+      waiting.shift()
       settled(receivers(entry))
     }
-    this.waiting.splice(0, done)
-    return this.waiting.length === 0
-      ? undefined
-      : Math.max(1, this.waiting[0].entry.publishedAt + this.limits.holdUpMs - now)
+    return undefined
   }
 
   /** Of a peer that is behind: for as long as it has been again and again since it held us up. */

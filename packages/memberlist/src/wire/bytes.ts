@@ -1,71 +1,127 @@
 import { Buffer, isUtf8 } from 'node:buffer'
-import { COPY_BY_LOOP, EMPTY } from './span.ts'
+import { EMPTY } from './span.ts'
 
-/** Writes bytes, text with its length, and unsigned varints. */
+/** Up to this length, a loop over the characters is faster than a call into Node. */
+const SHORT_TEXT = 64
+const NO_ROOM = Buffer.alloc(0)
+
+/**
+ * Writes bytes, text with its length, and numbers. It goes on behind what was taken, so many small
+ * pieces cost one allocation. Each of them keeps that memory for as long as it lives.
+ */
 export class ByteWriter {
+  private readonly capacity: number
   private buffer: Buffer
+  /** What is before it was taken. */
+  private start = 0
   private end = 0
 
-  /** @param isBrief what is written is not kept for long, so it may share memory with others */
-  constructor(capacity = 256, isBrief = false) {
-    this.buffer = isBrief ? Buffer.allocUnsafe(capacity) : Buffer.allocUnsafeSlow(capacity)
+  constructor(capacity = 256) {
+    this.capacity = capacity
+    this.buffer = Buffer.allocUnsafeSlow(capacity)
   }
 
   get length(): number {
-    return this.end
+    return this.end - this.start
   }
 
-  byte(value: number): void {
+  byte(value: number): this {
     this.reserve(1)
     this.buffer[this.end++] = value
+    return this
   }
 
   /** An unsigned integer up to 2^53 - 1: seven bits in each byte, the lowest first. */
-  uint(value: number): void {
+  uint(value: number): this {
     this.reserve(8)
     while (value > 0x7f) {
-      this.buffer[this.end++] = (value % 128) | 0x80
+      this.buffer[this.end++] = (value & 0x7f) | 0x80
       value = Math.floor(value / 128)
     }
     this.buffer[this.end++] = value
+    return this
   }
 
-  raw(bytes: Uint8Array): void {
+  /** Any number, in 8 bytes. */
+  double(value: number): this {
+    this.reserve(8)
+    this.end = this.buffer.writeDoubleBE(value, this.end)
+    return this
+  }
+
+  raw(bytes: Uint8Array): this {
     this.reserve(bytes.length)
     this.buffer.set(bytes, this.end)
     this.end += bytes.length
+    return this
   }
 
-  bytes(bytes: Uint8Array): void {
-    this.uint(bytes.length)
-    this.raw(bytes)
+  bytes(bytes: Uint8Array): this {
+    return this.uint(bytes.length).raw(bytes)
   }
 
   /** UTF-8 with its length in bytes before it. */
-  text(text: string): void {
+  text(text: string): this {
+    if (text.length <= SHORT_TEXT && this.ascii(text)) return this
     const length = Buffer.byteLength(text)
     this.uint(length)
     this.reserve(length)
-    this.buffer.write(text, this.end, 'utf8')
-    this.end += length
+    this.end += this.buffer.write(text, this.end, 'utf8')
+    return this
   }
 
-  /** Big-endian, over four bytes that were written already. */
-  patchUint32(position: number, value: number): void {
-    this.buffer.writeUInt32BE(value, position)
+  /** Leaves room for the length that `takeFrame` fills in, and drops what was not taken. */
+  beginFrame(): this {
+    this.end = this.start
+    this.reserve(4)
+    this.end += 4
+    return this
   }
 
-  /** The bytes that were written. Do not use the writer afterwards. */
+  /** What was written since `beginFrame`, behind its length as u32 big-endian. */
+  takeFrame(): Uint8Array {
+    this.buffer.writeUInt32BE(this.length - 4, this.start)
+    return this.take()
+  }
+
+  /** What was written since the last call. */
   take(): Uint8Array {
-    return this.buffer.subarray(0, this.end)
+    const bytes = this.buffer.subarray(this.start, this.end)
+    // Memory that grew for one large piece goes with that piece.
+    if (this.buffer.length > this.capacity) {
+      this.buffer = NO_ROOM
+      this.end = 0
+    }
+    this.start = this.end
+    return bytes
+  }
+
+  /** False: it has other characters, and nothing was written. */
+  private ascii(text: string): boolean {
+    const { length } = text
+    this.reserve(1 + length)
+    const { buffer, end } = this
+    buffer[end] = length
+    for (let index = 0; index < length; index++) {
+      const code = text.charCodeAt(index)
+      if (code > 0x7f) return false
+      buffer[end + 1 + index] = code
+    }
+    this.end += 1 + length
+    return true
   }
 
   private reserve(bytes: number): void {
-    const needed = this.end + bytes
-    if (needed <= this.buffer.length) return
-    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2))
-    grown.set(this.buffer.subarray(0, this.end))
+    if (this.end + bytes > this.buffer.length) this.grow(bytes)
+  }
+
+  private grow(bytes: number): void {
+    const { length } = this
+    const grown = Buffer.allocUnsafeSlow(Math.max(2 * length + bytes, this.capacity))
+    this.buffer.copy(grown, 0, this.start, this.end)
     this.buffer = grown
+    this.start = 0
+    this.end = length
   }
 }
 
@@ -125,6 +181,15 @@ export class ByteReader {
     return 0
   }
 
+  double(): number {
+    if (this.left < 8) {
+      this.failed = true
+      return 0
+    }
+    this.position += 8
+    return this.buffer.readDoubleBE(this.position - 8)
+  }
+
   raw(length: number): Uint8Array {
     if (length > this.left) {
       this.failed = true
@@ -147,7 +212,7 @@ export class ByteReader {
   text(most: number): string {
     const length = this.uint(most)
     const { buffer, position } = this
-    if (length <= COPY_BY_LOOP && length <= this.left) {
+    if (length <= SHORT_TEXT && length <= this.left) {
       let ascii = 0
       while (ascii < length && buffer[position + ascii] < 0x80) ascii++
       if (ascii === length) {

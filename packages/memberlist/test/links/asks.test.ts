@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import { Connector } from '../../src/links/connector.ts'
 import { linkLimits } from '../../src/links/limits.ts'
 import { Network } from './network.ts'
 
@@ -102,6 +103,47 @@ describe('a question', () => {
     a.crash()
     network.run(100)
     expect(b.cancelled).toEqual(['keep waiting'])
+  })
+
+  it('runs once when it is asked at the news that its member has restarted', () => {
+    const { network, a, b } = pair()
+    a.subscribe('t')
+    b.publish('t', 'one')
+    network.run(1_000)
+    a.afterGap = (from) => a.ask(from, 'reload')
+    b.crash(true)
+    const again = network.start('b')
+    again.sees('a')
+    again.publish('t', 'two')
+    network.run(1_000)
+    expect([a.answers, again.requests.length]).toEqual([['reload, says b'], 1])
+  })
+
+  it('gets its own answer, however many before it still wait', () => {
+    const { network, a } = pair()
+    const texts = Array.from({ length: 200 }, (_, number) => `${number}`)
+    const answers = texts.map((text, number) => {
+      const own: string[] = []
+      if (number % 7 === 0) a.ask('b', 'keep waiting')
+      a.ask('b', text, own)
+      if (number % 3 === 0) network.run(100)
+      return own
+    })
+    network.run(100)
+    expect([answers, a.answers]).toEqual([texts.map((text) => [`${text}, says b`]), []])
+  })
+
+  it('with a short time-out causes no look at all peers', () => {
+    const { network, a } = pair()
+    a.ask('b', 'one')
+    network.run(10_500)
+    using looks = vi.spyOn(Connector.prototype, 'tick')
+    for (let count = 0; count < 20; count++) {
+      a.ask('b', 'two', [], 50)
+      network.run(50)
+    }
+    // Each of the two, once a second.
+    expect(looks).toHaveBeenCalledTimes(2)
   })
 
   it('is refused when too many wait already', () => {

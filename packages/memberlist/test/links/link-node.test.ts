@@ -51,7 +51,7 @@ async function start(name: string) {
       if (heard.length >= count) done()
     })
   const publish = (topic: string, text: string): void => {
-    void node.publish(topic, { count: 1, form: 0, data: Buffer.from(text) })
+    node.publish(topic, { count: 1, form: 0, data: Buffer.from(text) }, () => undefined)
   }
   return { name, node, keyring, heard, hears, publish }
 }

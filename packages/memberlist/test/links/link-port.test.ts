@@ -4,9 +4,11 @@ import { connect, Socket } from 'node:net'
 import * as tls from 'node:tls'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { linkLimits } from '../../src/links/limits.ts'
 import { linkSecret, writeKnock } from '../../src/links/sockets/knock.ts'
+import { decodeRest, encodeRest } from '../../src/links/sockets/last-words.ts'
 import { LinkPort } from '../../src/links/sockets/link-port.ts'
 import { LinkSecrets } from '../../src/links/sockets/secrets.ts'
 import { SocketPipe } from '../../src/links/sockets/socket-pipe.ts'
@@ -149,10 +151,55 @@ it('a link closes once, also when its socket has failed just before', () => {
   )
   const pipe = new SocketPipe(socket, '')
   pipe.write(framed('one'))
-  pipe.flush()
   const listeners = socket.listenerCount('close')
   for (const _ of [1, 2, 3]) pipe.close()
   expect(socket.listenerCount('close') - listeners).toBe(1)
+})
+
+describe('the rest of an encrypted connection', () => {
+  /** Frames "two" and "three" stay behind. */
+  async function ending() {
+    const [a, b] = [await side([one]), await side([one])]
+    const [ours, theirs] = [await dial(a, b), await b.accepted()]
+    for (const text of ['one', 'two', 'three']) ours?.write(framed(text))
+    const rest = ours?.finish()
+    if (ours === undefined || rest === undefined) throw new Error('nothing stayed behind')
+    ours.close()
+    return { theirs, rest }
+  }
+
+  it('is read once and in its place, also when it arrives first', async () => {
+    const { theirs, rest } = await ending()
+    const heard = frames(theirs, 9)
+    theirs.append(rest)
+    theirs.append(rest)
+    expect(await heard).toEqual(['one', 'two', 'three'])
+  })
+
+  it('is not read when something before it is missing', async () => {
+    const { theirs, rest } = await ending()
+    theirs.append({ ...rest, offset: rest.offset + 1 })
+    expect(await frames(theirs, 9)).toEqual(['one'])
+  })
+
+  it('is not read on another connection with the same key', async () => {
+    const [{ rest }, { theirs }] = [await ending(), await ending()]
+    theirs.append(rest)
+    expect(await frames(theirs, 9)).toEqual(['one'])
+  })
+
+  it('arrives as it was written, and other bytes never throw', () => {
+    const bytes = fc.uint8Array().map((each) => Buffer.from(each))
+    fc.assert(
+      fc.property(
+        fc.record({ connection: fc.string(), offset: fc.maxSafeNat(), bytes }),
+        (rest) => {
+          expect(decodeRest(encodeRest(rest).subarray(4))).toEqual(rest)
+          decodeRest(rest.bytes)
+        },
+      ),
+    )
+  })
 })
 
 it('a link may be quiet for longer than a knock may take', async () => {

@@ -148,6 +148,8 @@ export class Process implements Host {
   /** When something came from whom. */
   readonly contacts: { readonly at: number; readonly from: string }[] = []
   readonly startedAt: number
+  /** What the application does when it hears of a gap. */
+  afterGap: (from: string) => void = () => undefined
   isRunning = true
   /** Until then nothing runs here. */
   private blockedUntil = 0
@@ -195,6 +197,7 @@ export class Process implements Host {
         },
         gap: (topic, from, gap) => {
           this.record(topic, { at: network.now, from, gap })
+          this.afterGap(from)
         },
       },
     )

@@ -1,3 +1,5 @@
+import { Expiring } from './expiring.ts'
+
 /** The result of `take`. */
 export interface Taken {
   readonly allowed: boolean
@@ -11,7 +13,7 @@ export interface Taken {
 
 /** A request to the process that counts. */
 export interface Take {
-  readonly limiter: string
+  /** The name of the limiter and the application's key, with a line break in between. */
   readonly key: string
   /** A negative cost gives something back. */
   readonly cost: number
@@ -31,58 +33,34 @@ interface Window {
  * Refused takes do not count. Each call passes the monotonic time in ms.
  */
 export class Counts {
-  /** Grouped by length, so that the windows in each map are in the order in which they end. */
-  private readonly byLength = new Map<number, Map<string, Window>>()
+  /** Grouped by length, so that the windows of each group end in the order in which they began. */
+  private readonly byLength = new Map<number, Expiring<Window>>()
   private readonly bound: number
-  /** No window ends before. */
-  private nextEnd = Number.POSITIVE_INFINITY
 
-  /** @param bound beyond so many windows of one length the oldest is forgotten, and its key begins anew */
+  /** @param bound beyond so many windows of one length the oldest are forgotten, and their keys begin anew */
   constructor(bound = 250_000) {
     this.bound = bound
   }
 
-  take(now: number, { limiter, key, cost, limit, windowMs, anew }: Take): Taken {
-    if (now >= this.nextEnd) this.forgetEnded(now)
-    const id = `${limiter}\n${key}`
+  take(now: number, { key, cost, limit, windowMs, anew }: Take): Taken {
     let known: Window | undefined
-    for (const windows of this.byLength.values()) {
-      if (anew) windows.delete(id)
-      else known ??= windows.get(id)
+    for (const [lengthMs, windows] of this.byLength) {
+      if (anew) windows.delete(key)
+      known = windows.get(now, key) ?? known
+      if (windows.size === 0) this.byLength.delete(lengthMs)
     }
     const window = known ?? { taken: 0, endsAt: now + windowMs }
     const allowed = window.taken + cost <= limit
     if (allowed) window.taken = Math.max(0, window.taken + cost)
-    if (known === undefined && window.taken > 0) this.add(id, window, windowMs)
-    const resetAfterMs = Math.ceil(window.endsAt - now)
-    return {
-      allowed,
-      remaining: Math.max(0, limit - window.taken),
-      retryAfterMs: allowed ? 0 : resetAfterMs,
-      resetAfterMs,
+    if (known === undefined && window.taken > 0) {
+      const windows = this.byLength.get(windowMs) ?? new Expiring(this.bound)
+      this.byLength.set(windowMs, windows)
+      windows.set(key, window)
     }
+    return takenOf(allowed, Math.max(0, limit - window.taken), Math.ceil(window.endsAt - now))
   }
+}
 
-  private add(id: string, window: Window, windowMs: number): void {
-    this.nextEnd = Math.min(this.nextEnd, window.endsAt)
-    const windows = this.byLength.get(windowMs) ?? new Map<string, Window>()
-    this.byLength.set(windowMs, windows.set(id, window))
-    if (windows.size <= this.bound) return
-    const [first = id] = windows.keys()
-    windows.delete(first)
-  }
-
-  private forgetEnded(now: number): void {
-    this.nextEnd = Number.POSITIVE_INFINITY
-    for (const [windowMs, windows] of this.byLength) {
-      for (const [id, { endsAt }] of windows) {
-        if (endsAt > now) {
-          this.nextEnd = Math.min(this.nextEnd, endsAt)
-          break
-        }
-        windows.delete(id)
-      }
-      if (windows.size === 0) this.byLength.delete(windowMs)
-    }
-  }
+export function takenOf(allowed: boolean, remaining: number, resetAfterMs: number): Taken {
+  return { allowed, remaining, retryAfterMs: allowed ? 0 : resetAfterMs, resetAfterMs }
 }

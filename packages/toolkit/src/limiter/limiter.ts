@@ -15,7 +15,7 @@ export interface LimiterRoad {
   /** Counts here. */
   count(take: Take): Taken
   /** Has it counted by the owner of its key, which may be this process; undefined: no answer in time. */
-  ask(take: Take): Promise<Taken | undefined>
+  ask(take: Take, answered: (taken: Taken | undefined) => void): void
   /** How many processes there are. */
   processes(): number
   /** Monotonic ms. */
@@ -53,28 +53,39 @@ export class Limiter {
    * Takes `cost` for this key, if that much is left.
    * @throws HearsayError ERR_CONFIG: the key is not a string, or the cost is above the limit
    */
-  async take(key: string, cost = 1): Promise<Taken> {
-    this.check(key, cost)
-    const take = this.takeOf(key, cost, false)
-    const refused = this.refusals.find(this.road.now(), take)
-    if (refused !== undefined) return refused
-    const taken = await this.road.ask(take)
-    if (taken?.allowed === false) this.refusals.add(this.road.now(), take, taken)
-    return taken ?? this.countShare(take)
+  take(key: string, cost = 1): Promise<Taken> {
+    const { road, refusals } = this
+    return new Promise((resolve) => {
+      this.check(key, cost)
+      const take = this.takeOf(key, cost, false)
+      const refused = refusals.isEmpty ? undefined : refusals.find(road.now(), take)
+      if (refused !== undefined) {
+        resolve(refused)
+        return
+      }
+      road.ask(take, (taken) => {
+        if (taken?.allowed === false) refusals.add(road.now(), take, taken)
+        resolve(taken ?? this.countShare(take))
+      })
+    })
   }
 
   /**
    * @internal For plugs, whose hosts set the limit: a cost of 0 only reads, and a negative one gives
    * back.
    */
-  async count(key: string, cost: number, anew = false): Promise<Taken> {
-    const take = this.takeOf(key, cost, anew)
-    return (await this.road.ask(take)) ?? this.countShare(take)
+  count(key: string, cost: number, anew = false): Promise<Taken> {
+    return new Promise((resolve) => {
+      const take = this.takeOf(key, cost, anew)
+      this.road.ask(take, (taken) => resolve(taken ?? this.countShare(take)))
+    })
   }
 
   private takeOf(key: string, cost: number, anew: boolean): Take {
     const { limit, windowMs } = this.options
-    return { limiter: this.name, key: shortened(key), cost, limit, windowMs, anew }
+    // Half a character would not reach another process as it is.
+    const whole = `${this.name}\n${shortened(key)}`.toWellFormed()
+    return { key: whole, cost, limit, windowMs, anew }
   }
 
   /** This process counts as if every process took as much. */

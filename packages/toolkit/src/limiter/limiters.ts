@@ -1,12 +1,16 @@
+import { ByteReader } from '@hearsay/memberlist/internal'
 import { Named } from '../named.ts'
 import type { Requests } from '../requests.ts'
+import { BYTES } from '../values.ts'
 import { Counts, type Take, type Taken } from './counts.ts'
 import { Limiter, type LimiterOptions, type LimiterRoad } from './limiter.ts'
-import { type AskedTakes, countListed, listTakes, type ToldTakes, takenAt } from './lists.ts'
+import { countListed, listTakes, readTaken } from './lists.ts'
 
-const HANDLER = 'hearsay:limiter'
+const HANDLER = 'hearsay:take'
 /** How long to wait for the owner of a key. The caller's own client waits, too. */
 const ANSWER_MS = 50
+/** Takes in one question. Keeps it far below the size that a question may have. */
+const MOST_TOGETHER = 1_000
 
 export interface LimitersCluster {
   readonly requests: Requests
@@ -28,22 +32,26 @@ export class Limiters {
   private readonly counts = new Counts()
   private readonly byName = new Named<Limiter>()
   private readonly road: LimiterRoad
-  /** Takes that came while others were under way to the same process: they go together in the next question. */
-  private readonly waiting = new Map<string, Waiting[]>()
+  /** Questions that have no answer yet. */
+  private underWay = 0
+  /** Takes that go out when this turn of the event loop ends, by their owner. */
+  private waiting = new Map<string, Waiting[]>()
 
   constructor({ requests, self, owner, processes }: LimitersCluster) {
     this.requests = requests
     const now = (): number => performance.now()
     const count = (take: Take): Taken => this.counts.take(now(), take)
-    requests.handle(HANDLER, (takes: AskedTakes) => countListed(takes, count))
-    const ask = (take: Take): Promise<Taken | undefined> =>
-      new Promise((answered) => {
-        const member = owner(`${take.limiter}\n${take.key}`)
-        const waiting = this.waiting.get(member ?? '')
-        if (member === undefined || member === self()) answered(count(take))
-        else if (waiting === undefined) void this.ask(member, { take, answered })
-        else waiting.push({ take, answered })
-      })
+    requests.respond(HANDLER, ({ data }) => ({
+      outcome: 'value',
+      form: BYTES,
+      data: countListed(data, count),
+    }))
+    const ask: LimiterRoad['ask'] = (take, answered) => {
+      const member = owner(take.key)
+      if (member === undefined || member === self()) answered(count(take))
+      else if (this.underWay + this.waiting.size === 0) this.ask(member, [{ take, answered }])
+      else this.collect(member, { take, answered })
+    }
     this.road = { count, ask, processes, now }
   }
 
@@ -58,22 +66,28 @@ export class Limiters {
     return limiter
   }
 
-  /** One question at a time: the busier a server is, the more takes share one. */
-  private async ask(member: string, first: Waiting): Promise<void> {
-    for (let asked = [first]; asked.length > 0; ) {
-      const others: Waiting[] = []
-      this.waiting.set(member, others)
-      const data = listTakes(asked.map(({ take }) => take))
-      const question = { target: () => member, key: undefined, name: HANDLER, data }
-      const answer = this.requests.ask(question, { timeoutMs: ANSWER_MS })
-      const taken = (await answer.catch(() => undefined)) as ToldTakes | undefined
-      // Those behind them would wait for the same silence again.
-      if (taken === undefined) asked.push(...others.splice(0))
-      for (const [index, { answered }] of asked.entries()) answered(taken && takenAt(taken, index))
-      // Who got an answer may take again in this turn, and goes along.
-      if (others.length > 0) await new Promise((resolve) => setImmediate(resolve))
-      asked = others
-    }
-    this.waiting.delete(member)
+  /** The busier a server is, the more takes share a question. */
+  private collect(member: string, take: Waiting): void {
+    if (this.waiting.size === 0) setImmediate(() => this.flush())
+    const others = this.waiting.get(member)
+    if (others === undefined) this.waiting.set(member, [take])
+    else if (others.push(take) === MOST_TOGETHER) this.flush()
+  }
+
+  private flush(): void {
+    const { waiting } = this
+    this.waiting = new Map()
+    for (const [member, takes] of waiting) this.ask(member, takes)
+  }
+
+  private ask(member: string, takes: readonly Waiting[]): void {
+    const data = listTakes(takes)
+    const question = { handler: HANDLER, key: undefined, timeoutMs: ANSWER_MS, form: BYTES, data }
+    this.underWay++
+    this.requests.send(member, question, (answer) => {
+      this.underWay--
+      const told = answer.outcome === 'value' ? new ByteReader(answer.data) : undefined
+      for (const { answered } of takes) answered(told && readTaken(told))
+    })
   }
 }

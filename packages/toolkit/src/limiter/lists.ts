@@ -1,58 +1,44 @@
-import type { Take, Taken } from './counts.ts'
+import { ByteReader, ByteWriter } from '@hearsay/memberlist/internal'
+import { type Take, type Taken, takenOf } from './counts.ts'
 
-// How takes travel: as flat lists, since a busy server asks this for each of its requests, and names
-// and brackets would be most of it. What follows an array of rules is counted by them:
+// How takes travel. Not as JSON: a busy server asks this for each of its requests.
 //
-//   asked  [limiter, limit, windowMs, anew], key, cost, key, cost, … , [ … ], key, cost, …
-//   told   allowed, remaining, resetAfterMs, …
+//   asked  for each take: key text | cost f64 | limit f64 | windowMs f64 | anew u8
+//   told   for each take: allowed u8 | remaining f64 | resetAfterMs f64
 
-export type AskedTakes = readonly unknown[]
-export type ToldTakes = readonly (boolean | number)[]
+const writer = new ByteWriter(8_192)
 
-export function listTakes(takes: readonly Take[]): AskedTakes {
-  const list: unknown[] = []
-  let last: Take | undefined
-  for (const take of takes) {
-    const { limiter, key, cost, limit, windowMs, anew } = take
-    const isLikeLast =
-      limiter === last?.limiter &&
-      limit === last.limit &&
-      windowMs === last.windowMs &&
-      anew === last.anew
-    if (!isLikeLast) list.push([limiter, limit, windowMs, anew])
-    list.push(key, cost)
-    last = take
+export function listTakes(asked: readonly { readonly take: Take }[]): Uint8Array {
+  for (const { take } of asked) {
+    writer.text(take.key).double(take.cost).double(take.limit).double(take.windowMs)
+    writer.byte(take.anew ? 1 : 0)
   }
-  return list
+  return writer.take()
 }
 
-/** Counts each take of a list. */
-export function countListed(list: AskedTakes, count: (take: Take) => Taken): ToldTakes {
-  const told: (boolean | number)[] = []
-  let rules: readonly unknown[] = []
-  for (let index = 0; index < list.length; index += 2) {
-    const first = list[index]
-    if (Array.isArray(first)) {
-      rules = first
-      index++
+/** Counts each take of a list, up to the first one that is none. Returns the results. */
+export function countListed(list: Uint8Array, count: (take: Take) => Taken): Uint8Array {
+  const reader = new ByteReader(list)
+  while (reader.left > 0) {
+    const take = {
+      key: reader.text(list.length),
+      cost: reader.double(),
+      limit: reader.double(),
+      windowMs: reader.double(),
+      anew: reader.byte() === 1,
     }
-    const taken = count({
-      limiter: rules[0] as string,
-      key: list[index] as string,
-      cost: list[index + 1] as number,
-      limit: rules[1] as number,
-      windowMs: rules[2] as number,
-      anew: rules[3] as boolean,
-    })
-    told.push(taken.allowed, taken.remaining, taken.resetAfterMs)
+    if (reader.failed || !(take.windowMs > 0)) break
+    const { allowed, remaining, resetAfterMs } = count(take)
+    writer
+      .byte(allowed ? 1 : 0)
+      .double(remaining)
+      .double(resetAfterMs)
   }
-  return told
+  return writer.take()
 }
 
-/** The result of the take in that place. */
-export function takenAt(told: ToldTakes, place: number): Taken {
-  const allowed = told[place * 3] === true
-  const remaining = Number(told[place * 3 + 1])
-  const resetAfterMs = Number(told[place * 3 + 2])
-  return { allowed, remaining, retryAfterMs: allowed ? 0 : resetAfterMs, resetAfterMs }
+/** The next result; undefined: there is none. */
+export function readTaken(reader: ByteReader): Taken | undefined {
+  const taken = takenOf(reader.byte() === 1, reader.double(), reader.double())
+  return reader.failed ? undefined : taken
 }

@@ -1,4 +1,5 @@
-import type { Take, Taken } from './counts.ts'
+import { type Take, type Taken, takenOf } from './counts.ts'
+import { Expiring } from './expiring.ts'
 
 interface Refusal {
   readonly limit: number
@@ -12,35 +13,25 @@ interface Refusal {
  * passes the monotonic time in ms.
  */
 export class Refusals {
-  /** About in the order in which they end. */
-  private readonly byKey = new Map<string, Refusal>()
-  private readonly bound: number
+  private readonly byKey: Expiring<Refusal>
 
-  /** @param bound beyond so many the oldest is forgotten, and its owner is asked again */
+  /** @param bound beyond so many the oldest are forgotten, and their owners are asked again */
   constructor(bound = 10_000) {
-    this.bound = bound
+    this.byKey = new Expiring(bound)
+  }
+
+  get isEmpty(): boolean {
+    return this.byKey.size === 0
   }
 
   /** Undefined: the owner has to say. */
   find(now: number, { key, cost, limit }: Take): Taken | undefined {
-    const refusal = this.byKey.get(key)
-    const holds =
-      refusal !== undefined &&
-      refusal.endsAt > now &&
-      refusal.limit === limit &&
-      refusal.remaining < cost
-    if (!holds) return undefined
-    const resetAfterMs = Math.ceil(refusal.endsAt - now)
-    const { remaining } = refusal
-    return { allowed: false, remaining, retryAfterMs: resetAfterMs, resetAfterMs }
+    const refusal = this.byKey.get(now, key)
+    if (refusal?.limit !== limit || refusal.remaining >= cost) return undefined
+    return takenOf(false, refusal.remaining, Math.ceil(refusal.endsAt - now))
   }
 
   add(now: number, { key, limit }: Take, { remaining, resetAfterMs }: Taken): void {
-    this.byKey.delete(key)
     this.byKey.set(key, { limit, remaining, endsAt: now + resetAfterMs })
-    for (const [first, { endsAt }] of this.byKey) {
-      if (endsAt > now && this.byKey.size <= this.bound) return
-      this.byKey.delete(first)
-    }
   }
 }

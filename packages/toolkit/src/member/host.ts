@@ -1,10 +1,14 @@
+import { setTimeout as wait } from 'node:timers/promises'
 import { type Member, Memberlist, MemberlistError } from '@hearsay/memberlist'
+import { type LastWords, sendLastWords } from '@hearsay/memberlist/internal'
 import { STUCK_MS } from '../lag.ts'
 import type { FromMember, OpenRequest, PlainMember, Problem, ToMember } from './messages.ts'
 
 /** How often the application's thread is asked whether it runs. */
 const ASK_MS = 500
 const LEAVE_MS = 1_000
+/** Last words should arrive before the news that we left, but must not hold it up for longer. */
+const HEAD_START_MS = 250
 
 /** Runs a member on any thread. Messages control it. */
 export class MemberHost {
@@ -44,9 +48,8 @@ export class MemberHost {
         return
       case 'leave':
         clearInterval(this.asking)
-        if (this.given === undefined) {
-          await this.list?.leave({ timeoutMs: LEAVE_MS }).catch(() => undefined)
-          await this.list?.shutdown()
+        if (this.given === undefined && this.list !== undefined) {
+          await leave(this.list, message.lastWords ?? [])
         }
         this.tell({ type: 'left' })
     }
@@ -110,6 +113,13 @@ export class MemberHost {
     // A member that is given has its own store, or none.
     this.list?.announce({ links, ...(this.given === undefined && { map: true }) })
   }
+}
+
+async function leave(list: Memberlist, lastWords: readonly LastWords[]): Promise<void> {
+  const said = sendLastWords(list.linkSecurity, lastWords)
+  await Promise.race([said, wait(HEAD_START_MS, undefined, { ref: false })])
+  await list.leave({ timeoutMs: LEAVE_MS }).catch(() => undefined)
+  await Promise.all([said, list.shutdown()])
 }
 
 /** On the first host that this machine has. */

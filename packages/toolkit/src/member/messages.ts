@@ -1,4 +1,5 @@
 import type { Settings } from '@hearsay/memberlist'
+import type { LastWords } from '@hearsay/memberlist/internal'
 
 // The messages between the application's thread and the member. The member may run on a thread of
 // its own, so they are plain data.
@@ -42,7 +43,7 @@ export type ToMember =
   | { readonly type: 'open'; readonly request: OpenRequest }
   | { readonly type: 'take-links'; readonly port: number }
   | { readonly type: 'join'; readonly addresses: readonly string[] }
-  | { readonly type: 'leave' }
+  | { readonly type: 'leave'; readonly lastWords?: readonly LastWords[] }
   /** The application's thread runs. */
   | { readonly type: 'here' }
 

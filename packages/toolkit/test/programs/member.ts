@@ -127,6 +127,9 @@ createInterface(process.stdin).on('line', (line) => {
     const clock = new Int32Array(new SharedArrayBuffer(4))
     while (!existsSync(argument)) Atomics.wait(clock, 0, 0, 10)
     say('blocked', owned())
+  } else if (command === 'last-words') {
+    for (const text of ['one', 'two', 'three']) void topic.publish(text)
+    process.exit()
   } else if (command === 'exit') process.exit(Number(argument))
   else if (command === 'end') {
     stop?.()

@@ -17,11 +17,13 @@ export class FrameSplitter {
 
   /** Gives `take` each frame that is whole now. False: one is longer than any may be. */
   push(chunk: Buffer, take: (frame: Buffer) => void): boolean {
-    this.chunks.push(chunk)
-    this.held += chunk.length
-    if (this.held < this.needed) return true
-    const bytes = this.chunks.length === 1 ? chunk : Buffer.concat(this.chunks, this.held)
-    this.chunks.length = 0
+    let bytes = chunk
+    if (this.held > 0) {
+      this.chunks.push(chunk)
+      this.held += chunk.length
+      if (this.held < this.needed) return true
+      bytes = Buffer.concat(this.chunks.splice(0), this.held)
+    }
     let start = 0
     for (;;) {
       const left = bytes.length - start

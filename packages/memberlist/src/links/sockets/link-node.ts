@@ -1,10 +1,12 @@
 import { randomBytes } from 'node:crypto'
+import { performance } from 'node:perf_hooks'
 import type { AskEffects, GivenAnswer, Question, Request } from '../asks.ts'
 import { linkLimits } from '../limits.ts'
 import type { Connection, Dialling, LinkState } from '../link.ts'
 import { Links } from '../links.ts'
 import type { Publication } from '../publisher.ts'
 import type { SubscriberEffects } from '../subscriber.ts'
+import { decodeRest, type LastWords, REST_TYPE } from './last-words.ts'
 import { LinkPort } from './link-port.ts'
 import { LinkSecrets, type LinkSecurity } from './secrets.ts'
 import type { SocketPipe } from './socket-pipe.ts'
@@ -50,8 +52,9 @@ export class LinkNode {
   private readonly links: Links
   private readonly sockets: LinkPort
   private readonly addresses = new Map<string, Address>()
-  private readonly pipes = new Set<SocketPipe>()
+  private readonly pipes = new Map<SocketPipe, Connection>()
   private timer: NodeJS.Timeout | undefined
+  private keyTimer: NodeJS.Timeout | undefined
   private isClosing = false
   private idle: () => void = () => undefined
 
@@ -83,6 +86,7 @@ export class LinkNode {
             node.attach(pipe, node.links.accepted(performance.now(), pipe)),
           )
           node.sockets.listenNear(options.host, node.port)
+          node.keyTimer = setInterval(() => node.checkKeys(), 1_000).unref()
           return node
         } catch (error) {
           failure = error
@@ -107,11 +111,9 @@ export class LinkNode {
     this.links.absent(performance.now(), name)
   }
 
-  /** Resolves with the number of peers that listen, once every connection took it. */
-  publish(topic: string, publication: Publication): Promise<number> {
-    return new Promise((resolve) =>
-      this.links.publish(performance.now(), topic, publication, resolve),
-    )
+  /** @param settled told how many peers listen, once every connection took it */
+  publish(topic: string, publication: Publication, settled: (receivers: number) => void): void {
+    this.links.publish(performance.now(), topic, publication, settled)
   }
 
   /** There is a link to that member, or nothing speaks against one. */
@@ -154,6 +156,7 @@ export class LinkNode {
   async close(withinMs: number): Promise<void> {
     this.links.leave(performance.now())
     this.isClosing = true
+    clearInterval(this.keyTimer)
     clearTimeout(this.timer)
     await new Promise<void>((resolve) => {
       this.idle = resolve
@@ -164,11 +167,15 @@ export class LinkNode {
     await this.sockets.close()
   }
 
-  /** The process ends now: what its sockets take at once still arrives, with a goodbye. */
-  leaveNow(): void {
-    // With the goodbye in the same piece: an encrypted socket takes a second one in a later turn.
+  /** The process ends now: says goodbye. Returns what another thread has to send by `sendLastWords`. */
+  leaveNow(): LastWords[] {
     this.links.leave(performance.now())
-    for (const pipe of this.pipes) pipe.flush()
+    return [...this.pipes].flatMap(([pipe, { peer }]) => {
+      const rest = pipe.finish()
+      const address = peer && this.addresses.get(peer.name)
+      if (rest === undefined || address === undefined) return []
+      return { ...rest, host: address.host, port: address.port, keyId: pipe.keyId }
+    })
   }
 
   private dial(dialling: Dialling): void {
@@ -186,9 +193,12 @@ export class LinkNode {
 
   private attach(pipe: SocketPipe, connection: Connection): void {
     const { links } = this
-    this.pipes.add(pipe)
+    this.pipes.set(pipe, connection)
     pipe.start({
-      frame: (bytes) => links.received(performance.now(), connection, bytes),
+      frame: (bytes) => {
+        if (bytes[0] === REST_TYPE) this.heardRest(pipe, bytes)
+        else links.received(performance.now(), connection, bytes)
+      },
       drained: () => links.drained(performance.now(), connection),
       closed: () => {
         this.pipes.delete(pipe)
@@ -198,18 +208,23 @@ export class LinkNode {
     })
   }
 
+  private heardRest(carrier: SocketPipe, frame: Uint8Array): void {
+    carrier.close()
+    const rest = decodeRest(frame)
+    if (rest !== undefined) for (const pipe of this.pipes.keys()) pipe.append(rest)
+  }
+
   /** A process that stood still reads its sockets before it judges who was silent. */
   private wakeAfter(delayMs: number): void {
     if (this.isClosing) return
     clearTimeout(this.timer)
-    this.timer = setTimeout(() => {
-      setImmediate(() => {
-        // Those of a key that was removed; members that have another one come back with it.
-        for (const pipe of this.pipes) if (!this.sockets.isGood(pipe.keyId)) pipe.close()
-        this.links.tick(performance.now())
-      })
-    }, delayMs)
-    this.timer.unref()
+    const tick = (): void => this.links.tick(performance.now())
+    this.timer = setTimeout(() => setImmediate(tick), delayMs).unref()
+  }
+
+  /** Closes the links of keys that were removed. Members that have another one come back with it. */
+  private checkKeys(): void {
+    for (const pipe of this.pipes.keys()) if (!this.sockets.isGood(pipe.keyId)) pipe.close()
   }
 }
 

@@ -1,8 +1,9 @@
-import type { Buffer } from 'node:buffer'
+import { Buffer } from 'node:buffer'
 import type { Socket } from 'node:net'
 import type { Pipe } from '../lanes.ts'
 import { linkLimits } from '../limits.ts'
 import { FrameSplitter } from './frame-splitter.ts'
+import { secretNameOf } from './tls.ts'
 
 export interface PipeHandler {
   /** One frame, without its length. Good until the next one only if it is copied. */
@@ -13,59 +14,121 @@ export interface PipeHandler {
   closed(): void
 }
 
+/** The end of what was written to a connection, to be brought to the peer in another way. */
+export interface Rest {
+  readonly connection: string
+  /** How many bytes come before it. */
+  readonly offset: number
+  readonly bytes: Uint8Array
+}
+
 /** A link's connection on a socket, encrypted or not. */
 export class SocketPipe implements Pipe {
   /** The key by which it was opened. */
   readonly keyId: string
   private readonly socket: Socket
-  private isCorked = false
+  private readonly name: string | undefined
+  private readonly splitter = new FrameSplitter(linkLimits.frameBytes)
+  private sentBytes = 0
+  private receivedBytes = 0
+  private rest: Rest | undefined
+  /** Frames that wait for the write before them. Bound: by who looks at `waitingBytes`. */
+  private queue: Uint8Array[] = []
+  private queuedBytes = 0
+  private isWriting = false
+  /** So much has waited that the handler wants to know when it has gone. */
+  private wasFull = false
+  private handler: PipeHandler | undefined
   /** The socket itself does not say so if a write has just failed. */
   private isClosing = false
 
   constructor(socket: Socket, keyId: string) {
     this.socket = socket
     this.keyId = keyId
+    this.name = secretNameOf(socket)
   }
 
   start(handler: PipeHandler): void {
     const { socket } = this
-    const splitter = new FrameSplitter(linkLimits.frameBytes)
     socket.setNoDelay(true)
     socket.setTimeout(0)
     socket.unref()
-    socket.on('data', (chunk: Buffer) => {
-      const fits = splitter.push(chunk, (frame) => {
-        // One that closes the link may have others behind it.
-        if (!socket.destroyed && !this.isClosing) handler.frame(frame)
-      })
-      if (!fits) socket.destroy()
-    })
-    socket.on('drain', () => handler.drained())
+    this.handler = handler
+    socket.on('data', this.read)
     socket.on('error', () => undefined)
     socket.on('close', () => handler.closed())
   }
 
   get waitingBytes(): number {
-    return this.socket.writableLength
+    return this.queuedBytes + this.socket.writableLength
   }
 
-  /** What is written in one turn goes to the system in one piece. */
+  /** A frame goes out at once. Those that follow before Node reports it as written go out together. */
   write(frame: Uint8Array): void {
-    const { socket } = this
-    if (socket.writableEnded || socket.destroyed) return
-    if (!this.isCorked) {
-      this.isCorked = true
-      socket.cork()
-      process.nextTick(() => this.flush())
-    }
-    socket.write(frame)
+    if (this.isClosing) return
+    if (this.isWriting) {
+      this.queue.push(frame)
+      this.queuedBytes += frame.length
+    } else this.send(frame)
+    this.wasFull ||= this.waitingBytes >= linkLimits.waitingBytes
   }
 
-  /** Hands over what was written in this turn. */
-  flush(): void {
-    if (!this.isCorked) return
-    this.isCorked = false
-    this.socket.uncork()
+  /** The process ends now. Sends what waits, or returns it if TLS would not take it in this turn. */
+  finish(): Rest | undefined {
+    if (this.name === undefined || this.queuedBytes === 0) {
+      this.flush()
+      return undefined
+    }
+    return { connection: this.name, offset: this.sentBytes, bytes: this.takeQueue() }
+  }
+
+  /** If it is the rest of this connection, it is read once all that comes before it was. */
+  append(rest: Rest): void {
+    if (rest.connection !== this.name || rest.bytes.length === 0) return
+    this.rest = rest
+    this.readRest()
+  }
+
+  private readonly read = (chunk: Buffer): void => {
+    this.receivedBytes += chunk.length
+    if (this.splitter.push(chunk, this.take)) this.readRest()
+    else this.socket.destroy()
+  }
+
+  private readRest(): void {
+    if (this.rest?.offset === this.receivedBytes) this.read(Buffer.from(this.rest.bytes))
+  }
+
+  private readonly take = (frame: Buffer): void => {
+    // One that closes the link may have others behind it.
+    if (!this.socket.destroyed && !this.isClosing) this.handler?.frame(frame)
+  }
+
+  private flush(): void {
+    if (this.queuedBytes > 0) this.send(this.takeQueue())
+  }
+
+  private takeQueue(): Uint8Array {
+    const { queue } = this
+    this.queue = []
+    this.queuedBytes = 0
+    return queue.length === 1 ? queue[0] : Buffer.concat(queue)
+  }
+
+  private send(bytes: Uint8Array): void {
+    this.isWriting = true
+    this.sentBytes += bytes.length
+    this.socket.write(bytes, this.written)
+  }
+
+  private readonly written = (error?: Error | null): void => {
+    if (error) return
+    this.isWriting = false
+    if (this.queuedBytes > 0) this.flush()
+    else if (this.wasFull) {
+      this.wasFull = false
+      this.handler?.drained()
+    }
   }
 
   /** What was written still goes out, if the peer reads it soon. */
@@ -73,6 +136,7 @@ export class SocketPipe implements Pipe {
     const { socket } = this
     if (socket.destroyed || this.isClosing) return
     this.isClosing = true
+    this.flush()
     socket.end()
     const giveUp = setTimeout(() => socket.destroy(), CLOSE_MS)
     giveUp.unref()

@@ -1,6 +1,7 @@
+import { Buffer } from 'node:buffer'
 import { constants } from 'node:crypto'
 import type { Socket } from 'node:net'
-import { connect, createServer, type TLSSocket } from 'node:tls'
+import { connect, createServer, TLSSocket } from 'node:tls'
 import type { LinkSecret } from './knock.ts'
 
 // TLS 1.3 with a pre-shared key: fresh keys for each link, and no certificates.
@@ -12,6 +13,14 @@ const options = {
   // By a session ticket somebody could come back whose key was removed.
   secureOptions: constants.SSL_OP_NO_TICKET,
 } as const
+
+/** A name for the connection that only its two ends know. Undefined: it is not encrypted, or closed. */
+export function secretNameOf(socket: Socket): string | undefined {
+  if (!(socket instanceof TLSSocket) || socket.destroyed) return undefined
+  return socket
+    .exportKeyingMaterial(16, 'EXPERIMENTAL hearsay link', Buffer.alloc(0))
+    .toString('hex')
+}
 
 /** Encrypts a connection of ours. The callback gets undefined when the peer does not have the key. */
 export function encryptOutgoing(

@@ -1,0 +1,37 @@
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { ByteReader, ByteWriter } from '../../src/wire/bytes.ts'
+
+const piece = fc.record({
+  text: fc.oneof(fc.string({ maxLength: 200, size: 'max' }), fc.string({ unit: 'binary' })),
+  uint: fc.maxSafeNat(),
+  double: fc.double(),
+  bytes: fc.uint8Array({ maxLength: 300, size: 'max' }),
+})
+
+it('pieces of one writer are read as they were written, whatever it wrote after them', () => {
+  fc.assert(
+    fc.property(fc.nat(1_000), fc.array(piece), (capacity, pieces) => {
+      const writer = new ByteWriter(capacity)
+      const taken = pieces.map(({ text, uint, double, bytes }) =>
+        writer.text(text).uint(uint).double(double).raw(bytes).take(),
+      )
+      const read = taken.map((bytes) => {
+        const reader = new ByteReader(bytes)
+        return {
+          text: reader.text(1_000),
+          uint: reader.uint(),
+          double: reader.double(),
+          bytes: Uint8Array.from(reader.rest()),
+        }
+      })
+      expect(read).toEqual(pieces)
+    }),
+  )
+})
+
+it('a small piece does not keep the memory of a large one before it', () => {
+  const writer = new ByteWriter(64)
+  writer.raw(new Uint8Array(10_000)).byte(1).take()
+  expect(writer.byte(2).take().buffer.byteLength).toBe(64)
+})

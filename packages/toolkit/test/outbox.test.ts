@@ -1,0 +1,58 @@
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { KeepAlive } from '../src/keep-alive.ts'
+import { Outbox } from '../src/outbox.ts'
+import { decodeValues } from '../src/values.ts'
+
+/** Two others and this process listen. */
+function open(heard: (value: unknown) => void = () => undefined) {
+  const theirs: unknown[] = []
+  const ours: unknown[] = []
+  const outbox = new Outbox(
+    {
+      send: (_topic, publication, settled) => {
+        theirs.push(...(decodeValues(publication) ?? []))
+        settled(2)
+      },
+      deliver: (_topic, publication) => {
+        for (const value of decodeValues(publication) ?? []) {
+          ours.push(value)
+          heard(value)
+        }
+        return true
+      },
+    },
+    new KeepAlive(),
+  )
+  return { outbox, theirs, ours }
+}
+
+it('the first message of a turn goes to the others at once', () => {
+  const { outbox, theirs } = open()
+  for (const value of [1, 2]) void outbox.add('t', value, true)
+  expect(theirs).toEqual([1])
+})
+
+it('messages of any form and size keep their order, and reach this process in a later turn', async () => {
+  const value = fc.oneof(fc.nat(), fc.bigInt(), fc.uint8Array(), fc.constant('x'.repeat(20_000)))
+  await fc.assert(
+    fc.asyncProperty(fc.array(fc.record({ value, self: fc.boolean() })), async (messages) => {
+      const { outbox, theirs, ours } = open()
+      const published = messages.map((each) => outbox.add('t', each.value, each.self))
+      expect(ours).toEqual([])
+      expect(await Promise.all(published)).toEqual(
+        messages.map(({ self }) => ({ receivers: self ? 3 : 2 })),
+      )
+      expect(theirs).toEqual(messages.map((each) => each.value))
+      expect(ours).toEqual(messages.filter(({ self }) => self).map((each) => each.value))
+    }),
+  )
+})
+
+it('what a listener publishes comes after the message that it heard', async () => {
+  const { outbox, theirs } = open((value) => {
+    if (value === 1n) void outbox.add('t', 2n, true)
+  })
+  await outbox.add('t', 1n, true)
+  expect(theirs).toEqual([1n, 2n])
+})
