@@ -55,14 +55,18 @@ export class Statuses {
 
   heard(peer: Peer, status: MessageOf<'status'>): void {
     const { at, peers, clock, state } = this.core
-    if (status.question > 0) this.tell(peer, false, status.question)
+    const isSame = status.sum === state.tree.total
+    // Only an answer is sure to be recent. Others may have waited for a process that had our name.
+    const isUnsure = isSame && !peer.isCaughtUpWith && status.answerTo === 0
+    if (status.question > 0 || isUnsure) this.tell(peer, isUnsure, status.question)
+    if (isUnsure) return
     const delayMs = at.now - (status.answerTo - 1)
     if (status.answerTo > 0 && delayMs >= 0 && delayMs <= MOST_CLOCK_DELAY_MS) {
       peer.clockLead = status.clockMs + delayMs / 2 - at.now
       const leads = peers.speakers.map(({ clockLead }) => clockLead)
       clock.compare(leads.filter((lead) => lead !== undefined))
     }
-    if (status.sum === state.tree.total) {
+    if (isSame) {
       peer.differences = 0
       peer.isCaughtUpWith = true
       peer.pauseMs = 0

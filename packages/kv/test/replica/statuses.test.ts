@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest'
+import { ReplicaDriver } from '../../src/replica-driver.ts'
+import { defaultKvSettings } from '../../src/settings.ts'
+
+/** A replica whose messages wait until the test delivers them. */
+async function start(name: string, other: string) {
+  const driver = await ReplicaDriver.open(defaultKvSettings, undefined)
+  const sent: Uint8Array[] = []
+  driver.start(name, (_member, message) => Promise.resolve(sent.push(message)))
+  driver.present(other)
+  return {
+    sent,
+    hear: (messages: Uint8Array[]) => {
+      for (const message of messages.splice(0)) driver.heard(other, message)
+    },
+    isCaughtUp: () => driver.replica.peers.get(other)?.isCaughtUpWith,
+    [Symbol.asyncDispose]: () => driver.close(),
+  }
+}
+
+it('a new replica believes that it has everything only after an answer to its own question', async () => {
+  // What a says now may wait for seconds, while b restarts and a gets entries.
+  await using a = await start('a', 'b')
+  await using b = await start('b', 'a')
+  b.sent.length = 0
+  b.hear(a.sent)
+  expect(b.isCaughtUp()).toBe(false)
+  a.hear(b.sent)
+  b.hear(a.sent)
+  expect([a.isCaughtUp(), b.isCaughtUp(), a.sent, b.sent]).toEqual([true, true, [], []])
+})
