@@ -163,7 +163,7 @@ async function play() {
     publish(text) {
       const from = nowUs()
       const data = Buffer.from(JSON.stringify([text]))
-      void nodes[0].publish('news', { count: 1, form: 0, data })
+      nodes[0].publish('news', { count: 1, form: 0, data }, () => undefined)
       return from
     },
     state() {

@@ -10,6 +10,8 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const results = `${root}.cache/bench`
 const all = [
   'toolkit',
+  'map',
+  'presence',
   'growth',
   'large-value',
   'socket.io',

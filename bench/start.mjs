@@ -12,7 +12,8 @@ const clock = (work) => `
   const [at, cpu] = [performance.now(), process.cpuUsage()]
   ${work}
   const { user, system } = process.cpuUsage(cpu)
-  console.log(JSON.stringify({ ms: performance.now() - at, cpuMs: (user + system) / 1000 }))
+  const ms = performance.now() - at
+  console.log(JSON.stringify({ ms, cpuMs: (user + system) / 1000, bytes: process.memoryUsage.rss() }))
   process.exit()`
 const join = (thread) => `const { joinCluster } = await import('hearsay')
   await joinCluster({ app: 'bench', join: [], logger: false, thread: ${thread} })`
@@ -38,9 +39,15 @@ const rows = [...results].map(([name, all]) => {
   const figures = {
     ms: median(all.map(({ ms }) => ms)),
     cpuMs: median(all.map(({ cpuMs }) => cpuMs)),
+    megabytes: median(all.map(({ bytes }) => bytes)) / 1_000_000,
   }
   report.keep(name, figures)
-  return [name, `${figures.ms.toFixed(1)} ms`, `${figures.cpuMs.toFixed(1)} ms`]
+  return [
+    name,
+    `${figures.ms.toFixed(1)} ms`,
+    `${figures.cpuMs.toFixed(1)} ms`,
+    `${figures.megabytes.toFixed(0)} MB`,
+  ]
 })
-report.table(['', 'takes', 'CPU'], rows)
+report.table(['', 'takes', 'CPU', 'resident'], rows)
 report.finish()

@@ -2,8 +2,7 @@
 // publisher and three subscribers as processes of their own; then questions, and a limiter.
 //   node bench/toolkit.mjs
 // Installs Debian's redis-server if it may, builds nats-server with Go, and gets the clients from npm.
-import { execFileSync, fork, spawn } from 'node:child_process'
-import { once } from 'node:events'
+import { execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { freePort } from '../interop/suite/harness/program.mjs'
 import { find, install } from '../scripts/debian.mjs'
 import { cpuMs } from './support/agents.mjs'
+import { cpuOf, startChild } from './support/child.mjs'
 import { installPeers } from './support/peers.mjs'
 import { median, Report, ratio, readFlags, summary, whole } from './support/report.mjs'
 
@@ -19,6 +19,8 @@ const NATS = 'github.com/nats-io/nats-server/v2@v2.10.29'
 const SUBSCRIBERS = 3
 /** Requests that a busy web server handles at a time, each with its take. */
 const AT_ONCE = 50
+/** Contenders take turns this often within a later measurement, so that noise hits all alike. */
+const SLICES = 10
 const KEY = Buffer.alloc(32, 7).toString('base64')
 
 const flags = readFlags('The toolkit beside Redis and NATS', {
@@ -27,6 +29,7 @@ const flags = readFlags('The toolkit beside Redis and NATS', {
   window: [1_000, 'messages under way'],
   trickle: [3_000, 'messages one by one, some 900 a second'],
   asks: [5_000, 'questions, one at a time'],
+  later: [50_000, 'single messages, and takes, before they are measured again'],
   turns: [5, 'turns'],
 })
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -41,20 +44,19 @@ const contenders = {
   'hearsay with a key': { kind: 'hearsay', env: { HEARSAY_KEY: KEY } },
   Redis: { kind: 'redis', server: await startServer(find('redis-server'), redisFlags) },
   NATS: { kind: 'nats', server: await startServer(join(cache, 'nats-server'), natsFlags) },
+  'hearsay, no thread': { kind: 'hearsay', env: { HEARSAY_THREAD: 'false' } },
 }
+const LATER = ['hearsay', 'hearsay with a key', 'Redis']
 const report = new Report('The toolkit beside Redis and NATS', flags, {
   processes: `one publisher and ${SUBSCRIBERS} subscribers in plain Node, on 127.0.0.1`,
   servers: 'Redis 7 without persistence; NATS without JetStream; one process each',
   burst: `${whole(flags.messages)} messages of ${flags.bytes} bytes, ${whole(flags.window)} under way`,
+  later: `the same processes after ${whole(flags.later)} more single messages and takes`,
   figures: `medians of ${flags.turns} turns, each contender once in each turn`,
 })
 const results = Object.fromEntries(Object.keys(contenders).map((name) => [name, []]))
 try {
-  for (let turn = 0; turn < flags.turns; turn++) {
-    for (const [name, contender] of Object.entries(contenders)) {
-      results[name].push(await measure(contender))
-    }
-  }
+  for (let turn = 0; turn < flags.turns; turn++) await takeTurn()
 } finally {
   for (const { server } of Object.values(contenders)) server?.child.kill()
   rmSync(folder, { recursive: true, force: true })
@@ -62,59 +64,107 @@ try {
 tell()
 report.finish()
 
-async function measure({ kind, env, server }) {
-  const clients = []
+async function takeTurn() {
+  const groups = Object.entries(contenders).map(([name, each]) => ({
+    ...each,
+    name,
+    clients: [],
+    result: {},
+  }))
   try {
-    let where = server === undefined ? '' : `${server.port}`
-    for (let index = 0; index <= SUBSCRIBERS; index++) {
-      const client = await startClient(kind, where, env)
-      where ||= client.about.address
-      clients.push(client)
+    for (const group of groups) {
+      await start(group)
+      await measureBurst(group)
+      await measureSingles(group)
+      results[group.name].push(group.result)
     }
-    const [publisher, ...subscribers] = clients
-    for (const each of subscribers) await each.call('subscribe')
-    // Connections are made and the code is compiled before anything counts.
-    await burst(publisher, subscribers, 20_000)
-    const serverCpu = server?.cpu() ?? 0
-    const cpu = await cpuOf(clients)
-    const seconds = await burst(publisher, subscribers, flags.messages)
-    const result = {
-      perSecond: flags.messages / seconds,
-      cpu: (await cpuOf(clients)) - cpu,
-      serverCpu: (server?.cpu() ?? 0) - serverCpu,
-    }
-    const trickled = await expectAll(subscribers, flags.trickle)
-    await publisher.call('trickle', { count: flags.trickle, text: 'x'.repeat(flags.bytes) })
-    await trickled.all
-    const delays = (await Promise.all(subscribers.map((each) => each.call('delays')))).flat()
-    result.delayUs = median(delays)
-    result.delayUs99 = percentile(delays, 0.99)
-    const member = subscribers[0].about.name
-    // Node compiles what runs often, in three steps. What counts is how fast it is then.
-    await publisher.call('ask', { count: flags.asks, member })
-    result.askUs = median(await publisher.call('ask', { count: flags.asks, member }))
-    if (kind !== 'nats') {
-      await publisher.call('take', { count: flags.asks, clients: 100 })
-      const spent = async () => (await cpuOf(clients)) + (server?.cpu() ?? 0)
-      const take = async (count, atOnce) => {
-        const before = await spent()
-        const taken = await publisher.call('take', { count, clients: 10_000, atOnce })
-        return [median(taken), (((await spent()) - before) * 1_000_000) / count]
-      }
-      ;[result.takeUs, result.takeCpuUs] = await take(flags.asks, 1)
-      ;[result.busyTakeUs, result.busyTakeCpuUs] = await take(flags.asks * 10, AT_ONCE)
-    }
-    return result
+    await measureLater(groups.filter(({ name }) => LATER.includes(name)))
   } finally {
-    await Promise.all(clients.map((each) => each.end()))
+    await Promise.all(groups.flatMap(({ clients }) => clients.map((each) => each.end())))
   }
 }
 
+async function start({ kind, env, server, clients }) {
+  let where = server === undefined ? '' : `${server.port}`
+  for (let index = 0; index <= SUBSCRIBERS; index++) {
+    const client = await startChild(join(root, 'bench/peers/client.mjs'), [kind, where, cache], env)
+    where ||= client.about.address
+    clients.push(client)
+  }
+  for (const each of clients.slice(1)) await each.call('subscribe')
+}
+
+async function measureBurst({ clients, server, result }) {
+  // Connections are made and the code is compiled before anything counts.
+  await burst(clients, 20_000)
+  const serverCpu = server?.cpu() ?? 0
+  const cpu = await cpuOf(clients)
+  result.perSecond = flags.messages / (await burst(clients, flags.messages))
+  result.cpu = (await cpuOf(clients)) - cpu
+  result.serverCpu = (server?.cpu() ?? 0) - serverCpu
+}
+
+async function measureSingles(group) {
+  const { kind, clients, result } = group
+  const [first, second] = clients
+  const delays = await trickle(group, flags.trickle)
+  result.delayUs = median(delays)
+  result.delayUs99 = percentile(delays, 0.99)
+  const questions = { count: flags.asks, member: second.about.name }
+  await first.call('ask', questions)
+  result.askUs = median(await first.call('ask', questions))
+  if (kind === 'nats') return
+  await first.call('take', { count: flags.asks, clients: 100 })
+  await inSlices([group], 'take', flags.asks, 1, take)
+  await inSlices([group], 'busyTake', flags.asks * 10, 1, (...given) => take(...given, AT_ONCE))
+}
+
+/** Node takes tens of thousands of calls to compile a path, in each process that it runs through. */
+async function measureLater(groups) {
+  for (const group of groups) {
+    await burst(group.clients, flags.later, 1)
+    await take(group, flags.later)
+    await trickle(group, flags.trickle)
+  }
+  await inSlices(groups, 'laterDelay', flags.trickle, SLICES, trickle)
+  await inSlices(groups, 'laterTake', flags.asks * 10, SLICES, take)
+}
+
+/** Notes the median time of so many calls, and the CPU for each. */
+async function inSlices(groups, name, count, slices, run) {
+  const spent = async ({ clients, server }) => (await cpuOf(clients)) + (server?.cpu() ?? 0)
+  const sums = groups.map((group) => ({ group, times: [], cpu: 0 }))
+  for (let slice = 0; slice < slices; slice++) {
+    for (const sum of sums) {
+      const before = await spent(sum.group)
+      sum.times.push(await run(sum.group, Math.ceil(count / slices)))
+      sum.cpu += (await spent(sum.group)) - before
+    }
+  }
+  for (const { group, times, cpu } of sums) {
+    group.result[`${name}CpuUs`] = (cpu * 1_000_000) / count
+    group.result[`${name}Us`] = median(times.flat())
+  }
+}
+
+/** Microseconds of each. */
+function take({ clients: [first] }, count, atOnce = 1) {
+  return first.call('take', { count, clients: 10_000, atOnce })
+}
+
+/** Microseconds of each message to each subscriber. */
+async function trickle({ clients: [publisher, ...subscribers] }, count) {
+  const arrived = await expectAll(subscribers, count)
+  await publisher.call('trickle', { count, text: 'x'.repeat(flags.bytes) })
+  await arrived.all
+  return (await Promise.all(subscribers.map((each) => each.call('delays')))).flat()
+}
+
 /** Seconds from the first message until the last subscriber has the last one. */
-async function burst(publisher, subscribers, count) {
+async function burst([publisher, ...subscribers], count, window = flags.window) {
   const arrived = await expectAll(subscribers, count)
   const text = 'x'.repeat(flags.bytes)
-  const from = await publisher.call('publish', { count, window: flags.window, text })
+  const from = await publisher.call('publish', { count, window, text })
   return (Math.max(...(await arrived.all).map(({ at }) => at)) - from) / 1_000_000
 }
 
@@ -125,42 +175,10 @@ async function expectAll(subscribers, count) {
   return { all }
 }
 
-async function cpuOf(clients) {
-  const all = await Promise.all(clients.map((each) => each.call('cpu')))
-  return all.reduce((sum, each) => sum + each)
-}
-
-async function startClient(kind, where, env) {
-  const child = fork(join(root, 'bench/peers/client.mjs'), [kind, where, cache], {
-    env: { ...process.env, ...env },
-  })
-  const waiting = new Map()
-  child.on('message', (message) => waiting.get(message.op)?.resolve(message))
-  child.once('exit', (code) => {
-    const error = new Error(`a client of ${kind} ended (${code})`)
-    for (const { reject } of waiting.values()) reject(error)
-  })
-  const next = (op) => new Promise((resolve, reject) => waiting.set(op, { resolve, reject }))
-  const ended = once(child, 'exit')
-  return {
-    about: (await next('ready')).result,
-    next,
-    call: async (op, given = {}) => {
-      const answer = next(op)
-      child.send({ op, ...given })
-      return (await answer).result
-    },
-    end: async () => {
-      if (child.connected) child.send({ op: 'end' })
-      await ended
-    },
-  }
-}
-
 function tell() {
   const column = (key) =>
     Object.values(results).map((turns) => median(turns.map((each) => each[key])))
-  const [ours, withKey, redis, nats] = column('perSecond')
+  const [ours, withKey, redis, nats, noThread] = column('perSecond')
   report.table(
     ['', 'messages/s to each', 'CPU-s of four', 'and of the server', 'p50 ms', 'p99 ms'],
     Object.keys(results).map((name, index) => [
@@ -187,16 +205,31 @@ function tell() {
           ]),
     ]),
   )
+  report.table(
+    ['later', 'p50 ms', 'one take, ms', 'its CPU, us'],
+    LATER.map((name, index) => [
+      name,
+      (column('laterDelayUs')[index] / 1_000).toFixed(3),
+      (column('laterTakeUs')[index] / 1_000).toFixed(3),
+      column('laterTakeCpuUs')[index].toFixed(0),
+    ]),
+  )
+  const besideRedis = (key) =>
+    median(results.Redis.map((turn, index) => turn[key] / results.hearsay[index][key]))
   const verdicts = [
     ['a burst beside Redis (3x)', ours / redis, 3],
     ['a burst beside NATS (1.5x)', ours / nats, 1.5],
     ['a burst with a key beside Redis without (2x)', withKey / redis, 2],
-    ['p50 of Redis beside ours (2x)', column('delayUs')[2] / column('delayUs')[0], 2],
-    ['GET at Redis beside a question (1x)', column('askUs')[2] / column('askUs')[0], 1],
-    ['a take at Redis beside ours (1x)', column('takeUs')[2] / column('takeUs')[0], 1],
-    ['its CPU (2x)', column('takeCpuUs')[2] / column('takeCpuUs')[0], 2],
-    [`one of ${AT_ONCE} at once (1x)`, column('busyTakeUs')[2] / column('busyTakeUs')[0], 1],
-    ['its CPU (2x)', column('busyTakeCpuUs')[2] / column('busyTakeCpuUs')[0], 2],
+    ['a burst beside one without the thread (0.8x)', ours / noThread, 0.8],
+    ['p50 of Redis beside ours (2x)', besideRedis('delayUs'), 2],
+    ['  later (2x)', besideRedis('laterDelayUs'), 2],
+    ['GET at Redis beside a question (1x)', besideRedis('askUs'), 1],
+    ['a take at Redis beside ours (1x)', besideRedis('takeUs'), 1],
+    ['  later (1x)', besideRedis('laterTakeUs'), 1],
+    ['its CPU (2x)', besideRedis('takeCpuUs'), 2],
+    ['  later (2x)', besideRedis('laterTakeCpuUs'), 2],
+    [`one of ${AT_ONCE} at once (1x)`, besideRedis('busyTakeUs'), 1],
+    ['its CPU (2x)', besideRedis('busyTakeCpuUs'), 2],
   ]
   for (const [what, value, target] of verdicts) {
     report.say(`  ${what}: ${ratio(value)}, ${value >= target ? 'reached' : 'missed'}`)

@@ -2,6 +2,7 @@
 // what its parent says. All of them do the same through `drivers`.
 import { createRequire } from 'node:module'
 import { pathToFileURL } from 'node:url'
+import { serve } from '../support/child.mjs'
 
 const [kind, where, modules] = process.argv.slice(2)
 const require = createRequire(`${modules}/`)
@@ -130,15 +131,6 @@ const operations = {
     await Promise.all(Array.from({ length: atOnce }, next))
     return taken
   },
-  cpu() {
-    const { user, system } = process.cpuUsage()
-    return (user + system) / 1_000_000
-  },
-  end: () => process.exit(),
 }
 
-process.on('message', async ({ op, ...given }) => {
-  process.send({ op, result: await operations[op](given) })
-})
-process.on('disconnect', () => process.exit())
-process.send({ op: 'ready', result: { address: driver.address, name: driver.name } })
+serve(operations, { address: driver.address, name: driver.name })
