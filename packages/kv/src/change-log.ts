@@ -55,10 +55,12 @@ export class ChangeLog {
 
   append(happened: Happened): KeyChange {
     const number = this.end
-    const change = { ...happened, cursor: this.cursor(number + 1) } as KeyChange
+    // With a spread, Node 20 makes a new hidden class for each of these.
+    const change = Object.assign({}, happened, { cursor: this.cursor(number + 1) })
     this.changes.set(number, change)
     this.bytes += bytesOf(change)
     while (this.isOverfull) this.dropFirst()
+    if (this.waiting.size === 0) return change
     // A watcher that this change does not concern waits again at once.
     const woken = [...this.waiting]
     this.waiting.clear()

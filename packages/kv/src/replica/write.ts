@@ -92,7 +92,9 @@ export class Write implements WriteFields {
 
 /** The version that users see. Sorted as text, versions have the same order as the writes. */
 export function versionText({ stamp, origin }: Write): string {
-  return `${hex(stamp.ms, 12)}-${hex(stamp.counter, 4)}-${origin.id}`
+  // In halves, since Node is slow to print numbers above 32 bits.
+  const ms = hex(Math.floor(stamp.ms / 2 ** 24), 6) + hex(stamp.ms & 0xffffff, 6)
+  return `${ms}-${hex(stamp.counter, 4)}-${origin.id}`
 }
 
 function hex(value: number, digits: number): string {
