@@ -41,6 +41,7 @@ export class Outbox {
   private readonly collecting = new Map<string, Batch>()
   /** What went to the others in this turn. */
   private sent: { readonly batch: Batch; readonly publication: Publication }[] = []
+  private isEnding = false
 
   constructor(road: OutboxRoad, keepAlive: KeepAlive) {
     this.road = road
@@ -59,7 +60,7 @@ export class Outbox {
     const { text } = encoded
     // No character takes more than three bytes.
     if (text.length * 3 > linkLimits.publicationBytes) checkSize(Buffer.byteLength(text))
-    if (this.sent.length === 0) return this.send(this.begin(topic, self, text))
+    if (this.sent.length === 0 || this.isEnding) return this.send(this.begin(topic, self, text))
     let batch = this.collecting.get(topic)
     if (batch?.self === self) {
       batch.text += `,${text}`
@@ -73,8 +74,14 @@ export class Outbox {
     return batch.published
   }
 
+  /** There may be no other turn: sends what waits, and at once what listeners publish because of it. */
+  end(): void {
+    this.isEnding = true
+    this.flush()
+  }
+
   /** Ends the turn. */
-  readonly flush = (): void => {
+  private readonly flush = (): void => {
     for (const topic of this.collecting.keys()) this.close(topic)
     const { sent } = this
     this.sent = []

@@ -229,13 +229,15 @@ export class Requests {
     const asker = new Asker(name)
     let isAnswered = false
     const late = (): void => {
-      if (isAnswered) return
+      if (isAnswered || asker.isGone) return
       asker.abort()
       answered({ outcome: 'late', isUnsent: false })
     }
     // If this thread was blocked, what the handler waits for may have come already.
     const timer = setTimeout(() => setImmediate(late), question.timeoutMs)
-    void Promise.resolve(this.run(question, asker)).then((answer) => {
+    // Not within the call, as at any other member.
+    const running = Promise.resolve().then(() => this.run(question, asker))
+    void running.then((answer) => {
       isAnswered = true
       clearTimeout(timer)
       if (!asker.isGone) answered(answer)
@@ -266,7 +268,11 @@ function returned(result: unknown): GivenAnswer {
 }
 
 function threw(error: unknown): GivenAnswer {
-  return { outcome: 'threw', ...encodeOne(described(error)) }
+  try {
+    return { outcome: 'threw', ...encodeOne(described(error)) }
+  } catch {
+    return threw('It threw something that cannot be shown as text.')
+  }
 }
 
 /**

@@ -145,7 +145,7 @@ export class Road {
     const until = performance.now() + withinMs
     this.isLeaving = true
     this.settings.neighbours?.leave()
-    this.outbox.flush()
+    this.outbox.end()
     await this.links?.close(withinMs / 2).catch(() => undefined)
     await this.membership.leave(until - performance.now())
   }
@@ -154,7 +154,7 @@ export class Road {
   leaveNow(withinMs: number): void {
     if (this.isLeaving) return
     this.settings.neighbours?.leave()
-    this.outbox.flush()
+    this.outbox.end()
     this.membership.leaveNow(withinMs, this.links?.leaveNow() ?? [])
   }
 

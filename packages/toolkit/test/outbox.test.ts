@@ -56,3 +56,12 @@ it('what a listener publishes comes after the message that it heard', async () =
   await outbox.add('t', 1n, true)
   expect(theirs).toEqual([1n, 2n])
 })
+
+it('what listeners publish while the process exits goes to the others', () => {
+  const { outbox, theirs } = open((value) => {
+    if (value === 0) for (const next of [1, 2, 3]) void outbox.add('t', next, true)
+  })
+  void outbox.add('t', 0, true)
+  outbox.end()
+  expect(theirs).toEqual([0, 1, 2, 3])
+})

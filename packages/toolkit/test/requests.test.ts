@@ -1,5 +1,5 @@
 import { type Answer, LONGEST_TIMEOUT_MS, type Request } from '@hearsay/memberlist/internal'
-import { describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { KeepAlive } from '../src/keep-alive.ts'
 import { Requests } from '../src/requests.ts'
 import { encodeOne } from '../src/values.ts'
@@ -59,4 +59,49 @@ it('a process that ends does not wait for a handler that never answers once its 
   request.cancelled?.()
   await settled
   await requests.settled(LONGEST_TIMEOUT_MS)
+})
+
+describe('a question to this process', () => {
+  afterEach(() => {
+    vi.useRealTimers()
+  })
+
+  function askOurselves(handler: () => unknown, options = {}, keepAlive = new KeepAlive()) {
+    const requests: Requests = new Requests(
+      {
+        ask: (...given) => requests.askOurselves(...given),
+        answer: () => undefined,
+        owns: () => true,
+      },
+      keepAlive,
+    )
+    requests.handle('h', handler)
+    return requests.ask({ target: () => 'a', key: undefined, name: 'h', data: 1 }, options)
+  }
+
+  it('rejects when its handler throws something that has no text', async () => {
+    const asked = askOurselves(() => {
+      throw Object.create(null)
+    })
+    await expect(asked).rejects.toMatchObject({ code: 'ERR_HANDLER' })
+  })
+
+  it('may be given up by its own handler', async () => {
+    const controller = new AbortController()
+    const asked = askOurselves(() => controller.abort(), { signal: controller.signal })
+    await expect(asked).rejects.toMatchObject({ code: 'ERR_ABORTED' })
+  })
+
+  it('ends once when it is given up just as its time is over', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    const [controller, keepAlive] = [new AbortController(), new KeepAlive()]
+    const finished = vi.spyOn(keepAlive, 'finished')
+    const options = { signal: controller.signal, timeoutMs: 10 }
+    const asked = askOurselves(() => new Promise(() => undefined), options, keepAlive)
+    vi.advanceTimersByTime(10)
+    controller.abort()
+    await expect(asked).rejects.toMatchObject({ code: 'ERR_ABORTED' })
+    await new Promise((resolve) => setImmediate(resolve))
+    expect(finished).toHaveBeenCalledOnce()
+  })
 })

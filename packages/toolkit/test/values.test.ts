@@ -21,7 +21,7 @@ function travel(...values: readonly unknown[]): unknown[][] {
   const sent: Publication[] = []
   const outbox = collecting(sent)
   for (const value of values) void outbox.add('t', value, true)
-  outbox.flush()
+  outbox.end()
   return sent.map((each) => decodeValues(each) ?? [])
 }
 
@@ -88,7 +88,7 @@ describe('a value', () => {
     expect(() => outbox.add('t', wrong, true)).toThrow(
       expect.objectContaining({ code: 'ERR_DATA', message }),
     )
-    outbox.flush()
+    outbox.end()
     expect(sent).toEqual([])
   })
 

@@ -134,6 +134,11 @@ export class Lanes {
     return this.topics.waitingBytes > 0
   }
 
+  /** In all lanes, and in the socket. */
+  get unsentBytes(): number {
+    return this.topics.waitingBytes + this.waitingBytes + this.pipe.waitingBytes
+  }
+
   /** Beside topics, whose log has a bound of its own. */
   get waitingBytes(): number {
     return this.others.reduce((sum, lane) => sum + lane.waitingBytes, 0)

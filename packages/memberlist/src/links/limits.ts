@@ -5,7 +5,7 @@ export const linkLimits = {
   logMs: 30_000,
   /** Messages of one turn of the event loop go in one frame, up to about this size. */
   runBytes: 32 * 1024,
-  /** With more than this waiting in its socket, a peer gets nothing more out of the log. */
+  /** With more than this waiting in its socket, a peer gets no more of the log until a write ends. */
   waitingBytes: 256 * 1024,
   /** One publication of ours; more is refused with ERR_TOO_LARGE. */
   publicationBytes: 1024 * 1024,

@@ -186,7 +186,7 @@ export class Links {
       if (link === undefined) return []
       const openMs = Math.round(now - link.openedAt)
       const roundTripMs = Math.round(link.roundTripMs)
-      return { member, openMs, roundTripMs, waitingBytes: link.connection.pipe.waitingBytes }
+      return { member, openMs, roundTripMs, waitingBytes: link.lanes.unsentBytes }
     })
   }
 
@@ -232,9 +232,10 @@ export class Links {
     this.connector.closed(now, connection)
   }
 
-  /** Its socket has taken what waited. */
-  drained(now: number, { peer }: Connection): void {
-    if (peer?.link !== undefined) this.pump(now, peer.link)
+  /** Its socket takes the next write. Topics get a share of it, however many questions wait. */
+  drained(now: number, connection: Connection): void {
+    const link = openLink(connection)
+    if (link !== undefined) this.pump(now, link, connection.pipe.waitingBytes)
     this.settle(now)
   }
 
@@ -353,8 +354,8 @@ export class Links {
     this.asks.lost(peer)
   }
 
-  private pump(now: number, link: Link): void {
-    this.publisher.pump(now, link)
+  private pump(now: number, link: Link, besideBytes = 0): void {
+    this.publisher.pump(now, link, besideBytes)
     if (!this.connector.isLeaving || link.saidBye) return
     // Before it has said what it listens to, nobody knows what it needs.
     const hasAll = link.hasListened && link.hasAll && link.place === this.publisher.log.end

@@ -70,11 +70,14 @@ export class Publisher {
     listener.topic.listeners.delete(link)
   }
 
-  /** Sends what the peer needs, as far as its socket takes it. */
-  pump(now: number, link: Link): void {
+  /**
+   * Sends what the peer needs, as far as its socket takes it.
+   * @param besideBytes so much of what waits there does not count
+   */
+  pump(now: number, link: Link, besideBytes: number): void {
     const { log } = this
     const { pipe } = link.connection
-    const { waitingBytes } = this.limits
+    const waitingBytes = this.limits.waitingBytes + besideBytes
     while (link.place < log.end && !link.lanes.isBehind && pipe.waitingBytes < waitingBytes) {
       if (link.place < log.start) {
         this.tellLost(now, link)

@@ -31,18 +31,24 @@ export class Receipts {
   /** When to look again if nothing else happens, in ms; undefined: nobody waits. */
   settle(now: number): number | undefined {
     const { waiting } = this
-    while (waiting.length > 0) {
-      const { entry, settled } = waiting[0]
-      const leftMs = entry.publishedAt + this.limits.holdUpMs - now
-      for (const peer of this.peers.values()) {
-        if (!peer.isPresent || hasTaken(peer, entry) || this.isExcused(now, peer)) continue
-        if (leftMs > 0) return Math.max(1, leftMs)
-        peer.excusedAt = now
-      }
-      waiting.shift()
+    let done = 0
+    for (const { entry, settled } of waiting) {
+      if (this.isHeldUp(now, entry)) break
+      done++
       settled(receivers(entry))
     }
-    return undefined
+    waiting.splice(0, done)
+    if (waiting.length === 0) return undefined
+    return Math.max(1, waiting[0].entry.publishedAt + this.limits.holdUpMs - now)
+  }
+
+  private isHeldUp(now: number, entry: LogEntry): boolean {
+    for (const peer of this.peers.values()) {
+      if (!peer.isPresent || hasTaken(peer, entry) || this.isExcused(now, peer)) continue
+      if (now - entry.publishedAt < this.limits.holdUpMs) return true
+      peer.excusedAt = now
+    }
+    return false
   }
 
   /** Of a peer that is behind: for as long as it has been again and again since it held us up. */

@@ -101,6 +101,37 @@ describe('links on real sockets', () => {
     expect(b.heard).toHaveLength(3)
   })
 
+  it('count a large message as waiting until its last part has gone', async () => {
+    const [a, b] = await cluster('a', 'b')
+    b.node.subscribe('t')
+    a.publish('t', 'first')
+    await b.hears(1)
+    a.publish('t', 'x'.repeat(900_000))
+    expect(a.node.states[0].waitingBytes).toBeGreaterThan(900_000)
+  })
+
+  it('bring messages while questions keep the socket full', async () => {
+    const [a, b] = await cluster('a', 'b')
+    b.node.subscribe('t')
+    a.publish('t', 'first')
+    await b.hears(1)
+    const data = new Uint8Array(60_000)
+    const question = {
+      handler: 'h',
+      key: undefined,
+      timeoutMs: 60_000,
+      form: 1,
+      data,
+      answered: () => undefined,
+    }
+    for (let turn = 0; turn < 100 && b.heard.length < 2; turn++) {
+      for (let count = 0; count < 10; count++) a.node.ask('b', question)
+      if (turn === 3) a.publish('t', 'second')
+      await new Promise((resolve) => setImmediate(resolve))
+    }
+    expect(b.heard).toEqual(['t a first', 't a second'])
+  })
+
   it('close when their key is removed, come back with the next one, and lose nothing', async () => {
     const [a, b] = await cluster('a', 'b')
     b.node.subscribe('t')

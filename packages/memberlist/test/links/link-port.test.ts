@@ -161,7 +161,10 @@ describe('the rest of an encrypted connection', () => {
   async function ending() {
     const [a, b] = [await side([one]), await side([one])]
     const [ours, theirs] = [await dial(a, b), await b.accepted()]
-    for (const text of ['one', 'two', 'three']) ours?.write(framed(text))
+    ours?.write(framed('one'))
+    // The first write of a turn needs no other way.
+    expect(ours?.finish()).toBeUndefined()
+    for (const text of ['two', 'three']) ours?.write(framed(text))
     const rest = ours?.finish()
     if (ours === undefined || rest === undefined) throw new Error('nothing stayed behind')
     ours.close()

@@ -129,7 +129,8 @@ createInterface(process.stdin).on('line', (line) => {
     say('blocked', owned())
   } else if (command === 'last-words') {
     for (const text of ['one', 'two', 'three']) void topic.publish(text)
-    process.exit()
+    // By then the first one is being written.
+    process.nextTick(() => process.exit())
   } else if (command === 'exit') process.exit(Number(argument))
   else if (command === 'end') {
     stop?.()

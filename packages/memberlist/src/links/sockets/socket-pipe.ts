@@ -8,7 +8,7 @@ import { secretNameOf } from './tls.ts'
 export interface PipeHandler {
   /** One frame, without its length. Good until the next one only if it is copied. */
   frame(bytes: Uint8Array): void
-  /** The socket has taken all that waited. */
+  /** Much had waited, and the socket has taken its last write. What is written now goes in the next. */
   drained(): void
   /** Once, by whichever side, and for whatever reason. */
   closed(): void
@@ -27,6 +27,7 @@ export class SocketPipe implements Pipe {
   /** The key by which it was opened. */
   readonly keyId: string
   private readonly socket: Socket
+  /** Undefined: it is not encrypted. */
   private readonly name: string | undefined
   private readonly splitter = new FrameSplitter(linkLimits.frameBytes)
   private sentBytes = 0
@@ -63,19 +64,25 @@ export class SocketPipe implements Pipe {
     return this.queuedBytes + this.socket.writableLength
   }
 
-  /** A frame goes out at once. Those that follow before Node reports it as written go out together. */
+  /**
+   * A frame goes out at once, and those that follow before Node reports it as written go out together.
+   * TLS takes only one write in a turn, so there the first frame waits for the code that is running.
+   */
   write(frame: Uint8Array): void {
     if (this.isClosing) return
-    if (this.isWriting) {
+    if (!this.isWriting && this.name === undefined) this.send(frame)
+    else {
+      if (!this.isWriting) process.nextTick(this.written)
+      this.isWriting = true
       this.queue.push(frame)
       this.queuedBytes += frame.length
-    } else this.send(frame)
+    }
     this.wasFull ||= this.waitingBytes >= linkLimits.waitingBytes
   }
 
   /** The process ends now. Sends what waits, or returns it if TLS would not take it in this turn. */
   finish(): Rest | undefined {
-    if (this.name === undefined || this.queuedBytes === 0) {
+    if (this.name === undefined || this.queuedBytes === 0 || this.socket.writableLength === 0) {
       this.flush()
       return undefined
     }
@@ -123,12 +130,12 @@ export class SocketPipe implements Pipe {
 
   private readonly written = (error?: Error | null): void => {
     if (error) return
-    this.isWriting = false
-    if (this.queuedBytes > 0) this.flush()
-    else if (this.wasFull) {
-      this.wasFull = false
+    if (this.wasFull) {
       this.handler?.drained()
+      this.wasFull = this.waitingBytes >= linkLimits.waitingBytes
     }
+    this.isWriting = false
+    this.flush()
   }
 
   /** What was written still goes out, if the peer reads it soon. */
