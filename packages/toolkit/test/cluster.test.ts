@@ -65,6 +65,8 @@ describe('processes of one checkout', () => {
     }
     const answers = primary.lines.filter((line) => /^(?:other|self)/.test(line))
     expect(answers.sort()).toEqual(['other true', 'other true', 'self true', 'self true'])
+    // PM2 would take the worker for ready, and end the one that it replaces.
+    expect(primary.lines).not.toContain('listening')
     primary.tell('let go')
     expect(await primary.ended).toBe(0)
     expect(primary.lines.filter((line) => line === 'ended 0')).toHaveLength(2)
@@ -278,6 +280,26 @@ describe.concurrent('a process that stops', () => {
       await Promise.all([stays.says('got three'), exits.ended])
       const heard = stays.lines.filter((line) => /^(?:got|gap)/.test(line))
       expect(heard.map((line) => line.split(' ')[1])).toEqual(['zero', 'one', 'two', 'three'])
+    },
+  )
+
+  it.for(keys)(
+    'gets the last message of one that left while it was blocked, even if it writes first: %s',
+    async ([, key], { machine }) => {
+      const shop = machine.checkout('shop')
+      const [stays, exits] = [machine.start(shop, key), machine.start(shop, key)]
+      stays.tell('subscribe')
+      await stays.says('subscribed')
+      exits.tell('publish first')
+      await stays.says('got first')
+      const freed = join(shop, 'freed')
+      stays.tell(`block ${freed} subscribe`)
+      await stays.says('blocks')
+      exits.tell('publish last')
+      exits.tell('end')
+      await exits.ended
+      writeFileSync(freed, '')
+      expect(await Promise.race([stays.says('got last'), stays.says('gap')])).toMatch(/^got/)
     },
   )
 

@@ -123,9 +123,11 @@ createInterface(process.stdin).on('line', (line) => {
     })
     say('takes part')
   } else if (command === 'block') {
+    say('blocks')
     // Nothing else runs here until that file is there.
     const clock = new Int32Array(new SharedArrayBuffer(4))
     while (!existsSync(argument)) Atomics.wait(clock, 0, 0, 10)
+    if (value === 'subscribe') cluster.topic('other').subscribe(() => undefined)
     say('blocked', owned())
   } else if (command === 'last-words') {
     for (const text of ['one', 'two', 'three']) void topic.publish(text)

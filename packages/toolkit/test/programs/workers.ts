@@ -6,6 +6,9 @@ import { joinCluster } from 'hearsay'
 
 if (cluster.isPrimary) {
   for (const _ of [1, 2]) cluster.fork()
+  cluster.on('listening', () => {
+    console.log('listening')
+  })
   cluster.on('exit', (_, code) => {
     console.log('ended', code)
   })

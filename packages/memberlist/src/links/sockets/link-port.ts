@@ -53,7 +53,9 @@ export class LinkPort {
   /** Takes links from the same machine without TCP, too. Where that fails, they come by TCP. */
   listenNear(host: string, port: number): void {
     const path = nearPath(host, port)
-    if (path !== undefined) this.nearServer.on('error', () => undefined).listen({ path })
+    if (path === undefined) return
+    // Else the primary of node:cluster listens for us, and PM2 takes that for a worker that is ready.
+    this.nearServer.on('error', () => undefined).listen({ path, exclusive: true })
   }
 
   /** @param attempt which of our keys to try: a peer may not have the newest yet */

@@ -54,6 +54,7 @@ export class SocketPipe implements Pipe {
     socket.setNoDelay(true)
     socket.setTimeout(0)
     socket.unref()
+    readBeforeFailing(socket)
     this.handler = handler
     socket.on('data', this.read)
     socket.on('error', () => undefined)
@@ -152,3 +153,21 @@ export class SocketPipe implements Pipe {
 }
 
 const CLOSE_MS = 1_000
+
+/**
+ * When a write fails, Node destroys the socket with all that it has not read. That may be the last
+ * messages of a peer that exited while we were busy. So the failure waits until they were read.
+ */
+function readBeforeFailing(socket: Socket): void {
+  const write = socket._write.bind(socket)
+  socket._write = (bytes, encoding, done) => {
+    write(bytes, encoding, (error) => {
+      if (!error || !socket.readable) done(error)
+      else {
+        const destroy = (): unknown => socket.destroy()
+        socket.once('end', destroy)
+        setTimeout(() => setImmediate(destroy), CLOSE_MS).unref()
+      }
+    })
+  }
+}
