@@ -3,7 +3,7 @@ import { EMPTY } from './span.ts'
 
 /** Up to this length, a loop over the characters is faster than a call into Node. */
 const SHORT_TEXT = 64
-const NO_ROOM = Buffer.alloc(0)
+const NO_ROOM = Buffer.allocUnsafeSlow(0)
 
 /**
  * Writes bytes, text with its length, and numbers. It goes on behind what was taken, so many small
@@ -118,7 +118,7 @@ export class ByteWriter {
   private grow(bytes: number): void {
     const { length } = this
     const grown = Buffer.allocUnsafeSlow(Math.max(2 * length + bytes, this.capacity))
-    this.buffer.copy(grown, 0, this.start, this.end)
+    grown.set(this.buffer.subarray(this.start, this.end))
     this.buffer = grown
     this.start = 0
     this.end = length
