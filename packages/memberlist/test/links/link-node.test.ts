@@ -66,6 +66,15 @@ async function cluster(...names: string[]) {
   return members
 }
 
+/** b has heard "first" from a, so their link is open. */
+async function linked() {
+  const [a, b] = await cluster('a', 'b')
+  b.node.subscribe('t')
+  a.publish('t', 'first')
+  await b.hears(1)
+  return [a, b]
+}
+
 describe('links on real sockets', () => {
   it('bring every message to every subscriber in order, from all at once', async () => {
     const members = await cluster('a', 'b', 'c')
@@ -85,10 +94,7 @@ describe('links on real sockets', () => {
   })
 
   it('bring what was published just before leaving, and no gap', async () => {
-    const [a, b] = await cluster('a', 'b')
-    b.node.subscribe('t')
-    a.publish('t', 'first')
-    await b.hears(1)
+    const [a, b] = await linked()
     a.publish('t', 'x'.repeat(900_000))
     a.publish('t', 'last')
     await a.node.close(5_000)
@@ -102,19 +108,13 @@ describe('links on real sockets', () => {
   })
 
   it('count a large message as waiting until its last part has gone', async () => {
-    const [a, b] = await cluster('a', 'b')
-    b.node.subscribe('t')
-    a.publish('t', 'first')
-    await b.hears(1)
+    const [a] = await linked()
     a.publish('t', 'x'.repeat(900_000))
     expect(a.node.states[0].waitingBytes).toBeGreaterThan(900_000)
   })
 
   it('bring messages while questions keep the socket full', async () => {
-    const [a, b] = await cluster('a', 'b')
-    b.node.subscribe('t')
-    a.publish('t', 'first')
-    await b.hears(1)
+    const [a, b] = await linked()
     const data = new Uint8Array(60_000)
     const question = {
       handler: 'h',
@@ -133,10 +133,7 @@ describe('links on real sockets', () => {
   })
 
   it('close when their key is removed, come back with the next one, and lose nothing', async () => {
-    const [a, b] = await cluster('a', 'b')
-    b.node.subscribe('t')
-    a.publish('t', 'first')
-    await b.hears(1)
+    const [a, b] = await linked()
     a.publish('t', 'x'.repeat(900_000))
     for (const { keyring } of [a, b]) {
       keyring.use(NEW)

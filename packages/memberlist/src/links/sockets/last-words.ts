@@ -26,6 +26,7 @@ export async function sendLastWords(
   security: LinkSecurity,
   all: readonly LastWords[],
 ): Promise<void> {
+  if (all.length === 0) return
   const secrets = new LinkSecrets(security)
   const sockets = new LinkPort(secrets, linkLimits)
   const keyIds = secrets.offered.map(({ keyId }) => keyId.toString('hex'))
