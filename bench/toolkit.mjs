@@ -29,7 +29,7 @@ const flags = readFlags('The toolkit beside Redis and NATS', {
   window: [1_000, 'messages under way'],
   trickle: [3_000, 'messages one by one, some 900 a second'],
   asks: [5_000, 'questions, one at a time'],
-  later: [50_000, 'single messages, and takes, before they are measured again'],
+  later: [50_000, 'single messages, questions and takes before they are measured again'],
   turns: [5, 'turns'],
 })
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -39,19 +39,27 @@ if (told !== undefined) console.log(told)
 const folder = mkdtempSync(join(tmpdir(), 'hearsay-bench-'))
 prepare()
 
+const redis = async (env) => ({
+  kind: 'redis',
+  env,
+  server: await startServer(find('redis-server'), redisFlags),
+})
 const contenders = {
   hearsay: { kind: 'hearsay' },
   'hearsay with a key': { kind: 'hearsay', env: { HEARSAY_KEY: KEY } },
-  Redis: { kind: 'redis', server: await startServer(find('redis-server'), redisFlags) },
+  Redis: await redis(),
+  'Redis, pipelining': await redis({ PIPELINING: 'true' }),
   NATS: { kind: 'nats', server: await startServer(join(cache, 'nats-server'), natsFlags) },
   'hearsay, no thread': { kind: 'hearsay', env: { HEARSAY_THREAD: 'false' } },
 }
-const LATER = ['hearsay', 'hearsay with a key', 'Redis']
+const REDIS = ['Redis', 'Redis, pipelining']
+const LATER = ['hearsay', 'hearsay with a key', ...REDIS]
 const report = new Report('The toolkit beside Redis and NATS', flags, {
   processes: `one publisher and ${SUBSCRIBERS} subscribers in plain Node, on 127.0.0.1`,
   servers: 'Redis 7 without persistence; NATS without JetStream; one process each',
+  ioredis: 'as it comes, and with enableAutoPipelining; each ratio is to the better of the two',
   burst: `${whole(flags.messages)} messages of ${flags.bytes} bytes, ${whole(flags.window)} under way`,
-  later: `the same processes after ${whole(flags.later)} more single messages and takes`,
+  later: `the same processes after ${whole(flags.later)} more single messages, questions and takes`,
   figures: `medians of ${flags.turns} turns, each contender once in each turn`,
 })
 const results = Object.fromEntries(Object.keys(contenders).map((name) => [name, []]))
@@ -106,13 +114,12 @@ async function measureBurst({ clients, server, result }) {
 
 async function measureSingles(group) {
   const { kind, clients, result } = group
-  const [first, second] = clients
+  const [first] = clients
   const delays = await trickle(group, flags.trickle)
   result.delayUs = median(delays)
   result.delayUs99 = percentile(delays, 0.99)
-  const questions = { count: flags.asks, member: second.about.name }
-  await first.call('ask', questions)
-  result.askUs = median(await first.call('ask', questions))
+  await ask(group, flags.asks)
+  result.askUs = median(await ask(group, flags.asks))
   if (kind === 'nats') return
   await first.call('take', { count: flags.asks, clients: 100 })
   await inSlices([group], 'take', flags.asks, 1, take)
@@ -124,9 +131,11 @@ async function measureLater(groups) {
   for (const group of groups) {
     await burst(group.clients, flags.later, 1)
     await take(group, flags.later)
+    await ask(group, flags.later)
     await trickle(group, flags.trickle)
   }
   await inSlices(groups, 'laterDelay', flags.trickle, SLICES, trickle)
+  await inSlices(groups, 'laterAsk', flags.asks * 10, SLICES, ask)
   await inSlices(groups, 'laterTake', flags.asks * 10, SLICES, take)
 }
 
@@ -145,6 +154,11 @@ async function inSlices(groups, name, count, slices, run) {
     group.result[`${name}CpuUs`] = (cpu * 1_000_000) / count
     group.result[`${name}Us`] = median(times.flat())
   }
+}
+
+/** Microseconds of each. */
+function ask({ clients: [first, second] }, count) {
+  return first.call('ask', { count, member: second.about.name })
 }
 
 /** Microseconds of each. */
@@ -178,7 +192,8 @@ async function expectAll(subscribers, count) {
 function tell() {
   const column = (key) =>
     Object.values(results).map((turns) => median(turns.map((each) => each[key])))
-  const [ours, withKey, redis, nats, noThread] = column('perSecond')
+  const [ours, withKey, plain, pipelining, nats, noThread] = column('perSecond')
+  const best = Math.max(plain, pipelining)
   report.table(
     ['', 'messages/s to each', 'CPU-s of four', 'and of the server', 'p50 ms', 'p99 ms'],
     Object.keys(results).map((name, index) => [
@@ -206,24 +221,27 @@ function tell() {
     ]),
   )
   report.table(
-    ['later', 'p50 ms', 'one take, ms', 'its CPU, us'],
+    ['later', 'p50 ms', 'one question, ms', 'one take, ms', 'its CPU, us'],
     LATER.map((name, index) => [
       name,
       (column('laterDelayUs')[index] / 1_000).toFixed(3),
+      (column('laterAskUs')[index] / 1_000).toFixed(3),
       (column('laterTakeUs')[index] / 1_000).toFixed(3),
       column('laterTakeCpuUs')[index].toFixed(0),
     ]),
   )
-  const besideRedis = (key) =>
-    median(results.Redis.map((turn, index) => turn[key] / results.hearsay[index][key]))
+  const beside = (name, key) =>
+    median(results[name].map((turn, index) => turn[key] / results.hearsay[index][key]))
+  const besideRedis = (key) => Math.min(...REDIS.map((name) => beside(name, key)))
   const verdicts = [
-    ['a burst beside Redis (3x)', ours / redis, 3],
+    ['a burst beside Redis (3x)', ours / best, 3],
     ['a burst beside NATS (1.5x)', ours / nats, 1.5],
-    ['a burst with a key beside Redis without (2x)', withKey / redis, 2],
+    ['a burst with a key beside Redis without (2x)', withKey / best, 2],
     ['a burst beside one without the thread (0.8x)', ours / noThread, 0.8],
     ['p50 of Redis beside ours (2x)', besideRedis('delayUs'), 2],
     ['  later (2x)', besideRedis('laterDelayUs'), 2],
     ['GET at Redis beside a question (1x)', besideRedis('askUs'), 1],
+    ['  later (1x)', besideRedis('laterAskUs'), 1],
     ['a take at Redis beside ours (1x)', besideRedis('takeUs'), 1],
     ['  later (1x)', besideRedis('laterTakeUs'), 1],
     ['its CPU (2x)', besideRedis('takeCpuUs'), 2],

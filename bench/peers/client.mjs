@@ -29,7 +29,8 @@ const drivers = {
   async redis() {
     const { Redis } = await load('ioredis')
     const { RateLimiterRedis } = await load('rate-limiter-flexible')
-    const client = new Redis(Number(where), { enableAutoPipelining: true })
+    const enableAutoPipelining = process.env.PIPELINING === 'true'
+    const client = new Redis(Number(where), { enableAutoPipelining })
     await client.set('key', 'key is here')
     const limiter = new RateLimiterRedis({
       storeClient: client,
