@@ -109,3 +109,13 @@ describe('rate-limiter-flexible', () => {
     expect([await limiter.delete('ann'), await limiter.delete('ann')]).toEqual([true, false])
   })
 })
+
+it('a key that is a number, and points that are text or a bigint, count as they do at Redis', async () => {
+  const store = new ExpressStore('by id')
+  await store.increment('42')
+  expect((await store.increment(42 as never)).totalHits).toBe(2)
+  const limiter = new RateLimiterHearsay({ keyPrefix: 'untyped', points: 100, duration: 60 })
+  for (const points of [1, '2', 3n]) await limiter.consume('key', points as never)
+  await expect(limiter.consume('key', Number.NaN)).rejects.toMatchObject({ code: 'ERR_CONFIG' })
+  expect((await limiter.get('key'))?.consumedPoints).toBe(6)
+})

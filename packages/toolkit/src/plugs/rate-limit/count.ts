@@ -1,3 +1,4 @@
+import { HearsayError } from '../../errors.ts'
 import { joinCluster } from '../../join-cluster.ts'
 
 /** The host package decides what is too much, so refused requests count, too. */
@@ -24,8 +25,14 @@ export async function count(
   cost: number,
   anew = false,
 ): Promise<Counted> {
+  // Hosts pass on what the application gave them. Redis takes the key 42 and the cost '2', so we do.
+  const amount = Number(cost)
+  if (!Number.isFinite(amount)) {
+    const text = `A rate limit counts numbers, not: ${String(cost).slice(0, 50)}. Nothing was counted.`
+    throw new HearsayError('ERR_CONFIG', text)
+  }
   const cluster = await joinCluster()
   const limiter = cluster.ofPlug.limiter(`rate-limit:${name}`, { limit: NO_LIMIT, windowMs })
-  const { remaining, resetAfterMs } = await limiter.count(key, cost, anew)
+  const { remaining, resetAfterMs } = await limiter.count(String(key), amount, anew)
   return { hits: NO_LIMIT - remaining, resetAfterMs }
 }
