@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer'
 import type { Ask, FrameOf } from './frame.ts'
 import type { Parcel } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
@@ -23,7 +24,7 @@ export interface Question extends Omit<Ask, 'id'> {
 /** Says whether it never went out, so that it cannot have run. */
 export type GiveUp = (now: number) => boolean
 
-/** Something that a peer asks us, to be answered once. */
+/** Something that a peer asks us, to be answered once. Its `data` is good only during `asked`. */
 export interface Request extends Ask {
   readonly link: Link
   /** Neither answered nor cancelled. */
@@ -183,7 +184,9 @@ export class Asks {
 
   heard(now: number, link: Link, frame: FrameOf<'ask' | 'answer' | 'cancel'>): void {
     if (frame.type === 'answer') {
-      this.settle(link.peer, frame.id, frame)
+      // Most who ask read the answer after this call, when the socket's bytes may be others.
+      const { id, outcome, form, data } = frame
+      this.settle(link.peer, id, { outcome, form, data: Buffer.from(data) })
       return
     }
     const ofLink = this.requests.get(link)

@@ -13,7 +13,8 @@ export class Log {
   /** Place of the next entry. */
   end = 0
   private bytes = 0
-  private readonly entries = new Map<number, LogEntry>()
+  /** It ends with the newest. Dropped ones leave empty places in front, which go many at a time. */
+  private entries: (LogEntry | undefined)[] = []
   private readonly limits: LinkLimits
 
   constructor(limits: LinkLimits) {
@@ -21,12 +22,12 @@ export class Log {
   }
 
   at(place: number): LogEntry | undefined {
-    return this.entries.get(place)
+    return this.entries[this.indexOf(place)]
   }
 
   append(now: number, topic: Topic, last: number, frame: Uint8Array): LogEntry {
-    const entry = { topic, place: this.end, last, publishedAt: now, frame }
-    this.entries.set(this.end++, entry)
+    const entry = { topic, place: this.end++, last, publishedAt: now, frame, next: undefined }
+    this.entries.push(entry)
     this.bytes += frame.length
     topic.logged(entry)
     this.trim(now)
@@ -36,13 +37,20 @@ export class Log {
   /** Drops what is too old or too much. */
   trim(now: number): void {
     while (this.end - this.start > 1) {
-      const oldest = this.entries.get(this.start)
+      const index = this.indexOf(this.start)
+      const oldest = this.entries[index]
       if (oldest === undefined) return
       const isTooMuch = this.bytes > this.limits.logBytes
       if (!isTooMuch && now - oldest.publishedAt <= this.limits.logMs) return
-      this.entries.delete(this.start++)
+      this.start++
+      this.entries[index] = undefined
+      if (2 * index > this.entries.length) this.entries = this.entries.slice(index)
       this.bytes -= oldest.frame.length
       oldest.topic.dropped(oldest)
     }
+  }
+
+  private indexOf(place: number): number {
+    return this.entries.length - (this.end - place)
   }
 }

@@ -8,6 +8,8 @@ export interface LogEntry {
   readonly last: number
   readonly publishedAt: number
   readonly frame: Uint8Array
+  /** The next one of the same topic. */
+  next: LogEntry | undefined
 }
 
 /** A peer that listens to one of our topics. */
@@ -43,8 +45,9 @@ export class Topic {
   /** Of the last message that is no longer in the log, and when it was published. */
   gone: number
   goneAt: number | undefined
-  /** What the log has of this topic, the oldest first. */
-  private readonly entries = new Set<LogEntry>()
+  /** The ends of what the log has of this topic. */
+  private oldest: LogEntry | undefined
+  private newest: LogEntry | undefined
 
   /** `goneAt`: whether, and until when, something may have been published that was forgotten. */
   constructor(name: string, id: number, number: number, goneAt: number | undefined) {
@@ -56,31 +59,35 @@ export class Topic {
   }
 
   get hasPublished(): boolean {
-    return this.entries.size > 0 || this.goneAt !== undefined
+    return this.oldest !== undefined || this.goneAt !== undefined
   }
 
   /** Nobody listens, and the log has nothing of it. */
   get isIdle(): boolean {
-    return this.listeners.size === 0 && this.entries.size === 0
+    return this.listeners.size === 0 && this.oldest === undefined
   }
 
   logged(entry: LogEntry): void {
     this.number = entry.last
-    this.entries.add(entry)
+    if (this.newest === undefined) this.oldest = entry
+    else this.newest.next = entry
+    this.newest = entry
   }
 
   /** The log dropped its oldest entry, which was ours. */
   dropped(entry: LogEntry): void {
     this.gone = entry.last
     this.goneAt = entry.publishedAt
-    this.entries.delete(entry)
+    this.oldest = entry.next
+    if (entry === this.newest) this.newest = undefined
+    entry.next = undefined
   }
 
   /** For somebody who needs that entry and all later ones. */
   begin(isNeeded: (entry: LogEntry) => boolean): Beginning {
     let after = this.gone
     let publishedAt = this.goneAt
-    for (const entry of this.entries) {
+    for (let entry = this.oldest; entry !== undefined; entry = entry.next) {
       if (isNeeded(entry)) return { after, publishedAt, place: entry.place }
       after = entry.last
       publishedAt = entry.publishedAt

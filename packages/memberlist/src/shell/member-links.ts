@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer'
 import { LONGEST_TIMEOUT_MS } from '../limits.ts'
 import type { Request } from '../links/asks.ts'
 import { LinkNode, linkPorts } from '../links/sockets/link-node.ts'
@@ -19,7 +20,7 @@ export interface LinkContent {
   readonly data: Uint8Array
 }
 
-/** Answers what the member `from` asks. `data` is good during the call: copy what is to be kept. */
+/** Answers what the member `from` asks. */
 export type LinkAnswer = (question: LinkContent, from: string) => LinkContent
 
 /**
@@ -129,7 +130,7 @@ function answerTo(
 ): Parameters<LinkNode['answer']>[1] {
   const answer = answers.get(handler)
   if (answer === undefined) return { outcome: 'no-handler', form, data: new Uint8Array() }
-  return { outcome: 'value', ...answer({ form, data }, link.peer.name) }
+  return { outcome: 'value', ...answer({ form, data: Buffer.from(data) }, link.peer.name) }
 }
 
 function ignore(): void {

@@ -15,18 +15,21 @@ export class FrameSplitter {
     this.maxBytes = maxBytes
   }
 
-  /** Gives `take` each frame that is whole now. False: one is longer than any may be. */
-  push(chunk: Buffer, take: (frame: Buffer) => void): boolean {
-    let bytes = chunk
-    if (this.held > 0) {
-      this.chunks.push(chunk)
-      this.held += chunk.length
-      if (this.held < this.needed) return true
-      bytes = Buffer.concat(this.chunks.splice(0), this.held)
+  /**
+   * Reads the first `size` bytes of the chunk, which may be overwritten afterwards. Gives `take` each
+   * frame that is whole now. False: one is longer than any may be.
+   */
+  push(chunk: Buffer, size: number, take: (frame: Buffer) => void): boolean {
+    const end = this.held + size
+    if (end < this.needed) {
+      this.hold(chunk, 0, size)
+      return true
     }
+    const bytes = this.held === 0 ? chunk : Buffer.concat([...this.chunks.splice(0), chunk], end)
+    this.held = 0
     let start = 0
     for (;;) {
-      const left = bytes.length - start
+      const left = end - start
       this.needed = LENGTH_BYTES
       if (left >= LENGTH_BYTES) {
         const length = bytes.readUInt32BE(start)
@@ -37,8 +40,12 @@ export class FrameSplitter {
       take(bytes.subarray(start + LENGTH_BYTES, start + this.needed))
       start += this.needed
     }
-    this.held = bytes.length - start
-    if (this.held > 0) this.chunks.push(bytes.subarray(start))
+    if (start < end) this.hold(bytes, start, end)
     return true
+  }
+
+  private hold(bytes: Buffer, start: number, end: number): void {
+    this.chunks.push(Buffer.from(bytes.subarray(start, end)))
+    this.held += end - start
   }
 }

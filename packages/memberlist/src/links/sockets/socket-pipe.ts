@@ -3,10 +3,11 @@ import type { Socket } from 'node:net'
 import type { Pipe } from '../lanes.ts'
 import { linkLimits } from '../limits.ts'
 import { FrameSplitter } from './frame-splitter.ts'
+import { startReading } from './reading.ts'
 import { secretNameOf } from './tls.ts'
 
 export interface PipeHandler {
-  /** One frame, without its length. Good until the next one only if it is copied. */
+  /** One frame, without its length. Good only during the call. */
   frame(bytes: Uint8Array): void
   /** Much had waited, and the socket has taken its last write. What is written now goes in the next. */
   drained(): void
@@ -26,7 +27,7 @@ export interface Rest {
 export class SocketPipe implements Pipe {
   /** The key by which it was opened. */
   readonly keyId: string
-  private readonly socket: Socket
+  private socket: Socket
   /** Undefined: it is not encrypted. */
   private readonly name: string | undefined
   private readonly splitter = new FrameSplitter(linkLimits.frameBytes)
@@ -50,13 +51,12 @@ export class SocketPipe implements Pipe {
   }
 
   start(handler: PipeHandler): void {
-    const { socket } = this
+    const socket = startReading(this.socket.setTimeout(0), this.read)
+    this.socket = socket
     socket.setNoDelay(true)
-    socket.setTimeout(0)
     socket.unref()
     readBeforeFailing(socket)
     this.handler = handler
-    socket.on('data', this.read)
     socket.on('error', () => undefined)
     socket.on('close', () => handler.closed())
   }
@@ -66,7 +66,7 @@ export class SocketPipe implements Pipe {
   }
 
   /**
-   * A frame goes out at once, and those that follow before Node reports it as written go out together.
+   * A frame goes out at once, and those that follow before it counts as written go out together.
    * TLS takes only one write in a turn, so there the first frame waits for the code that is running.
    */
   write(frame: Uint8Array): void {
@@ -93,18 +93,19 @@ export class SocketPipe implements Pipe {
   /** If it is the rest of this connection, it is read once all that comes before it was. */
   append(rest: Rest): void {
     if (rest.connection !== this.name || rest.bytes.length === 0) return
-    this.rest = rest
+    this.rest = { ...rest, bytes: Buffer.from(rest.bytes) }
     this.readRest()
   }
 
-  private readonly read = (chunk: Buffer): void => {
-    this.receivedBytes += chunk.length
-    if (this.splitter.push(chunk, this.take)) this.readRest()
+  private readonly read = (chunk: Buffer, length: number): void => {
+    this.receivedBytes += length
+    if (this.splitter.push(chunk, length, this.take)) this.readRest()
     else this.socket.destroy()
   }
 
   private readRest(): void {
-    if (this.rest?.offset === this.receivedBytes) this.read(Buffer.from(this.rest.bytes))
+    const { rest } = this
+    if (rest?.offset === this.receivedBytes) this.read(Buffer.from(rest.bytes), rest.bytes.length)
   }
 
   private readonly take = (frame: Buffer): void => {
@@ -126,7 +127,14 @@ export class SocketPipe implements Pipe {
   private send(bytes: Uint8Array): void {
     this.isWriting = true
     this.sentBytes += bytes.length
-    this.socket.write(bytes, this.written)
+    const { socket } = this
+    if (this.name !== undefined) socket.write(bytes, this.written)
+    else {
+      // The kernel mostly takes it at once. A callback would then make Node run its queue of ticks.
+      socket.write(bytes)
+      if (socket.writableLength > 0) socket.write(NOTHING, this.written)
+      else if (socket.writable) void SOON.then(this.written)
+    }
   }
 
   private readonly written = (error?: Error | null): void => {
@@ -153,6 +161,8 @@ export class SocketPipe implements Pipe {
 }
 
 const CLOSE_MS = 1_000
+const NOTHING = new Uint8Array(0)
+const SOON = Promise.resolve(null)
 
 /**
  * When a write fails, Node destroys the socket with all that it has not read. That may be the last
