@@ -130,7 +130,15 @@ function answerTo(
 ): Parameters<LinkNode['answer']>[1] {
   const answer = answers.get(handler)
   if (answer === undefined) return { outcome: 'no-handler', form, data: new Uint8Array() }
-  return { outcome: 'value', ...answer({ form, data: Buffer.from(data) }, link.peer.name) }
+  try {
+    return { outcome: 'value', ...answer({ form, data: Buffer.from(data) }, link.peer.name) }
+  } catch (error) {
+    // Uncaught, as from any listener, but not before the frames behind this one are read.
+    queueMicrotask(() => {
+      throw error
+    })
+    return { outcome: 'threw', form, data: new Uint8Array() }
+  }
 }
 
 function ignore(): void {

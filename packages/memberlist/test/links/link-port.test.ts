@@ -156,6 +156,19 @@ it('a link closes once, also when its socket has failed just before', () => {
   expect(socket.listenerCount('close') - listeners).toBe(1)
 })
 
+it('frames with an await between them share their writes', async () => {
+  const socket = new Socket()
+  const write = vi.spyOn(socket, '_write').mockImplementation((_bytes, _encoding, done) => done())
+  const pipe = new SocketPipe(socket, '')
+  for (let left = 1_000; left > 0; left--) {
+    pipe.write(framed('one'))
+    await Promise.resolve()
+  }
+  pipe.finish()
+  expect(Buffer.concat(write.mock.calls.map(([bytes]) => bytes as Buffer))).toHaveLength(7_000)
+  expect(write.mock.calls.length).toBeLessThan(20)
+})
+
 describe('the rest of an encrypted connection', () => {
   /** Frames "two" and "three" stay behind. */
   async function ending() {

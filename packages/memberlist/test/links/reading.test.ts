@@ -11,7 +11,7 @@ async function pair(): Promise<{ client: Socket; accepted: Socket }> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1').resume()
-  const [accepted] = await once(server, 'connection')
+  const [accepted] = (await once(server, 'connection')) as [Socket]
   onTestFinished(async () => {
     client.destroy()
     await once(server.close(), 'close')

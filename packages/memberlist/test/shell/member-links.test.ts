@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { local, MemberLinks, Memberlist, type MemberlistOptions } from '../../src/index.ts'
 
 const text = (data: Uint8Array | undefined) => data && new TextDecoder().decode(data)
@@ -39,6 +39,28 @@ describe('links of members', () => {
     await seen(a, 'b')
     expect(text((await fromA.ask('b', 'echo', bytes('x')))?.data)).toBe('a asked x')
     expect(await fromA.ask('b', 'unknown', bytes('x'))).toBeUndefined()
+  })
+
+  it('answer the questions behind one whose answer throws, and keep the bytes of each', async () => {
+    const [a, b] = [await member('a'), await member('b')]
+    const [fromA, atB] = [await linked(a), await linked(b)]
+    const kept: Uint8Array[] = []
+    const uncaught: (() => void)[] = []
+    atB.answer('throws', ({ data }) => {
+      kept.push(data)
+      vi.spyOn(globalThis, 'queueMicrotask').mockImplementationOnce((run) => uncaught.push(run))
+      throw new Error('of the application')
+    })
+    await a.join([`127.0.0.1:${b.bound.port}`])
+    await seen(a, 'b')
+    const answers = await Promise.all(
+      ['throws', 'echo'].map((name) => fromA.ask('b', name, bytes('x'))),
+    )
+    await fromA.ask('b', 'echo', bytes('y'.repeat(1_000)))
+    vi.restoreAllMocks()
+    expect(answers.map((each) => text(each?.data))).toEqual([undefined, 'a asked x'])
+    expect(kept.map(text)).toEqual(['x'])
+    expect(uncaught[0]).toThrow('of the application')
   })
 
   it('carry messages that must arrive: thousands at once in order, and large ones', async () => {

@@ -43,6 +43,11 @@ export class RateLimiterHearsay extends Store {
   protected _getRateLimiterRes(_key: string, points: number, counted: Counted): RateLimiterRes {
     const { hits, resetAfterMs } = counted
     const msBeforeNext = resetAfterMs > FOREVER_MS / 2 ? -1 : resetAfterMs
-    return new RateLimiterRes(Math.max(0, this.points - hits), msBeforeNext, hits, hits === points)
+    return new RateLimiterRes(
+      Math.max(0, this.points - hits),
+      msBeforeNext,
+      hits,
+      hits === Number(points),
+    )
   }
 }

@@ -119,3 +119,10 @@ it('a key that is a number, and points that are text or a bigint, count as they 
   await expect(limiter.consume('key', Number.NaN)).rejects.toMatchObject({ code: 'ERR_CONFIG' })
   expect((await limiter.get('key'))?.consumedPoints).toBe(6)
 })
+
+it('more points than can be counted are refused, and so is what follows', async () => {
+  const limiter = new RateLimiterHearsay({ keyPrefix: 'huge', points: 5, duration: 60 })
+  for (const points of [1e16, 1]) {
+    await expect(limiter.consume('key', points)).rejects.toMatchObject({ remainingPoints: 0 })
+  }
+})

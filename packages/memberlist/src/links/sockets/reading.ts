@@ -35,7 +35,7 @@ function withSharedBuffer(
     read(shared, length)
     return true
   }
-  const options = { handle, onread: { buffer: shared, callback } }
+  const options = { handle, allowHalfOpen: false, onread: { buffer: shared, callback } }
   const successor = new Socket(options)
   if (Buffer.isBuffer(unread)) successor.unshift(unread)
   socket.once('close', () => successor.destroy())

@@ -31,6 +31,7 @@ export class SocketPipe implements Pipe {
   /** Undefined: it is not encrypted. */
   private readonly name: string | undefined
   private readonly splitter = new FrameSplitter(linkLimits.frameBytes)
+  private writes = 0
   private sentBytes = 0
   private receivedBytes = 0
   private rest: Rest | undefined
@@ -128,7 +129,8 @@ export class SocketPipe implements Pipe {
     this.isWriting = true
     this.sentBytes += bytes.length
     const { socket } = this
-    if (this.name !== undefined) socket.write(bytes, this.written)
+    if (this.name !== undefined || ++this.writes % MOST_IN_A_TICK === 0)
+      socket.write(bytes, this.written)
     else {
       // The kernel mostly takes it at once. A callback would then make Node run its queue of ticks.
       socket.write(bytes)
@@ -161,6 +163,11 @@ export class SocketPipe implements Pipe {
 }
 
 const CLOSE_MS = 1_000
+/**
+ * One in so many writes waits for the next tick, so that a loop with an `await` in it does not write
+ * each frame by itself. A Unix socket is full after some 270 writes, however small they are.
+ */
+const MOST_IN_A_TICK = 16
 const NOTHING = new Uint8Array(0)
 const SOON = Promise.resolve(null)
 

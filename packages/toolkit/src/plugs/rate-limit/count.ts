@@ -33,6 +33,8 @@ export async function count(
   }
   const cluster = await joinCluster()
   const limiter = cluster.ofPlug.limiter(`rate-limit:${name}`, { limit: NO_LIMIT, windowMs })
-  const { remaining, resetAfterMs } = await limiter.count(String(key), amount, anew)
-  return { hits: NO_LIMIT - remaining, resetAfterMs }
+  const { allowed, remaining, resetAfterMs } = await limiter.count(String(key), amount, anew)
+  // More than can be counted takes all that is left.
+  if (!allowed) await limiter.count(String(key), remaining)
+  return { hits: allowed ? NO_LIMIT - remaining : NO_LIMIT, resetAfterMs }
 }
