@@ -1,5 +1,6 @@
 import { freemem } from 'node:os'
-import type { Scenario } from './scenario.ts'
+import { linkLimits } from '@hearsay/memberlist/internal'
+import type { Choice, Scenario, Step } from './scenario.ts'
 
 // Memory grows with the square of the number of members, since each one has a view of every other.
 // These figures come from the peak memory of runs with 500 to 4,000 members, uncollected garbage
@@ -13,6 +14,9 @@ const BYTES_PER_MEMBER = 60e3
 const BYTES_PER_PAIR = 50
 /** What checkers remember about such an entry. */
 const CHECKED_BYTES_PER_PAIR = 600
+/** With a topic: what the links know of each peer, and both ends of each link. */
+const TOPIC_BYTES_PER_PAIR = 400
+const BYTES_PER_LINK = 10e3
 
 /** The memory that one run needs, including members that join later. */
 export function estimatedBytes({ nodes, steps, checkers }: Scenario): number {
@@ -20,7 +24,29 @@ export function estimatedBytes({ nodes, steps, checkers }: Scenario): number {
   const members = nodes + joiners
   const isChecked = checkers === 'all' || checkers.length > 0
   const perPair = BYTES_PER_PAIR + (isChecked ? CHECKED_BYTES_PER_PAIR : 0)
-  return BASE_BYTES + members * BYTES_PER_MEMBER + members * members * perPair
+  return (
+    BASE_BYTES +
+    members * BYTES_PER_MEMBER +
+    members * members * perPair +
+    topicBytes(steps, members)
+  )
+}
+
+function topicBytes(steps: readonly Step[], members: number): number {
+  let bytes = 0
+  for (const step of steps) {
+    if (step.do !== 'publish') continue
+    const logged = ((step.bytes ?? 100) * linkLimits.logMs) / step.everyMs
+    const ofEach = members * BYTES_PER_LINK + Math.min(logged, linkLimits.logBytes)
+    bytes += sizeOf(step.who, members) * ofEach
+  }
+  return bytes === 0 ? 0 : bytes + members * members * TOPIC_BYTES_PER_PAIR
+}
+
+function sizeOf(choice: Choice, members: number): number {
+  if (choice === 'all') return members
+  if ('draw' in choice) return choice.draw
+  return 'share' in choice ? choice.share * members : choice.length
 }
 
 /** Free memory, minus a reserve for the system. */

@@ -53,7 +53,7 @@ export type RunEvent =
   | { readonly type: 'timer'; readonly at: number; readonly member: number; readonly kind: string }
   /**
    * A member's engine emitted an event: join, update, suspect, alive, fail, leave, forget, health,
-   * …
+   * … Or its links told of a gap.
    */
   | {
       readonly type: 'told'
@@ -109,6 +109,7 @@ export interface Measures {
   readonly crashes: readonly CrashMeasure[]
   readonly falsePositives: FalsePositives
   readonly spreads: readonly SpreadMeasure[]
+  readonly topic: TopicMeasure
   readonly traffic: Traffic
   /** When all members first knew each other, with `start: 'bootstrap'`. Undefined: never. */
   readonly bootstrapMs: number | undefined
@@ -118,6 +119,14 @@ export interface Measures {
   readonly viewChanges: number
   /** By member: how many live members declared it failed although it was alive. */
   readonly wronglyFailed: Uint32Array
+}
+
+/** Over all subscribers. Times are from `publish` to the arrival. */
+export interface TopicMeasure {
+  delivered: number
+  gaps: number
+  totalMs: number
+  slowestMs: number
 }
 
 export interface CrashMeasure {

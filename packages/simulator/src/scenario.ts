@@ -110,6 +110,14 @@ export type Step = { readonly at: Time } & (
       readonly bytes?: number
       readonly reliable?: boolean
     }
+  /** These members publish on a topic, to which every process subscribes when it starts. */
+  | {
+      readonly do: 'publish'
+      readonly who: Choice
+      readonly everyMs: number
+      readonly bytes?: number
+      readonly forMs?: Time
+    }
   | { readonly do: 'update-meta'; readonly who: Choice; readonly bytes?: number }
   /** New members join. */
   | { readonly do: 'join'; readonly count: number }
@@ -133,6 +141,7 @@ export type CheckerName =
   | 'bounded'
   | 'messages-delivered'
   | 'replicas-converge'
+  | 'topics-delivered'
 
 /** Describes a run completely, together with a seed. Plain JSON. */
 export interface Scenario {
@@ -168,4 +177,9 @@ export interface Scenario {
   readonly checkers: 'all' | readonly CheckerName[]
   /** Whether members have a key/value replica, which gets random writes. Default: false. */
   readonly keyValue?: boolean
+}
+
+/** If anybody publishes, all members have links and subscribe. */
+export function hasTopic({ steps }: Scenario): boolean {
+  return steps.some((step) => step.do === 'publish')
 }

@@ -7,7 +7,7 @@ import { Director } from './faults/director.ts'
 import { startAll } from './faults/lives.ts'
 import { endFaults, perform } from './faults/perform.ts'
 import type { RunResult, SimulateOptions } from './run.ts'
-import type { Scenario } from './scenario.ts'
+import { hasTopic, type Scenario } from './scenario.ts'
 import { writeAtRandom } from './world/random-writes.ts'
 import { settingsOf, World } from './world/world.ts'
 
@@ -19,6 +19,8 @@ const CONVERGENCE_EVERY_MS = 100
  * How long replicas may take after all members know each other: two announcements and what follows.
  */
 const KEY_VALUE_BOUND_MS = 20_000
+/** The same for links: a silence, an attempt that hangs, and the longest wait for the next. */
+const TOPIC_BOUND_MS = 45_000
 
 /**
  * Runs a scenario: synchronous, and the same to the byte for the same scenario and seed.
@@ -41,7 +43,8 @@ export function livenessMsOf(scenario: Scenario): number {
   const nodes = scenario.nodes + joinersOf(scenario)
   if (scenario.livenessMs !== undefined) return scenario.livenessMs
   const keyValueMs = scenario.keyValue === true ? KEY_VALUE_BOUND_MS : 0
-  return livenessBoundMs(settingsOf(scenario), nodes) + keyValueMs
+  const topicMs = hasTopic(scenario) ? TOPIC_BOUND_MS : 0
+  return livenessBoundMs(settingsOf(scenario), nodes) + Math.max(keyValueMs, topicMs)
 }
 
 /** The length of a run after it has settled, in virtual ms. */
@@ -94,6 +97,7 @@ export class Run {
     if (livenessMs > 0 && !this.isStopped) {
       endFaults(this.director)
       this.watchConvergence(world.now)
+      for (const run of this.director.afterRecovery) world.after(0.9 * livenessMs, run)
       this.advanceTo(scenario.safetyMs + livenessMs)
       this.finish()
       if (world.now < this.endMs) {

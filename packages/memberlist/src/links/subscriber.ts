@@ -17,11 +17,14 @@ export interface SubscriberEffects {
   gap(topic: string, from: string, reason: GapReason): void
 }
 
+/** A publisher's clock may run this much faster than ours. */
+const FASTEST_CLOCK = 1.03
+
 /** What this process wants to hear; one for each topic, however many listeners it has. */
 class Subscription {
   readonly topic: string
   readonly ticket: number
-  readonly since: number
+  private readonly since: number
   /** How far each publisher is. */
   readonly heard = new Map<Peer, Heard>()
 
@@ -29,6 +32,11 @@ class Subscription {
     this.topic = topic
     this.ticket = ticket
     this.since = since
+  }
+
+  /** The most that a publisher's clock has counted since we subscribed. */
+  elapsedMs(now: number): number {
+    return (now - this.since) * FASTEST_CLOCK
   }
 
   /** What a publisher is told of it. */
@@ -39,7 +47,7 @@ class Subscription {
       topic: this.topic,
       ticket: this.ticket,
       have,
-      elapsedMs: Math.ceil(now - this.since),
+      elapsedMs: Math.ceil(this.elapsedMs(now)),
     }
   }
 }
@@ -104,7 +112,7 @@ export class Subscriber {
     const isMissing =
       former?.life === life
         ? former.number !== number
-        : ageMs !== undefined && ageMs <= now - subscription.since
+        : ageMs !== undefined && ageMs <= subscription.elapsedMs(now)
     peer.publisher ??= { life, isSilent: false }
     const heard = { subscription, life, topicId, number }
     const fromLink = this.heard.get(link) ?? new Map<number, Heard>()

@@ -9,6 +9,7 @@ import { messagesDelivered } from './messages-delivered.ts'
 import { noHealthyMemberFailed } from './no-healthy-member-failed.ts'
 import { noResurrection } from './no-resurrection.ts'
 import { replicasConverge } from './replicas-converge.ts'
+import { topicsDelivered } from './topics-delivered.ts'
 
 const makers: Readonly<Record<CheckerName, (world: World) => Checker>> = {
   'no-healthy-member-failed': noHealthyMemberFailed,
@@ -19,18 +20,10 @@ const makers: Readonly<Record<CheckerName, (world: World) => Checker>> = {
   bounded,
   'messages-delivered': messagesDelivered,
   'replicas-converge': replicasConverge,
+  'topics-delivered': topicsDelivered,
 }
 
-export const checkerNames: [CheckerName, ...CheckerName[]] = [
-  'no-healthy-member-failed',
-  'agreement',
-  'completeness',
-  'no-resurrection',
-  'incarnations-only-grow',
-  'bounded',
-  'messages-delivered',
-  'replicas-converge',
-]
+export const checkerNames = Object.keys(makers) as [CheckerName, ...CheckerName[]]
 
 export function makeCheckers(world: World, wanted: 'all' | readonly CheckerName[]): Checker[] {
   const names = wanted === 'all' ? checkerNames : wanted

@@ -1,6 +1,7 @@
 import { type CoreEvent, isGone, type KnownMember } from '@hearsay/memberlist/internal'
 import type { CheckerName } from '../scenario.ts'
 import type { SimulatedMember } from '../world/member.ts'
+import type { TopicWorld } from '../world/topic-member.ts'
 
 /**
  * Something that must be true in every run. It hears of events, and looks at the world from time to
@@ -10,6 +11,8 @@ export interface Checker {
   readonly name: CheckerName
   /** An engine emitted an event, perhaps about a member. Called during the engine's call. */
   told?(observer: SimulatedMember, event: CoreEvent, subject: SimulatedMember | undefined): void
+  /** A message of the topic arrived. */
+  readonly delivered?: TopicWorld['delivered']
   /** A member's process started or ended. */
   lifeChanged?(member: SimulatedMember): void
   /** Called from time to time, never during an engine's call. */

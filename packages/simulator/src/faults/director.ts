@@ -13,6 +13,8 @@ export class Director {
   isOver = false
   /** Members that are down, and how each will start again. Bound: the members. */
   readonly starting = new Map<number, () => void>()
+  /** What to do shortly before the checks at the end. Bound: the steps. */
+  readonly afterRecovery: (() => void)[] = []
   private readonly changes = new Set<Partial<Network>>()
   private readonly original: Network
 

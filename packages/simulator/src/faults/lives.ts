@@ -42,6 +42,7 @@ export function crash(world: World, member: SimulatedMember): void {
   if (!member.isLive) return
   const hadLeft = member.hasLeft
   member.crash()
+  world.topicMembers.get(member.name)?.end()
   if (hadLeft) world.measuring.silent(member, world.now)
   else world.measuring.crashed(member, world.now, world.members)
   world.lifeChanged(member)

@@ -78,6 +78,7 @@ function leave(director: Director, member: SimulatedMember, stopAfterMs: number)
   const { life } = member
   member.whenAwake(() => {
     member.hasLeft = true
+    world.topicMembers.get(member.name)?.leave()
     member.beforeChange().leave(member.now, nothing)
     world.measuring.silent(member, world.now)
   })

@@ -71,3 +71,26 @@ export const performUpdateMeta: Perform<'update-meta'> = (director, step) => {
     })
   }
 }
+
+/** A member that restarts goes on with it. One more message, long after the heal, has to reach all. */
+export const performPublish: Perform<'publish'> = (director, step) => {
+  const { world } = director
+  const members = director.choose(step.who)
+  director.tell(members, `publish every ${step.everyMs} ms`)
+  const publish = (): void => {
+    for (const { name, isLive, isPaused, hasLeft } of members) {
+      if (isLive && !isPaused && !hasLeft) world.topicMembers.get(name)?.publish(step.bytes ?? 100)
+    }
+  }
+  let isOver = false
+  director.during(step.forMs, () => {
+    isOver = true
+  })
+  const again = (): void => {
+    if (isOver || director.isOver) return
+    publish()
+    world.after(step.everyMs, again)
+  }
+  again()
+  director.afterRecovery.push(publish)
+}

@@ -38,6 +38,8 @@ export const performClockJump: Perform<'clock-jump'> = (director, step) => {
     if (step.monotonic === true) {
       director.tell([member], `has its monotonic clock jump by ${byMs} ms`)
       member.isDisturbed = true
+      const record = director.world.topicMembers.get(member.name)?.record
+      if (record !== undefined) record.jumpedAt = director.world.now
       member.jump(Math.abs(byMs))
     } else {
       director.tell([member], `has its wall clock jump by ${byMs} ms`)

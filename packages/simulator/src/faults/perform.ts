@@ -9,7 +9,12 @@ import {
   performRestartAll,
   performUpgrade,
 } from './perform-lives.ts'
-import { performBroadcast, performSend, performUpdateMeta } from './perform-messages.ts'
+import {
+  performBroadcast,
+  performPublish,
+  performSend,
+  performUpdateMeta,
+} from './perform-messages.ts'
 import {
   performLossy,
   performLossyLink,
@@ -60,6 +65,9 @@ export function perform(director: Director, step: Step): void {
       return
     case 'send':
       performSend(director, step)
+      return
+    case 'publish':
+      performPublish(director, step)
       return
     case 'update-meta':
       performUpdateMeta(director, step)

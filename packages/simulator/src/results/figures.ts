@@ -48,6 +48,26 @@ export const figures = {
     unit: 'share',
     meaning: 'Share of the members that a broadcast never reached.',
   },
+  topicDelivered: {
+    label: 'topic, messages received',
+    unit: 'count',
+    meaning: 'Messages that all subscribers got together.',
+  },
+  topicMeanMs: {
+    label: 'topic, mean delay',
+    unit: 'ms',
+    meaning: 'From publishing a message until a subscriber has it: the mean.',
+  },
+  topicMaxMs: {
+    label: 'topic, longest delay',
+    unit: 'ms',
+    meaning: 'From publishing a message until a subscriber has it: the maximum.',
+  },
+  topicGaps: {
+    label: 'topic, gaps',
+    unit: 'count',
+    meaning: 'How often subscribers were told that messages may be missing.',
+  },
   falsePositivesAtHealthy: {
     label: 'false positives at healthy',
     unit: 'count',

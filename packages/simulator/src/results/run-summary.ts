@@ -44,6 +44,7 @@ export function summarize(result: RunResult, { safetyMs, steps }: Scenario): Run
     figures: {
       ...(steps.some(comesBack) ? {} : detectionFigures(measures)),
       ...spreadFigures(measures, reached),
+      ...topicFigures(measures),
       ...falsePositiveFigures(measures),
       ...rateFigures(rates),
       ...optional('bootstrapMs', measures.bootstrapMs),
@@ -64,7 +65,7 @@ function comesBack(step: Step): boolean {
 
 /** Members can only converge after something made their views differ. */
 function divides({ do: what }: Step): boolean {
-  return what !== 'broadcast' && what !== 'send' && what !== 'crash'
+  return what !== 'broadcast' && what !== 'send' && what !== 'publish' && what !== 'crash'
 }
 
 function firstWindows(traffic: Traffic, windows: number): Traffic {
@@ -98,6 +99,16 @@ function spreadFigures({ spreads }: Measures, reached: Float64Array): RunFigures
     spreadP99Ms: percentile(reached, 0.99),
     spreadMaxMs: percentile(reached, 1),
     spreadMissed: 1 - reached.length / due,
+  }
+}
+
+function topicFigures({ topic: { delivered, gaps, totalMs, slowestMs } }: Measures): RunFigures {
+  if (delivered === 0) return {}
+  return {
+    topicDelivered: delivered,
+    topicMeanMs: totalMs / delivered,
+    topicMaxMs: slowestMs,
+    topicGaps: gaps,
   }
 }
 

@@ -16,6 +16,7 @@ const bytes = whole(0, 1 << 20).optional()
 const at = time
 const who = choice
 const forMs = time.optional()
+const everyMs = durationMs.min(1, 'milliseconds from 1 on')
 const stops = oneOf(['process', 'traffic']).optional()
 
 function step<const Name extends string, Shape extends z.ZodRawShape>(name: Name, shape: Shape) {
@@ -45,9 +46,10 @@ const steps = [
   step('lossy-link', { from: choice, to: choice, loss: share, forMs }),
   step('network', { change: networkSchema, forMs }),
   step('clock-jump', { who, byMs: signedTime, monotonic: flag.optional() }),
-  step('forge', { who, everyMs: durationMs.min(1, 'milliseconds from 1 on'), forMs }),
+  step('forge', { who, everyMs, forMs }),
   step('broadcast', { who, bytes, count: whole(1, 100_000).optional() }),
   step('send', { who, to: choice, bytes, reliable: flag.optional() }),
+  step('publish', { who, everyMs, bytes, forMs }),
   step('update-meta', { who, bytes: whole(0, 512).optional() }),
   step('join', { count: whole(1, 100_000) }),
   step('leave', { who, stopAfterMs: durationMs.optional() }),

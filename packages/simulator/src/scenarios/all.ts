@@ -1,6 +1,6 @@
 import { churn, crash, crashMany, restartAll } from './crashes.ts'
 import type { NamedScenario } from './named-scenario.ts'
-import { flipFlop, oneWayLoss, partition } from './network-faults.ts'
+import { flipFlop, oneWayLoss, partition, topics } from './network-faults.ts'
 import { lifeguardInterval, lifeguardThreshold, pauseGc } from './pauses.ts'
 import { bootstrap, rollingUpgrade, spread, steady } from './quiet.ts'
 
@@ -20,4 +20,5 @@ export const namedScenarios: readonly NamedScenario[] = [
   churn,
   rollingUpgrade,
   pauseGc,
+  topics,
 ]

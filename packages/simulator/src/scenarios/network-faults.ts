@@ -46,3 +46,17 @@ export const oneWayLoss = namedScenario(
     ],
   }),
 )
+
+export const topics = namedScenario(
+  'topics',
+  'Three members publish while one crashes, one stands still and some are cut off: who misses what?',
+  60_000,
+  ({ nodes }, forMs) => ({
+    steps: [
+      { at: 0, do: 'publish', who: [0, 1, 2].slice(0, nodes), everyMs: 100 },
+      { at: forMs * 0.1, do: 'crash', who: [0], downMs: forMs * 0.2 },
+      { at: forMs * 0.4, do: 'pause', who: { draw: 1 }, forMs: 4_000 },
+      { at: forMs * 0.5, do: 'partition', who: { share: 0.3 }, kind: 'whole', forMs: forMs * 0.3 },
+    ],
+  }),
+)

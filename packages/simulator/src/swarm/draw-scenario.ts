@@ -30,7 +30,11 @@ export function drawScenario(seed: number): Scenario {
     start: draws.chance(0.3) ? 'bootstrap' : 'joined',
     settleMs: 0,
     clockDrift: draws.chance(0.3) ? draws.between(0, 0.01) : 0,
-    steps: [...drawDelays(draws), ...drawSteps(draws, nodes, safetyMs, !keyValue)],
+    steps: [
+      ...drawPublishing(seed),
+      ...drawDelays(draws),
+      ...drawSteps(draws, nodes, safetyMs, !keyValue),
+    ],
     keyValue,
     safetyMs,
     endsAfterMs: LENGTH_MS - safetyMs,
@@ -62,6 +66,15 @@ function drawSettings(draws: Generator): Partial<Settings> {
     deadNodeReclaimMs: draws.pick([0, 0, 10_000]),
     maxQueuedBroadcasts: draws.chance(0.1) ? 16 : 65_536,
   }
+}
+
+/** In one run of four. Some messages are large enough to travel in parts. */
+function drawPublishing(seed: number): Step[] {
+  const draws = new Generator(seed, 'swarm with a topic')
+  if (!draws.chance(0.25)) return []
+  const who = { draw: draws.whole(1, 3) }
+  const bytes = draws.chance(0.1) ? 70_000 : 100
+  return [{ at: 0, do: 'publish', who, everyMs: draws.whole(200, 3_000), bytes }]
 }
 
 /** Long-tailed delays make healthy members look failed, so they end with the faults. */

@@ -1,8 +1,8 @@
 import type { Host, NetworkWorld } from './host.ts'
 
-/** How long a SYN is sent again, and how often what is held up by a cut tries once more. */
+/** How long a SYN is sent again, and after how long a segment that was lost is. */
 const CONNECT_TIMEOUT_MS = 8_000
-const CUT_RETRY_MS = 300
+const RETRY_MS = 300
 /** What the kernels of both sides take before the sender's socket has something waiting. */
 const KERNEL_BYTES = 60
 
@@ -15,14 +15,19 @@ export interface ConnectionHandler {
 }
 
 /** What becomes of an attempt to connect. */
-export interface Dialling {
+export interface Dialling<Listener extends Host> {
   /** Who listens there when the attempt arrives; undefined: nobody, and it is refused. */
-  readonly find: () => Host | undefined
-  readonly connected: (ours: ConnectionEnd, theirs: ConnectionEnd, to: Host) => void
+  readonly find: () => Listener | undefined
+  readonly connected: (ours: ConnectionEnd, theirs: ConnectionEnd, to: Listener) => void
   readonly failed: () => void
 }
 
-export function dial(world: NetworkWorld, from: Host, to: number, dialling: Dialling): void {
+export function dial<Listener extends Host>(
+  world: NetworkWorld,
+  from: Host,
+  to: number,
+  dialling: Dialling<Listener>,
+): void {
   const { find, connected, failed } = dialling
   world.after(world.network.delayMs(from.index, to), () => {
     if (world.network.isCut(from.index, to, world.now)) {
@@ -54,10 +59,10 @@ export class ConnectionEnd {
   other: ConnectionEnd | undefined
   isOpen = true
   private readonly world: NetworkWorld
-  /** What the other end has not read, in order. */
-  private readonly sent: Uint8Array[] = []
+  /** What the other end has not read, in order. No bytes: the end of the stream. */
+  private readonly sent: { readonly at: number; readonly bytes: Uint8Array | undefined }[] = []
   private unreadBytes = 0
-  private lastArrivalAt = 0
+  private isCarrying = false
 
   constructor(world: NetworkWorld, owner: Host) {
     this.world = world
@@ -69,27 +74,23 @@ export class ConnectionEnd {
   }
 
   write(bytes: Uint8Array): void {
-    const { world, other } = this
-    if (!this.isOpen || other === undefined) return
-    this.sent.push(bytes)
+    if (!this.isOpen) return
     this.unreadBytes += bytes.length
-    const delayMs = world.network.delayMs(this.owner.index, other.owner.index)
-    this.lastArrivalAt = Math.max(this.lastArrivalAt, world.now + delayMs)
-    world.after(this.lastArrivalAt - world.now, () => this.carry(other))
+    this.send(bytes)
   }
 
   /** What was written still arrives; then the other end closes, too. */
   close(): void {
     if (!this.isOpen) return
     this.isOpen = false
-    this.endLater()
+    this.send(undefined)
   }
 
   /** The process has ended. What its kernel has still arrives, and nothing that waited for that. */
   finish(): void {
     let bytes = 0
-    for (const [index, { length }] of this.sent.entries()) {
-      bytes += length
+    for (const [index, each] of this.sent.entries()) {
+      bytes += each.bytes?.length ?? 0
       if (bytes > KERNEL_BYTES) this.sent.length = index
     }
     this.close()
@@ -105,39 +106,42 @@ export class ConnectionEnd {
 
   /** The process has ended. With its host, nobody even closes its connections. */
   abandon(withHost: boolean): void {
-    this.isOpen = false
-    const { world, other } = this
-    if (withHost || other === undefined) return
-    world.after(world.network.delayMs(this.owner.index, other.owner.index), () => other.reset())
+    this.sent.length = 0
+    if (withHost) this.isOpen = false
+    else this.close()
   }
 
-  private carry(other: ConnectionEnd): void {
-    if (this.sent.length === 0) return
-    if (this.isCut(other)) {
-      this.world.after(CUT_RETRY_MS, () => this.carry(other))
-      return
-    }
-    other.owner.whenAwake(() => {
-      const bytes = this.sent.shift()
-      if (bytes === undefined || !other.isOpen) return
-      const couldNotTake = this.waitingBytes > 0
-      this.unreadBytes -= bytes.length
-      other.handler?.received(bytes)
-      if (couldNotTake && this.isOpen) this.owner.whenAwake(() => this.handler?.drained())
-    })
-  }
-
-  private endLater(): void {
+  private send(bytes: Uint8Array | undefined): void {
     const { world, other } = this
     if (other === undefined) return
-    world.after(world.network.delayMs(this.owner.index, other.owner.index), () => {
-      if (!other.isOpen) return
-      if (this.sent.length === 0 && !this.isCut(other)) other.reset()
-      else this.endLater()
+    const at = world.now + world.network.delayMs(this.owner.index, other.owner.index)
+    this.sent.push({ at, bytes })
+    if (!this.isCarrying) this.carry(other)
+  }
+
+  /** Brings over the first that was sent. If it is lost, it holds up all behind it. */
+  private carry(other: ConnectionEnd, leastMs = 0): void {
+    const { world, sent } = this
+    this.isCarrying = sent.length > 0 && other.isOpen
+    if (!this.isCarrying) return
+    world.after(Math.max(sent[0].at - world.now, leastMs), () => {
+      const fate = world.network.fate(this.owner.index, other.owner.index, world.now)
+      if (fate === undefined) other.owner.whenAwake(() => this.arrive(other))
+      else this.carry(other, RETRY_MS)
     })
   }
 
-  private isCut(other: ConnectionEnd): boolean {
-    return this.world.network.isCut(this.owner.index, other.owner.index, this.world.now)
+  /** The other end reads all that has come. */
+  private arrive(other: ConnectionEnd): void {
+    const { sent } = this
+    const couldNotTake = this.waitingBytes > 0
+    while (sent.length > 0 && sent[0].at <= this.world.now && other.isOpen) {
+      const bytes = sent.shift()?.bytes
+      this.unreadBytes -= bytes?.length ?? 0
+      if (bytes === undefined) other.reset()
+      else other.handler?.received(bytes)
+    }
+    if (couldNotTake && this.isOpen) this.owner.whenAwake(() => this.handler?.drained())
+    this.carry(other)
   }
 }

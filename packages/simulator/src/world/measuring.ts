@@ -1,5 +1,5 @@
 import type { CoreEvent } from '@hearsay/memberlist/internal'
-import type { FalsePositives, Measures, SpreadMeasure } from '../run.ts'
+import type { FalsePositives, Measures, SpreadMeasure, TopicMeasure } from '../run.ts'
 import type { UserMessage } from './application.ts'
 import { CrashWatch } from './crash-watch.ts'
 import type { SimulatedMember } from './member.ts'
@@ -8,6 +8,7 @@ import type { TrafficCounters } from './traffic.ts'
 /** Measures a run while it goes on. */
 export class Measuring {
   readonly traffic: TrafficCounters
+  readonly topic: TopicMeasure = { delivered: 0, gaps: 0, totalMs: 0, slowestMs: 0 }
   bootstrapMs: number | undefined
   convergenceMs: number | undefined
   private readonly crashes: CrashWatch[] = []
@@ -72,6 +73,7 @@ export class Measuring {
       })),
       falsePositives,
       spreads: messages.map(spreadOf),
+      topic: this.topic,
       traffic,
       bootstrapMs: this.bootstrapMs,
       convergenceMs: this.convergenceMs,

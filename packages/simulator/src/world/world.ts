@@ -13,8 +13,9 @@ import {
 } from '@hearsay/memberlist/internal'
 import type { Checked, Checker } from '../checkers/checker.ts'
 import type { Observer, Violation } from '../run.ts'
-import type { CheckerName, Scenario } from '../scenario.ts'
+import { type CheckerName, hasTopic, type Scenario } from '../scenario.ts'
 import { EventQueue } from '../virtual/event-queue.ts'
+import type { Host } from '../virtual/host.ts'
 import { VirtualNetwork } from '../virtual/network.ts'
 import type { UserMessage } from './application.ts'
 import { EventHash } from './event-hash.ts'
@@ -23,6 +24,8 @@ import { type MemberWorld, SimulatedMember } from './member.ts'
 import { Disks, MemberApplication } from './member-application.ts'
 import type { StreamContent } from './state-message.ts'
 import { type StreamKind, Streams } from './streams.ts'
+import { TopicMember, type TopicWorld } from './topic-member.ts'
+import type { TopicRecord } from './topic-record.ts'
 import { TrafficCounters } from './traffic.ts'
 import { ActionEvent, PacketEvent, TimerEvent, type WorldEvent } from './world-event.ts'
 
@@ -47,7 +50,7 @@ export interface WorldOptions {
  * What an engine asks for happens later, never during its call. The steps of the scenario begin at
  * virtual time 0; before that, the members may find each other.
  */
-export class World implements Checked, MemberWorld {
+export class World implements Checked, MemberWorld, TopicWorld {
   readonly scenario: Scenario
   readonly seed: number
   readonly rules: Rules
@@ -66,6 +69,8 @@ export class World implements Checked, MemberWorld {
   readonly faults: string[] = []
   readonly checkers: Checker[] = []
   readonly disks = new Disks()
+  readonly topicRecords: TopicRecord[] = []
+  readonly topicMembers = new Map<string, TopicMember>()
   now = 0
   events = 0
   /**
@@ -115,6 +120,7 @@ export class World implements Checked, MemberWorld {
   }
 
   newApplication(member: SimulatedMember): MemberApplication {
+    if (hasTopic(this.scenario)) this.topicMembers.set(member.name, new TopicMember(this, member))
     const disk = this.scenario.keyValue === true ? this.disks.of(member) : undefined
     return new MemberApplication(this, member, disk)
   }
@@ -218,7 +224,7 @@ export class World implements Checked, MemberWorld {
     this.observe({ type: 'stream', at: now, from: from.index, to: to.index, kind, phase, bytes })
   }
 
-  streamBytes(from: SimulatedMember, to: SimulatedMember, bytes: number): void {
+  streamBytes(from: Host, to: Host, bytes: number): void {
     this.measuring.traffic.stream(from.index, to.index, this.now, bytes)
   }
 
@@ -245,6 +251,7 @@ export class World implements Checked, MemberWorld {
     if (event.type === 'message') member.application?.received(event.bytes)
     else if (name !== undefined && memberChanges.has(event.type)) {
       member.application?.memberChanged(name, event.type === 'join')
+      this.topicMembers.get(member.name)?.memberChanged(name, event.type === 'join')
     }
     this.measuring.told(member, event.type, subject, now, this.isSettled)
     if (this.observe !== undefined) {
@@ -258,6 +265,23 @@ export class World implements Checked, MemberWorld {
       })
     }
     for (const checker of this.checkers) checker.told?.(member, event, subject)
+  }
+
+  delivered(to: TopicMember, from: TopicRecord, number: number): void {
+    this.hash.word(9)
+    this.hash.time(this.now)
+    this.hash.word(to.index)
+    this.hash.word(number)
+    for (const checker of this.checkers) checker.delivered?.(to, from, number)
+  }
+
+  gapTold({ index }: TopicMember, from: string, reason: string): void {
+    const text = `gap in the messages of ${from} (${reason})`
+    const subject = this.byName.get(from)?.index ?? -1
+    this.hash.word(10)
+    this.hash.word(index)
+    this.hash.text(text)
+    this.observe?.({ type: 'told', at: this.now, member: index, event: 'gap', subject, text })
   }
 
   rejected(member: SimulatedMember, reason: RejectionReason, from: string): void {

@@ -79,6 +79,11 @@ const broken: Partial<Record<CheckerName, () => string[]>> = {
       const [key = ''] = [...(entries?.keys() ?? [])]
       entries?.delete(key)
     }),
+  // A message that has a number and is never sent.
+  'topics-delivered': () =>
+    violated(smallScenario([{ at: 0, do: 'publish', who: [0], everyMs: 500 }]), 5_200, (world) => {
+      world.topicRecords[0].publishedAt.push(world.now)
+    }),
   // Nothing carries messages.
   'messages-delivered': () =>
     violated(

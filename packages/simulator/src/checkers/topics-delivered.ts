@@ -1,0 +1,61 @@
+import type { SimulatedMember } from '../world/member.ts'
+import type { TopicWorld } from '../world/topic-member.ts'
+import type { TopicRecord } from '../world/topic-record.ts'
+import { type Checked, type Checker, stayed } from './checker.ts'
+
+/**
+ * Topics: a subscriber gets the messages of each publisher in order and once. If one is missing, it
+ * is told of a gap before it gets the next. In the end it has the last message of every publisher
+ * that still runs. Of one that has ended, the last that it heard is the last message or a gap, unless
+ * it never heard anything.
+ */
+export function topicsDelivered(
+  world: Checked & Pick<TopicWorld, 'topicRecords' | 'topicMembers'>,
+): Checker {
+  const report = (member: SimulatedMember, problem: string | undefined): void => {
+    if (problem !== undefined)
+      world.violated('topics-delivered', member, `${member.name} ${problem}`)
+  }
+  return {
+    name: 'topics-delivered',
+    delivered(to, from, number) {
+      report(world.members[to.index], problemWith(to.record, from, number))
+    },
+    finish() {
+      const staying = new Map(
+        stayed(world).map((member) => [world.topicMembers.get(member.name)?.record, member]),
+      )
+      for (const from of world.topicRecords) {
+        if (from.publishedAt.length === 0) continue
+        for (const [to, member] of staying) {
+          if (to !== undefined && to !== from)
+            report(member, problemAtEnd(to, from, staying.has(from)))
+        }
+      }
+    },
+  }
+}
+
+function problemWith(to: TopicRecord, from: TopicRecord, number: number): string | undefined {
+  const last = to.last.get(from)?.number ?? 0
+  if (number === last + 1) return undefined
+  if (number <= last) return `got message ${number} of ${from.name} after message ${last}`
+  const missingAt = from.publishedAt[number - 2]
+  if (missingAt < to.subscribedAt || hadGap(to, from, missingAt)) return undefined
+  // At their first contact, only the publisher's clock tells whether it came after the subscription.
+  if (last === 0 && missingAt <= from.jumpedAt) return undefined
+  return `missed message ${number - 1} of ${from.name}, and was told of no gap`
+}
+
+function problemAtEnd(to: TopicRecord, from: TopicRecord, isRunning: boolean): string | undefined {
+  const { length } = from.publishedAt
+  const last = to.last.get(from)
+  if (last?.number === length || from.publishedAt[length - 1] < to.subscribedAt) return undefined
+  if (isRunning) return `does not get the messages of ${from.name}, although the faults are over`
+  if (last === undefined || hadGap(to, from, last.at)) return undefined
+  return `missed the last message of ${from.name}, and was told of no gap`
+}
+
+function hadGap(to: TopicRecord, from: TopicRecord, since: number): boolean {
+  return (to.gapAt.get(from.name) ?? Number.NEGATIVE_INFINITY) >= since
+}

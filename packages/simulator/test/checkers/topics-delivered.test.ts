@@ -1,0 +1,92 @@
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { Links } from '../../../memberlist/src/links/links.ts'
+import { Publisher } from '../../../memberlist/src/links/publisher.ts'
+import { Subscriber } from '../../../memberlist/src/links/subscriber.ts'
+import type { Scenario, Step } from '../../src/scenario.ts'
+import { simulate } from '../../src/simulate.ts'
+import { TopicMember } from '../../src/world/topic-member.ts'
+import { smallScenario } from '../small-scenario.ts'
+
+function run(faults: readonly Step[], parts: Partial<Scenario> = {}) {
+  const steps = [{ at: 0, do: 'publish', who: [0], everyMs: 500 } as const, ...faults]
+  const lengths = { safetyMs: 50_000, livenessMs: 30_000 }
+  const { violations, measures } = simulate(smallScenario(steps, { ...lengths, ...parts }), 1)
+  return { ...measures.topic, problem: violations.at(0)?.text }
+}
+
+const cutOff = (at: number, forMs: number): Step => ({
+  at,
+  do: 'partition',
+  who: [0],
+  kind: 'whole',
+  forMs,
+})
+
+afterEach(() => {
+  vi.restoreAllMocks()
+})
+
+describe('a topic on top of gossip', () => {
+  it('brings every message to every other member, without a gap, while all is well', () => {
+    expect(run([])).toMatchObject({ delivered: 4 * 102, gaps: 0, problem: undefined })
+  })
+
+  it('tells no gap when its publisher leaves', () => {
+    expect(run([{ at: 5_000, do: 'leave', who: [0] }])).toMatchObject({
+      gaps: 0,
+      problem: undefined,
+    })
+  })
+
+  it('loses nothing between two that meet late, with clocks of different speed', () => {
+    const all = { at: 0, do: 'publish', who: 'all', everyMs: 5_000 } as const
+    expect(run([cutOff(0, 20_000), all], { clockDrift: 0.01 }).problem).toBeUndefined()
+  })
+})
+
+describe('the checker of topics is green, and turns red when', () => {
+  function expectRed(faults: readonly Step[], problem: RegExp, spoil: () => void): void {
+    expect(run(faults).problem).toBeUndefined()
+    spoil()
+    expect(run(faults).problem).toMatch(problem)
+  }
+
+  it('nobody is told that a publisher was lost', () => {
+    const faults = [cutOff(2_000, 9_000), { at: 4_000, do: 'crash', who: [0] } as const]
+    expectRed(faults, /missed the last message/, () => {
+      vi.spyOn(Subscriber.prototype, 'lost').mockReturnValue()
+    })
+  })
+
+  it('nobody is told that the log has moved on', () => {
+    const { gap } = TopicMember.prototype
+    expectRed([cutOff(1_000, 49_000)], /missed message \d+/, () => {
+      vi.spyOn(TopicMember.prototype, 'gap').mockImplementation(function (
+        this: TopicMember,
+        ...told
+      ) {
+        if (told[2] !== 'missed') gap.apply(this, told)
+      })
+    })
+  })
+
+  it('messages come once more after a reconnect', () => {
+    const { listen } = Publisher.prototype
+    expectRed([cutOff(8_000, 17_000)], /got message \d+ .* after/, () => {
+      vi.spyOn(Publisher.prototype, 'listen').mockImplementation(function (
+        this: Publisher,
+        now,
+        link,
+        wish,
+      ) {
+        listen.call(this, now, link, { ...wish, have: undefined })
+      })
+    })
+  })
+
+  it('the links do not hear who is there', () => {
+    expectRed([], /does not get the messages/, () => {
+      vi.spyOn(Links.prototype, 'present').mockReturnValue()
+    })
+  })
+})
