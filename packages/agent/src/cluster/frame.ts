@@ -5,6 +5,7 @@ import { type Paint, stateCell } from '../output/color.ts'
 import { fit } from '../output/printable.ts'
 import { type Cell, tableLines } from '../output/table.ts'
 import type { ChildAgent } from './child-agent.ts'
+import { demoPath } from './demo-topic.ts'
 import { type SharedKey, sharedLine } from './shared-keys.ts'
 
 export interface FrameInput {
@@ -26,7 +27,7 @@ export interface FrameSize {
 /** The live picture: who is there, what can be done, what happened last. Fits the size. */
 export function frameLines(input: FrameInput, size: FrameSize, paint: Paint): string[] {
   const table = tableLines(headings, memberRows(input), { paint, width: size.columns - 2 })
-  const hints = hintLines(input, size.columns - 2, paint)
+  const hints = hintLines(input, size.columns - 2, paint).slice(0, Math.max(1, size.rows - 4))
   // Two blank lines, the hints, and one line to spare for the cursor.
   const room = Math.max(2, size.rows - hints.length - 3)
   const shownTable =
@@ -98,6 +99,7 @@ function hintLines(input: FrameInput, width: number, paint: Paint): string[] {
     ['Kill one', `kill -9 ${victim?.pid ?? ''}`],
     ['Add one', [program, 'agent', ...flags, '--join', ready.gossip].join(' ')],
     ['Dashboard', `http://${ready.http}/`],
+    ['Publish', `curl http://${other}${demoPath} -d '"hi"'`],
     ['Write', `curl 'http://${ready.http}/add?key=foo&val=bar'`],
     ['Read', `curl 'http://${other}/get?key=foo'`],
     ['Stop all', 'Ctrl-C'],

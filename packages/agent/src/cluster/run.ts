@@ -6,6 +6,7 @@ import type { Output } from '../output/output.ts'
 import { aborted, type Surroundings } from '../output/streams.ts'
 import { openPage } from './browser.ts'
 import type { ChildAgent } from './child-agent.ts'
+import { type Heard, heardLine, showTopic } from './demo-topic.ts'
 import { type FrameSize, frameLines } from './frame.ts'
 import { Screen } from './screen.ts'
 import { type SharedKey, sharedLine, shareKeys } from './shared-keys.ts'
@@ -44,11 +45,17 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
     if (output.format !== 'table') output.json({ time: new Date().toISOString(), ...event })
     else if (screen === undefined && line !== '') output.line(line)
   }
+  const keep = (line: string) => {
+    if (isLive && latest.push(line) > keptEvents) latest.shift()
+  }
+  const onHeard = (heard: Heard) => {
+    tell({ event: 'heard', ...heard }, heardLine(heard))
+    keep(heardLine(heard))
+  }
   const onEvent = (child: ChildAgent, event: AgentEvent) => {
     if (isStopping || child !== supervisor.reporter || event.event === 'ready') return
     tell({ ...event, agent: child.name }, eventLine(event, output.paint))
-    if (isLive && drawn.has(event.event)) latest.push(eventLine(event, plain))
-    if (latest.length > keptEvents) latest.shift()
+    if (drawn.has(event.event)) keep(eventLine(event, plain))
   }
   const onExit = ({ exit, name, pid }: ChildAgent) => {
     const how = exit?.signal ?? `exit code ${exit?.code ?? '?'}`
@@ -86,6 +93,7 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
       for (const key of shared) tell({ event: 'shared', ...key }, sharedLine(key))
     }
     await attempt('Keys could not be tried out', share())
+    await attempt('A topic could not be tried out', showTopic(children, interrupted, onHeard))
     if (options.opensDashboard) {
       const page = openPage(`http://${first.http}/`)
       await attempt('The dashboard could not be opened in a browser', page)

@@ -20,7 +20,7 @@ const flags = {
 
 export const cluster = command({
   description:
-    'Starts the agents as processes on free ports, joins them, writes some keys at one and reads them at the others. Opens the page if there is a desktop, and shows a live table. Kill one and watch what happens. When you stop this command, it stops all agents.',
+    'Starts the agents as processes on free ports, joins them, writes some keys at one and reads them at the others. Shows what each of them gets on the topic `demo`. Opens the page if there is a desktop, and shows a live table. Kill one and watch what happens. When you stop this command, it stops all agents.',
   flags,
   examples: [
     ['hearsay cluster', 'three agents'],

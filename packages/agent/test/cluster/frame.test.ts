@@ -59,6 +59,7 @@ describe('The live table', () => {
       ' Kill one   kill -9 1003',
       ' Add one    npx hearsay agent --profile local --join 127.0.0.1:7946',
       ' Dashboard  http://127.0.0.1:4001/',
+      ` Publish    curl http://127.0.0.1:4003/v1/topics/demo -d '"hi"'`,
       " Write      curl 'http://127.0.0.1:4001/add?key=foo&val=bar'",
       " Read       curl 'http://127.0.0.1:4003/get?key=foo'",
       ' Stop all   Ctrl-C',

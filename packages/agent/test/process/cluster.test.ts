@@ -32,6 +32,11 @@ describe('hearsay cluster', { timeout: 60_000 }, () => {
     const shared = (await cluster.event('shared' as 'ready')) as unknown as SharedKey
     expect(shared).toMatchObject({ key: 'greeting', writtenOn: 'node-1' })
     expect(shared.readOn.map(({ name }) => name)).toEqual(['node-2', 'node-3'])
+    await expect
+      .poll(() => cluster.events.filter(({ event }) => event === ('heard' as 'ready')), {
+        timeout: 10_000,
+      })
+      .toMatchObject(agents.map(() => ({ from: 'node-1', data: 'hello, everyone' })))
     await cluster.narrated(`kill -9 ${agents[2]?.pid ?? ''}`)
     await cluster.narrated('agent --profile local')
 
