@@ -51,6 +51,8 @@ interface Asked {
 class UnderWay {
   size = 0
   bytes = 0
+  /** When all of them end, since the member is gone. */
+  endsAt = Number.POSITIVE_INFINITY
   /** A question's place is its number modulo the length. At most half of them are used. */
   private places: (Asked | undefined)[] = [undefined, undefined]
   private lastId = 0
@@ -134,15 +136,24 @@ export class Asks {
     return (then) => toPeer.end(asked.id) !== undefined && takeBack(then, asked)
   }
 
+  /** Whatever is under way to that peer then ends in `tick`, though its link may stay. */
+  endAt(peer: Peer, at: number): void {
+    const toPeer = this.asked.get(peer)
+    if (toPeer !== undefined) toPeer.endsAt = at
+  }
+
   /** Ends what was not answered in time. Returns when to look again. */
   tick(now: number): number {
     let next = Number.POSITIVE_INFINITY
     for (const toPeer of this.asked.values()) {
+      const isGone = toPeer.endsAt <= now
+      if (isGone) toPeer.endsAt = Number.POSITIVE_INFINITY
+      next = Math.min(next, toPeer.endsAt)
       if (toPeer.size === 0) continue
       for (const asked of toPeer.all) {
-        if (asked.until > now) next = Math.min(next, asked.until)
+        if (asked.until > now && !isGone) next = Math.min(next, asked.until)
         else if (toPeer.end(asked.id) !== undefined) {
-          asked.question.answered({ outcome: 'late', isUnsent: takeBack(now, asked) })
+          asked.question.answered(noAnswer(isGone, takeBack(now, asked)))
         }
       }
     }
@@ -226,6 +237,11 @@ export class Asks {
 }
 
 const NOTHING = new Uint8Array(0)
+
+function noAnswer(isGone: boolean, isUnsent: boolean): Answer {
+  if (!isGone) return { outcome: 'late', isUnsent }
+  return isUnsent ? { outcome: 'unsent' } : { outcome: 'lost' }
+}
 
 function cancel(request: Request): void {
   request.isOpen = false

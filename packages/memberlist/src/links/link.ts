@@ -88,9 +88,11 @@ export class Link {
   saidBye = false
   /** It has said what it listens to. */
   hasListened = false
+  private readonly limits: LinkLimits
 
   constructor(connection: Connection, peer: Peer, now: number, limits: LinkLimits) {
     this.connection = connection
+    this.limits = limits
     this.lanes = new Lanes(connection.pipe, limits)
     this.peer = peer
     this.life = connection.life
@@ -113,6 +115,12 @@ export class Link {
     this.lastSentAt = now
     this.lastUsedAt = now
     this.lanes.writeInOrder(frame)
+  }
+
+  /** Nothing has come for too long. If gossip misses the peer as well, one ping that is late will do. */
+  isSilent(now: number): boolean {
+    const { silenceMs, pingAfterMs } = this.limits
+    return now - this.lastHeardAt >= (this.peer.isPresent ? silenceMs : 1.5 * pingAfterMs)
   }
 
   /** The peer's connection took all that we had for it. */

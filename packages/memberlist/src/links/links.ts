@@ -199,18 +199,21 @@ export class Links {
     peer.isPresent = true
     peer.retryAt = now
     peer.forgive()
+    this.asks.endAt(peer, Number.POSITIVE_INFINITY)
     this.connector.dialIfNeeded(now, peer)
     this.alarm.watchAfter(now, WATCH_MS)
   }
 
-  /** That member left or failed. A link that talks knows better than gossip, and stays. */
+  /** That member left or failed. Questions to it end. A link that still talks stays, for topics. */
   absent(now: number, name: string): void {
     const peer = this.connector.peers.get(name)
     if (!peer?.isPresent) return
     peer.isPresent = false
     const { link } = peer
     if (link === undefined) this.lost(peer)
-    else if (now - link.lastHeardAt > 1.5 * this.limits.pingAfterMs) this.connector.drop(now, link)
+    else if (link.isSilent(now)) this.connector.drop(now, link)
+    this.asks.endAt(peer, now + this.limits.lastAnswersMs)
+    this.alarm.ringAfter(now, this.limits.lastAnswersMs)
     for (const forgotten of this.connector.remember(peer)) this.subscriber.forget(forgotten)
   }
 
@@ -368,7 +371,7 @@ export class Links {
     const { link, publisher } = peer
     if (link !== undefined) {
       this.pump(now, link)
-      if (now - link.lastHeardAt >= this.limits.silenceMs) this.connector.drop(now, link)
+      if (link.isSilent(now)) this.connector.drop(now, link)
       else if (now - link.lastSentAt >= this.limits.pingAfterMs) link.send(now, { type: 'ping' })
     }
     if (publisher === undefined || publisher.isSilent || !peer.isPresent) return

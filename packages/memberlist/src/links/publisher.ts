@@ -55,7 +55,13 @@ export class Publisher {
     const listeners = this.listenersOf(link)
     const former = topic.listeners.get(link)
     if (former !== undefined) listeners.delete(former.ticket)
-    const listener: Listener = { topic, ticket, after, isPlaced: false }
+    const listener: Listener = {
+      topic,
+      ticket,
+      after,
+      missed: after === have ? 0 : after,
+      isPlaced: false,
+    }
     topic.listeners.set(link, listener)
     listeners.set(ticket, listener)
     if (topic.hasPublished) tellPosition(now, link, listener, publishedAt)
@@ -116,6 +122,7 @@ export class Publisher {
       const { gone, goneAt } = listener.topic
       if (gone <= listener.after) continue
       listener.after = gone
+      listener.missed = gone
       tellPosition(now, link, listener, goneAt)
     }
   }

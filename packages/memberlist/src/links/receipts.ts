@@ -66,6 +66,7 @@ function hasTaken({ link }: Peer, { place }: LogEntry): boolean {
 
 function receivers({ topic, last }: LogEntry): number {
   let count = 0
-  for (const { after } of topic.listeners.values()) if (after >= last) count++
+  for (const { after, missed } of topic.listeners.values())
+    if (after >= last && missed < last) count++
   return count
 }

@@ -18,6 +18,8 @@ export interface Listener {
   readonly ticket: number
   /** It had everything up to this number, or knows what it missed. */
   after: number
+  /** The last number that it will not get: it came too late for it, or was too slow. */
+  missed: number
   /** Whether it was told where we are; always before the first message. */
   isPlaced: boolean
 }

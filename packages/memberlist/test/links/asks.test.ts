@@ -57,6 +57,32 @@ describe('a question', () => {
     expect(a.answers).toEqual(['(lost)', '(unsent)'])
   })
 
+  it('ends when its member fails without a word, unless gossip takes that back at once', () => {
+    const { network, a, b } = pair()
+    a.ask('b', 'keep waiting')
+    network.run(1_000)
+    a.misses('b')
+    a.sees('b')
+    b.block(60_000)
+    network.run(5_000)
+    expect(a.answers).toEqual([])
+    a.misses('b')
+    network.run(linkLimits.lastAnswersMs)
+    expect(a.answers).toEqual(['(lost)'])
+    network.run(3_000)
+    expect(a.links.isIdle).toBe(true)
+  })
+
+  it('gets an answer that the news of the end has overtaken', () => {
+    const { network, a } = pair()
+    a.ask('b', 'one')
+    network.run(1_000)
+    a.ask('b', 'two')
+    a.misses('b')
+    network.run(1_000)
+    expect(a.answers).toEqual(['one, says b', 'two, says b'])
+  })
+
   it('that is given up is cancelled there, and an answer that still comes is passed over', () => {
     const { network, a, b } = pair()
     const giveUp = a.ask('b', 'keep waiting')

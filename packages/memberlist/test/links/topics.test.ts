@@ -237,3 +237,17 @@ describe('a publisher', () => {
     ])
   })
 })
+
+it('a message that left the log before it was sent counts no receiver', () => {
+  const network = new Network(1, { logBytes: 600, waitingBytes: 100 })
+  const [a, b] = network.meet('a', 'b')
+  b.subscribe('t')
+  a.publish('t', 'first')
+  network.run(1_000)
+  const texts = Array.from({ length: 30 }, (_, number) => `${number}`.padEnd(100, '.'))
+  for (const text of texts) a.publish('t', text)
+  network.run(1_000)
+  const arrived = texts.map((text) => (b.log('t').includes(text) ? 1 : 0))
+  expect(arrived).toContain(0)
+  expect(a.settled.slice(1).map(({ receivers }) => receivers)).toEqual(arrived)
+})
