@@ -52,7 +52,7 @@ export function checkName(name: unknown): void {
   if (!isText || Buffer.byteLength(name) > linkLimits.nameBytes) {
     throw new HearsayError(
       'ERR_NAME',
-      `A name must be text of 1 to ${linkLimits.nameBytes} bytes, not: ${String(name).slice(0, 50)}`,
+      `A name must be text of 1 to ${linkLimits.nameBytes} bytes, not: ${inspect(name).slice(0, 50)}`,
     )
   }
   if (name.startsWith(RESERVED)) {

@@ -111,9 +111,7 @@ export class Cluster implements AsyncDisposable {
         get: (member, id) => this.directory?.get(member, id),
         set: (id, value) => this.directory?.set(id, value),
       },
-      (error) => {
-        failed('A listener for `rebalance`', error)
-      },
+      (error) => failed('A listener for `rebalance`', error),
     )
     this.gathering = new Gathering(this.roster)
     const { roster, lag } = this
@@ -125,7 +123,7 @@ export class Cluster implements AsyncDisposable {
       requests,
       self,
       owner: (key) => roster.owner(key, undefined),
-      processes: () => this.members.length,
+      processes: () => Math.max(1, roster.processes),
     })
     const { topics, presences, limiters, maps } = this
     this.ofPlug = new PlugDoor({ topics, presences, limiters, maps, logger })
@@ -370,6 +368,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   private async begin(): Promise<void> {
+    this.claims.keep()
     await this.maps.load()
     await this.connect()
     const until = performance.now() + JOIN_MS

@@ -16,6 +16,8 @@ export interface Change {
 
 /** A part of all that a process says about itself, as of that version. */
 export interface Listing extends Change {
+  /** Its address for gossip. */
+  readonly address?: string
   /** What follows this id comes with the next part. Undefined: that was all. */
   readonly next?: string | undefined
 }
@@ -33,7 +35,8 @@ export interface DirectoryRoad {
   /** Asks a member for what follows this id in its listing. Undefined if it did not answer. */
   ask(member: string, after: string): Promise<Listing | undefined>
   /** Another process has that name now, so the member has to be reported as gone and as new. */
-  restarted(member: string): void
+  restarted(member: string, address: string | undefined): void
+  address(): string
 }
 
 /** Called for each entry that was added, changed or removed (`undefined`), also by this process. */
@@ -126,7 +129,8 @@ export class Directory {
     const ids = [...all.keys()].filter((id) => id > after).sort()
     const some = ids.slice(0, ENTRIES_OF_LISTING)
     const entries = some.map((id) => ({ id, value: all.get(id) }))
-    return { life, version, entries, next: ids.length > some.length ? some.at(-1) : undefined }
+    const next = ids.length > some.length ? some.at(-1) : undefined
+    return { life, version, entries, next, address: this.road.address() }
   }
 
   /** This process has left: nobody is asked any more. */
@@ -203,7 +207,7 @@ export class Directory {
     }
     if (known.isOutdated) void this.ask(member, known)
     if (known.life !== undefined && listing.life !== known.life) {
-      this.road.restarted(member)
+      this.road.restarted(member, listing.address)
       return
     }
     known.life = listing.life
@@ -218,7 +222,7 @@ export class Directory {
    * All parts, as of the first one's version. What changed since then is heard as well, and does no
    * harm where a later part has it already.
    */
-  private async askForAll(member: string): Promise<Change | undefined> {
+  private async askForAll(member: string): Promise<Listing | undefined> {
     const first = await this.road.ask(member, '')
     const entries = [...(first?.entries ?? [])]
     for (let part = first; part?.next !== undefined; ) {

@@ -59,7 +59,14 @@ const platforms: readonly (readonly [string, string, string])[] = [
     'does not tell a task where the others are. Turn on service discovery, and set HEARSAY_JOIN ' +
       'to the name that it gives them.',
   ],
+  [
+    'DYNO',
+    'Heroku',
+    'lets dynos reach each other only in a Private Space. There, set HEARSAY_JOIN to their DNS name. ' +
+      'Elsewhere, set `join: []` to run alone.',
+  ],
   ['AWS_LAMBDA_FUNCTION_NAME', 'AWS Lambda', SERVERLESS],
+  ['FUNCTIONS_WORKER_RUNTIME', 'Azure Functions', SERVERLESS],
   ['VERCEL', 'Vercel', SERVERLESS],
   ['NETLIFY', 'Netlify', SERVERLESS],
   ['K_SERVICE', 'Cloud Run', SERVERLESS],

@@ -1,4 +1,4 @@
-import type { LastWords } from '@hearsay/memberlist/internal'
+import { endpointText, type LastWords } from '@hearsay/memberlist/internal'
 import { Emitter } from './emitter.ts'
 import { HearsayError } from './errors.ts'
 import { type MemberThread, onThisThread, onWorker } from './member/member-thread.ts'
@@ -138,10 +138,12 @@ export class Membership {
   }
 
   /** Another process has this name now: reports that the old one failed and the new one joined. */
-  restarted(name: string): void {
+  restarted(name: string, address: string | undefined): void {
     const member = this.plain.get(name)
     if (member === undefined) return
     this.absent(name, 'failed')
+    // Gossip still has the address of the old one. It will report the new one.
+    if (address !== undefined && address !== endpointText(member.host, member.port)) return
     this.returning.set(name, member)
     // Code that compares the members once a turn has to see that the old one is gone.
     setImmediate(() => {

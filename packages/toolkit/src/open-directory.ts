@@ -1,3 +1,4 @@
+import { endpointText } from '@hearsay/memberlist/internal'
 import { RESERVED } from './checks.ts'
 import { Directory, type EntryListener, type Listing } from './directory.ts'
 import { HearsayError } from './errors.ts'
@@ -26,9 +27,8 @@ export function openDirectory(road: Road, listener: EntryListener): Directory {
           return isOther ? SAYS_NOTHING : undefined
         })
       },
-      restarted: (member) => {
-        road.membership.restarted(member)
-      },
+      restarted: (member, address) => road.membership.restarted(member, address),
+      address: () => endpointText(road.self.host, road.self.port),
     },
     listener,
   )

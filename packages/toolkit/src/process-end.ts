@@ -1,14 +1,15 @@
 import nodeCluster from 'node:cluster'
+import { constants } from 'node:os'
 import type { Cluster } from './cluster.ts'
 
 /** How long the exit of a process may be delayed, so that the others hear of it. */
 const GOODBYE_MS = 1_000
 
-const signals = [
-  ['SIGTERM', 143],
-  ['SIGINT', 130],
-  ['SIGHUP', 129],
-] as const
+/** These always ask the process to end. */
+const endSignals: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
+/** These end it unless the application gives them a meaning. nodemon restarts by SIGUSR2. */
+const otherSignals = ['SIGHUP', 'SIGQUIT', 'SIGUSR2', 'SIGALRM', 'SIGXCPU', 'SIGPWR'] as const
+const signals = [...endSignals, ...otherSignals].filter((signal) => signal in constants.signals)
 
 const clusters = new Set<Cluster>()
 
@@ -32,9 +33,9 @@ let isEnding = false
 export function watchTheEnd(cluster: Cluster): void {
   if (clusters.size === 0) {
     listening.copies++
-    process.on('exit', sayGoodbye)
+    process.prependListener('exit', guardGoodbye).on('exit', sayGoodbye)
     // Counted first, because a `once` listener is removed before it is called.
-    for (const [signal] of signals) process.prependListener(signal, hearSignal)
+    for (const signal of signals) process.prependListener(signal, hearSignal)
     if (nodeCluster.isWorker) process.on('disconnect', letGo)
   }
   clusters.add(cluster)
@@ -44,25 +45,41 @@ export function watchTheEnd(cluster: Cluster): void {
 export function forgetTheEnd(cluster: Cluster): void {
   if (!clusters.delete(cluster) || clusters.size > 0) return
   listening.copies--
-  process.off('exit', sayGoodbye)
-  for (const [signal] of signals) process.off(signal, hearSignal)
+  process.off('exit', guardGoodbye).off('exit', sayGoodbye)
+  for (const signal of signals) process.off(signal, hearSignal)
   process.off('disconnect', letGo)
 }
 
 function sayGoodbye(): void {
-  for (const cluster of clusters) cluster.leaveNow(GOODBYE_MS)
+  for (const cluster of clusters) {
+    clusters.delete(cluster)
+    cluster.leaveNow(GOODBYE_MS)
+  }
+}
+
+/**
+ * The goodbye comes after the application's listeners for `exit`, which may publish. But if one of
+ * them calls `process.exit`, Node skips all later ones.
+ */
+function guardGoodbye(): void {
+  const exit = process.exit.bind(process)
+  process.exit = (...code) => {
+    sayGoodbye()
+    return exit(...code)
+  }
 }
 
 function hearSignal(signal: NodeJS.Signals): void {
-  const code = signals.find(([name]) => name === signal)?.[1]
+  const code = 128 + constants.signals[signal]
   const isHandled = process.listenerCount(signal) > listening.copies + signalExitCopies()
-  // There, SIGHUP often means "read the settings again and go on".
-  if (isHandled && signal === 'SIGHUP') return
+  if (isHandled && !endSignals.includes(signal)) return
   const handingOver = handOver()
   if (isHandled) return
   // A second signal means that somebody does not want to wait.
   if (isEnding) process.exit(code)
   isEnding = true
+  // It may run out of work while it hands over.
+  process.exitCode = code
   void handingOver.finally(() => {
     const until = performance.now() + GOODBYE_MS
     const exit = (): void => {

@@ -36,6 +36,7 @@ export class Roster {
   private readonly listeners: Record<'change' | 'rebalance', Emitter<[]>>
   private readonly able = new Map<string | undefined, readonly string[]>()
   private known: readonly string[] | undefined
+  private counted: number | undefined
   private isTelling = false
   private readonly handles = new Set<string>()
   private wasStuck = false
@@ -118,8 +119,14 @@ export class Roster {
     return this.isEnough ? ownersOf(key, this.candidates(handler), count) : []
   }
 
+  /** The processes of the application that have joined and do not hang. Agents do not count. */
+  get processes(): number {
+    this.counted ??= this.present.filter((name) => Number.isFinite(this.placeOf(name))).length
+    return this.counted
+  }
+
   get isEnough(): boolean {
-    return this.present.length >= this.source.minimum
+    return this.processes >= this.source.minimum
   }
 
   get minimum(): number {
@@ -156,6 +163,7 @@ export class Roster {
   changed(): void {
     this.able.clear()
     this.known = undefined
+    this.counted = undefined
     if (this.isTelling) return
     this.isTelling = true
     setImmediate(() => {

@@ -36,7 +36,8 @@ export interface JoinClusterOptions {
   readonly meta?: object
   /**
    * How many processes this one must see, itself included, to own, claim or run anything. Set it to
-   * more than half of all processes, and in a partition the smaller side does nothing. Default 1.
+   * more than half of all processes, and in a partition the smaller side does nothing. Agents do not
+   * count. Default 1.
    */
   readonly minimum?: number
   /** Allows running without a key on a network that others can reach. */
@@ -175,7 +176,7 @@ function checkLoopback(discovery: Discovery, bindHost: string | undefined): void
   if (outside === undefined) return
   throw new HearsayError(
     'ERR_CONFIG',
-    `${outside} is not on this machine, and there is no gossip key: anybody who can reach this ` +
+    `${outside} is no loopback address, and there is no gossip key: anybody who can reach this ` +
       'process could send it anything. Set HEARSAY_KEY to the same key everywhere (make one with: ' +
       'openssl rand -base64 32), or `insecure: true` on a network that only your processes can reach.',
   )

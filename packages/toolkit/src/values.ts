@@ -186,8 +186,9 @@ function notData(value: unknown, path: readonly string[] = []): HearsayError {
   const kind = Array.isArray(value)
     ? 'Array'
     : Object.prototype.toString.call(value).slice('[object '.length, -1)
-  const where = path.length === 0 ? 'The value' : `\`${path.join('.').slice(0, 100)}\``
   const isTooDeep = kind === 'Object' || kind === 'Array'
+  const keys = isTooDeep ? path.slice(0, 3) : path
+  const where = keys.length === 0 ? 'The value' : `\`${keys.join('.').slice(0, 100)}\``
   const why = isTooDeep
     ? 'holds itself, or is nested too deeply'
     : `is ${typeof value === 'number' || value === undefined ? value : `of type ${kind}`}`

@@ -114,6 +114,11 @@ const endings = {
   'the end of its work': { end: (program: Program) => program.tell('end'), code: 0 },
   SIGTERM: { end: (program: Program) => program.child.kill('SIGTERM'), code: 143 },
   SIGINT: { end: (program: Program) => program.child.kill('SIGINT'), code: 130 },
+  SIGQUIT: { end: (program: Program) => program.child.kill('SIGQUIT'), code: 131 },
+  'an earlier listener for exit': {
+    end: (program: Program) => program.tell('exit-in-exit'),
+    code: 4,
+  },
 } as const
 
 describe('a process', () => {

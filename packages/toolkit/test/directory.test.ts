@@ -31,6 +31,7 @@ class Wires {
           await this.answering()
           return listing
         },
+        address: () => name,
         restarted: (member) => {
           this.told.push(`${member} restarted`)
           directory.absent(member)

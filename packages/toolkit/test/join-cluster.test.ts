@@ -1,6 +1,7 @@
 import { MemberLinks, Memberlist } from '@hearsay/memberlist'
 import { afterEach, describe, expect, it } from 'vitest'
 import { joinCluster } from '../src/index.ts'
+import { connectCluster } from '../src/internal.ts'
 
 // In this process: the member runs on this thread, and finds nobody but those it is told of.
 const here = {
@@ -32,6 +33,22 @@ describe('joinCluster', () => {
     expect(two.members.map(({ name }) => name)).toEqual(['one', 'two'])
     await one.leave()
     expect(await joinCluster()).toBe(two)
+  })
+
+  it('counts no agent for its minimum', async () => {
+    const list = await Memberlist.create({
+      name: 'agent',
+      label: 'test',
+      bind: { host: HOST, port: 0 },
+    })
+    const agent = await connectCluster(list)
+    open.push(() => agent.leave().then(() => list.shutdown()))
+    const one = await join({ ...here, name: 'one', minimum: 2, join: [agent.self] })
+    const acts = async () => [one.owner('key') !== undefined, await one.claim('key', { ttlMs: 1 })]
+    expect([one.members.length, await acts()]).toEqual([2, [false, false]])
+    await join({ ...here, name: 'two', minimum: 2, join: [one.self] })
+    await one.ready({ members: 2 })
+    expect(await acts()).toEqual([true, true])
   })
 
   it('warns whoever asks for something else than what the process joined with', async () => {

@@ -79,6 +79,8 @@ describe('where the others are', () => {
   it.each([
     ['KUBERNETES_SERVICE_HOST', 'headless Service'],
     ['ECS_CONTAINER_METADATA_URI_V4', 'service discovery'],
+    ['DYNO', 'Private Space'],
+    ['FUNCTIONS_WORKER_RUNTIME', 'join: []'],
     ['AWS_LAMBDA_FUNCTION_NAME', 'join: []'],
   ])('has to be said on a platform that does not: %s', (variable, advice) => {
     expect(() => settings({}, { [variable]: '1' })).toThrow(advice)

@@ -72,11 +72,15 @@ export class Claims {
         this.tell(...given)
       },
     }
-    cluster.requests.handle(HANDLER, (message: Message) => this.heard(message))
     cluster.roster.on('change', () => {
       const others = keepersIn(cluster.roster).filter((member) => member !== cluster.self())
       this.keeper.setOthers(performance.now(), others)
     })
+  }
+
+  /** From now on this member may be a keeper. An agent is none: it would count for the minimum. */
+  keep(): void {
+    this.cluster.requests.handle(HANDLER, (message: Message) => this.heard(message))
   }
 
   /** @throws HearsayError ERR_CONFIG */

@@ -2,6 +2,11 @@ import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { joinCluster } from 'hearsay'
 
+let exitAgain = false
+process.on('exit', () => {
+  if (exitAgain) process.exit(4)
+})
+
 // Joins as anybody would, and does what it is told by lines on its standard input.
 
 const cluster = await joinCluster()
@@ -133,6 +138,9 @@ createInterface(process.stdin).on('line', (line) => {
     for (const text of ['one', 'two', 'three']) void topic.publish(text)
     // By then the first one is being written.
     process.nextTick(() => process.exit())
+  } else if (command === 'exit-in-exit') {
+    exitAgain = true
+    process.exit()
   } else if (command === 'exit') process.exit(Number(argument))
   else if (command === 'end') {
     stop?.()
