@@ -17,7 +17,7 @@ export interface Change {
 /** A part of all that a process says about itself, as of that version. */
 export interface Listing extends Change {
   /** Its address for gossip. */
-  readonly address?: string
+  readonly address?: string | undefined
   /** What follows this id comes with the next part. Undefined: that was all. */
   readonly next?: string | undefined
 }
@@ -35,8 +35,9 @@ export interface DirectoryRoad {
   /** Asks a member for what follows this id in its listing. Undefined if it did not answer. */
   ask(member: string, after: string): Promise<Listing | undefined>
   /** Another process has that name now, so the member has to be reported as gone and as new. */
-  restarted(member: string, address: string | undefined): void
-  address(): string
+  restarted(member: string): void
+  /** Where gossip has that member. */
+  addressOf(member: string): string | undefined
 }
 
 /** Called for each entry that was added, changed or removed (`undefined`), also by this process. */
@@ -130,7 +131,7 @@ export class Directory {
     const some = ids.slice(0, ENTRIES_OF_LISTING)
     const entries = some.map((id) => ({ id, value: all.get(id) }))
     const next = ids.length > some.length ? some.at(-1) : undefined
-    return { life, version, entries, next, address: this.road.address() }
+    return { life, version, entries, next, address: this.road.addressOf(this.self) }
   }
 
   /** This process has left: nobody is asked any more. */
@@ -199,15 +200,19 @@ export class Directory {
     const early = known.early
     known.early = []
     if (this.members.get(member) !== known) return
-    if (listing === undefined) {
+    const isOther = known.life !== undefined && listing?.life !== known.life
+    // Another process at another address may be a successor or a namesake. Gossip decides that.
+    const isElsewhere =
+      listing?.address !== undefined && listing.address !== this.road.addressOf(member)
+    if (listing === undefined || (isOther && isElsewhere)) {
       setTimeout(() => {
         if (!this.hasLeft && this.members.get(member) === known) void this.ask(member, known)
       }, RETRY_MS).unref()
       return
     }
     if (known.isOutdated) void this.ask(member, known)
-    if (known.life !== undefined && listing.life !== known.life) {
-      this.road.restarted(member, listing.address)
+    if (isOther) {
+      this.road.restarted(member)
       return
     }
     known.life = listing.life

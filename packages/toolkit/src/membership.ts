@@ -1,4 +1,4 @@
-import { endpointText, type LastWords } from '@hearsay/memberlist/internal'
+import type { LastWords } from '@hearsay/memberlist/internal'
 import { Emitter } from './emitter.ts'
 import { HearsayError } from './errors.ts'
 import { type MemberThread, onThisThread, onWorker } from './member/member-thread.ts'
@@ -25,7 +25,7 @@ export type MemberListener = (event: { readonly member: Member }) => unknown
 /** What the rest of the cluster does when members change. */
 export interface MembershipHooks {
   present(member: PlainMember): void
-  absent(name: string): void
+  absent(name: string, how: 'left' | 'failed'): void
 }
 
 /** Names that are remembered. */
@@ -138,12 +138,10 @@ export class Membership {
   }
 
   /** Another process has this name now: reports that the old one failed and the new one joined. */
-  restarted(name: string, address: string | undefined): void {
+  restarted(name: string): void {
     const member = this.plain.get(name)
     if (member === undefined) return
     this.absent(name, 'failed')
-    // Gossip still has the address of the old one. It will report the new one.
-    if (address !== undefined && address !== endpointText(member.host, member.port)) return
     this.returning.set(name, member)
     // Code that compares the members once a turn has to see that the old one is gone.
     setImmediate(() => {
@@ -261,7 +259,7 @@ export class Membership {
     if (this.gone.size > MAX_GONE && first !== undefined) this.gone.delete(first)
     this.plain.delete(name)
     this.snapshot = undefined
-    this.hooks.absent(name)
+    this.hooks.absent(name, how)
     this.emitters[how === 'left' ? 'leave' : 'fail'].emit({ member })
   }
 }

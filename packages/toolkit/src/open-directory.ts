@@ -27,8 +27,11 @@ export function openDirectory(road: Road, listener: EntryListener): Directory {
           return isOther ? SAYS_NOTHING : undefined
         })
       },
-      restarted: (member, address) => road.membership.restarted(member, address),
-      address: () => endpointText(road.self.host, road.self.port),
+      restarted: (member) => road.membership.restarted(member),
+      addressOf: (name) => {
+        const member = road.membership.members.find((each) => each.name === name)
+        return member && endpointText(member.host, member.port)
+      },
     },
     listener,
   )

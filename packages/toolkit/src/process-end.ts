@@ -7,8 +7,11 @@ const GOODBYE_MS = 1_000
 
 /** These always ask the process to end. */
 const endSignals: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
-/** These end it unless the application gives them a meaning. nodemon restarts by SIGUSR2. */
-const otherSignals = ['SIGHUP', 'SIGQUIT', 'SIGUSR2', 'SIGALRM', 'SIGXCPU', 'SIGPWR'] as const
+/**
+ * These end it unless the application gives them a meaning. nodemon restarts by SIGUSR2. SIGQUIT,
+ * SIGALRM and SIGXCPU are left alone: they are for a process that hangs, where no listener can run.
+ */
+const otherSignals = ['SIGHUP', 'SIGUSR2', 'SIGPWR'] as const
 const signals = [...endSignals, ...otherSignals].filter((signal) => signal in constants.signals)
 
 const clusters = new Set<Cluster>()

@@ -73,8 +73,8 @@ export class Road {
         this.keepAlive.met()
         this.link(member)
       },
-      absent: (name) => {
-        this.links?.absent(name)
+      absent: (name, how) => {
+        this.links?.absent(name, how === 'failed')
         hooks.absent(name)
       },
     })

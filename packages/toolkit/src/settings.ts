@@ -36,8 +36,8 @@ export interface JoinClusterOptions {
   readonly meta?: object
   /**
    * How many processes this one must see, itself included, to own, claim or run anything. Set it to
-   * more than half of all processes, and in a partition the smaller side does nothing. Agents do not
-   * count. Default 1.
+   * more than half of all processes, and the smaller side of a partition stops when it notices it.
+   * Agents do not count. Default 1.
    */
   readonly minimum?: number
   /** Allows running without a key on a network that others can reach. */

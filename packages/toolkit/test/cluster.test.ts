@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
-import { networkInterfaces } from 'node:os'
+import { constants, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { test as base, describe, expect, vi } from 'vitest'
@@ -114,7 +114,10 @@ const endings = {
   'the end of its work': { end: (program: Program) => program.tell('end'), code: 0 },
   SIGTERM: { end: (program: Program) => program.child.kill('SIGTERM'), code: 143 },
   SIGINT: { end: (program: Program) => program.child.kill('SIGINT'), code: 130 },
-  SIGQUIT: { end: (program: Program) => program.child.kill('SIGQUIT'), code: 131 },
+  SIGUSR2: {
+    end: (program: Program) => program.child.kill('SIGUSR2'),
+    code: 128 + constants.signals.SIGUSR2,
+  },
   'an earlier listener for exit': {
     end: (program: Program) => program.tell('exit-in-exit'),
     code: 4,

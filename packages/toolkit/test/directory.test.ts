@@ -12,12 +12,14 @@ const turn = (): Promise<void> =>
 class Wires {
   readonly directories = new Map<string, Directory>()
   readonly told: string[] = []
+  /** Addresses that gossip has taken in place of the first ones. */
+  readonly gossip = new Map<string, string>()
   asked = 0
   loses: (change: Change) => boolean = () => false
   /** How long an answer is on its way. */
   answering: () => Promise<void> = () => Promise.resolve()
 
-  add(name: string): Directory {
+  add(name: string, address = name): Directory {
     const directory = new Directory(
       name,
       {
@@ -31,7 +33,7 @@ class Wires {
           await this.answering()
           return listing
         },
-        address: () => name,
+        addressOf: (member) => (member === name ? address : (this.gossip.get(member) ?? member)),
         restarted: (member) => {
           this.told.push(`${member} restarted`)
           directory.absent(member)
@@ -195,4 +197,19 @@ describe('what a process says of itself', () => {
     for (let turns = 0; turns < 4; turns++) await turn()
     expect(a.get('b', 'x')).toBe(1)
   })
+})
+
+it('a process with a known name at another address counts as its restart once gossip has it there', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const wires = new Wires()
+  for (const name of ['a', 'b']) wires.add(name)
+  await turn()
+  wires.add('b', 'elsewhere').set('x', 1)
+  await turn()
+  expect(wires.told).toEqual([])
+  wires.gossip.set('b', 'elsewhere')
+  vi.advanceTimersByTime(1_000)
+  await turn()
+  expect(wires.told).toEqual(['b restarted', 'b x undefined>1'])
 })

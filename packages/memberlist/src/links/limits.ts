@@ -50,7 +50,7 @@ export const linkLimits = {
   longestRetryMs: 5_000,
   /** After so long without success, a new process does not wait for that peer. */
   lostMs: 1_000,
-  /** News of a peer's end may overtake its last answers. Questions wait this long for them. */
+  /** Questions to a peer that failed end after this, so that answers that have come are read first. */
   lastAnswersMs: 100,
   /** Questions under way to one peer, and from one; more are refused. */
   questions: 16_384,

@@ -204,15 +204,15 @@ export class Links {
     this.alarm.watchAfter(now, WATCH_MS)
   }
 
-  /** That member left or failed. Questions to it end. A link that still talks stays, for topics. */
-  absent(now: number, name: string): void {
+  /** That member is gone. A link that still talks stays: one that left may have answers on it. */
+  absent(now: number, name: string, hasFailed: boolean): void {
     const peer = this.connector.peers.get(name)
     if (!peer?.isPresent) return
     peer.isPresent = false
     const { link } = peer
     if (link === undefined) this.lost(peer)
     else if (link.isSilent(now)) this.connector.drop(now, link)
-    this.asks.endAt(peer, now + this.limits.lastAnswersMs)
+    if (hasFailed) this.asks.endAt(peer, now + this.limits.lastAnswersMs)
     this.alarm.ringAfter(now, this.limits.lastAnswersMs)
     for (const forgotten of this.connector.remember(peer)) this.subscriber.forget(forgotten)
   }

@@ -116,7 +116,9 @@ export class MemberLinks implements AsyncDisposable {
 
   private readonly happened = (event: MemberlistEvent): void => {
     if (event.type === 'join' || event.type === 'update') this.present(event.member)
-    else if (event.type === 'fail' || event.type === 'leave') this.node.absent(event.member.name)
+    else if (event.type === 'fail' || event.type === 'leave') {
+      this.node.absent(event.member.name, event.type === 'fail')
+    }
   }
 
   private present({ name, host, speaks, local }: Member): void {

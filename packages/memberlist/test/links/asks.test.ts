@@ -73,12 +73,13 @@ describe('a question', () => {
     expect(a.links.isIdle).toBe(true)
   })
 
-  it('gets an answer that the news of the end has overtaken', () => {
-    const { network, a } = pair()
+  it('gets an answer that the news of a leave has overtaken', () => {
+    const { network, a, b } = pair()
     a.ask('b', 'one')
     network.run(1_000)
+    b.block(500)
     a.ask('b', 'two')
-    a.misses('b')
+    a.misses('b', false)
     network.run(1_000)
     expect(a.answers).toEqual(['one, says b', 'two, says b'])
   })

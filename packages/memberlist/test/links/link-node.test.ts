@@ -103,7 +103,7 @@ describe('links on real sockets', () => {
       't a xxxxxx',
       't a last',
     ])
-    b.node.absent('a')
+    b.node.absent('a', true)
     expect(b.heard).toHaveLength(3)
   })
 

@@ -245,9 +245,9 @@ export class Process implements Host {
     })
   }
 
-  misses(name: string): void {
+  misses(name: string, hasFailed = true): void {
     this.act((now) => {
-      this.links.absent(now, name)
+      this.links.absent(now, name, hasFailed)
     })
   }
 

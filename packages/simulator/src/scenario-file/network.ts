@@ -24,16 +24,19 @@ const burst = z.strictObject({ meanGoodMs: positiveMs, meanBadMs: positiveMs, lo
 
 /** Every field is optional: see `defaultNetwork`. */
 export const networkSchema = z
-  .strictObject({
-    loss: share.optional(),
-    burst: burst.optional(),
-    delayMs: delay.optional(),
-    jitterMs: durationMs.optional(),
-    duplication: share.optional(),
-    reordering: share.optional(),
-    reorderingMs: durationMs.optional(),
-    sendFailure: share.optional(),
-    streamHang: share.optional(),
-    streamBreak: share.optional(),
-  })
+  .strictObject(
+    {
+      loss: share.optional(),
+      burst: burst.optional(),
+      delayMs: delay.optional(),
+      jitterMs: durationMs.optional(),
+      duplication: share.optional(),
+      reordering: share.optional(),
+      reorderingMs: durationMs.optional(),
+      sendFailure: share.optional(),
+      streamHang: share.optional(),
+      streamBreak: share.optional(),
+    },
+    { error: 'an object such as {"loss": 0.1}' },
+  )
   .meta({ id: 'network' })

@@ -74,7 +74,8 @@ export class TopicMember implements Host, LinkEffects {
   memberChanged(name: string, isUp: boolean): void {
     if (name === this.member.name) return
     if (isUp) this.links.present(this.member.now, name)
-    else this.links.absent(this.member.now, name)
+    // Whether it left or failed matters only to questions.
+    else this.links.absent(this.member.now, name, false)
   }
 
   /** The message says which process sent it, and its number there. */

@@ -106,9 +106,9 @@ export class LinkNode {
   }
 
   /** That member left or failed. */
-  absent(name: string): void {
+  absent(name: string, hasFailed: boolean): void {
     this.addresses.delete(name)
-    this.links.absent(performance.now(), name)
+    this.links.absent(performance.now(), name, hasFailed)
   }
 
   /** @param settled told how many peers listen, once every connection took it */
