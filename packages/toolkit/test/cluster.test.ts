@@ -299,7 +299,8 @@ describe.concurrent('a process that stops', () => {
       stays.tell('subscribe')
       await stays.says('subscribed')
       exits.tell('publish first')
-      await stays.says('got first')
+      // It may cross the subscription. Either way, the publisher knows of that afterwards.
+      await Promise.race([stays.says('got first'), stays.says('gap')])
       const freed = join(shop, 'freed')
       stays.tell(`block ${freed} subscribe`)
       await stays.says('blocks')
@@ -307,7 +308,7 @@ describe.concurrent('a process that stops', () => {
       exits.tell('end')
       await exits.ended
       writeFileSync(freed, '')
-      expect(await Promise.race([stays.says('got last'), stays.says('gap')])).toMatch(/^got/)
+      await stays.says('got last')
     },
   )
 
