@@ -203,8 +203,8 @@ export class Directory {
     const isOther = known.life !== undefined && listing?.life !== known.life
     // Another process at another address may be a successor or a namesake. Gossip decides that.
     const isElsewhere =
-      listing?.address !== undefined && listing.address !== this.road.addressOf(member)
-    if (listing === undefined || (isOther && isElsewhere)) {
+      isOther && listing?.address !== undefined && listing.address !== this.road.addressOf(member)
+    if (listing === undefined || isElsewhere) {
       setTimeout(() => {
         if (!this.hasLeft && this.members.get(member) === known) void this.ask(member, known)
       }, RETRY_MS).unref()

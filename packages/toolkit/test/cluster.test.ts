@@ -307,8 +307,12 @@ describe.concurrent('a process that stops', () => {
       exits.tell('publish last')
       exits.tell('end')
       await exits.ended
+      const before = stays.lines.length
       writeFileSync(freed, '')
       await stays.says('got last')
+      expect(stays.lines.slice(before).find((line) => /^(?:got last|gap)/.test(line))).toMatch(
+        /^got/,
+      )
     },
   )
 

@@ -1,8 +1,8 @@
-import { ApiClient } from '../client/api-client.ts'
 import { follow } from '../client/follower.ts'
 import type { TopicEventJson } from '../http/schemas/topics.ts'
 import { jsonText, printable } from '../output/printable.ts'
 import type { ChildAgent } from './child-agent.ts'
+import { clientOf } from './shared-keys.ts'
 
 export const demoPath = '/v1/topics/demo'
 
@@ -22,14 +22,9 @@ export async function showTopic(
   signal: AbortSignal,
   heard: (message: Heard) => void,
 ): Promise<void> {
-  const clientOf = (agent: ChildAgent | undefined) =>
-    new ApiClient(
-      { http: `http://${agent?.ready?.http}`, token: undefined, timeout: 3_000 },
-      signal,
-    )
   const listen = async (agent: ChildAgent, opened: () => void): Promise<void> => {
     const followed = { path: demoPath, lastId: undefined, opened }
-    for await (const { data } of follow(clientOf(agent), followed, 0, signal)) {
+    for await (const { data } of follow(clientOf(agent, signal), followed, 0, signal)) {
       const event = JSON.parse(data) as TopicEventJson
       if (event.event === 'message')
         heard({ agent: agent.name, from: event.from, data: event.data })
@@ -39,7 +34,7 @@ export async function showTopic(
   const subscribe = (agent: ChildAgent) =>
     new Promise<void>((resolve, reject) => void listen(agent, resolve).then(resolve, reject))
   await Promise.all(agents.map(subscribe))
-  const first = clientOf(agents[0])
+  const first = clientOf(agents[0], signal)
   await first.read(await first.open({ method: 'POST', path: demoPath, json: 'hello, everyone' }))
 }
 

@@ -49,8 +49,9 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
     if (isLive && latest.push(line) > keptEvents) latest.shift()
   }
   const onHeard = (heard: Heard) => {
-    tell({ event: 'heard', ...heard }, heardLine(heard))
-    keep(heardLine(heard))
+    const line = heardLine(heard)
+    tell({ event: 'heard', ...heard }, line)
+    keep(line)
   }
   const onEvent = (child: ChildAgent, event: AgentEvent) => {
     if (isStopping || child !== supervisor.reporter || event.event === 'ready') return

@@ -15,6 +15,11 @@ const timeoutMs = 3_000
 const pollMs = 2
 const values = { greeting: 'hello', 'fruit/apple': 'red', 'fruit/pear': 'green' }
 
+export function clientOf(agent: ChildAgent | undefined, signal: AbortSignal): ApiClient {
+  const options = { http: `http://${agent?.ready?.http}`, token: undefined, timeout: timeoutMs }
+  return new ApiClient(options, signal)
+}
+
 /**
  * Writes a few keys on the first agent and reads them on the others, as anybody would who tries it
  * out. Rejects when an agent does not have a key in time.
@@ -26,10 +31,8 @@ export async function shareKeys(
   const shown: SharedKey[] = []
   for (const [key, value] of Object.entries(values)) {
     const signal = AbortSignal.any([interrupted, AbortSignal.timeout(timeoutMs)])
-    const ask = async (agent: ChildAgent | undefined, path: string) => {
-      const options = { http: `http://${agent?.ready?.http}`, token: undefined, timeout: timeoutMs }
-      return text(await new ApiClient(options, signal).open({ path }))
-    }
+    const ask = async (agent: ChildAgent | undefined, path: string) =>
+      text(await clientOf(agent, signal).open({ path }))
     const began = performance.now()
     await ask(first, `/add?key=${key}&val=${value}`)
     const reads = others.map(async (other) => {

@@ -212,8 +212,10 @@ export class Links {
     const { link } = peer
     if (link === undefined) this.lost(peer)
     else if (link.isSilent(now)) this.connector.drop(now, link)
-    if (hasFailed) this.asks.endAt(peer, now + this.limits.lastAnswersMs)
-    this.alarm.ringAfter(now, this.limits.lastAnswersMs)
+    if (hasFailed) {
+      this.asks.endAt(peer, now + this.limits.lastAnswersMs)
+      this.alarm.ringAfter(now, this.limits.lastAnswersMs)
+    }
     for (const forgotten of this.connector.remember(peer)) this.subscriber.forget(forgotten)
   }
 

@@ -2,12 +2,12 @@ import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { joinCluster } from 'hearsay'
 
+// Joins as anybody would, and does what it is told by lines on its standard input.
+
 let exitAgain = false
 process.on('exit', () => {
   if (exitAgain) process.exit(4)
 })
-
-// Joins as anybody would, and does what it is told by lines on its standard input.
 
 const cluster = await joinCluster()
 const topic = cluster.topic<string>('t')

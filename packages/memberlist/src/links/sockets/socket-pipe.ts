@@ -34,7 +34,7 @@ export class SocketPipe implements Pipe {
   private writes = 0
   private sentBytes = 0
   private receivedBytes = 0
-  private rest: Rest | undefined
+  private rest: { readonly offset: number; readonly bytes: Buffer } | undefined
   /** Frames that wait for the write before them. Bound: by who looks at `waitingBytes`. */
   private queue: Uint8Array[] = []
   private queuedBytes = 0
@@ -94,7 +94,7 @@ export class SocketPipe implements Pipe {
   /** If it is the rest of this connection, it is read once all that comes before it was. */
   append(rest: Rest): void {
     if (rest.connection !== this.name || rest.bytes.length === 0) return
-    this.rest = { ...rest, bytes: Buffer.from(rest.bytes) }
+    this.rest = { offset: rest.offset, bytes: Buffer.from(rest.bytes) }
     this.readRest()
   }
 
@@ -106,7 +106,7 @@ export class SocketPipe implements Pipe {
 
   private readRest(): void {
     const { rest } = this
-    if (rest?.offset === this.receivedBytes) this.read(Buffer.from(rest.bytes), rest.bytes.length)
+    if (rest?.offset === this.receivedBytes) this.read(rest.bytes, rest.bytes.length)
   }
 
   private readonly take = (frame: Buffer): void => {
