@@ -105,7 +105,7 @@ function written(modules) {
 async function memberProgram() {
   const bundle = await rolldown({
     ...common('toolkit'),
-    input: join(root, 'packages/toolkit/src/member/worker.ts'),
+    input: join(root, 'packages/toolkit/src/runtime/member/worker.ts'),
   })
   // Names stay, so that a stack trace can be read.
   const minify = { compress: false, mangle: false, codegen: { removeWhitespace: true } }

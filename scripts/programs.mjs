@@ -14,7 +14,7 @@ const input = {
   workers: path('../packages/toolkit/test/programs/workers.ts'),
   toolkit: path('../packages/toolkit/src/index.ts'),
   // The thread of a member looks for it beside itself.
-  worker: path('../packages/toolkit/src/member/worker.ts'),
+  worker: path('../packages/toolkit/src/runtime/member/worker.ts'),
 }
 const OLD_MS = 3_600_000
 

@@ -89,7 +89,7 @@ describe.each(documents)('%s', (document) => {
         .map((file) => `packages/agent/src/http/${file}`),
       'packages/agent/src/agent/data-directory.ts',
       'packages/kv/src/errors.ts',
-      'packages/toolkit/src/errors.ts',
+      'packages/toolkit/src/common/errors.ts',
     ]
       .map(read)
       .join('')

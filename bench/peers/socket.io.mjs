@@ -10,7 +10,7 @@ const load = (name) => import(pathToFileURL(require.resolve(name)).href)
 const adapters = {
   async hearsay() {
     const { joinCluster } = await import('../../packages/toolkit/dist/index.js')
-    const { createAdapter } = await import('../../packages/toolkit/dist/plugs/socket.io.js')
+    const { createAdapter } = await import('../../packages/toolkit/dist/adapters/socket.io.js')
     const join = where === '' ? [] : [JSON.parse(where)]
     const cluster = await joinCluster({ app: 'bench', join, logger: false })
     const { host, port } = cluster.self

@@ -4,7 +4,7 @@ import ts from 'typescript'
 import { prose } from './exports.ts'
 
 const sources = [
-  ['hearsay', 'packages/toolkit/src/errors.ts'],
+  ['hearsay', 'packages/toolkit/src/common/errors.ts'],
   ['@hearsay/memberlist', 'packages/memberlist/src/errors.ts'],
   ['@hearsay/kv', 'packages/kv/src/errors.ts'],
 ] as const

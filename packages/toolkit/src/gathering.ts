@@ -1,6 +1,6 @@
 import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
-import { checkOptionsOf } from './checks.ts'
-import { HearsayError } from './errors.ts'
+import { checkOptionsOf } from './common/checks.ts'
+import { HearsayError } from './common/errors.ts'
 import type { Roster } from './roster.ts'
 
 export interface ReadyOptions {

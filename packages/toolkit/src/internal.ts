@@ -1,11 +1,11 @@
 // Exports for our own packages: the agent uses topics and questions as every process does.
 import type { Memberlist } from '@hearsay/memberlist'
 import { Cluster } from './cluster.ts'
-import { type Logger, silent } from './settings.ts'
+import { type Logger, silent } from './config/settings.ts'
 
 export { Cluster } from './cluster.ts'
+export { clusterSettings } from './config/settings.ts'
 export { HANDLES } from './roster.ts'
-export { clusterSettings } from './settings.ts'
 export { ENTRY as SINGLETON } from './singleton/singletons.ts'
 export { STATISTICS, TOPICS_TOLD } from './statistics.ts'
 

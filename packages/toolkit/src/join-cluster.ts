@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Cluster } from './cluster.ts'
-import type { JoinClusterOptions } from './settings.ts'
+import type { JoinClusterOptions } from './config/settings.ts'
 
 /**
  * The clusters of this process by requested name. They are kept on the process, not in this module,

@@ -1,8 +1,8 @@
 import { Cluster } from './cluster.ts'
-import { HearsayError } from './errors.ts'
-import { checkOptions } from './options.ts'
-import { forgetTheEnd, watchTheEnd } from './process-end.ts'
-import { clusterSettings, type JoinClusterOptions } from './settings.ts'
+import { HearsayError } from './common/errors.ts'
+import { checkOptions } from './config/options.ts'
+import { clusterSettings, type JoinClusterOptions } from './config/settings.ts'
+import { forgetTheEnd, watchTheEnd } from './runtime/process-end.ts'
 
 /**
  * @param left told when it leaves

@@ -1,7 +1,7 @@
 import { endpointText } from '@hearsay/memberlist/internal'
-import { RESERVED } from './checks.ts'
+import { RESERVED } from './common/checks.ts'
+import { HearsayError } from './common/errors.ts'
 import { Directory, type EntryListener, type Listing } from './directory.ts'
-import { HearsayError } from './errors.ts'
 import type { Road } from './road.ts'
 
 /** Changes of the directory are published on this topic. The same name asks for a full listing. */

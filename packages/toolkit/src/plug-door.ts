@@ -1,13 +1,13 @@
-import { RESERVED } from './checks.ts'
+import { RESERVED } from './common/checks.ts'
+import type { Logger } from './config/settings.ts'
 import type { Limiter, LimiterOptions } from './limiter/limiter.ts'
 import type { Limiters } from './limiter/limiters.ts'
 import type { Maps } from './map/maps.ts'
 import type { ReplicatedMap } from './map/replicated-map.ts'
-import type { Presence, PresenceOptions } from './presence.ts'
-import type { Presences } from './presences.ts'
-import type { Logger } from './settings.ts'
-import type { Topic } from './topic.ts'
-import type { Topics } from './topics.ts'
+import type { Presence, PresenceOptions } from './presence/presence.ts'
+import type { Presences } from './presence/presences.ts'
+import type { Topic } from './topics/topic.ts'
+import type { Topics } from './topics/topics.ts'
 
 interface Parts {
   readonly topics: Topics

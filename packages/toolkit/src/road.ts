@@ -7,15 +7,15 @@ import {
   linkPorts,
   type Run,
 } from '@hearsay/memberlist/internal'
-import { HearsayError } from './errors.ts'
-import { KeepAlive } from './keep-alive.ts'
-import type { PlainMember } from './member/messages.ts'
-import { type Member, Membership } from './membership.ts'
-import { Outbox, type OutboxRoad, type Published } from './outbox.ts'
-import { type RequestRoad, Requests } from './requests.ts'
-import type { ClusterSettings } from './settings.ts'
+import { decodeValues } from './codec/values.ts'
+import { HearsayError } from './common/errors.ts'
+import type { ClusterSettings } from './config/settings.ts'
+import { KeepAlive } from './node/keep-alive.ts'
+import { type Member, Membership } from './node/membership.ts'
+import { Outbox, type OutboxRoad, type Published } from './node/outbox.ts'
+import { type RequestRoad, Requests } from './node/requests.ts'
+import type { PlainMember } from './runtime/member/messages.ts'
 import { tellWhatIsSeen } from './sight.ts'
-import { decodeValues } from './values.ts'
 
 /** Callbacks into the other parts of the cluster. */
 export interface RoadHooks {

@@ -1,7 +1,7 @@
-import { Emitter } from './emitter.ts'
-import type { Lag } from './lag.ts'
-import type { Membership } from './membership.ts'
-import { ownerOf, ownersOf } from './owner.ts'
+import { Emitter } from './common/emitter.ts'
+import type { Lag } from './node/lag.ts'
+import type { Membership } from './node/membership.ts'
+import { ownerOf, ownersOf } from './node/rendezvous.ts'
 
 // The ids of what a process says about itself in the directory.
 

@@ -1,5 +1,5 @@
-import type { Membership } from './membership.ts'
-import type { Requests } from './requests.ts'
+import type { Membership } from './node/membership.ts'
+import type { Requests } from './node/requests.ts'
 
 /** The question that agents ask every member, to find out who sees whom. */
 const QUESTION = 'hearsay:sees'

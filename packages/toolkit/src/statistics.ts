@@ -1,5 +1,5 @@
 import type { LinkState } from '@hearsay/memberlist/internal'
-import type { TopicStats } from './topic.ts'
+import type { TopicStats } from './topics/topic.ts'
 
 export type { LinkState, TopicStats }
 

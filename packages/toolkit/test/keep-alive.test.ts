@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest'
-import { KeepAlive } from '../src/keep-alive.ts'
+import { KeepAlive } from '../src/node/keep-alive.ts'
 
 /** Timers that keep this process alive. */
 const timers = (): number =>

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { Lag } from '../src/lag.ts'
+import { Lag } from '../src/node/lag.ts'
 
 beforeEach(() => {
   vi.useFakeTimers()

@@ -1,14 +1,14 @@
 import { ByteReader } from '@hearsay/memberlist/internal'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { KeepAlive } from '../src/keep-alive.ts'
 import { Counts, type Take, type Taken } from '../src/limiter/counts.ts'
 import { Limiter, type LimiterOptions } from '../src/limiter/limiter.ts'
 import { Limiters } from '../src/limiter/limiters.ts'
 import { countListed, listTakes, readTaken } from '../src/limiter/lists.ts'
 import { Refusals } from '../src/limiter/refusals.ts'
-import { ownerOf } from '../src/owner.ts'
-import { Requests } from '../src/requests.ts'
+import { KeepAlive } from '../src/node/keep-alive.ts'
+import { ownerOf } from '../src/node/rendezvous.ts'
+import { Requests } from '../src/node/requests.ts'
 
 const PROCESSES = 4
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import type { FromMember } from '../src/member/messages.ts'
-import { Membership } from '../src/membership.ts'
-import { clusterSettings } from '../src/settings.ts'
+import { clusterSettings } from '../src/config/settings.ts'
+import { Membership } from '../src/node/membership.ts'
+import type { FromMember } from '../src/runtime/member/messages.ts'
 
 it('a process is told when the thread that keeps it in the cluster fails', async () => {
   const warnings: string[] = []

@@ -1,12 +1,12 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
+import { Named } from '../src/common/named.ts'
+import { silent } from '../src/config/settings.ts'
 import { Limiters } from '../src/limiter/limiters.ts'
 import { Maps } from '../src/map/maps.ts'
-import { Named } from '../src/named.ts'
-import { Presences } from '../src/presences.ts'
-import type { Requests } from '../src/requests.ts'
-import { silent } from '../src/settings.ts'
+import type { Requests } from '../src/node/requests.ts'
+import { Presences } from '../src/presence/presences.ts'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { KeepAlive } from '../src/keep-alive.ts'
-import { Outbox } from '../src/outbox.ts'
-import { decodeValues } from '../src/values.ts'
+import { decodeValues } from '../src/codec/values.ts'
+import { KeepAlive } from '../src/node/keep-alive.ts'
+import { Outbox } from '../src/node/outbox.ts'
 
 /** Two others and this process listen. */
 function open(heard: (value: unknown) => void = () => undefined) {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { Presence, type PresenceChange } from '../src/presence.ts'
+import { Presence, type PresenceChange } from '../src/presence/presence.ts'
 
 let changes: PresenceChange[]
 let room: Presence<string>

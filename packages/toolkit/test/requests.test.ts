@@ -1,8 +1,8 @@
 import { type Answer, LONGEST_TIMEOUT_MS, type Request } from '@hearsay/memberlist/internal'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { KeepAlive } from '../src/keep-alive.ts'
-import { Requests } from '../src/requests.ts'
-import { encodeOne } from '../src/values.ts'
+import { encodeOne } from '../src/codec/values.ts'
+import { KeepAlive } from '../src/node/keep-alive.ts'
+import { Requests } from '../src/node/requests.ts'
 
 const value = { outcome: 'value', ...encodeOne('done') } as const
 

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { Lag } from '../src/lag.ts'
-import type { Membership } from '../src/membership.ts'
+import type { Lag } from '../src/node/lag.ts'
+import type { Membership } from '../src/node/membership.ts'
 import { Roster } from '../src/roster.ts'
 
 describe('who may own something', () => {

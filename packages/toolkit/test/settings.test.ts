@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { findApp } from '../src/app.ts'
-import { checkRuntime, clusterSettings, type JoinClusterOptions } from '../src/settings.ts'
+import { findApp } from '../src/config/app.ts'
+import { checkRuntime, clusterSettings, type JoinClusterOptions } from '../src/config/settings.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-settings-'))
 afterAll(() => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Topic } from '../src/topic.ts'
+import { Topic } from '../src/topics/topic.ts'
 
 it('a loop over a topic that falls too far behind is told of each publisher whose messages it misses', async () => {
   const topic = new Topic<number>('t', {

@@ -2,9 +2,9 @@ import { Buffer } from 'node:buffer'
 import type { Publication } from '@hearsay/memberlist/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { KeepAlive } from '../src/keep-alive.ts'
-import { Outbox } from '../src/outbox.ts'
-import { decodeValues, frozen } from '../src/values.ts'
+import { decodeValues, frozen } from '../src/codec/values.ts'
+import { KeepAlive } from '../src/node/keep-alive.ts'
+import { Outbox } from '../src/node/outbox.ts'
 
 function collecting(sent: Publication[]): Outbox {
   return new Outbox(

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { HearsayError } from '../errors.ts'
+import { HearsayError } from '../common/errors.ts'
 import type { Take, Taken } from './counts.ts'
 import { Refusals } from './refusals.ts'
 

@@ -1,5 +1,5 @@
-import { checkOptionsOf } from '../checks.ts'
-import { checkEvent, Emitter, type Stop, stopOf } from '../emitter.ts'
+import { checkOptionsOf } from '../common/checks.ts'
+import { checkEvent, Emitter, type Stop, stopOf } from '../common/emitter.ts'
 import { encodeStored } from './stored-value.ts'
 
 export interface MapChange<Value> {

@@ -1,4 +1,4 @@
-import { decodeValues, encodeValue, JSON_VALUES, share } from '../values.ts'
+import { decodeValues, encodeValue, JSON_VALUES, share } from '../codec/values.ts'
 
 // A value as the replicas hold it: its JSON; or, where JSON does not have it all, the form and then the
 // data of `values.ts`. No JSON begins with a byte as low as a form. So what an agent is given as JSON by

@@ -1,9 +1,9 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Claims } from '../claims/claims.ts'
-import { detailOf, HearsayError } from '../errors.ts'
-import type { Lag } from '../lag.ts'
+import { detailOf, HearsayError } from '../common/errors.ts'
+import type { Logger } from '../config/settings.ts'
+import type { Lag } from '../node/lag.ts'
 import type { Roster } from '../roster.ts'
-import type { Logger } from '../settings.ts'
 import { type Run, Singleton } from './singleton.ts'
 
 export const ENTRY = 'singleton:'

@@ -1,0 +1,200 @@
+import { Buffer } from 'node:buffer'
+import { ByteReader, ByteWriter, type Run } from '@hearsay/memberlist/internal'
+import { HearsayError } from '../common/errors.ts'
+
+// How values of the application are encoded. The `form` of a run of messages is one of these:
+//
+//   0  a JSON array of `count` values
+//   1  one Uint8Array
+//   2  JSON text | count uint | so many bytes, each with its length. What JSON lacks stands in the text
+//      as a string: "\0" and a number for these bytes, "\0d" and the milliseconds for a Date, "\0n" and
+//      the digits for a bigint. A string of the application that begins with \0 gets one more.
+
+export const JSON_VALUES = 0
+export const BYTES = 1
+export const MARKED_JSON = 2
+
+/** A value, ready to be sent. */
+export type Encoded =
+  | { readonly form: typeof JSON_VALUES; readonly text: string }
+  | { readonly form: typeof BYTES | typeof MARKED_JSON; readonly data: Uint8Array }
+
+/** The deepest nesting. A deeper value probably contains itself. */
+const MAX_DEPTH = 1_000
+const MARK = '\0'
+/** JSON would turn these into empty objects. */
+const emptied = [Map, Set, WeakMap, WeakSet, Promise, RegExp, Error, ArrayBuffer]
+
+/** @throws HearsayError ERR_DATA: the value cannot be sent. The message says what, and where. */
+export function encodeValue(value: unknown): Encoded {
+  if (value instanceof Uint8Array) return { form: BYTES, data: Uint8Array.from(value) }
+  if (isPlain(value)) return { form: JSON_VALUES, text: textOf(value) }
+  const attached: Uint8Array[] = []
+  const text = textOf(mark(value, attached))
+  const writer = new ByteWriter(text.length + 64)
+  writer.text(text)
+  writer.uint(attached.length)
+  for (const bytes of attached) writer.bytes(bytes)
+  return { form: MARKED_JSON, data: writer.take() }
+}
+
+/** The values of a run in order. Undefined if the data does not come from `encodeValue`. */
+export function decodeValues({
+  form,
+  count,
+  data,
+}: Pick<Run, 'form' | 'count' | 'data'>): unknown[] | undefined {
+  if (form === BYTES) return count === 1 ? [Uint8Array.from(data)] : undefined
+  if (form === MARKED_JSON) return count === 1 ? decodeMarked(data) : undefined
+  if (form !== JSON_VALUES) return undefined
+  const values = parse((Buffer.isBuffer(data) ? data : Buffer.from(data)).toString())
+  return Array.isArray(values) && values.length === count ? values : undefined
+}
+
+/** A single value. Undefined is encoded as an empty array. */
+export function encodeOne(value: unknown): { readonly form: number; readonly data: Uint8Array } {
+  if (value === undefined) return { form: JSON_VALUES, data: Buffer.from('[]') }
+  const encoded = encodeValue(value)
+  if (encoded.form !== JSON_VALUES) return encoded
+  return { form: JSON_VALUES, data: Buffer.from(`[${encoded.text}]`) }
+}
+
+export function decodeOne({ form, data }: Pick<Run, 'form' | 'data'>): unknown {
+  return decodeValues({ form, data, count: 1 })?.at(0)
+}
+
+function decodeMarked(data: Uint8Array): unknown[] | undefined {
+  const reader = new ByteReader(data)
+  const text = reader.text(data.length)
+  const attached: Uint8Array[] = []
+  for (let left = reader.count(1); left > 0 && !reader.failed; left--) {
+    attached.push(Uint8Array.from(reader.bytes(data.length)))
+  }
+  if (reader.failed) return undefined
+  const value = parse(text, (_key, each: unknown) =>
+    typeof each === 'string' && each.startsWith(MARK) ? unmark(each, attached) : each,
+  )
+  return value === undefined ? undefined : [value]
+}
+
+/** Freezes values that several listeners share, so that a write to one shows up in development. */
+export const share =
+  process.env['NODE_ENV'] === 'production' ? (value: unknown): unknown => value : frozen
+
+export function frozen(value: unknown): unknown {
+  const isOpen = typeof value === 'object' && value !== null && !Object.isFrozen(value)
+  if (!isOpen || value instanceof Uint8Array) return value
+  for (const each of Object.values(value)) frozen(each)
+  return Object.freeze(value)
+}
+
+function parse(text: string, reviver?: (key: string, value: unknown) => unknown): unknown {
+  try {
+    return JSON.parse(text, reviver)
+  } catch {
+    return undefined
+  }
+}
+
+function unmark(text: string, attached: readonly Uint8Array[]): unknown {
+  const rest = text.slice(2)
+  if (text[1] === MARK) return text.slice(1)
+  if (text[1] === 'd') return new Date(rest === '' ? Number.NaN : Number(rest))
+  if (text[1] === 'n') return /^-?\d+$/.test(rest) ? BigInt(rest) : undefined
+  return attached[Number(text.slice(1))]
+}
+
+/** Whether plain JSON preserves the value. Cheaper than a replacer for `JSON.stringify`. */
+function isPlain(value: unknown): boolean {
+  try {
+    return isPlainAt(value, 0, undefined)
+  } catch {
+    // Once more, to say where the reason is.
+    return isPlainAt(value, 0, [])
+  }
+}
+
+/** @param path the keys that lead to the value; undefined: nobody needs them yet */
+function isPlainAt(value: unknown, depth: number, path: string[] | undefined): boolean {
+  if (typeof value === 'string') return !value.startsWith(MARK)
+  if (typeof value === 'bigint') return false
+  if (typeof value === 'function' || typeof value === 'symbol') throw notData(value, path)
+  // JSON would turn these into null.
+  if (typeof value === 'number' && !Number.isFinite(value)) throw notData(value, path)
+  if (typeof value !== 'object' || value === null) return true
+  if (depth > MAX_DEPTH) throw notData(value, path)
+  if (!isOrdinary(value)) {
+    if (value instanceof Date || value instanceof Uint8Array) return false
+    if (ArrayBuffer.isView(value) || emptied.some((each) => value instanceof each)) {
+      throw notData(value, path)
+    }
+  }
+  if (hasToJson(value)) return true
+  let plain = true
+  if (Array.isArray(value) && path === undefined) {
+    for (const each of value) if (!isPlainAt(each, depth + 1, path)) plain = false
+    return plain
+  }
+  for (const key in value) {
+    path?.push(key)
+    const each: unknown = (value as Record<string, unknown>)[key]
+    if (!isPlainAt(each, depth + 1, path)) plain = false
+    path?.pop()
+  }
+  return plain
+}
+
+/** An array or a plain object, as most are: what else it may be need not be asked. */
+function isOrdinary(value: object): boolean {
+  const prototype: unknown = Object.getPrototypeOf(value)
+  return prototype === Object.prototype || prototype === Array.prototype
+}
+
+/** A copy in which JSON can hold everything. */
+function mark(value: unknown, attached: Uint8Array[]): unknown {
+  if (typeof value === 'string') return value.startsWith(MARK) ? MARK + value : value
+  if (typeof value === 'bigint') return `${MARK}n${value}`
+  if (typeof value !== 'object' || value === null) return value
+  if (value instanceof Date) {
+    const time = value.getTime()
+    return `${MARK}d${Number.isNaN(time) ? '' : time}`
+  }
+  if (value instanceof Uint8Array) return `${MARK}${attached.push(value) - 1}`
+  if (hasToJson(value)) return value
+  if (Array.isArray(value)) return value.map((each) => mark(each, attached))
+  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, mark(each, attached)]))
+}
+
+function hasToJson(value: object): boolean {
+  return 'toJSON' in value && typeof value.toJSON === 'function'
+}
+
+function textOf(value: unknown): string {
+  try {
+    // Its type does not say that it returns undefined for undefined.
+    const text = JSON.stringify(value) as string | undefined
+    if (text !== undefined) return text
+  } catch (cause) {
+    // What a `toJSON` returned is not checked before.
+    const why = cause instanceof Error ? cause.message : String(cause)
+    throw new HearsayError('ERR_DATA', `The value cannot be sent: ${why}. Nothing was sent.`, cause)
+  }
+  throw notData(value)
+}
+
+function notData(value: unknown, path: readonly string[] = []): HearsayError {
+  const kind = Array.isArray(value)
+    ? 'Array'
+    : Object.prototype.toString.call(value).slice('[object '.length, -1)
+  const isTooDeep = kind === 'Object' || kind === 'Array'
+  const keys = isTooDeep ? path.slice(0, 3) : path
+  const where = keys.length === 0 ? 'The value' : `\`${keys.join('.').slice(0, 100)}\``
+  const why = isTooDeep
+    ? 'holds itself, or is nested too deeply'
+    : `is ${typeof value === 'number' || value === undefined ? value : `of type ${kind}`}`
+  return new HearsayError(
+    'ERR_DATA',
+    `${where} ${why}, which cannot be sent. ` +
+      'Send what JSON can hold, or Uint8Array, Date and bigint. Nothing was sent.',
+  )
+}

@@ -1,0 +1,61 @@
+import { inspect } from 'node:util'
+import { linkLimits } from '@hearsay/memberlist/internal'
+import { encodeOne } from '../codec/values.ts'
+import { HearsayError } from './errors.ts'
+
+// Checks of arguments, so that a mistake is reported at the call that made it.
+
+/** Names with this prefix are reserved for hearsay. */
+export const RESERVED = 'hearsay:'
+/** One key that is online, with its metadata. */
+const MAX_TRACKED_BYTES = 8_192
+
+/** Every process keeps it. */
+export function checkTracked(key: string, meta: unknown): void {
+  checkKey(key)
+  const { length } = encodeOne({ key, meta }).data
+  if (length <= MAX_TRACKED_BYTES) return
+  throw new HearsayError(
+    'ERR_TOO_LARGE',
+    `What is tracked has ${length} bytes with its key, and may have ${MAX_TRACKED_BYTES}: every process keeps it.`,
+  )
+}
+
+/**
+ * A misspelt option would be ignored silently, and a value without its `ttlMs` stays forever. A time
+ * that is text or NaN would be over at once.
+ */
+export function checkOptionsOf(what: string, options: object, ...known: readonly string[]): void {
+  const refuse = (text: string): never => {
+    throw new HearsayError('ERR_CONFIG', `${what} ${text}`)
+  }
+  for (const [name, given] of Object.entries(options) as [string, unknown][]) {
+    if (!known.includes(name)) refuse(`has no option "${name}"; it has ${known.join(', ')}.`)
+    if (given === undefined) continue
+    if (name.endsWith('Ms') && !(typeof given === 'number' && given >= 0)) {
+      refuse(`takes ${name} as a number of milliseconds, not: ${inspect(given).slice(0, 50)}`)
+    }
+    if (name === 'signal' && !(given instanceof EventTarget)) {
+      refuse('takes the signal of an AbortController as `signal`.')
+    }
+  }
+}
+
+/** Without this, `undefined` would become a key like any other. */
+export function checkKey(key: unknown): void {
+  if (typeof key === 'string') return
+  throw new HearsayError('ERR_CONFIG', `A key must be text, not: ${String(key).slice(0, 50)}`)
+}
+
+export function checkName(name: unknown): void {
+  const isText = typeof name === 'string' && name !== ''
+  if (!isText || Buffer.byteLength(name) > linkLimits.nameBytes) {
+    throw new HearsayError(
+      'ERR_NAME',
+      `A name must be text of 1 to ${linkLimits.nameBytes} bytes, not: ${inspect(name).slice(0, 50)}`,
+    )
+  }
+  if (name.startsWith(RESERVED)) {
+    throw new HearsayError('ERR_NAME', `Names that begin with ${RESERVED} are for hearsay itself.`)
+  }
+}

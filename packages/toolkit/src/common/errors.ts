@@ -1,0 +1,59 @@
+/** All error codes of this package. A new code means a new minor release. */
+export const errorCodes = [
+  /** An option or an environment variable is wrong. Nothing was opened. */
+  'ERR_CONFIG',
+  /** A gossip key has another length than 16, 24 or 32 bytes, or is no base64. Nothing was opened. */
+  'ERR_KEY',
+  /** The name of a topic, handler, map, … is empty, too long, or reserved. */
+  'ERR_NAME',
+  /** There is no way to find the other processes here. The message says what to set. */
+  'ERR_DISCOVERY',
+  /** Another process that answers has this name. */
+  'ERR_NAME_TAKEN',
+  /** This process could not become a member. The message says why. */
+  'ERR_START',
+  /** The value cannot be sent, for example because it contains a function. Nothing was sent. */
+  'ERR_DATA',
+  /** The value is larger than allowed. Nothing was sent. */
+  'ERR_TOO_LARGE',
+  /** It took longer than allowed. */
+  'ERR_TIMEOUT',
+  /** The caller's AbortSignal aborted. */
+  'ERR_ABORTED',
+  /** No member has this name. Nothing ran. */
+  'ERR_UNKNOWN_MEMBER',
+  /** The member that was asked left, failed or restarted. The handler may have run. */
+  'ERR_MEMBER_GONE',
+  /** The member that was asked has no handler of that name. */
+  'ERR_NO_HANDLER',
+  /** The handler threw; `cause` has its `message` and `code`. */
+  'ERR_HANDLER',
+  /** Too many questions are in progress. Nothing ran. Try again later. */
+  'ERR_OVERLOAD',
+  /** This process already has a singleton of this name. */
+  'ERR_SINGLETON',
+  /** The lease of a lock ran out or went to another process before the work ended. */
+  'ERR_LEASE_LOST',
+  /** The coordinator cannot be used. The message says why. */
+  'ERR_COORDINATOR',
+  /** This process has left the cluster. */
+  'ERR_CLOSED',
+] as const
+
+export type ErrorCode = (typeof errorCodes)[number]
+
+/** For a log. */
+export function detailOf(error: unknown): string {
+  return error instanceof Error ? (error.stack ?? error.message) : String(error)
+}
+
+/** The message says what happened, what state is left and what to do. Programs can use `code`. */
+export class HearsayError extends Error {
+  override readonly name = 'HearsayError'
+  readonly code: ErrorCode
+
+  constructor(code: ErrorCode, message: string, cause?: unknown) {
+    super(message, cause === undefined ? undefined : { cause })
+    this.code = code
+  }
+}

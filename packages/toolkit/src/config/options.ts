@@ -1,0 +1,70 @@
+import { settingDefinitions } from '@hearsay/memberlist'
+import { encodeValue, JSON_VALUES } from '../codec/values.ts'
+import { checkOptionsOf } from '../common/checks.ts'
+import { HearsayError } from '../common/errors.ts'
+import { isObject, refuse } from './readers.ts'
+import type { JoinClusterOptions } from './settings.ts'
+
+type Check = readonly [takes: string, isGood: (given: never) => boolean]
+const text: Check = ['text', (given: unknown) => typeof given === 'string' && given !== '']
+const yesOrNo: Check = ['true or false', (given: unknown) => typeof given === 'boolean']
+const address: Check = ["an object such as { host: '10.0.0.5', port: 7946 }", isObject]
+const any: Check = ['', () => true]
+
+/** What each option takes. What is read from text is checked where it is read. */
+const checks: Readonly<Record<keyof JoinClusterOptions, Check>> = {
+  app: ['text', (given: unknown) => typeof given === 'string'],
+  name: text,
+  join: ["'auto' or a list such as ['10.0.0.5']", isJoin],
+  key: ['text or a list of texts', (given: unknown) => isText(given) || isListOf(given, isText)],
+  meta: ['an object that JSON can hold', isJson],
+  minimum: any,
+  insecure: yesOrNo,
+  thread: yesOrNo,
+  bind: address,
+  advertise: address,
+  linkPort: any,
+  settings: ['an object', isObject],
+  logger: ['false, or an object with the functions info and warn', isLogger],
+}
+
+/** @throws HearsayError ERR_CONFIG, ERR_DATA */
+export function checkOptions(options: JoinClusterOptions): void {
+  if (!isObject(options)) refuse('What joinCluster is given', 'an object', options)
+  checkOptionsOf('joinCluster', options, ...Object.keys(checks))
+  for (const [name, given] of Object.entries(options)) {
+    const [takes, isGood] = checks[name as keyof JoinClusterOptions]
+    if (given !== undefined && !isGood(given as never)) refuse(`\`${name}\``, takes, given)
+  }
+  const setting = Object.keys(options.settings ?? {}).find(
+    (name) => !Object.hasOwn(settingDefinitions, name),
+  )
+  if (setting === undefined) return
+  const text = `There is no setting "${setting}"; \`settingDefinitions\` of @hearsay/memberlist has all.`
+  throw new HearsayError('ERR_CONFIG', text)
+}
+
+function isText(given: unknown): boolean {
+  return typeof given === 'string'
+}
+
+function isListOf(given: unknown, isOne: (each: unknown) => boolean): boolean {
+  return Array.isArray(given) && given.every(isOne)
+}
+
+function isJoin(given: unknown): boolean {
+  const isAddress = (each: unknown): boolean =>
+    isText(each) || (isObject(each) && 'host' in each && 'port' in each)
+  return given === 'auto' || isListOf(given, isAddress)
+}
+
+/** @throws HearsayError ERR_DATA: it says where what JSON cannot hold is */
+function isJson(given: unknown): boolean {
+  return isObject(given) && encodeValue(given).form === JSON_VALUES
+}
+
+function isLogger(given: unknown): boolean {
+  if (given === false) return true
+  const functions = given as { readonly info?: unknown; readonly warn?: unknown } | null
+  return typeof functions?.info === 'function' && typeof functions.warn === 'function'
+}

@@ -1,0 +1,86 @@
+import type { Settings } from '@hearsay/memberlist'
+import { settingDefinitions } from '@hearsay/memberlist'
+import { HearsayError } from '../common/errors.ts'
+import { splitList } from '../discovery/platforms.ts'
+
+// Readers for options and environment variables that are text. The agent uses the same variables.
+
+export interface Address {
+  readonly host?: string
+  readonly port?: number
+}
+
+/** @throws HearsayError ERR_CONFIG */
+export function refuse(what: string, takes: string, given: unknown): never {
+  const shown = typeof given === 'string' ? given : (JSON.stringify(given) ?? typeof given)
+  throw new HearsayError('ERR_CONFIG', `${what} must be ${takes}, not: ${shown.slice(0, 100)}`)
+}
+
+/** 32 hexadecimal digits could also be 24 bytes in base64. We read them as hexadecimal. */
+export function readKey(given: string): Uint8Array {
+  const text = String(given).trim()
+  const isHex = /^(?:[0-9a-f]{32}|[0-9a-f]{48}|[0-9a-f]{64})$/i.test(text)
+  const isBase64 = /^[A-Za-z0-9+/_-]*={0,2}$/.test(text)
+  const key = Buffer.from(text, isHex ? 'hex' : 'base64')
+  if (isBase64 && [16, 24, 32].includes(key.length)) return Uint8Array.from(key)
+  const what = isBase64 ? `has ${key.length} bytes` : 'is neither base64 nor hexadecimal'
+  throw new HearsayError(
+    'ERR_KEY',
+    `The gossip key ${what}; it must have 16, 24 or 32 bytes in base64 or hexadecimal. Make one with: openssl rand -base64 32`,
+  )
+}
+
+/** `K=V`, several separated by commas, or a JSON object. */
+export function readMeta(given: string): object {
+  const pairs = splitList(given).map((each) => /^([A-Za-z0-9_.-]+)=(.*)$/s.exec(each))
+  if (pairs.every((each) => each !== null)) {
+    return Object.fromEntries(pairs.map(([, name, value]) => [name, value]))
+  }
+  try {
+    const value: unknown = JSON.parse(given)
+    if (isObject(value)) return value
+  } catch {
+    // Reported below, like everything else that is not an object.
+  }
+  return refuse('HEARSAY_META', 'K=V or a JSON object', given)
+}
+
+export function isObject(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+/** `HOST` or `HOST:PORT`, an IPv6 address with a port in brackets. */
+export function readAddress(variable: string, given: string | undefined): Address {
+  if (given === undefined || given === '') return {}
+  const match = /^(?:\[([^\]]+)\]|([^:]+|[^:]*:[^:]*:.*))(?::(\d+))?$/.exec(given)
+  const host = match?.[1] ?? match?.[2]
+  if (host === undefined) return refuse(variable, 'HOST or HOST:PORT', given)
+  const port = readPort(variable, match?.[3])
+  return { host, ...(port !== undefined && { port }) }
+}
+
+export function readPort(what: string, given: number | string | undefined): number | undefined {
+  if (given === undefined || given === '') return undefined
+  const port = Number(given)
+  if (Number.isInteger(port) && port >= 0 && port <= 65_535) return port
+  return refuse(what, 'a port from 0 to 65535', given)
+}
+
+export function readSwitch(variable: string, given: string | undefined): boolean | undefined {
+  if (given === undefined || given === '') return undefined
+  if (/^(?:true|1|yes|on)$/i.test(given)) return true
+  if (/^(?:false|0|no|off)$/i.test(given)) return false
+  return refuse(variable, 'true or false', given)
+}
+
+/** `NAME=VALUE`, several separated by commas. */
+export function readSettings(given: string | undefined): Partial<Settings> {
+  const pairs = splitList(given ?? '').map((each) => {
+    const [, name = '', value = ''] = /^([^=]*)=(.*)$/.exec(each) ?? []
+    if (!Object.hasOwn(settingDefinitions, name)) {
+      return refuse('HEARSAY_SET', 'settings such as probeIntervalMs=500', each)
+    }
+    return [name, value === 'true' || (value === 'false' ? false : Number(value))]
+  })
+  return Object.fromEntries(pairs) as Partial<Settings>
+}

@@ -1,0 +1,189 @@
+import type { Memberlist, Settings } from '@hearsay/memberlist'
+import { endpointText } from '@hearsay/memberlist/internal'
+import { HearsayError } from '../common/errors.ts'
+import { Neighbours } from '../discovery/neighbours.ts'
+import { type Discovery, discover, splitList } from '../discovery/platforms.ts'
+import { type App, findApp } from './app.ts'
+import {
+  readAddress,
+  readKey,
+  readMeta,
+  readPort,
+  readSettings,
+  readSwitch,
+  refuse,
+} from './readers.ts'
+
+/** The part of pino, console and others that is used. */
+export interface Logger {
+  info(text: string): void
+  warn(text: string): void
+}
+
+export interface JoinClusterOptions {
+  /** Only processes with the same `app` meet. Default: `name` of the nearest package.json. */
+  readonly app?: string
+  /** A unique name for this process, not the name of the service. Default: host name and port. */
+  readonly name?: string
+  /** Where the others are: addresses, DNS names or members. `[]` stays alone. Default `'auto'`. */
+  readonly join?: 'auto' | readonly (string | { readonly host: string; readonly port: number })[]
+  /**
+   * The cluster's password: one or more gossip keys in base64 or hexadecimal. The first one
+   * encrypts.
+   */
+  readonly key?: string | readonly string[]
+  /** What others see as `member.meta`. Keep it small, because every member stores it. */
+  readonly meta?: object
+  /**
+   * How many processes this one must see, itself included, to own, claim or run anything. Set it to
+   * more than half of all processes, and the smaller side of a partition stops when it notices it.
+   * Agents do not count. Default 1.
+   */
+  readonly minimum?: number
+  /** Allows running without a key on a network that others can reach. */
+  readonly insecure?: boolean
+  /**
+   * Whether the member runs on a worker thread, so that it answers the others even while the main
+   * thread is blocked. Default true.
+   */
+  readonly thread?: boolean
+  /** Default: 127.0.0.1 without a key, all addresses with one, and the next free port from 7946. */
+  readonly bind?: { readonly host?: string; readonly port?: number }
+  /** The address that others use. Default: the bound address, or a private one of this machine. */
+  readonly advertise?: { readonly host?: string; readonly port?: number }
+  /**
+   * TCP port for links. Open it in the firewall like the gossip port. Default: gossip port + 1000,
+   * or a free one.
+   */
+  readonly linkPort?: number
+  /** Settings of the protocol, as in `Memberlist.create`. */
+  readonly settings?: Partial<Settings>
+  /** `false` is silent. Default: one line at the start, and warnings, on the console. */
+  readonly logger?: Logger | false
+}
+
+/** The checked settings from options and environment. */
+export interface ClusterSettings {
+  readonly app: string
+  readonly name: string | undefined
+  readonly discovery: Discovery
+  /** Where the processes of this checkout find each other, if that is how they do. */
+  readonly neighbours?: Neighbours
+  readonly keys: readonly Uint8Array[]
+  readonly meta: object
+  readonly minimum: number
+  readonly hosts: readonly string[]
+  readonly port: number | undefined
+  readonly advertise: JoinClusterOptions['advertise']
+  readonly linkPort: number | undefined
+  readonly thread: boolean
+  readonly settings: Partial<Settings>
+  readonly logger: Logger
+  /** A member that the caller runs itself, as agents do. */
+  readonly member?: Memberlist
+}
+
+type Environment = Readonly<Record<string, string | undefined>>
+
+export const silent: Logger = { info: () => undefined, warn: () => undefined }
+const onConsole: Logger = {
+  info: (text) => console.info(`hearsay: ${text}`),
+  warn: (text) => console.warn(`hearsay: ${text}`),
+}
+
+/** @throws HearsayError ERR_CONFIG, ERR_KEY, ERR_DISCOVERY */
+export function clusterSettings(
+  given: JoinClusterOptions,
+  environment: Environment = process.env,
+  folder = process.cwd(),
+): ClusterSettings {
+  const found = findApp(folder)
+  const keys = keysOf(given.key, environment['HEARSAY_KEY'] ?? '')
+  const discovery = discoveryOf(given.join ?? 'auto', environment)
+  const bind = given.bind ?? readAddress('HEARSAY_BIND', environment['HEARSAY_BIND'])
+  const isOpen = given.insecure ?? readSwitch('HEARSAY_INSECURE', environment['HEARSAY_INSECURE'])
+  if (keys.length > 0) checkRuntime(process.versions)
+  else if (isOpen !== true) checkLoopback(discovery, bind.host)
+  const advertise =
+    given.advertise ?? readAddress('HEARSAY_ADVERTISE', environment['HEARSAY_ADVERTISE'])
+  const { logger = onConsole } = given
+  const app = appName(given.app ?? environment['HEARSAY_LABEL'], found, folder)
+  return {
+    app,
+    ...(discovery.by === 'machine' && { neighbours: new Neighbours(app, found.checkout) }),
+    name: given.name ?? environment['HEARSAY_NAME'],
+    discovery,
+    keys,
+    meta: given.meta ?? readMeta(environment['HEARSAY_META'] ?? ''),
+    minimum: minimumOf(given.minimum ?? environment['HEARSAY_MINIMUM']),
+    hosts:
+      bind.host !== undefined ? [bind.host] : keys.length > 0 ? ['::', '0.0.0.0'] : ['127.0.0.1'],
+    port: readPort('`bind.port`', bind.port),
+    advertise: advertise.host === undefined && advertise.port === undefined ? undefined : advertise,
+    linkPort: readPort(
+      '`linkPort` (HEARSAY_LINK_PORT)',
+      given.linkPort ?? environment['HEARSAY_LINK_PORT'],
+    ),
+    thread: given.thread ?? readSwitch('HEARSAY_THREAD', environment['HEARSAY_THREAD']) ?? true,
+    settings: given.settings ?? readSettings(environment['HEARSAY_SET']),
+    logger: logger === false ? silent : logger,
+  }
+}
+
+function appName(given: string | undefined, { name }: App, folder: string): string {
+  const app = given ?? name
+  if (app !== undefined) return app
+  throw new HearsayError(
+    'ERR_CONFIG',
+    `This process was started in ${folder}, and no package.json there or above has a name. So it is ` +
+      "not known which processes belong together. Give them a name: joinCluster({ app: 'shop' }).",
+  )
+}
+
+function discoveryOf(join: JoinClusterOptions['join'], environment: Environment): Discovery {
+  if (join === 'auto' || join === undefined) return discover(environment)
+  if (join.length === 0) return { by: 'nobody', why: 'it was asked to' }
+  const addresses = join.map((each) => {
+    return typeof each === 'string' ? each : endpointText(each.host, each.port)
+  })
+  return { by: 'addresses', addresses, why: '`join` names them' }
+}
+
+function keysOf(given: JoinClusterOptions['key'], variable: string): Uint8Array[] {
+  if (given === undefined) return splitList(variable).map(readKey)
+  const texts = typeof given === 'string' ? splitList(given) : given
+  // An empty key is a mistake, not a wish for no encryption.
+  return (texts.length > 0 ? texts : ['']).map(readKey)
+}
+
+/** Links between processes that have a key need TLS with a pre-shared key. */
+export function checkRuntime({ bun, deno }: NodeJS.ProcessVersions): void {
+  const runtime = bun !== undefined ? 'Bun' : deno !== undefined ? 'Deno' : undefined
+  if (runtime === undefined) return
+  throw new HearsayError(
+    'ERR_CONFIG',
+    `There is a gossip key, and ${runtime} cannot encrypt with it: it has no TLS with pre-shared keys. ` +
+      'Nothing was opened. Run this program on Node, or without a key on one machine.',
+  )
+}
+
+/** Without a key, anybody who can reach a process can send it anything. */
+function checkLoopback(discovery: Discovery, bindHost: string | undefined): void {
+  const addresses = discovery.by === 'addresses' ? discovery.addresses : []
+  const outside = [...addresses, ...(bindHost === undefined ? [] : [bindHost])].find(
+    (address) => !/^(?:127\.|localhost(?::|$)|\[?::1\]?(?::\d+)?$)/.test(address),
+  )
+  if (outside === undefined) return
+  throw new HearsayError(
+    'ERR_CONFIG',
+    `${outside} is no loopback address, and there is no gossip key: anybody who can reach this ` +
+      'process could send it anything. Set HEARSAY_KEY to the same key everywhere (make one with: ' +
+      'openssl rand -base64 32), or `insecure: true` on a network that only your processes can reach.',
+  )
+}
+
+function minimumOf(given: number | string | undefined): number {
+  const minimum = given === undefined || given === '' ? 1 : Number(given)
+  if (Number.isInteger(minimum) && minimum >= 1) return minimum
+  return refuse('`minimum` (HEARSAY_MINIMUM)', 'a number of processes from 1 on', given)
+}

@@ -1,0 +1,25 @@
+/** The process that is looking for the others. */
+export interface DiscoveryContext {
+  readonly name: string
+  /** Where others reach its gossip port. Both can change between two lookups. */
+  readonly host: string
+  readonly port: number
+  /** Aborts when the answer is no longer needed. */
+  readonly signal: AbortSignal
+}
+
+/** A source of the addresses of the other processes. It is asked for as long as the process runs. */
+export interface Discovery {
+  /** Names the source in log messages. */
+  readonly description: string
+  /**
+   * Returns all current addresses (`host`, `host:port` or DNS names), which replace those of the
+   * previous lookup. An empty list means that nobody is there; a rejection means that there was no
+   * answer. A source that keeps a registry first registers this process, and lists it too.
+   *
+   * It is called about once a second while the process is joining, and every five seconds later.
+   */
+  lookup(context: DiscoveryContext): Promise<readonly string[]>
+  /** Removes this process from the registry when it leaves. */
+  withdraw?(): void | Promise<void>
+}

@@ -1,0 +1,170 @@
+import { setTimeout as wait } from 'node:timers/promises'
+import { type Member, Memberlist, MemberlistError } from '@hearsay/memberlist'
+import { type LastWords, sendLastWords } from '@hearsay/memberlist/internal'
+import { STUCK_MS } from '../../node/lag.ts'
+import type { FromMember, OpenRequest, PlainMember, Problem, ToMember } from './messages.ts'
+
+/** How often the application's thread is asked whether it runs. */
+const ASK_MS = 500
+const LEAVE_MS = 1_000
+/** Last words should arrive before the news that we left, but must not hold it up for longer. */
+const HEAD_START_MS = 250
+
+/** Runs a member on any thread. Messages control it. */
+export class MemberHost {
+  private readonly tell: (message: FromMember) => void
+  private readonly isWatching: boolean
+  /** Run by somebody else, who joins others with it and leaves. */
+  private readonly given: Memberlist | undefined
+  private list: Memberlist | undefined
+  private linkPort = 0
+  private isStuck = false
+  private heardAt = performance.now()
+  private asking: NodeJS.Timeout | undefined
+
+  /** @param isWatching whether the application runs on another thread, which could hang */
+  constructor(tell: (message: FromMember) => void, isWatching: boolean, given?: Memberlist) {
+    this.tell = tell
+    this.isWatching = isWatching
+    this.given = given
+  }
+
+  async hear(message: ToMember): Promise<void> {
+    switch (message.type) {
+      case 'open':
+        await this.open(message.request)
+        return
+      case 'take-links':
+        this.linkPort = message.port
+        this.announce()
+        if (this.isWatching) this.asking = setInterval(() => this.ask(), ASK_MS)
+        return
+      case 'join':
+        await this.join(message.addresses)
+        return
+      case 'here':
+        this.heardAt = performance.now()
+        this.setStuck(false)
+        return
+      case 'leave':
+        clearInterval(this.asking)
+        if (this.given === undefined && this.list !== undefined) {
+          await leave(this.list, message.lastWords ?? [])
+        }
+        this.tell({ type: 'left' })
+    }
+  }
+
+  private async open(request: OpenRequest): Promise<void> {
+    try {
+      const list = this.given ?? (await openList(request))
+      this.list = list
+      this.report(list)
+      this.tell({ type: 'opened', self: plain(list.local) })
+    } catch (error) {
+      this.tell({ type: 'not-opened', problem: problemOf(error) })
+    }
+  }
+
+  private report(list: Memberlist): void {
+    const present = ({ member }: { readonly member: Member }): void => {
+      this.tell({ type: 'present', member: plain(member) })
+    }
+    for (const member of list.members) if (!member.local) present({ member })
+    list.on('join', present).on('update', present)
+    list.on('leave', ({ member }) => {
+      this.tell({ type: 'absent', name: member.name, how: 'left' })
+    })
+    list.on('fail', ({ member }) => {
+      this.tell({ type: 'absent', name: member.name, how: 'failed' })
+    })
+    // Whoever runs it hears its warnings already.
+    if (this.given !== undefined) return
+    list.on('warning', ({ code, text, host }) => {
+      // What gossip calls a label is `app` here.
+      if (code.startsWith('label-')) this.tell({ type: 'other-app', host })
+      else this.tell({ type: 'warning', text })
+    })
+  }
+
+  private async join(addresses: readonly string[]): Promise<void> {
+    let problem: Problem | undefined
+    try {
+      await this.list?.join(addresses)
+    } catch (error) {
+      problem = problemOf(error)
+    }
+    this.tell({ type: 'joined', problem })
+  }
+
+  private ask(): void {
+    this.tell({ type: 'still-here?' })
+    if (performance.now() - this.heardAt > STUCK_MS) this.setStuck(true)
+  }
+
+  private setStuck(isStuck: boolean): void {
+    if (this.isStuck === isStuck) return
+    this.isStuck = isStuck
+    this.announce()
+  }
+
+  private announce(): void {
+    const links = { port: this.linkPort, lowest: 1, highest: 1, isStuck: this.isStuck }
+    // A member that is given has its own store, or none.
+    this.list?.announce({ links, ...(this.given === undefined && { map: true }) })
+  }
+}
+
+async function leave(list: Memberlist, lastWords: readonly LastWords[]): Promise<void> {
+  const said = sendLastWords(list.linkSecurity, lastWords)
+  await Promise.race([said, wait(HEAD_START_MS, undefined, { ref: false })])
+  await list.leave({ timeoutMs: LEAVE_MS }).catch(() => undefined)
+  await Promise.all([said, list.shutdown()])
+}
+
+/** On the first host that this machine has. */
+async function openList(request: OpenRequest): Promise<Memberlist> {
+  const { name, hosts, port, otherThan, advertise, label, keys, meta, settings } = request
+  const [secretKey, ...more] = keys
+  let failure: unknown
+  for (const host of hosts) {
+    try {
+      const list = await Memberlist.create({
+        ...settings,
+        ...(name !== undefined && { name }),
+        ...(advertise !== undefined && { advertise }),
+        ...(secretKey !== undefined && { secretKey }),
+        bind: { host, ...(port !== undefined && { port }) },
+        label,
+        meta,
+      })
+      if (port === undefined && otherThan.includes(list.bound.port)) {
+        // While this one is held, the next one is tried.
+        return await openList(request).finally(() => list.shutdown())
+      }
+      for (const key of more) list.keyring?.add(key)
+      return list
+    } catch (error) {
+      failure = error
+    }
+  }
+  throw failure
+}
+
+function problemOf(error: unknown): Problem {
+  const reason = error instanceof Error ? error.message : String(error)
+  return { code: error instanceof MemberlistError ? error.code : '', reason }
+}
+
+function plain({ name, host, port, meta, speaks }: Member): PlainMember {
+  const { links } = speaks ?? {}
+  return {
+    name,
+    host,
+    port,
+    meta,
+    linkPort: links?.port ?? 0,
+    keepsMaps: speaks?.map ?? false,
+    isStuck: links?.isStuck ?? false,
+  }
+}

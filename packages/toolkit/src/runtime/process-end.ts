@@ -1,0 +1,113 @@
+import nodeCluster from 'node:cluster'
+import { constants } from 'node:os'
+import type { Cluster } from '../cluster.ts'
+
+/** How long the exit of a process may be delayed, so that the others hear of it. */
+const GOODBYE_MS = 1_000
+
+/** These always ask the process to end. */
+const endSignals: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
+/**
+ * These end it unless the application gives them a meaning. nodemon restarts by SIGUSR2. SIGQUIT,
+ * SIGALRM and SIGXCPU are left alone: they are for a process that hangs, where no listener can run.
+ */
+const otherSignals = ['SIGHUP', 'SIGUSR2', 'SIGPWR'] as const
+const signals = [...endSignals, ...otherSignals].filter((signal) => signal in constants.signals)
+
+const clusters = new Set<Cluster>()
+
+/**
+ * Signal listeners that only exist to end the process, like ours: those of other copies of this
+ * module, and those of the package signal-exit, which many tools use. Each of them waits until it
+ * is the last one.
+ */
+const key = Symbol.for('hearsay.signals')
+const shared = globalThis as { [key]?: { copies: number } }
+shared[key] ??= { copies: 0 }
+const listening = shared[key]
+
+let isEnding = false
+
+/**
+ * Tells the others however the process ends, including `process.exit` and running out of work. At a
+ * signal it hands over what it owns. If the application does not listen for the signal, we then end
+ * the process. Node would do so by itself, but not as the first process of a container.
+ */
+export function watchTheEnd(cluster: Cluster): void {
+  if (clusters.size === 0) {
+    listening.copies++
+    process.prependListener('exit', guardGoodbye).on('exit', sayGoodbye)
+    // Counted first, because a `once` listener is removed before it is called.
+    for (const signal of signals) process.prependListener(signal, hearSignal)
+    if (nodeCluster.isWorker) process.on('disconnect', letGo)
+  }
+  clusters.add(cluster)
+}
+
+/** Called when the cluster leaves by itself. */
+export function forgetTheEnd(cluster: Cluster): void {
+  if (!clusters.delete(cluster) || clusters.size > 0) return
+  listening.copies--
+  process.off('exit', guardGoodbye).off('exit', sayGoodbye)
+  for (const signal of signals) process.off(signal, hearSignal)
+  process.off('disconnect', letGo)
+}
+
+function sayGoodbye(): void {
+  for (const cluster of clusters) {
+    clusters.delete(cluster)
+    cluster.leaveNow(GOODBYE_MS)
+  }
+}
+
+/**
+ * The goodbye comes after the application's listeners for `exit`, which may publish. But if one of
+ * them calls `process.exit`, Node skips all later ones.
+ */
+function guardGoodbye(): void {
+  const exit = process.exit.bind(process)
+  process.exit = (...code) => {
+    sayGoodbye()
+    return exit(...code)
+  }
+}
+
+function hearSignal(signal: NodeJS.Signals): void {
+  const code = 128 + constants.signals[signal]
+  const isHandled = process.listenerCount(signal) > listening.copies + signalExitCopies()
+  if (isHandled && !endSignals.includes(signal)) return
+  const handingOver = handOver()
+  if (isHandled) return
+  // A second signal means that somebody does not want to wait.
+  if (isEnding) process.exit(code)
+  isEnding = true
+  // It may run out of work while it hands over.
+  process.exitCode = code
+  void handingOver.finally(() => {
+    const until = performance.now() + GOODBYE_MS
+    const exit = (): void => {
+      // A goodbye cannot overtake what waits, and the others would fear that something is missing.
+      const isWaiting = Array.from(clusters).some((cluster) => cluster.isSending)
+      if (isWaiting && performance.now() < until) setTimeout(exit, 1)
+      else process.exit(code)
+    }
+    exit()
+  })
+}
+
+/** The primary of node:cluster no longer needs this worker, which ends when its work is done. */
+function letGo(): void {
+  void handOver()
+}
+
+async function handOver(): Promise<void> {
+  await Promise.all(Array.from(clusters, (cluster) => cluster.ending(GOODBYE_MS)))
+}
+
+/** Old and new releases of signal-exit both keep a visible count of their copies. */
+function signalExitCopies(): number {
+  const old = (process as { __signal_exit_emitter__?: { count?: number } }).__signal_exit_emitter__
+  const emitter = Symbol.for('signal-exit emitter')
+  const recent = (globalThis as { [emitter]?: { count?: number } })[emitter]
+  return (old?.count ?? 0) + (recent?.count ?? 0)
+}

@@ -1,0 +1,173 @@
+import { execFile } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { BentoCache, bentostore } from 'bentocache'
+import { fileDriver } from 'bentocache/drivers/file'
+import { memoryDriver } from 'bentocache/drivers/memory'
+import { Cacheable } from 'cacheable'
+import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { hearsayBusDriver } from '../../src/adapters/bentocache.ts'
+import { inStep } from '../../src/adapters/cacheable.ts'
+import { type Cluster, joinCluster } from '../../src/index.ts'
+
+const here = { app: 'caches', thread: false, logger: false } as const
+let cluster: Cluster
+let price: number
+
+beforeEach(async () => {
+  cluster = await joinCluster({ ...here, join: [] })
+  price = 1
+})
+
+afterEach(() => cluster.leave())
+
+/** What a process gets that missed a message of another one. */
+function miss(topic: string): void {
+  cluster.ofPlug.topic(topic).missed({ from: 'other', reason: 'missed' })
+}
+
+describe('bentocache', () => {
+  const make = (prefix = 'bentocache') => {
+    const all = bentostore().useL1Layer(memoryDriver())
+    const stores = { all: all.useBus(hearsayBusDriver()) }
+    return new BentoCache({ default: 'all', stores, prefix })
+  }
+  type Cache = Pick<ReturnType<typeof make>, 'getOrSet'>
+  const read = (...caches: Cache[]) =>
+    Promise.all(
+      caches.map((each) =>
+        each.getOrSet({ key: 'price', factory: () => price, skipBusNotify: true }),
+      ),
+    )
+
+  it('forgets everywhere what one process deletes, clears or sets', async () => {
+    const [one, other] = [make(), make()]
+    expect(await read(one, other)).toEqual([1, 1])
+    price = 2
+    expect(await read(one, other)).toEqual([1, 1])
+    await one.delete({ key: 'price' })
+    await expect.poll(() => read(one, other)).toEqual([2, 2])
+    price = 3
+    await other.clear()
+    await expect.poll(() => read(one, other)).toEqual([3, 3])
+    price = 4
+    await one.set({ key: 'price', value: 4 })
+    await expect.poll(() => read(one, other)).toEqual([4, 4])
+  })
+
+  it('clears all of its memory when a message may have been missed', async () => {
+    const cache = make('shop')
+    const namespace = cache.namespace('prices')
+    await cache.delete({ key: 'any' })
+    expect(await read(cache, namespace)).toEqual([1, 1])
+    price = 2
+    miss('bentocache.notifications:all')
+    expect(await read(cache, namespace)).toEqual([2, 2])
+  })
+
+  describe('with a second layer, which it has only read', () => {
+    const key = 'price'
+    const topic = 'bentocache.notifications:all'
+    const directory = mkdtempSync(join(tmpdir(), 'hearsay-caches-'))
+    const files = () => bentostore().useL2Layer(fileDriver({ directory, pruneInterval: false }))
+    const make = (all: ReturnType<typeof files>) =>
+      new BentoCache({ default: 'all', stores: { all }, prefix: 'shop' })
+    const open = () => make(files().useL1Layer(memoryDriver()).useBus(hearsayBusDriver()))
+    /** Nobody hears of it. */
+    const change = (value: number) => make(files()).set({ key, value })
+    afterAll(() => {
+      rmSync(directory, { recursive: true })
+    })
+
+    it('clears its memory when a message may have been missed', async () => {
+      await open().set({ key, value: 1 })
+      const reader = open()
+      expect(await reader.get({ key })).toBe(1)
+      await change(2)
+      expect(await reader.get({ key })).toBe(1)
+      miss(topic)
+      expect(await reader.get({ key })).toBe(2)
+    })
+
+    it('clears its memory when it missed the first message of all', async () => {
+      await change(1)
+      const reader = open()
+      expect(await reader.get({ key })).toBe(1)
+      await change(2)
+      await cluster.ofPlug.map(topic).set('shop', 'another process')
+      await expect.poll(() => reader.get({ key })).toBe(2)
+    })
+  })
+})
+
+describe('cacheable', () => {
+  const make = (namespace: string) => inStep(new Cacheable({ namespace }))
+  const values = (...caches: Cacheable[]) => Promise.all(caches.map((each) => each.get('price')))
+
+  it('takes everywhere what one process sets, and forgets what it deletes', async () => {
+    const [one, other, stranger] = [make('shop'), make('shop'), make('other')]
+    await stranger.set('price', 9)
+    await one.set('price', 1)
+    await expect.poll(() => values(one, other, stranger)).toEqual([1, 1, 9])
+    await other.delete('price')
+    await expect.poll(() => values(one, other, stranger)).toEqual([undefined, undefined, 9])
+  })
+
+  it('clears its memory when a message may have been missed', async () => {
+    const cache = make('shop')
+    await cache.set('price', 1)
+    miss('cacheable')
+    await expect.poll(() => values(cache)).toEqual([undefined])
+  })
+
+  it('lets nobody keep an old value when the new one is too large', async () => {
+    const [one, other] = [make('shop'), make('shop')]
+    await one.set('price', 1)
+    await expect.poll(() => values(other)).toEqual([1])
+    await one.set('price', new Uint8Array(17 * 1_024 * 1_024))
+    await expect.poll(() => values(other)).toEqual([undefined])
+  })
+
+  it('says no more to a cache that disconnected', async () => {
+    const [one, other] = [make('shop'), make('shop')]
+    await other.disconnect()
+    await one.set('price', 1)
+    const last = make('shop')
+    await one.set('price', 2)
+    await expect.poll(() => values(other, last)).toEqual([undefined, 2])
+  })
+})
+
+it.each([
+  [
+    'bentocache',
+    `import { BentoCache, bentostore } from 'bentocache'
+     import { memoryDriver } from 'bentocache/drivers/memory'
+     import { hearsayBusDriver } from './packages/toolkit/src/adapters/bentocache.ts'
+     const memory = bentostore().useL1Layer(memoryDriver()).useBus(hearsayBusDriver())
+     await new BentoCache({ default: 'memory', stores: { memory } }).get({ key: 'price' })`,
+  ],
+  [
+    'cacheable',
+    `import { Cacheable } from 'cacheable'
+     import { inStep } from './packages/toolkit/src/adapters/cacheable.ts'
+     inStep(new Cacheable())`,
+  ],
+])('a process whose %s cannot join ends and says why', async (_name, program) => {
+  const { error, told } = await run(program, { HEARSAY_JOIN: '192.0.2.1' })
+  expect(error).toMatchObject({ code: 1 })
+  expect(told).toContain('192.0.2.1 is no loopback address, and there is no gossip key')
+})
+
+function run(program: string, environment: Record<string, string>) {
+  const flags = ['--import', './scripts/typescript.mjs', '--input-type=module', '--eval', program]
+  const cwd = fileURLToPath(new URL('../../../..', import.meta.url))
+  const env = { PATH: process.env['PATH'], ...environment }
+  return new Promise<{ readonly error: unknown; readonly told: string }>((resolve) => {
+    execFile(process.execPath, flags, { cwd, env }, (error, _output, told) => {
+      resolve({ error, told })
+    })
+  })
+}

@@ -1,0 +1,57 @@
+import { buildSchema, parse, subscribe } from 'graphql'
+import { createPubSub } from 'graphql-yoga'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { HearsayPubSub } from '../../src/adapters/graphql-subscriptions.ts'
+import { HearsayEventTarget } from '../../src/adapters/graphql-yoga.ts'
+import { type Cluster, type Delivery, joinCluster } from '../../src/index.ts'
+
+let cluster: Cluster
+
+beforeEach(async () => {
+  cluster = await joinCluster({ app: 'graphql', thread: false, logger: false, join: [] })
+})
+
+afterEach(() => cluster.leave())
+
+it('a topic is what a GraphQL subscription can return, and ends when the client does', async () => {
+  const prices = cluster.topic<number>('prices')
+  const schema = buildSchema('type Query { hello: String } type Subscription { price: Int }')
+  const price = schema.getSubscriptionType()?.getFields()['price']
+  if (price === undefined) throw new Error('there is one')
+  price.subscribe = () => prices
+  price.resolve = ({ data }: { readonly data: number } & Delivery) => data
+  const results = await subscribe({ schema, document: parse('subscription { price }') })
+  if (!(Symbol.asyncIterator in results)) throw new Error(JSON.stringify(results))
+  const next = results.next()
+  expect(await prices.publish(499)).toEqual({ receivers: 1 })
+  expect(await next).toMatchObject({ value: { data: { price: 499 } } })
+  await results.return(undefined)
+  expect(await prices.publish(500)).toEqual({ receivers: 0 })
+})
+
+it('what one PubSub of graphql-subscriptions publishes, the subscribers of all get', async () => {
+  const pubsubs = [new HearsayPubSub(), new HearsayPubSub()]
+  const next = pubsubs.map((each) => each.asyncIterableIterator(['PRICE', 'STOCK']).next())
+  await pubsubs[0].publish('OTHER', { other: 1 })
+  await pubsubs[0].publish('STOCK', { stock: new Date(7) })
+  const value = { stock: new Date(7) }
+  expect(await Promise.all(next)).toEqual([
+    { value, done: false },
+    { value, done: false },
+  ])
+})
+
+it('what one pubSub of GraphQL Yoga publishes, the subscribers of all get', async () => {
+  const open = () =>
+    createPubSub<{ price: [shop: string, cents: number] }>({
+      eventTarget: new HearsayEventTarget(),
+    })
+  const pubSubs = [open(), open()]
+  const next = pubSubs.map((each) => each.subscribe('price', 'tea').next())
+  pubSubs[1].publish('price', 'coffee', 899)
+  pubSubs[1].publish('price', 'tea', 499)
+  expect(await Promise.all(next)).toEqual([
+    { value: 499, done: false },
+    { value: 499, done: false },
+  ])
+})

@@ -1,0 +1,128 @@
+import { once } from 'node:events'
+import type { AddressInfo } from 'node:net'
+import fastifyRateLimit from '@fastify/rate-limit'
+import express from 'express'
+import { type Options, rateLimit } from 'express-rate-limit'
+import fastify from 'fastify'
+import { RateLimiterRes } from 'rate-limiter-flexible'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { ExpressStore, FastifyStore } from '../../src/adapters/rate-limit.ts'
+import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
+import { type Cluster, joinCluster } from '../../src/index.ts'
+
+let cluster: Cluster
+const ends: (() => unknown)[] = []
+
+beforeEach(async () => {
+  cluster = await joinCluster({ app: 'web', thread: false, logger: false, join: [] })
+})
+
+afterEach(async () => {
+  for (const end of ends.splice(0)) await end()
+  await cluster.leave()
+})
+
+/** A web server whose requests to `/bad` fail. */
+async function expressServer(
+  options: Partial<Options>,
+): Promise<(path?: string) => Promise<Response>> {
+  const app = express()
+  app.use(rateLimit({ windowMs: 60_000, ...options }))
+  app.get('/', (_request, response) => {
+    response.send('here')
+  })
+  const server = app.listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  ends.push(() => server.close())
+  const { port } = server.address() as AddressInfo
+  return (path = '/') => fetch(`http://127.0.0.1:${port}${path}`)
+}
+
+const statuses = (responses: readonly { readonly status: number }[]) =>
+  responses.map(({ status }) => status)
+
+describe('express-rate-limit', () => {
+  it('counts over all servers whose stores have one name', async () => {
+    const one = await expressServer({ limit: 3, store: new ExpressStore('api') })
+    const two = await expressServer({ limit: 3, store: new ExpressStore('api') })
+    const other = await expressServer({ limit: 3, store: new ExpressStore('other') })
+    const responses = [await one(), await two(), await one(), await two(), await other()]
+    expect(statuses(responses)).toEqual([200, 200, 200, 429, 200])
+    expect(responses[3].headers.get('x-ratelimit-remaining')).toBe('0')
+    expect(Number(responses[3].headers.get('retry-after'))).toBeGreaterThan(50)
+  })
+
+  it('needs a name, since all without one would count together', () => {
+    expect(() => new ExpressStore(undefined as unknown as string)).toThrow(
+      "new ExpressStore('api')",
+    )
+  })
+
+  it('gives back what does not count, and forgets a client', async () => {
+    const store = new ExpressStore('api')
+    const get = await expressServer({ limit: 2, store, skipFailedRequests: true })
+    for (let index = 0; index < 5; index++) expect((await get('/missing')).status).toBe(404)
+    expect(statuses([await get(), await get(), await get()])).toEqual([200, 200, 429])
+    await store.resetKey('127.0.0.1')
+    expect(await store.get('127.0.0.1')).toMatchObject({ totalHits: 0 })
+    expect((await get()).status).toBe(200)
+  })
+})
+
+describe('@fastify/rate-limit', () => {
+  it('counts over all servers, and apart where a route has a limit of its own', async () => {
+    const start = async () => {
+      const app = fastify()
+      ends.push(() => app.close())
+      await app.register(fastifyRateLimit, { max: 2, timeWindow: 60_000, store: FastifyStore })
+      app.get('/', () => 'here')
+      app.get('/own', { config: { rateLimit: { max: 1 } } }, () => 'here')
+      return (url: string) => app.inject(url)
+    }
+    const [one, two] = [await start(), await start()]
+    const responses = [await one('/'), await two('/'), await one('/'), await two('/own')]
+    expect(responses.map(({ statusCode }) => statusCode)).toEqual([200, 200, 429, 200])
+    expect((await one('/own')).statusCode).toBe(429)
+  })
+})
+
+describe('rate-limiter-flexible', () => {
+  const make = (keyPrefix: string, points = 2) =>
+    new RateLimiterHearsay({ keyPrefix, points, duration: 60, blockDuration: 600 })
+
+  it('counts over all limiters of one prefix, and blocks for longer than it counts', async () => {
+    const [one, other, stranger] = [make('logins'), make('logins'), make('other')]
+    expect(await one.consume('ann')).toMatchObject({ remainingPoints: 1, isFirstInDuration: true })
+    await other.consume('ann')
+    const refused: unknown = await one.consume('ann').catch((error: unknown) => error)
+    expect(refused).toBeInstanceOf(RateLimiterRes)
+    expect(refused).toMatchObject({ consumedPoints: 3, msBeforeNext: 600_000 })
+    expect((await other.get('ann'))?.msBeforeNext).toBeGreaterThan(60_000)
+    expect(await stranger.get('ann')).toBe(null)
+  })
+
+  it('sets, gives back and deletes points', async () => {
+    const limiter = make('logins', 10)
+    await limiter.set('ann', 7, 0)
+    expect(await limiter.get('ann')).toMatchObject({ consumedPoints: 7, msBeforeNext: -1 })
+    expect(await limiter.reward('ann', 3)).toMatchObject({ consumedPoints: 4 })
+    expect([await limiter.delete('ann'), await limiter.delete('ann')]).toEqual([true, false])
+  })
+})
+
+it('a key that is a number, and points that are text or a bigint, count as they do at Redis', async () => {
+  const store = new ExpressStore('by id')
+  await store.increment('42')
+  expect((await store.increment(42 as never)).totalHits).toBe(2)
+  const limiter = new RateLimiterHearsay({ keyPrefix: 'untyped', points: 100, duration: 60 })
+  for (const points of [1, '2', 3n]) await limiter.consume('key', points as never)
+  await expect(limiter.consume('key', Number.NaN)).rejects.toMatchObject({ code: 'ERR_CONFIG' })
+  expect((await limiter.get('key'))?.consumedPoints).toBe(6)
+})
+
+it('more points than can be counted are refused, and so is what follows', async () => {
+  const limiter = new RateLimiterHearsay({ keyPrefix: 'huge', points: 5, duration: 60 })
+  for (const points of [1e16, 1]) {
+    await expect(limiter.consume('key', points)).rejects.toMatchObject({ remainingPoints: 0 })
+  }
+})
