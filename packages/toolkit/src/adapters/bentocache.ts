@@ -1,6 +1,7 @@
 import type { CreateBusDriverResult } from 'bentocache/types'
 import { joinCluster } from '../join-cluster.ts'
 import { Channel } from './channel/channel.ts'
+import { internalsOf } from './support/internals.ts'
 
 type Bus = ReturnType<CreateBusDriverResult['factory']>
 type Message = Parameters<Bus['publish']>[1]
@@ -79,7 +80,7 @@ async function open(channel: string) {
      * Those that messages were about. A cache that may have missed one has to clear them, and
      * bentocache does not tell us which it has.
      */
-    namespaces: cluster.ofPlug.map<string>(channel),
+    namespaces: internalsOf(cluster).map<string>(channel),
   }
 }
 

@@ -10,6 +10,7 @@ import { Cacheable } from 'cacheable'
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { hearsayBusDriver } from '../../src/adapters/bentocache.ts'
 import { inStep } from '../../src/adapters/cacheable.ts'
+import { internalsOf } from '../../src/adapters/support/internals.ts'
 import { type Cluster, joinCluster } from '../../src/index.ts'
 
 const here = { app: 'caches', thread: false, logger: false } as const
@@ -25,7 +26,7 @@ afterEach(() => cluster.leave())
 
 /** What a process gets that missed a message of another one. */
 function miss(topic: string): void {
-  cluster.ofPlug.topic(topic).missed({ from: 'other', reason: 'missed' })
+  internalsOf(cluster).topic(topic).missed({ from: 'other', reason: 'missed' })
 }
 
 describe('bentocache', () => {
@@ -96,7 +97,7 @@ describe('bentocache', () => {
       const reader = open()
       expect(await reader.get({ key })).toBe(1)
       await change(2)
-      await cluster.ofPlug.map(topic).set('shop', 'another process')
+      await internalsOf(cluster).map(topic).set('shop', 'another process')
       await expect.poll(() => reader.get({ key })).toBe(2)
     })
   })

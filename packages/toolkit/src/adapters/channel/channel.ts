@@ -3,6 +3,7 @@ import { decodeOne, encodeOne } from '../../codec/values.ts'
 import { type Stop, stopOf } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { Topic } from '../../topics/topic.ts'
+import { internalsOf } from '../support/internals.ts'
 import { asJson } from './as-json.ts'
 
 /** A piece of a message that is too large for a topic. */
@@ -29,7 +30,7 @@ export class Channel<Message extends object> {
 
   constructor(cluster: Cluster, name: string) {
     this.cluster = cluster
-    this.topic = cluster.ofPlug.topic(name)
+    this.topic = internalsOf(cluster).topic(name)
   }
 
   /**
@@ -68,7 +69,7 @@ export class Channel<Message extends object> {
   private sendParts(message: Message, options: { readonly self?: boolean }): boolean {
     const { form, data } = encodeOne(message)
     if (data.length > MAX_BYTES) {
-      this.cluster.ofPlug.warn(
+      internalsOf(this.cluster).warn(
         `A message of ${data.length} bytes did not reach the other processes: ${this.topic.name} takes up to ${MAX_BYTES}.`,
       )
       return false

@@ -1,6 +1,7 @@
 import { createHash, randomUUID } from 'node:crypto'
 import { joinCluster } from '../../join-cluster.ts'
 import type { ReplicatedMap } from '../../map/replicated-map.ts'
+import { internalsOf } from '../support/internals.ts'
 
 /** With them, what has the tag is old from now on, and may be shown for `expire` more seconds. */
 export interface Durations {
@@ -61,7 +62,7 @@ export class Revalidations {
       console.error(`hearsay: revalidateTag reaches only this process. ${String(error)}`)
       throw error
     })
-    const map = cluster.ofPlug.map<Revalidation>('next')
+    const map = internalsOf(cluster).map<Revalidation>('next')
     map.on('change', async ({ value }) => {
       if (value !== undefined && value.by !== this.by) await this.apply(value.tag, left(value))
     })

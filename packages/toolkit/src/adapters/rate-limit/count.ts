@@ -1,5 +1,6 @@
 import { HearsayError } from '../../common/errors.ts'
 import { joinCluster } from '../../join-cluster.ts'
+import { internalsOf } from '../support/internals.ts'
 
 /** The host package decides what is too much, so refused requests count, too. */
 const NO_LIMIT = Number.MAX_SAFE_INTEGER
@@ -32,7 +33,7 @@ export async function count(
     throw new HearsayError('ERR_CONFIG', text)
   }
   const cluster = await joinCluster()
-  const limiter = cluster.ofPlug.limiter(`rate-limit:${name}`, { limit: NO_LIMIT, windowMs })
+  const limiter = internalsOf(cluster).limiter(`rate-limit:${name}`, { limit: NO_LIMIT, windowMs })
   const { allowed, remaining, resetAfterMs } = await limiter.count(String(key), amount, anew)
   // More than can be counted takes all that is left.
   if (!allowed) await limiter.count(String(key), remaining)

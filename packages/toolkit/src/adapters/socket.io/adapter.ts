@@ -11,6 +11,7 @@ import type { Stop } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { Channel } from '../channel/channel.ts'
 import { withBuffers } from '../channel/with-buffers.ts'
+import { internalsOf } from '../support/internals.ts'
 
 /** The cluster knows which processes have the namespace, so no heartbeats are needed. */
 const NEVER = { heartbeatInterval: 2 ** 31 - 1, heartbeatTimeout: Number.POSITIVE_INFINITY }
@@ -38,7 +39,7 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     const name = `socket.io:${namespace.name}`
     this.all = new Channel(cluster, name)
     this.answers = new Channel(cluster, `socket.io:${this.uid}`)
-    const servers = cluster.ofPlug.presence(name, { graceMs: 0 })
+    const servers = internalsOf(cluster).presence(name, { graceMs: 0 })
     this.stops = [
       this.all.hear((message) => {
         this.heard(message)
@@ -109,7 +110,7 @@ export function createAdapter(
   cluster: Cluster,
 ): (namespace: { readonly name: string }) => ClusterAdapter {
   // Often it is the promise for one.
-  if (!(cluster instanceof Object && 'ofPlug' in cluster)) {
+  if (!(cluster instanceof Object && 'topic' in cluster)) {
     const text = 'Socket.IO needs a cluster: `adapter: createAdapter(await joinCluster())`.'
     throw new HearsayError('ERR_CONFIG', text)
   }
