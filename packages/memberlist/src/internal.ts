@@ -12,6 +12,12 @@ export { linkLimits } from './links/limits.ts'
 export type { Connection, Dialling, LinkState } from './links/link.ts'
 export { type LinkEffects, Links } from './links/links.ts'
 export type { Publication } from './links/publisher.ts'
+export type {
+  LinkEnvironment,
+  LinkPipe,
+  LinkSockets,
+  PipeHandler,
+} from './links/sockets/environment.ts'
 export { type LastWords, sendLastWords } from './links/sockets/last-words.ts'
 export { LinkNode, type LinkNodeOptions, linkPorts } from './links/sockets/link-node.ts'
 export type { GapReason } from './links/subscriber.ts'

@@ -1,9 +1,9 @@
 import { ByteReader, ByteWriter } from '../../wire/bytes.ts'
 import { FIRST_OPTIONAL_TYPE } from '../frame.ts'
 import { linkLimits } from '../limits.ts'
+import type { Rest } from './environment.ts'
 import { LinkPort } from './link-port.ts'
 import { LinkSecrets, type LinkSecurity } from './secrets.ts'
-import type { Rest } from './socket-pipe.ts'
 
 // 128 rest  connection text | offset uint | bytes
 //

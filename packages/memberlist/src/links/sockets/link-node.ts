@@ -1,20 +1,22 @@
-import { randomBytes } from 'node:crypto'
-import { performance } from 'node:perf_hooks'
+import { randomInt } from 'node:crypto'
+import { type CancelTimer, type Clock, systemClock } from '../../clock.ts'
 import type { AskEffects, GivenAnswer, Question, Request } from '../asks.ts'
 import { linkLimits } from '../limits.ts'
 import type { Connection, Dialling, LinkState } from '../link.ts'
 import { Links } from '../links.ts'
 import type { Publication } from '../publisher.ts'
 import type { SubscriberEffects } from '../subscriber.ts'
+import type { LinkEnvironment, LinkPipe, LinkSockets } from './environment.ts'
 import { decodeRest, type LastWords, REST_TYPE } from './last-words.ts'
 import { LinkPort } from './link-port.ts'
 import { LinkSecrets, type LinkSecurity } from './secrets.ts'
-import type { SocketPipe } from './socket-pipe.ts'
 
 /** `deliver` gets a view of the bytes that came: who keeps them, copies them. */
 export interface LinkNodeOptions extends SubscriberEffects, AskEffects {
   /** The member's name in the cluster. */
   readonly name: string
+  /** 16 hex digits that tell this process from others of the same name. Default: random. */
+  readonly instanceId?: string
   /** Read at each use, as by gossip: keys may come and go. */
   readonly security: LinkSecurity
   /** Where others reach it. */
@@ -45,23 +47,37 @@ interface Address {
   attempt: number
 }
 
-/** The links of a member on real sockets and timers. They do not keep the process alive. */
+const systemEnvironment: LinkEnvironment = {
+  clock: systemClock,
+  // Instance ids must differ even where an application has seeded Math.random.
+  random: () => randomInt(2 ** 32) / 2 ** 32,
+  sockets: (secrets) => new LinkPort(secrets, linkLimits),
+}
+
+/** The links of a member on sockets and timers. They do not keep the process alive. */
 export class LinkNode {
   /** Where it takes links. */
   port = 0
   private readonly links: Links
-  private readonly sockets: LinkPort
+  private readonly sockets: LinkSockets
+  private readonly secrets: LinkSecrets
+  private readonly clock: Clock
   private readonly addresses = new Map<string, Address>()
-  private readonly pipes = new Map<SocketPipe, Connection>()
-  private timer: NodeJS.Timeout | undefined
-  private keyTimer: NodeJS.Timeout | undefined
+  private readonly pipes = new Map<LinkPipe, Connection>()
+  private cancelTimer: CancelTimer | undefined
+  private cancelKeyCheck: CancelTimer | undefined
   private isClosing = false
   private idle: () => void = () => undefined
 
-  private constructor(options: LinkNodeOptions) {
-    this.sockets = new LinkPort(new LinkSecrets(options.security), linkLimits)
+  private constructor(options: LinkNodeOptions, environment: LinkEnvironment) {
+    const random = (): number => environment.random()
+    const digit = (): string => Math.floor(16 * random()).toString(16)
+    const life = options.instanceId ?? Array.from({ length: 16 }, digit).join('')
+    this.clock = environment.clock
+    this.secrets = new LinkSecrets(options.security)
+    this.sockets = environment.sockets(this.secrets)
     this.links = new Links(
-      { name: options.name, life: randomBytes(8).toString('hex'), random: Math.random },
+      { name: options.name, life, random },
       {
         ...options,
         dial: (dialling) => this.dial(dialling),
@@ -76,17 +92,20 @@ export class LinkNode {
   }
 
   /** @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND */
-  static async open(options: LinkNodeOptions): Promise<LinkNode> {
-    const node = new LinkNode(options)
+  static async open(
+    options: LinkNodeOptions,
+    environment: LinkEnvironment = systemEnvironment,
+  ): Promise<LinkNode> {
+    const node = new LinkNode(options, environment)
     let failure: unknown
     for (const port of options.ports) {
       for (const host of options.hosts) {
         try {
           node.port = await node.sockets.listen(host, port, (pipe) =>
-            node.attach(pipe, node.links.accepted(performance.now(), pipe)),
+            node.attach(pipe, node.links.accepted(node.clock.now(), pipe)),
           )
-          node.sockets.listenNear(options.host, node.port)
-          node.keyTimer = setInterval(() => node.checkKeys(), 1_000).unref()
+          node.sockets.listenNear?.(options.host, node.port)
+          node.checkKeys()
           return node
         } catch (error) {
           failure = error
@@ -102,18 +121,18 @@ export class LinkNode {
     if (former?.host !== host || former.port !== port) {
       this.addresses.set(name, { host, port, attempt: 0 })
     }
-    this.links.present(performance.now(), name)
+    this.links.present(this.clock.now(), name)
   }
 
   /** That member left or failed. */
   absent(name: string, hasFailed: boolean): void {
     this.addresses.delete(name)
-    this.links.absent(performance.now(), name, hasFailed)
+    this.links.absent(this.clock.now(), name, hasFailed)
   }
 
   /** @param settled told how many peers listen, once every connection took it */
   publish(topic: string, publication: Publication, settled: (receivers: number) => void): void {
-    this.links.publish(performance.now(), topic, publication, settled)
+    this.links.publish(this.clock.now(), topic, publication, settled)
   }
 
   /** There is a link to that member, or nothing speaks against one. */
@@ -123,7 +142,7 @@ export class LinkNode {
 
   /** Connecting to that member has failed for so long that it probably is not there. */
   isLost(name: string): boolean {
-    return this.links.isLost(performance.now(), name)
+    return this.links.isLost(this.clock.now(), name)
   }
 
   /**
@@ -131,50 +150,50 @@ export class LinkNode {
    * under way.
    */
   ask(name: string, question: Question): (() => boolean) | undefined {
-    const giveUp = this.links.ask(performance.now(), name, question)
-    return giveUp && (() => giveUp(performance.now()))
+    const giveUp = this.links.ask(this.clock.now(), name, question)
+    return giveUp && (() => giveUp(this.clock.now()))
   }
 
   answer(request: Request, answer: GivenAnswer): void {
-    this.links.answer(performance.now(), request, answer)
+    this.links.answer(this.clock.now(), request, answer)
   }
 
   subscribe(topic: string): void {
-    this.links.subscribe(performance.now(), topic)
+    this.links.subscribe(this.clock.now(), topic)
   }
 
   unsubscribe(topic: string): void {
-    this.links.unsubscribe(performance.now(), topic)
+    this.links.unsubscribe(this.clock.now(), topic)
   }
 
   /** The links that are open now. */
   get states(): LinkState[] {
-    return this.links.states(performance.now())
+    return this.links.states(this.clock.now())
   }
 
   /** Sends what waits, says goodbye, and closes everything; the latter in any case after so long. */
   async close(withinMs: number): Promise<void> {
-    this.links.leave(performance.now())
+    this.links.leave(this.clock.now())
     this.isClosing = true
-    clearInterval(this.keyTimer)
-    clearTimeout(this.timer)
+    this.cancelKeyCheck?.()
+    this.cancelTimer?.()
     await new Promise<void>((resolve) => {
       this.idle = resolve
-      this.timer = setTimeout(resolve, withinMs)
+      this.cancelTimer = this.clock.after(withinMs, resolve, true)
       if (this.links.isIdle) resolve()
     })
-    clearTimeout(this.timer)
+    this.cancelTimer?.()
     await this.sockets.close()
   }
 
   /** The process ends now: says goodbye. Returns what another thread has to send by `sendLastWords`. */
   leaveNow(): LastWords[] {
-    this.links.leave(performance.now())
+    this.links.leave(this.clock.now())
     return [...this.pipes].flatMap(([pipe, { peer }]) => {
-      const rest = pipe.finish()
+      const rest = pipe.finish?.()
       const address = peer && this.addresses.get(peer.name)
       if (rest === undefined || address === undefined) return []
-      return { ...rest, host: address.host, port: address.port, keyId: pipe.keyId }
+      return { ...rest, host: address.host, port: address.port, keyId: pipe.keyId ?? '' }
     })
   }
 
@@ -186,45 +205,48 @@ export class LinkNode {
     this.sockets.dial(host, port, attempt, (pipe) => {
       if (pipe === undefined) {
         address.attempt++
-        this.links.dialFailed(performance.now(), dialling)
-      } else this.attach(pipe, this.links.dialled(performance.now(), dialling, pipe))
+        this.links.dialFailed(this.clock.now(), dialling)
+      } else this.attach(pipe, this.links.dialled(this.clock.now(), dialling, pipe))
     })
   }
 
-  private attach(pipe: SocketPipe, connection: Connection): void {
+  private attach(pipe: LinkPipe, connection: Connection): void {
     const { links } = this
     this.pipes.set(pipe, connection)
     pipe.start({
       frame: (bytes) => {
         if (bytes[0] === REST_TYPE) this.heardRest(pipe, bytes)
-        else links.received(performance.now(), connection, bytes)
+        else links.received(this.clock.now(), connection, bytes)
       },
-      drained: () => links.drained(performance.now(), connection),
+      drained: () => links.drained(this.clock.now(), connection),
       closed: () => {
         this.pipes.delete(pipe)
-        links.closed(performance.now(), connection)
+        links.closed(this.clock.now(), connection)
         if (links.isIdle) this.idle()
       },
     })
   }
 
-  private heardRest(carrier: SocketPipe, frame: Uint8Array): void {
+  private heardRest(carrier: LinkPipe, frame: Uint8Array): void {
     carrier.close()
     const rest = decodeRest(frame)
-    if (rest !== undefined) for (const pipe of this.pipes.keys()) pipe.append(rest)
+    if (rest !== undefined) for (const pipe of this.pipes.keys()) pipe.append?.(rest)
   }
 
   /** A process that stood still reads its sockets before it judges who was silent. */
   private wakeAfter(delayMs: number): void {
     if (this.isClosing) return
-    clearTimeout(this.timer)
-    const tick = (): void => this.links.tick(performance.now())
-    this.timer = setTimeout(() => setImmediate(tick), delayMs).unref()
+    this.cancelTimer?.()
+    const tick = (): void => this.links.tick(this.clock.now())
+    this.cancelTimer = this.clock.after(delayMs, () => this.clock.defer(tick))
   }
 
   /** Closes the links of keys that were removed. Members that have another one come back with it. */
   private checkKeys(): void {
-    for (const pipe of this.pipes.keys()) if (!this.sockets.isGood(pipe.keyId)) pipe.close()
+    for (const pipe of this.pipes.keys()) {
+      if (pipe.keyId !== undefined && !this.secrets.isGood(pipe.keyId)) pipe.close()
+    }
+    this.cancelKeyCheck = this.clock.after(1_000, () => this.checkKeys())
   }
 }
 

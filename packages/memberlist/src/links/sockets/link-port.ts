@@ -3,6 +3,7 @@ import { connect, createServer, type NetConnectOpts, type Server, type Socket } 
 import { endpointText } from '../../transport/address.ts'
 import { listen } from '../../transport/bind.ts'
 import type { LinkLimits } from '../limits.ts'
+import type { LinkSockets } from './environment.ts'
 import { KNOCK_BYTES, type LinkSecret, readKnock, writeKnock } from './knock.ts'
 import type { LinkSecrets } from './secrets.ts'
 import { SocketPipe } from './socket-pipe.ts'
@@ -22,7 +23,7 @@ export interface LinkPortCounters {
  * Where links come in and go out. A connection that has not proved the gossip key costs a bare
  * socket and nothing else, and gives way to a newer one when there are too many.
  */
-export class LinkPort {
+export class LinkPort implements LinkSockets {
   readonly counters: LinkPortCounters = { strangers: 0, silent: 0, crowdedOut: 0 }
   private readonly server = this.newServer()
   /** For processes on the same machine. */
@@ -104,12 +105,6 @@ export class LinkPort {
     const encrypted = encryptOutgoing(socket, secret, finish)
     encrypted.on('error', fail)
     encrypted.once('close', fail)
-  }
-
-  /** Whether a connection that was opened by this key may stay. */
-  isGood(keyId: string): boolean {
-    const { accepted, offered } = this.secrets
-    return [...accepted, ...offered].some((secret) => secret.keyId.toString('hex') === keyId)
   }
 
   /** Closes the listener and every connection. */

@@ -34,6 +34,11 @@ export class LinkSecrets {
     return isSealing(this.security) ? this.ofKeys() : [this.clear]
   }
 
+  /** Whether a connection that was opened by this key may stay. */
+  isGood(keyId: string): boolean {
+    return [...this.accepted, ...this.offered].some((each) => each.keyId.toString('hex') === keyId)
+  }
+
   private ofKeys(): readonly LinkSecret[] {
     const { keyring, label } = this.security
     if (keyring === undefined) return []

@@ -1,30 +1,13 @@
 import { Buffer } from 'node:buffer'
 import type { Socket } from 'node:net'
-import type { Pipe } from '../lanes.ts'
 import { linkLimits } from '../limits.ts'
+import type { LinkPipe, PipeHandler, Rest } from './environment.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 import { startReading } from './reading.ts'
 import { secretNameOf } from './tls.ts'
 
-export interface PipeHandler {
-  /** One frame, without its length. Good only during the call. */
-  frame(bytes: Uint8Array): void
-  /** Much had waited, and the socket has taken its last write. What is written now goes in the next. */
-  drained(): void
-  /** Once, by whichever side, and for whatever reason. */
-  closed(): void
-}
-
-/** The end of what was written to a connection, to be brought to the peer in another way. */
-export interface Rest {
-  readonly connection: string
-  /** How many bytes come before it. */
-  readonly offset: number
-  readonly bytes: Uint8Array
-}
-
 /** A link's connection on a socket, encrypted or not. */
-export class SocketPipe implements Pipe {
+export class SocketPipe implements LinkPipe {
   /** The key by which it was opened. */
   readonly keyId: string
   private socket: Socket
