@@ -1,3 +1,4 @@
+import type { Clock } from '@hearsay/memberlist/internal'
 import type { Write } from './replica/write.ts'
 
 type Outcome = 'enough' | 'timeout' | 'aborted' | 'closed'
@@ -11,6 +12,11 @@ interface Waiting {
 /** Callers that wait until other members have stored their write. Bound: `limits.askedWrites`. */
 export class AckWaiters {
   private readonly waiting = new Map<Write, Waiting>()
+  private readonly clock: Clock
+
+  constructor(clock: Clock) {
+    this.clock = clock
+  }
 
   wait(
     write: Write,
@@ -21,13 +27,13 @@ export class AckWaiters {
     const holders: string[] = []
     return new Promise((resolve) => {
       const settle = (outcome: Outcome): void => {
-        clearTimeout(timer)
+        cancelTimeout()
         signal?.removeEventListener('abort', aborted)
         this.waiting.delete(write)
         resolve({ outcome, holders })
       }
       const aborted = (): void => settle('aborted')
-      const timer = setTimeout(() => settle('timeout'), timeoutMs)
+      const cancelTimeout = this.clock.after(timeoutMs, () => settle('timeout'), true)
       signal?.addEventListener('abort', aborted)
       this.waiting.set(write, { needed, holders, settle })
       if (signal?.aborted === true) aborted()

@@ -60,7 +60,7 @@ export class NativeStore extends BaseStore implements KeyValueStore {
   readonly delegate: Delegate = {}
   private readonly driver: ReplicaDriver
   private readonly replica: Replica
-  private readonly ackWaiters = new AckWaiters()
+  private readonly ackWaiters: AckWaiters
   private detach: (() => Promise<void>) | undefined
 
   /** @param life identifies this process in the cursors of watchers */
@@ -68,6 +68,7 @@ export class NativeStore extends BaseStore implements KeyValueStore {
     super(new Listeners(life), driver.saver)
     this.driver = driver
     this.replica = driver.replica
+    this.ackWaiters = new AckWaiters(driver.runtime.clock)
     driver.listen({
       happened: (event) => this.happened(event),
       refusalChanged: (refusal) => this.listeners.refusalChanged(refusal),

@@ -1,4 +1,4 @@
-import { randomInt } from 'node:crypto'
+import type { CancelTimer } from '@hearsay/memberlist/internal'
 import { KvError } from './errors.ts'
 import type { ReplicaBatch } from './replica/batches.ts'
 import type {
@@ -10,6 +10,7 @@ import type {
 } from './replica/effects.ts'
 import { decodeMeta, type ReplicaMeta } from './replica/meta.ts'
 import { Replica } from './replica/replica.ts'
+import { type KvRuntime, systemRuntime } from './runtime.ts'
 import { type Saved, Saver } from './saver.ts'
 import type { KvSettings } from './settings.ts'
 import type { Storage, StorageBatch } from './storage/storage.ts'
@@ -30,9 +31,10 @@ export type Send = (member: string, message: Uint8Array) => Promise<unknown>
 export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
   readonly replica: Replica
   readonly saver: Saver<ReplicaBatch>
+  readonly runtime: KvRuntime
   private readonly storage: Storage | undefined
   private sendTo: Send | undefined
-  private readonly timers = new Set<NodeJS.Timeout>()
+  private readonly timers = new Set<CancelTimer>()
   private closing: Promise<void> | undefined
   private listener: Listener | undefined
 
@@ -40,15 +42,22 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
     settings: KvSettings,
     storage: Storage | undefined,
     meta: ReplicaMeta | undefined,
+    runtime: KvRuntime,
   ) {
+    this.runtime = runtime
     this.storage = storage
-    this.saver = new Saver(storage, this)
-    this.replica = new Replica({ settings, effects: this, random: randomInt }, meta)
+    this.saver = new Saver(storage, this, runtime.clock)
+    const random = (below: number): number => Math.floor(runtime.random() * below)
+    this.replica = new Replica({ settings, effects: this, random }, meta)
   }
 
   /** Loads what is stored. @throws KvError ERR_KV_STORAGE */
-  static async open(settings: KvSettings, storage: Storage | undefined): Promise<ReplicaDriver> {
-    const driver = new ReplicaDriver(settings, storage, storage && readMeta(storage))
+  static async open(
+    settings: KvSettings,
+    storage: Storage | undefined,
+    runtime: KvRuntime = systemRuntime,
+  ): Promise<ReplicaDriver> {
+    const driver = new ReplicaDriver(settings, storage, storage && readMeta(storage), runtime)
     if (storage !== undefined) await driver.load(storage)
     await driver.saver.probe()
     return driver
@@ -64,7 +73,8 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
   }
 
   instant(): Instant {
-    return { now: performance.now(), wallMs: Date.now() }
+    const { clock } = this.runtime
+    return { now: clock.now(), wallMs: Math.floor(clock.wallNow()) }
   }
 
   /** Starts to replicate as the member with this name. Call it once. */
@@ -97,12 +107,11 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
 
   setTimer(timer: ReplicaTimer, delayMs: number): void {
     if (this.isClosed) return
-    const handle = setTimeout(() => {
-      this.timers.delete(handle)
+    const cancel = this.runtime.clock.after(delayMs, () => {
+      this.timers.delete(cancel)
       this.replica.timerFired(this.instant(), timer)
-    }, delayMs)
-    handle.unref()
-    this.timers.add(handle)
+    })
+    this.timers.add(cancel)
   }
 
   saveSoon(): void {
@@ -165,7 +174,7 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
   }
 
   private async stop(): Promise<void> {
-    for (const timer of this.timers) clearTimeout(timer)
+    for (const cancel of this.timers) cancel()
     this.timers.clear()
     await this.saver.close()
   }

@@ -1,3 +1,4 @@
+import { type CancelTimer, type Clock, systemClock } from '@hearsay/memberlist/internal'
 import { KvError } from './errors.ts'
 import type { Storage, StorageBatch } from './storage/storage.ts'
 
@@ -37,15 +38,17 @@ export class Saver<Batch> {
   refusal: KvError | undefined
   private readonly storage: Storage | undefined
   private readonly replica: Saved<Batch>
+  private readonly clock: Clock
   /** Callers whose writes are in no batch yet. Bound: `limits.waitingWrites`. */
   private callers: Caller[] = []
   private sent: Sent<Batch>[] = []
   private isDue = false
   private writing: Promise<void> = Promise.resolve()
-  private retrying: NodeJS.Timeout | undefined
+  private cancelRetry: CancelTimer | undefined
   private isClosed = false
 
-  constructor(storage: Storage | undefined, replica: Saved<Batch>) {
+  constructor(storage: Storage | undefined, replica: Saved<Batch>, clock: Clock = systemClock) {
+    this.clock = clock
     this.storage = storage
     this.replica = replica
   }
@@ -53,7 +56,7 @@ export class Saver<Batch> {
   soon(): void {
     if (this.isDue) return
     this.isDue = true
-    setImmediate(() => this.save())
+    this.clock.defer(() => this.save())
   }
 
   /** Resolves when all changes up to now are stored. @throws KvError ERR_KV_STORAGE */
@@ -81,7 +84,7 @@ export class Saver<Batch> {
   async close(): Promise<void> {
     this.save()
     this.isClosed = true
-    clearTimeout(this.retrying)
+    this.cancelRetry?.()
     await this.writing
     await this.storage?.close()
   }
@@ -134,7 +137,6 @@ export class Saver<Batch> {
     for (const { reject } of callers) reject(refusal)
     if (isNews) this.replica.refusalChanged(refusal)
     if (this.isClosed) return
-    this.retrying = setTimeout(() => void this.probe(), RETRY_MS)
-    this.retrying.unref()
+    this.cancelRetry = this.clock.after(RETRY_MS, () => void this.probe())
   }
 }
