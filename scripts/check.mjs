@@ -1,5 +1,7 @@
-// What `.ci/run` does after `npm test`, whose report it is given: lint, build, the built packages,
-// interop, and a short program on the other releases of Node. Ends with one line that adds all up:
+// Everything that CI does, or only the suites whose names contain one of the given words:
+//   npm run check -- [--list] [name ...]
+// Most suites use the built packages, so name `build` too after a change. Nothing is tried twice.
+// The last line adds all up:
 //   N passed, N failed[, N skipped]
 // A tool that must be content counts as one; a suite counts its tests.
 import { browser } from './check/browser.mjs'
@@ -19,63 +21,52 @@ import { runbook } from './check/runbook.mjs'
 import { evidence, simulatorOutputs, simulatorReport } from './check/simulator.mjs'
 import { site } from './check/site.mjs'
 import { swarm } from './check/swarm.mjs'
-import { testReport } from './check/test-report.mjs'
-
-const [unitReport] = process.argv.slice(2)
-if (unitReport === undefined) {
-  console.error('usage: npm run check')
-  process.exit(2)
-}
-
-/**
- * For suites that run real processes in real time, which a busy machine can make fail: they get a second
- * attempt, and the output shows both. Suites about lost data and those in virtual time get none.
- */
-const timed = (check) => async () => {
-  const first = await check().catch((error) => {
-    console.error(error.message)
-    return { failed: 1 }
-  })
-  if (first.failed === 0) return first
-  console.log(`\n${first.failed} failed. Trying the whole suite once more.`)
-  return await check()
-}
+import { unitTests } from './check/test-report.mjs'
 
 /** Each suite: its name, and what gives its numbers. One that breaks does not keep the next from running. */
 const suites = [
-  ['unit tests', () => testReport(unitReport)],
+  ['unit tests', unitTests],
   ['types', () => tool('node_modules/typescript/bin/tsc', '-b')],
   ['biome', () => tool('node_modules/@biomejs/biome/bin/biome', 'check', '.')],
   ['eslint', () => tool('node_modules/eslint/bin/eslint.js', '--max-warnings', '0', '.')],
   ['build', () => npmScript('build')],
-  ['built packages', timed(builtPackages)],
-  ['packages and a release, dry run', timed(packages)],
-  ['topics over real processes', timed(() => tool('scripts/check/topics.mjs'))],
-  ['plugs over real processes', timed(() => tool('scripts/check/plugs.mjs'))],
-  ['programs in documents', timed(() => documents())],
-  ['Next.js as several processes', timed(next)],
-  ['examples', timed(runExamples)],
-  ['dashboard in a browser', timed(browser)],
-  ['web site', timed(site)],
+  ['built packages', builtPackages],
+  ['packages and a release, dry run', packages],
+  ['topics over real processes', () => tool('scripts/check/topics.mjs')],
+  ['plugs over real processes', () => tool('scripts/check/plugs.mjs')],
+  ['programs in documents', () => documents()],
+  ['Next.js as several processes', next],
+  ['examples', runExamples],
+  ['dashboard in a browser', browser],
+  ['web site', site],
   ['migration table', migration],
   ['deployment', deployment],
-  ['image', timed(image)],
+  ['image', image],
   ['simulator: a thousand seeds', swarm],
-  ['interop', timed(interop)],
+  ['interop', interop],
   ['kills under writes, short form', crash],
   ['chaos, short form', chaos],
-  ['runbook and alerts', timed(runbook)],
-  ['report of the simulator in a browser', timed(simulatorReport)],
+  ['runbook and alerts', runbook],
+  ['report of the simulator in a browser', simulatorReport],
   ['outputs of the simulator in its page', simulatorOutputs],
   ['evidence, short form', evidence],
-  ...NODE_RELEASES.map((major) => [
-    `a short program on Node ${major}`,
-    timed(() => nodeRelease(major)),
-  ]),
+  ...NODE_RELEASES.map((major) => [`a short program on Node ${major}`, () => nodeRelease(major)]),
 ]
 
+const words = process.argv.slice(2)
+const isNamed = (name, word) => name.toLowerCase().includes(word.toLowerCase())
+const unknown = words.find((word) => !suites.some(([name]) => isNamed(name, word)))
+if (unknown !== undefined) {
+  if (unknown !== '--list') console.error(`No suite has "${unknown}" in its name. The suites are:`)
+  for (const [name] of suites) console.log(name)
+  process.exit(unknown === '--list' ? 0 : 2)
+}
+const chosen = suites.filter(
+  ([name]) => words.length === 0 || words.some((word) => isNamed(name, word)),
+)
+
 const rows = []
-for (const [name, check] of suites) {
+for (const [name, check] of chosen) {
   console.log(`\n=== ${name}`)
   const startedAt = performance.now()
   let result

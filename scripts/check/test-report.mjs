@@ -1,6 +1,14 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { root } from './commands.mjs'
+import { root, run } from './commands.mjs'
+
+export async function unitTests() {
+  const report = '.cache/check/unit.json'
+  rmSync(join(root, report), { force: true })
+  const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`]
+  await run('npm', ['test', '--', ...reporters])
+  return testReport(report)
+}
 
 /** The numbers of a report that vitest's JSON reporter wrote. */
 export function testReport(path) {
