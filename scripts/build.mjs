@@ -2,11 +2,11 @@
 //   node scripts/build.mjs
 // `npm pack` and `npm publish` run it by themselves.
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, cpSync, readdirSync, rmSync } from 'node:fs'
+import { copyFileSync, cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildDashboard } from './dashboard.mjs'
-import { buildJavaScript } from './javascript.mjs'
+import { buildJavaScript, libraries, published } from './javascript.mjs'
 import { buildTypes } from './types.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -18,7 +18,7 @@ await buildDashboard()
 const page = join(root, 'packages/agent/dist/page')
 rmSync(page, { recursive: true, force: true })
 cpSync(join(root, 'packages/dashboard/dist'), page, { recursive: true })
-for (const name of readdirSync(join(root, 'packages'))) {
+for (const name of published) {
   for (const file of ['LICENSE', 'NOTICE']) {
     copyFileSync(join(root, file), join(root, 'packages', name, file))
   }
@@ -28,7 +28,7 @@ console.error('Checking the types, which takes half a minute the first time …'
 const compiler = join(root, 'node_modules/typescript/bin/tsc')
 const check = spawnSync(
   process.execPath,
-  [compiler, '-b', 'packages/toolkit', 'packages/simulator'],
+  [compiler, '-b', ...libraries.map((name) => `packages/${name}`)],
   {
     cwd: root,
     stdio: ['ignore', 2, 2],

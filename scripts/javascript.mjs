@@ -1,6 +1,6 @@
 // Builds what runs: the JavaScript of every package, in about two seconds.
 //   node scripts/javascript.mjs
-import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { rolldown } from 'rolldown'
@@ -14,11 +14,16 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const forNode = { format: 'cjs', entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs' }
 const forBundlers = { format: 'esm', entryFileNames: '[name].js', chunkFileNames: '[name].js' }
 
-/** The folders below packages/, and how each is built. */
+/** The folders below packages/ that are published. */
+export const published = readdirSync(join(root, 'packages')).filter(
+  (name) => existsSync(join(root, 'packages', name, 'package.json')) && !manifest(name).private,
+)
+
+/** Those of them that can be imported. */
+export const libraries = published.filter((name) => manifest(name).exports !== undefined)
+
+/** The packages that are not simply built for both Node and bundlers. */
 const packages = {
-  memberlist: { outputs: [forNode, forBundlers] },
-  kv: { outputs: [forNode, forBundlers] },
-  toolkit: { outputs: [forNode, forBundlers] },
   simulator: { outputs: [forNode], worker: '../simulator/src/pool/worker.ts' },
   agent: { outputs: [forBundlers], worker: '../simulator/src/pool/worker.ts' },
 }
@@ -27,11 +32,11 @@ export async function buildJavaScript() {
   const plugins = [
     written({ 'worker-program.ts': await memberProgram(), 'page-texts.ts': pageTexts() }),
   ]
-  await Promise.all(Object.keys(packages).map((name) => buildPackage(name, plugins)))
+  await Promise.all(published.map((name) => buildPackage(name, plugins)))
 }
 
 async function buildPackage(name, plugins) {
-  const { outputs, worker } = packages[name]
+  const { outputs, worker } = packages[name] ?? { outputs: [forNode, forBundlers] }
   const folder = join(root, 'packages', name)
   const doors = entriesOf(name).map((entry) => [entry, join(folder, 'src', `${entry}.ts`)])
   const bundle = await rolldown({

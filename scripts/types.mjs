@@ -8,10 +8,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { rollup } from 'rollup'
 import { dts } from 'rollup-plugin-dts'
-import { entriesOf, isInstalledWith } from './javascript.mjs'
+import { entriesOf, isInstalledWith, libraries } from './javascript.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const libraries = ['memberlist', 'kv', 'toolkit', 'simulator']
 
 export async function buildTypes() {
   for (const name of libraries) {

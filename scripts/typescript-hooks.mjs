@@ -1,7 +1,15 @@
 // How a program runs on the TypeScript sources, without a build: types are taken off when a file is
 // loaded, and the package's own name leads to its sources. See typescript.mjs.
 import { createHash, randomUUID } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 
@@ -12,17 +20,23 @@ const cache = fileURLToPath(
   new URL(`../node_modules/.cache/typescript/${version}`, import.meta.url),
 )
 
+/** The source of every entry point, relative to this folder, by the name that imports it. */
 export const sources = new Map([
-  ['hearsay', '../packages/toolkit/src/index.ts'],
   ['hearsay/internal', '../packages/toolkit/src/internal.ts'],
-  ['@hearsay/memberlist', '../packages/memberlist/src/index.ts'],
-  ['@hearsay/kv', '../packages/kv/src/index.ts'],
-  ['@hearsay/kv/internal', '../packages/kv/src/internal.ts'],
-  ['@hearsay/simulator', '../packages/simulator/src/index.ts'],
-  ['@hearsay/memberlist/transport', '../packages/memberlist/src/transport.ts'],
-  ['@hearsay/memberlist/wire', '../packages/memberlist/src/wire.ts'],
-  ['@hearsay/memberlist/internal', '../packages/memberlist/src/internal.ts'],
+  ...readdirSync(new URL('../packages', import.meta.url)).flatMap(sourcesOf),
 ])
+
+function sourcesOf(folder) {
+  const file = new URL(`../packages/${folder}/package.json`, import.meta.url)
+  if (!existsSync(file)) return []
+  const { name, exports = {} } = JSON.parse(readFileSync(file, 'utf8'))
+  return Object.entries(exports)
+    .filter(([, files]) => files.default !== undefined)
+    .map(([path, files]) => [
+      name + path.slice(1),
+      files.default.replace('./dist', `../packages/${folder}/src`).replace(/cjs$/, 'ts'),
+    ])
+}
 
 export function resolve(specifier, context, next) {
   // The file of a worker thread is named as it is once it is built.

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { published } from '../javascript.mjs'
 
 export const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -20,8 +21,9 @@ export function pack() {
   const folder = join(root, 'dist')
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder, { recursive: true })
-  const names = Object.keys(budgets).flatMap((name) => ['--workspace', name])
-  const options = ['--ignore-scripts', '--json', '--pack-destination', folder]
+  const names = published.flatMap((name) => ['--workspace', `packages/${name}`])
+  // The paths are relative because the shell of Windows would split one that has a space.
+  const options = ['--ignore-scripts', '--json', '--pack-destination', 'dist']
   const { status, stdout, stderr } = spawnSync('npm', ['pack', ...names, ...options], {
     cwd: root,
     encoding: 'utf8',
