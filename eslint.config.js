@@ -155,8 +155,18 @@ export default tseslint.config(
     },
   },
   {
+    files: ['packages/*/test/**/*.ts', 'test/**/*.ts'],
+    languageOptions: { parserOptions: { projectService: false, project: 'tsconfig.test.json' } },
+  },
+  {
     files: ['**/test/**/*.ts'],
     rules: {
+      // Tests need no annotations, so their values may have the type `any`.
+      '@typescript-eslint/no-unsafe-argument': 'off',
+      '@typescript-eslint/no-unsafe-assignment': 'off',
+      '@typescript-eslint/no-unsafe-call': 'off',
+      '@typescript-eslint/no-unsafe-member-access': 'off',
+      '@typescript-eslint/no-unsafe-return': 'off',
       '@typescript-eslint/require-await': 'off',
       '@typescript-eslint/unbound-method': 'off',
     },
