@@ -17,18 +17,41 @@ export interface Clock {
   defer(task: () => void): void
 }
 
+type Timers = Pick<typeof globalThis, 'setTimeout' | 'clearTimeout' | 'setImmediate'>
+
+function clockOf(source: Timers, now: () => number): Clock {
+  return {
+    now,
+    wallNow: () => Date.now(),
+    after: (delayMs, task, keepsAlive = false) => {
+      const timer = source.setTimeout(task, Math.max(0, Math.min(delayMs, LONGEST_TIMEOUT_MS)))
+      if (!keepsAlive) timer.unref()
+      return () => source.clearTimeout(timer)
+    },
+    defer: (task) => {
+      source.setImmediate(task)
+    },
+  }
+}
+
 // These are read once, so that fake timers that a test installs later do not stop a member.
 const { setTimeout, clearTimeout, setImmediate } = timers
 
-export const systemClock: Clock = {
-  now: performance.now.bind(performance),
-  wallNow: () => Date.now(),
-  after: (delayMs, task, keepsAlive = false) => {
-    const timer = setTimeout(task, Math.max(0, Math.min(delayMs, LONGEST_TIMEOUT_MS)))
-    if (!keepsAlive) timer.unref()
-    return () => clearTimeout(timer)
-  },
-  defer: (task) => {
-    setImmediate(task)
-  },
+export const systemClock: Clock = clockOf(
+  { setTimeout, clearTimeout, setImmediate },
+  performance.now.bind(performance),
+)
+
+/** Follows the global timers, so that a test can drive members on a MemoryNetwork with fake ones. */
+export const globalClock: Clock = clockOf(globalThis, () => globalThis.performance.now())
+
+/** Like `AbortSignal.timeout`, on the given clock. */
+export function timeoutSignal(clock: Clock, timeoutMs: number): AbortSignal {
+  // Fake timers do not replace this function, and tests on a MemoryNetwork may rely on that.
+  if (clock === globalClock) return AbortSignal.timeout(timeoutMs)
+  const controller = new AbortController()
+  clock.after(timeoutMs, () => {
+    controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'))
+  })
+  return controller.signal
 }

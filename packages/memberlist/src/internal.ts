@@ -1,6 +1,6 @@
 // The door for our own packages: the simulator runs the core.
 
-export { type CancelTimer, type Clock, systemClock } from './clock.ts'
+export { type CancelTimer, type Clock, systemClock, timeoutSignal } from './clock.ts'
 export { badSetting, resolveSettings } from './config.ts'
 export * from './core/index.ts'
 export * from './index.ts'
@@ -21,6 +21,7 @@ export type {
 export { type LastWords, sendLastWords } from './links/sockets/last-words.ts'
 export { LinkNode, type LinkNodeOptions, linkPorts } from './links/sockets/link-node.ts'
 export type { GapReason } from './links/subscriber.ts'
+export { defaultMemberEnvironment, type MemberEnvironment } from './shell/environment.ts'
 export { endpointText } from './transport/address.ts'
 export { listen } from './transport/bind.ts'
 export { parseJoinAddress } from './transport/join-address.ts'

@@ -52,7 +52,7 @@ export class Exchanges {
     this.stateTransfer = new StateTransfer(parts, this.counters)
     this.limiter = new StreamLimiter(
       parts.prepared.settings.maxStreams,
-      () => performance.now(),
+      () => this.parts.clock.now(),
       (limited, why) => void this.evicted(limited, why),
     )
   }
@@ -88,7 +88,7 @@ export class Exchanges {
    * @throws MemberlistError ERR_UNREACHABLE, ERR_TIMEOUT, ERR_PROTOCOL, ERR_ABORTED, ERR_DELEGATE
    */
   async pushPull(to: Endpoint, join: boolean, signal?: AbortSignal): Promise<boolean> {
-    const startedAt = performance.now()
+    const startedAt = this.parts.clock.now()
     let isFromSelf = false
     await this.traced('push-pull', to, async () => {
       const { engine } = this.parts
@@ -104,7 +104,7 @@ export class Exchanges {
       }
     })
     this.counters.pushPulls++
-    this.counters.pushPullMs += performance.now() - startedAt
+    this.counters.pushPullMs += this.parts.clock.now() - startedAt
     return !isFromSelf
   }
 
@@ -120,7 +120,7 @@ export class Exchanges {
       this.overStream(record, undefined, ping, timeoutMs),
     ).catch(() => false)
     if (!this.parts.isClosed)
-      this.parts.engine.streamPingAnswered(performance.now(), probe, answered)
+      this.parts.engine.streamPingAnswered(this.parts.clock.now(), probe, answered)
   }
 
   /** Sends one message of the application. Resolves when everything was handed over. */
@@ -190,7 +190,7 @@ export class Exchanges {
     role: 'request' | 'reply',
   ): Promise<void> {
     const { security } = this.parts.prepared
-    this.counters.bytesSent += await writeMessage(stream, message, security, role)
+    this.counters.bytesSent += await writeMessage(this.parts.clock, stream, message, security, role)
   }
 
   private read(limited: LimitedStream, role: 'request' | 'reply'): Promise<StreamMessage> {
@@ -200,15 +200,15 @@ export class Exchanges {
     }
     const hold = (bytes: number): Promise<void> | undefined =>
       this.limiter.reserve(limited, bytes) ? undefined : this.waitForRoom(limited, bytes)
-    return readMessage(limited.stream, security, role, received, hold)
+    return readMessage(this.parts.clock, limited.stream, security, role, received, hold)
   }
 
   /** While we wait we do not read, which slows the peer down. */
   private async waitForRoom(limited: LimitedStream, bytes: number): Promise<void> {
-    const until = performance.now() + this.settings.tcpTimeoutMs
+    const until = this.parts.clock.now() + this.settings.tcpTimeoutMs
     do {
-      await new Promise((resolve) => setTimeout(resolve, ROOM_POLL_MS))
-      if (this.parts.isClosed || limited.isEvicted || performance.now() > until) {
+      await new Promise<void>((resolve) => this.parts.clock.after(ROOM_POLL_MS, resolve, true))
+      if (this.parts.isClosed || limited.isEvicted || this.parts.clock.now() > until) {
         throw new StreamRejection('overload', refusals.overloaded)
       }
     } while (!this.limiter.reserve(limited, bytes))
@@ -231,7 +231,12 @@ export class Exchanges {
     if (message.type === USER) {
       if (end === start) return
       const { engine } = this.parts
-      engine.userMessage(performance.now(), copyBytes(bytes, start, end), remote.host, remote.port)
+      engine.userMessage(
+        this.parts.clock.now(),
+        copyBytes(bytes, start, end),
+        remote.host,
+        remote.port,
+      )
       return
     }
     if (message.type === PING) {
@@ -308,11 +313,11 @@ export class Exchanges {
     to: Endpoint,
     run: () => Promise<Result>,
   ): Promise<Result> {
-    const startedAt = performance.now()
+    const startedAt = this.parts.clock.now()
     const publish = (error?: unknown): void => {
       if (!channels.exchange.hasSubscribers) return
       const { host, port } = to
-      const durationMs = performance.now() - startedAt
+      const durationMs = this.parts.clock.now() - startedAt
       const member = this.parts.prepared.name
       channels.exchange.publish({ member, kind, role: 'request', host, port, durationMs, error })
     }

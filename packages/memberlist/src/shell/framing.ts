@@ -1,3 +1,4 @@
+import type { Clock } from '../clock.ts'
 import { MemberlistError } from '../errors.ts'
 import { limits } from '../limits.ts'
 import type { StreamConnection } from '../transport/transport.ts'
@@ -18,36 +19,38 @@ const SLICE_BYTES = 128 * 1024
 const READ_BYTES = 64 * 1024
 
 /** Lets packets and timers run between two slices of work. */
-export function yieldToLoop(): Promise<void> {
+export function yieldToLoop(clock: Clock): Promise<void> {
   return new Promise((resolve) => {
-    setImmediate(resolve)
+    clock.defer(resolve)
   })
 }
 
 /** Streams that have received more than they have read. Bound: the number of open streams. */
-const readers: (() => void)[] = []
+const waitingReaders = new WeakMap<Clock, (() => void)[]>()
 
 /** The same for reading: one stream continues in each turn, however much work peers send. */
-function takeTurn(): Promise<void> {
+function takeTurn(clock: Clock): Promise<void> {
+  const readers = waitingReaders.get(clock) ?? []
+  waitingReaders.set(clock, readers)
+  const nextReader = (): void => {
+    readers.shift()?.()
+    if (readers.length > 0) clock.defer(nextReader)
+  }
   return new Promise((resolve) => {
-    if (readers.push(resolve) === 1) setImmediate(nextReader)
+    if (readers.push(resolve) === 1) clock.defer(nextReader)
   })
-}
-
-function nextReader(): void {
-  readers.shift()?.()
-  if (readers.length > 0) setImmediate(nextReader)
 }
 
 /** Resolves with the number of bytes, once the socket has taken them. */
 export async function writeMessage(
+  clock: Clock,
   stream: StreamConnection,
   message: Uint8Array,
   security: PacketSecurity,
   role: StreamRole,
 ): Promise<number> {
   const sealer = new StreamSealer(message, security, role)
-  while (!sealer.step(SLICE_BYTES)) await yieldToLoop()
+  while (!sealer.step(SLICE_BYTES)) await yieldToLoop(clock)
   if (sealer.failure !== undefined) {
     throw new MemberlistError(
       'ERR_TOO_LARGE',
@@ -82,6 +85,7 @@ export class StreamRejection extends Error {
  * @throws StreamRejection, or MemberlistError as `StreamConnection.read`
  */
 export async function readMessage(
+  clock: Clock,
   stream: StreamConnection,
   security: PacketSecurity,
   role: StreamRole,
@@ -98,7 +102,7 @@ export async function readMessage(
     }
     if (progress === 'done' && reader.message !== undefined) return reader.message
     if (progress === 'busy') {
-      await takeTurn()
+      await takeTurn(clock)
       continue
     }
     const chunk = await stream.read()

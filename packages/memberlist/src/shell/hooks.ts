@@ -25,7 +25,7 @@ export function engineHooks(parts: Parts): Hooks {
       .then((given) => {
         judging--
         if (parts.isClosed) return
-        parts.engine.aliveJudged(performance.now(), record, incarnation, source, given === true)
+        parts.engine.aliveJudged(parts.clock.now(), record, incarnation, source, given === true)
       })
     return 'later'
   }

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events'
+import { timeoutSignal } from '../clock.ts'
 import { MemberlistError } from '../errors.ts'
 import { abortedError } from '../transport/errors.ts'
 import type { Endpoint } from '../transport/transport.ts'
@@ -36,7 +37,7 @@ export class Joiner {
     if (isRetried) this.node.engine.remember(addresses)
     const signals = [this.closing.signal]
     if (signal !== undefined) signals.push(signal)
-    if (timeoutMs !== undefined) signals.push(AbortSignal.timeout(timeoutMs))
+    if (timeoutMs !== undefined) signals.push(timeoutSignal(this.node.clock, timeoutMs))
     // Combining signals is expensive, and often there is only one.
     const anySignal = signals.length === 1 ? this.closing.signal : AbortSignal.any(signals)
     // One listener for each address under way, whose number is bounded.
@@ -45,7 +46,7 @@ export class Joiner {
     const isClosed = this.closing.signal.aborted
     if (isRetried && !isClosed) {
       this.lastTold = summaryOf(result)
-      this.node.engine.joinTried(performance.now())
+      this.node.engine.joinTried(this.node.clock.now())
     }
     if (result.joined > 0) {
       await this.node.checkName(result.outcomes)
@@ -63,7 +64,7 @@ export class Joiner {
   /** Gives running attempts this time: who may know us already should hear that we leave. */
   async finish(timeoutMs: number): Promise<void> {
     this.node.rejoin = () => undefined
-    await within(Promise.allSettled(this.underWay), timeoutMs)
+    await within(this.node.clock, Promise.allSettled(this.underWay), timeoutMs)
     this.close()
   }
 
@@ -106,7 +107,7 @@ export class Joiner {
     this.isRejoining = false
     if (this.closing.signal.aborted) return
     if (isAlone) this.tell(result)
-    this.node.engine.joinTried(performance.now())
+    this.node.engine.joinTried(this.node.clock.now())
   }
 
   private tell(result: JoinResult): void {

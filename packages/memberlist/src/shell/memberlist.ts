@@ -11,6 +11,7 @@ import { messageBudget } from '../wire/packet-security.ts'
 import type { Speaks } from '../wire/speaks.ts'
 import { bytesFromText } from '../wire/text.ts'
 import type { EventListener, EventName } from './emitter.ts'
+import { defaultMemberEnvironment, type MemberEnvironment } from './environment.ts'
 import type { MemberlistEvent } from './events.ts'
 import { checkJoinAddresses, type JoinOptions, type JoinResult, type Reading } from './join.ts'
 import { Joiner } from './joiner.ts'
@@ -71,7 +72,15 @@ export class Memberlist implements AsyncDisposable {
    * @throws MemberlistError ERR_CONFIG, ERR_KEY, ERR_ADDRESS, ERR_ADDRESS_IN_USE, ERR_BIND,
    * ERR_TOO_LARGE (metadata), ERR_DELEGATE (`nodeMeta` failed)
    */
-  static async create(options: MemberlistOptions = {}): Promise<Memberlist> {
+  static create(options: MemberlistOptions = {}): Promise<Memberlist> {
+    return Memberlist.createIn(defaultMemberEnvironment, options)
+  }
+
+  /** @internal Like `create`, with another clock and source of randomness. */
+  static async createIn(
+    environment: MemberEnvironment,
+    options: MemberlistOptions,
+  ): Promise<Memberlist> {
     let transport: Transport | undefined = options.transport
     try {
       const checked = prepare(options)
@@ -85,7 +94,16 @@ export class Memberlist implements AsyncDisposable {
       const hostNow = (told: string): string =>
         options.advertise?.host === undefined ? (advertiseHost(local.host, told) ?? told) : told
       return new Memberlist(
-        new MemberlistNode({ prepared, transport, advertise, hostNow, meta, delegate, logger }),
+        new MemberlistNode({
+          environment,
+          prepared,
+          transport,
+          advertise,
+          hostNow,
+          meta,
+          delegate,
+          logger,
+        }),
         {
           resolver: options.resolver,
           defaultPort: joinPort(options),
@@ -217,7 +235,7 @@ export class Memberlist implements AsyncDisposable {
       return
     }
     if (options.signal?.aborted) throw abortedError(options.signal, 'Sending')
-    if (this.node.engine.sendUserMessage(performance.now(), bytes, endpoint)) return
+    if (this.node.engine.sendUserMessage(this.node.clock.now(), bytes, endpoint)) return
     const { host, port } = endpoint
     throw new MemberlistError(
       'ERR_UNREACHABLE',
@@ -312,7 +330,7 @@ export class Memberlist implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.stopped === undefined) {
       const left = this.leave().catch(() => undefined)
-      await within(left, GOODBYE_MS)
+      await within(this.node.clock, left, GOODBYE_MS)
     }
     await this.shutdown()
   }

@@ -47,12 +47,12 @@ export class Messages {
 
   broadcast(bytes: Uint8Array, name: string | undefined): Promise<BroadcastOutcome> {
     const finished = new Promise<BroadcastOutcome>((resolve) => {
-      this.node.engine.broadcast(performance.now(), bytes, name, (outcome) => {
+      this.node.engine.broadcast(this.node.clock.now(), bytes, name, (outcome) => {
         if (outcome === 'shed') this.dropped++
         resolve(outcome)
       })
     })
-    if (this.dropped > 0) this.warnOfFullQueue(performance.now())
+    if (this.dropped > 0) this.warnOfFullQueue(this.node.clock.now())
     return finished
   }
 

@@ -1,4 +1,4 @@
-import { randomInt } from 'node:crypto'
+import type { Clock } from '../clock.ts'
 import {
   type CoreEvent,
   type DirectPing,
@@ -6,7 +6,6 @@ import {
   Engine,
   initialIncarnation,
   type NodeRecord,
-  Registry,
   type StreamRequest,
   type Timer,
 } from '../core/index.ts'
@@ -19,6 +18,7 @@ import type { Endpoint, StreamConnection, Transport } from '../transport/transpo
 import { bytesFromHost } from '../wire/host.ts'
 import type { RejectionReason } from '../wire/rejection.ts'
 import { Events } from './emitter.ts'
+import type { MemberEnvironment } from './environment.ts'
 import { Exchanges } from './exchanges.ts'
 import { engineHooks } from './hooks.ts'
 import type { JoinOutcome } from './join.ts'
@@ -30,6 +30,7 @@ import { Timers } from './timers.ts'
 import { Warnings } from './warnings.ts'
 
 export interface NodeOptions {
+  readonly environment: MemberEnvironment
   readonly prepared: Prepared
   readonly transport: Transport
   readonly advertise: Endpoint
@@ -48,6 +49,7 @@ export interface NodeOptions {
  *   timers ◀──setTimer── engine ──tell──▶ events ──▶ application, in a microtask of its own
  */
 export class MemberlistNode implements Effects, Parts {
+  readonly clock: Clock
   readonly engine: Engine
   readonly prepared: Prepared
   readonly transport: Transport
@@ -71,6 +73,8 @@ export class MemberlistNode implements Effects, Parts {
   constructor(options: NodeOptions) {
     const { prepared, transport, delegate, logger } = options
     const { settings } = prepared
+    const { clock, randomInt, registry } = options.environment
+    this.clock = clock
     this.transport = transport
     this.delegate = delegate
     this.prepared = prepared
@@ -78,12 +82,17 @@ export class MemberlistNode implements Effects, Parts {
     this.events = new Events(prepared.name, (listener, error) =>
       this.warnings.callbackFailed(listener, error),
     )
-    this.warnings = new Warnings(prepared.name, (warning) => this.events.emit(warning), logger)
+    this.warnings = new Warnings(
+      prepared.name,
+      (warning) => this.events.emit(warning),
+      logger,
+      clock,
+    )
     this.timers = new Timers({
-      now: () => performance.now(),
+      clock,
       latenessThresholdMs: settings.latenessThresholdMs,
       drain: () => transport.drain(),
-      fire: (timer) => this.engine.timerFired(performance.now(), timer),
+      fire: (timer) => this.engine.timerFired(this.clock.now(), timer),
       stalled: (pausedMs) => this.stalled(pausedMs),
     })
     this.engine = new Engine({
@@ -92,10 +101,10 @@ export class MemberlistNode implements Effects, Parts {
       bindPort: transport.local.port,
       effects: this,
       random: (_draw, below) => randomInt(below),
-      registry: sharedRegistry,
+      registry,
       hooks: engineHooks(this),
     })
-    this.snapshots = new Snapshots(this.engine)
+    this.snapshots = new Snapshots(this.engine, clock)
     this.exchanges = new Exchanges(this)
     this.start(prepared, options)
   }
@@ -161,7 +170,7 @@ export class MemberlistNode implements Effects, Parts {
       return Promise.reject(overloaded(`${this.pings.size} pings`))
     }
     return new Promise((resolve, reject) => {
-      const ping = this.engine.ping(performance.now(), record)
+      const ping = this.engine.ping(this.clock.now(), record)
       const aborted = (): void => {
         this.pings.delete(ping)
         if (signal !== undefined) reject(abortedError(signal, `Pinging ${record.name.text}`))
@@ -214,13 +223,13 @@ export class MemberlistNode implements Effects, Parts {
   private start(prepared: Prepared, { advertise, meta }: NodeOptions): void {
     const address = bytesFromHost(advertise.host)
     if (address === undefined) throw new Error(`${advertise.host} is no IP address`)
-    this.engine.start(performance.now(), {
+    this.engine.start(this.clock.now(), {
       name: prepared.nameBytes,
       address,
       host: advertise.host,
       port: advertise.port,
       meta: meta.length > 0 ? meta : undefined,
-      incarnation: initialIncarnation(Date.now()),
+      incarnation: initialIncarnation(this.clock.wallNow()),
     })
     try {
       this.transport.start({
@@ -240,7 +249,7 @@ export class MemberlistNode implements Effects, Parts {
     if (channels.packetIn.hasSubscribers) {
       channels.packetIn.publish({ member: this.prepared.name, bytes, host, port })
     }
-    this.engine.packet(performance.now(), bytes, host, port)
+    this.engine.packet(this.clock.now(), bytes, host, port)
   }
 
   private stream(stream: StreamConnection): void {
@@ -284,7 +293,7 @@ export class MemberlistNode implements Effects, Parts {
     const host = this.hostNow(told)
     const address = bytesFromHost(host)
     if (host === told || address === undefined) return false
-    this.engine.move(performance.now(), address, host)
+    this.engine.move(this.clock.now(), address, host)
     return true
   }
 
@@ -294,7 +303,7 @@ export class MemberlistNode implements Effects, Parts {
       'stalled',
       `This process stood still for ${seconds} s; others may have suspected it. Look for long synchronous work.`,
     )
-    this.engine.stalled(performance.now(), pausedMs)
+    this.engine.stalled(this.clock.now(), pausedMs)
   }
 
   private async pushPullInBackground(record: NodeRecord): Promise<void> {
@@ -337,6 +346,3 @@ export interface PingResult {
   readonly roundTripMs: number | undefined
   readonly payload: Uint8Array
 }
-
-/** One for the process: members in it that know the same share what they know. */
-const sharedRegistry = new Registry(randomInt(2 ** 32))

@@ -1,3 +1,4 @@
+import type { Clock } from '../clock.ts'
 import type { Engine } from '../core/index.ts'
 import type { Transport } from '../transport/transport.ts'
 import type { Delegate } from './options.ts'
@@ -6,6 +7,7 @@ import type { Snapshots } from './snapshot.ts'
 import type { Warnings } from './warnings.ts'
 
 export interface Parts {
+  readonly clock: Clock
   readonly engine: Engine
   readonly prepared: Prepared
   readonly transport: Transport

@@ -1,3 +1,4 @@
+import type { Clock } from '../clock.ts'
 import {
   ALIVE,
   type CoreEvent,
@@ -24,7 +25,8 @@ type Kept = 'name' | 'ping-complete' | 'ping-done' | 'udp-blocked'
 export class Snapshots {
   private readonly engine: Engine
   /** Milliseconds since the epoch at monotonic zero. */
-  private readonly epochMs = Date.now() - performance.now()
+  private readonly epochMs: number
+  private readonly clock: Clock
   private present: readonly Member[] = []
   private presentVersion = -1
   private kept: readonly Member[] | undefined
@@ -32,7 +34,9 @@ export class Snapshots {
   private readonly places = new Map<string, NodeRecord>()
   private placesVersion = -1
 
-  constructor(engine: Engine) {
+  constructor(engine: Engine, clock: Clock) {
+    this.clock = clock
+    this.epochMs = clock.wallNow() - clock.now()
     this.engine = engine
   }
 
@@ -86,7 +90,7 @@ export class Snapshots {
   /** For a record that is not in the table, such as the other side of a conflict. */
   ofRecord(record: NodeRecord, incarnation: number, state: State): Member {
     const unknown = { roundTripMs: 0, suspicion: undefined, isSelf: false }
-    return this.of({ record, incarnation, state, since: performance.now(), ...unknown })
+    return this.of({ record, incarnation, state, since: this.clock.now(), ...unknown })
   }
 
   /** What the application gets for an event of the core. */

@@ -42,11 +42,11 @@ export class StateTransfer {
   async take(merge: StateMerge, bytes: number, from: Endpoint, join = merge.join): Promise<void> {
     const { delegate, warnings } = this.parts
     this.counters.lastRemoteStateBytes = bytes
-    while (!merge.verify(SLICE_ENTRIES)) await yieldToLoop()
+    while (!merge.verify(SLICE_ENTRIES)) await yieldToLoop(this.parts.clock)
     if (merge.failure !== undefined) throw this.mergeRefused(merge, from)
     await this.askVeto(merge, from, join)
-    while (!this.parts.isClosed && !merge.apply(performance.now(), SLICE_ENTRIES)) {
-      await yieldToLoop()
+    while (!this.parts.isClosed && !merge.apply(this.parts.clock.now(), SLICE_ENTRIES)) {
+      await yieldToLoop(this.parts.clock)
     }
     if (this.parts.isClosed) return
     if (merge.userState.length === 0) return

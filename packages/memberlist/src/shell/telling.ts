@@ -28,7 +28,7 @@ export async function updateOwnMeta(
   const doing = 'Telling the new metadata'
   if (signal?.aborted) throw abortedError(signal, doing)
   const told = new Promise<unknown>((resolve) => {
-    node.engine.updateMeta(performance.now(), joinMeta(bytes, speaks), resolve)
+    node.engine.updateMeta(node.clock.now(), joinMeta(bytes, speaks), resolve)
   })
   const otherwise = `The new metadata holds here, but was not told to all within ${timeoutMs} ms; it still is being told.`
   await untilAborted(inTime(node, told, timeoutMs, otherwise), signal, doing)
@@ -39,7 +39,7 @@ export function announce(node: MemberlistNode, more: Partial<Speaks>): void {
   const { meta, speaks: former } = node.snapshots.local
   const speaks = { map: false, ...former, ...more }
   checkMeta(meta, speaks, metaRoom(node.prepared))
-  node.engine.updateMeta(performance.now(), joinMeta(meta, speaks), () => undefined)
+  node.engine.updateMeta(node.clock.now(), joinMeta(meta, speaks), () => undefined)
 }
 
 /**
@@ -61,7 +61,7 @@ export async function tellLeaving(
   node.checkOpen()
   const { engine, events } = node
   const told = new Promise<unknown>((resolve) => {
-    engine.leave(performance.now(), resolve)
+    engine.leave(node.clock.now(), resolve)
     // If all members leave at once, the last ones have nobody left to tell.
     const goneToo = (): void => {
       if (!engine.hasCompany) resolve(undefined)
@@ -79,7 +79,7 @@ async function inTime(
   timeoutMs: number,
   otherwise: string,
 ): Promise<void> {
-  const isTold = !node.engine.hasCompany || (await within(told, timeoutMs))
+  const isTold = !node.engine.hasCompany || (await within(node.clock, told, timeoutMs))
   node.checkOpen()
   if (!isTold) throw new MemberlistError('ERR_TIMEOUT', otherwise, { data: { timeoutMs } })
 }

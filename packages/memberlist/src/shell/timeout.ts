@@ -1,3 +1,4 @@
+import type { CancelTimer, Clock } from '../clock.ts'
 import { badSetting } from '../config.ts'
 import { LONGEST_TIMEOUT_MS } from '../limits.ts'
 
@@ -8,14 +9,18 @@ export function checkTimeout(timeoutMs: number): void {
 }
 
 /** Returns true if the promise settled in time. */
-export async function within(promise: Promise<unknown>, timeoutMs: number): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined
+export async function within(
+  clock: Clock,
+  promise: Promise<unknown>,
+  timeoutMs: number,
+): Promise<boolean> {
+  let cancel: CancelTimer | undefined
   const timeout = new Promise<boolean>((resolve) => {
-    timer = setTimeout(resolve, timeoutMs, false)
+    cancel = clock.after(timeoutMs, () => resolve(false), true)
   })
   try {
     return await Promise.race([promise.then(() => true), timeout])
   } finally {
-    clearTimeout(timer)
+    cancel?.()
   }
 }

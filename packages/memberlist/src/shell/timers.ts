@@ -1,9 +1,8 @@
+import type { CancelTimer, Clock } from '../clock.ts'
 import { judgeLateness, type Timer } from '../core/index.ts'
-import { LONGEST_TIMEOUT_MS } from '../limits.ts'
 
 export interface TimersOptions {
-  /** Monotonic milliseconds. */
-  readonly now: () => number
+  readonly clock: Clock
   /** If a timer is later than this, the process stood still. */
   readonly latenessThresholdMs: number
   readonly drain: () => Promise<void>
@@ -14,7 +13,7 @@ export interface TimersOptions {
 interface Pending {
   readonly timer: Timer
   readonly dueAt: number
-  handle: NodeJS.Timeout | undefined
+  cancel: CancelTimer | undefined
 }
 
 /**
@@ -40,25 +39,25 @@ export class Timers {
 
   set(timer: Timer, delayMs: number): void {
     if (this.closed) return
-    const pending: Pending = { timer, dueAt: this.options.now() + delayMs, handle: undefined }
+    const pending: Pending = { timer, dueAt: this.options.clock.now() + delayMs, cancel: undefined }
     this.pending.add(pending)
     this.wait(pending, delayMs)
   }
 
   close(): void {
     this.closed = true
-    for (const { handle } of this.pending) clearTimeout(handle)
+    for (const { cancel } of this.pending) cancel?.()
     this.pending.clear()
     this.late = undefined
   }
 
   private wait(pending: Pending, delayMs: number): void {
-    pending.handle = setTimeout(this.passed, Math.min(delayMs, LONGEST_TIMEOUT_MS), pending)
+    pending.cancel = this.options.clock.after(delayMs, () => this.passed(pending), true)
   }
 
   /** Node's timers may fire a little early, and cannot wait for longer than `LONGEST_TIMEOUT_MS`. */
   private readonly passed = (pending: Pending): void => {
-    const latenessMs = this.options.now() - pending.dueAt
+    const latenessMs = this.options.clock.now() - pending.dueAt
     if (latenessMs <= -1) {
       this.wait(pending, -latenessMs)
       return

@@ -1,3 +1,4 @@
+import type { Clock } from '../clock.ts'
 import { channels } from '../diagnostics.ts'
 import { limits } from '../limits.ts'
 import { type RejectionReason, rejectionReasons } from '../wire/rejection.ts'
@@ -37,6 +38,7 @@ export class Warnings {
     number
   >
   private readonly toldAt = new Map<string, number>()
+  private readonly clock: Clock
   private readonly member: string
   private readonly tell: (warning: MemberlistWarning) => void
   private readonly logger: Logger | undefined
@@ -45,7 +47,9 @@ export class Warnings {
     member: string,
     tell: (warning: MemberlistWarning) => void,
     logger: Logger | undefined,
+    clock: Clock,
   ) {
+    this.clock = clock
     this.member = member
     this.tell = tell
     this.logger = logger
@@ -113,7 +117,7 @@ export class Warnings {
   }
 
   private isDue(key: string): boolean {
-    const now = performance.now()
+    const now = this.clock.now()
     const known = this.toldAt.has(key) || this.toldAt.size < limits.warnedPeers
     const place = known ? key : ''
     const before = this.toldAt.get(place)

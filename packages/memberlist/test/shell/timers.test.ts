@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { globalClock } from '../../src/clock.ts'
 import type { Timer } from '../../src/core/index.ts'
 import { Timers } from '../../src/shell/timers.ts'
 
@@ -14,7 +15,7 @@ class Bench {
   drained: () => void = () => undefined
   onFire: (timer: Timer) => void = () => undefined
   readonly timers = new Timers({
-    now: () => this.clock,
+    clock: { ...globalClock, now: () => this.clock },
     latenessThresholdMs: 500,
     drain: () => {
       this.log.push('drain')
@@ -115,7 +116,7 @@ describe('timers', () => {
     const bench = new Bench()
     const fired: string[] = []
     const timers = new Timers({
-      now: () => bench.clock,
+      clock: { ...globalClock, now: () => bench.clock },
       latenessThresholdMs: 500,
       drain: () => Promise.reject(new Error('closed')),
       fire: ({ kind }) => fired.push(kind),

@@ -1,6 +1,17 @@
-import { setTimeout as wait } from 'node:timers/promises'
-import { type Member, Memberlist, MemberlistError } from '@hearsay/memberlist'
-import { type LastWords, sendLastWords } from '@hearsay/memberlist/internal'
+import {
+  type Member,
+  Memberlist,
+  MemberlistError,
+  type MemberlistOptions,
+} from '@hearsay/memberlist'
+import {
+  type CancelTimer,
+  type Clock,
+  defaultMemberEnvironment,
+  type LastWords,
+  sendLastWords,
+  systemClock,
+} from '@hearsay/memberlist/internal'
 import { STUCK_MS } from '../../node/lag.ts'
 import type { FromMember, OpenRequest, PlainMember, Problem, ToMember } from './messages.ts'
 
@@ -10,23 +21,44 @@ const LEAVE_MS = 1_000
 /** Last words should arrive before the news that we left, but must not hold it up for longer. */
 const HEAD_START_MS = 250
 
+/** What the member's thread takes from its surroundings: from Node.js, or from a virtual network. */
+export interface HostEnvironment {
+  readonly clock: Clock
+  /** Creates a member, with the sockets and the resolver of this environment. */
+  createMember(options: MemberlistOptions): Promise<Memberlist>
+}
+
+const systemEnvironment: HostEnvironment = {
+  clock: systemClock,
+  createMember: (options) =>
+    Memberlist.createIn({ ...defaultMemberEnvironment, clock: systemClock }, options),
+}
+
 /** Runs a member on any thread. Messages control it. */
 export class MemberHost {
   private readonly tell: (message: FromMember) => void
   private readonly isWatching: boolean
   /** Run by somebody else, who joins others with it and leaves. */
   private readonly given: Memberlist | undefined
+  private readonly environment: HostEnvironment
   private list: Memberlist | undefined
   private linkPort = 0
   private isStuck = false
-  private heardAt = performance.now()
-  private asking: NodeJS.Timeout | undefined
+  private heardAt: number
+  private stopAsking: CancelTimer | undefined
 
   /** @param isWatching whether the application runs on another thread, which could hang */
-  constructor(tell: (message: FromMember) => void, isWatching: boolean, given?: Memberlist) {
+  constructor(
+    tell: (message: FromMember) => void,
+    isWatching: boolean,
+    given?: Memberlist,
+    environment: HostEnvironment = systemEnvironment,
+  ) {
     this.tell = tell
     this.isWatching = isWatching
     this.given = given
+    this.environment = environment
+    this.heardAt = environment.clock.now()
   }
 
   async hear(message: ToMember): Promise<void> {
@@ -37,19 +69,19 @@ export class MemberHost {
       case 'take-links':
         this.linkPort = message.port
         this.announce()
-        if (this.isWatching) this.asking = setInterval(() => this.ask(), ASK_MS)
+        if (this.isWatching) this.askLater()
         return
       case 'join':
         await this.join(message.addresses)
         return
       case 'here':
-        this.heardAt = performance.now()
+        this.heardAt = this.environment.clock.now()
         this.setStuck(false)
         return
       case 'leave':
-        clearInterval(this.asking)
+        this.stopAsking?.()
         if (this.given === undefined && this.list !== undefined) {
-          await leave(this.list, message.lastWords ?? [])
+          await leave(this.environment.clock, this.list, message.lastWords ?? [])
         }
         this.tell({ type: 'left' })
     }
@@ -57,7 +89,7 @@ export class MemberHost {
 
   private async open(request: OpenRequest): Promise<void> {
     try {
-      const list = this.given ?? (await openList(request))
+      const list = this.given ?? (await openList(this.environment, request))
       this.list = list
       this.report(list)
       this.tell({ type: 'opened', self: plain(list.local) })
@@ -97,9 +129,14 @@ export class MemberHost {
     this.tell({ type: 'joined', problem })
   }
 
+  private askLater(): void {
+    this.stopAsking = this.environment.clock.after(ASK_MS, () => this.ask(), true)
+  }
+
   private ask(): void {
+    this.askLater()
     this.tell({ type: 'still-here?' })
-    if (performance.now() - this.heardAt > STUCK_MS) this.setStuck(true)
+    if (this.environment.clock.now() - this.heardAt > STUCK_MS) this.setStuck(true)
   }
 
   private setStuck(isStuck: boolean): void {
@@ -115,21 +152,25 @@ export class MemberHost {
   }
 }
 
-async function leave(list: Memberlist, lastWords: readonly LastWords[]): Promise<void> {
+async function leave(
+  clock: Clock,
+  list: Memberlist,
+  lastWords: readonly LastWords[],
+): Promise<void> {
   const said = sendLastWords(list.linkSecurity, lastWords)
-  await Promise.race([said, wait(HEAD_START_MS, undefined, { ref: false })])
+  await Promise.race([said, new Promise<void>((resolve) => clock.after(HEAD_START_MS, resolve))])
   await list.leave({ timeoutMs: LEAVE_MS }).catch(() => undefined)
   await Promise.all([said, list.shutdown()])
 }
 
 /** On the first host that this machine has. */
-async function openList(request: OpenRequest): Promise<Memberlist> {
+async function openList(environment: HostEnvironment, request: OpenRequest): Promise<Memberlist> {
   const { name, hosts, port, otherThan, advertise, label, keys, meta, settings } = request
   const [secretKey, ...more] = keys
   let failure: unknown
   for (const host of hosts) {
     try {
-      const list = await Memberlist.create({
+      const list = await environment.createMember({
         ...settings,
         ...(name !== undefined && { name }),
         ...(advertise !== undefined && { advertise }),
@@ -140,7 +181,7 @@ async function openList(request: OpenRequest): Promise<Memberlist> {
       })
       if (port === undefined && otherThan.includes(list.bound.port)) {
         // While this one is held, the next one is tried.
-        return await openList(request).finally(() => list.shutdown())
+        return await openList(environment, request).finally(() => list.shutdown())
       }
       for (const key of more) list.keyring?.add(key)
       return list
