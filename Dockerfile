@@ -15,6 +15,7 @@ COPY package.json package-lock.json ./
 COPY packages/agent/package.json packages/agent/
 COPY packages/dashboard/package.json packages/dashboard/
 COPY packages/kv/package.json packages/kv/
+COPY packages/serf/package.json packages/serf/
 COPY packages/memberlist/package.json packages/memberlist/
 COPY packages/simulator/package.json packages/simulator/
 COPY packages/toolkit/package.json packages/toolkit/

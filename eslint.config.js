@@ -131,6 +131,19 @@ export default tseslint.config(
     },
   },
   {
+    // Serf's layer uses memberlist as any application would.
+    files: ['packages/serf/src/**/*.ts'],
+    rules: layer('memberlist/'),
+  },
+  {
+    files: ['packages/serf/src/protocol/**/*.ts', 'packages/serf/src/wire/**/*.ts'],
+    rules: {
+      ...layer('memberlist/', '^node:(?!buffer$)'),
+      'no-restricted-syntax': ['error', ...asynchronous],
+      'no-restricted-globals': ['error', ...ambient],
+    },
+  },
+  {
     files: ['packages/agent/src/**/*.ts', 'packages/simulator/src/**/*.ts'],
     rules: layer('memberlist/(src|dist)/'),
   },

@@ -12,6 +12,7 @@ const budgets = {
   hearsay: 680_000,
   '@hearsay/memberlist': 400_000,
   '@hearsay/kv': 135_000,
+  '@hearsay/serf': 60_000,
   '@hearsay/simulator': 200_000,
   '@hearsay/cli': 750_000,
 }

@@ -1,0 +1,1 @@
+export { serfLimits } from './limits.ts'
