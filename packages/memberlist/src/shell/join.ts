@@ -52,15 +52,10 @@ export interface Reading {
  * @param reach resolves with false if this member itself is there
  */
 export async function joinAll(
-  addresses: readonly string[],
-  reading: Reading,
+  found: readonly JoinOutcome[],
   reach: (endpoint: Endpoint) => Promise<boolean>,
-  signal: AbortSignal,
 ): Promise<JoinResult> {
-  const found = await mapBounded(limits.joinConcurrency, addresses, (address) =>
-    resolveOne(reading, address, signal),
-  )
-  const outcomes = await mapBounded(limits.joinConcurrency, found.flat(), async (attempt) => {
+  const outcomes = await mapBounded(limits.joinConcurrency, found, async (attempt) => {
     if (attempt.resolved === undefined) return attempt
     try {
       return { ...attempt, local: !(await reach(attempt.resolved)) }
@@ -71,6 +66,18 @@ export async function joinAll(
   const errors = outcomes.filter(({ error }) => error !== undefined)
   const joined = outcomes.filter(({ local, error }) => !local && error === undefined).length
   return { joined, outcomes, errors }
+}
+
+/** One outcome for each endpoint, and for each address that does not resolve. */
+export async function resolveAll(
+  addresses: readonly string[],
+  reading: Reading,
+  signal: AbortSignal,
+): Promise<JoinOutcome[]> {
+  const found = await mapBounded(limits.joinConcurrency, addresses, (address) =>
+    resolveOne(reading, address, signal),
+  )
+  return found.flat()
 }
 
 /** The endpoints of one address, or its outcome if it cannot be resolved. */

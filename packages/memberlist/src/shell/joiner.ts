@@ -5,10 +5,12 @@ import { abortedError } from '../transport/errors.ts'
 import type { Endpoint } from '../transport/transport.ts'
 import {
   type JoinOptions,
+  type JoinOutcome,
   type JoinResult,
   joinAll,
   joinFailed,
   type Reading,
+  resolveAll,
   summaryOf,
 } from './join.ts'
 import type { MemberlistNode, RejoinRequest } from './node.ts'
@@ -40,8 +42,6 @@ export class Joiner {
     if (timeoutMs !== undefined) signals.push(timeoutSignal(this.node.clock, timeoutMs))
     // Combining signals is expensive, and often there is only one.
     const anySignal = signals.length === 1 ? this.closing.signal : AbortSignal.any(signals)
-    // One listener for each address under way, whose number is bounded.
-    setMaxListeners(0, anySignal, this.closing.signal)
     const result = await this.attempt(addresses, true, anySignal)
     const isClosed = this.closing.signal.aborted
     if (isRetried && !isClosed) {
@@ -59,6 +59,15 @@ export class Joiner {
     // If one of the addresses is our own, we may be the first member.
     if (result.outcomes.some(({ local }) => local)) return result
     throw joinFailed(result)
+  }
+
+  async resolve(
+    addresses: readonly string[],
+    signal: AbortSignal = this.closing.signal,
+  ): Promise<JoinOutcome[]> {
+    // One listener for each address under way, whose number is bounded.
+    setMaxListeners(0, signal, this.closing.signal)
+    return await resolveAll(addresses, this.reading, signal)
   }
 
   /** Gives running attempts this time: who may know us already should hear that we leave. */
@@ -90,7 +99,7 @@ export class Joiner {
       if (!isJoin && engine.isAliveAt(to.host, to.port)) return false
       return await exchanges.pushPull(to, isJoin, signal)
     }
-    const attempt = joinAll(addresses, this.reading, reach, signal)
+    const attempt = this.resolve(addresses, signal).then((found) => joinAll(found, reach))
     this.underWay.add(attempt)
     try {
       return await attempt

@@ -13,7 +13,13 @@ import { bytesFromText } from '../wire/text.ts'
 import type { EventListener, EventName } from './emitter.ts'
 import { defaultMemberEnvironment, type MemberEnvironment } from './environment.ts'
 import type { MemberlistEvent } from './events.ts'
-import { checkJoinAddresses, type JoinOptions, type JoinResult, type Reading } from './join.ts'
+import {
+  checkJoinAddresses,
+  type JoinOptions,
+  type JoinOutcome,
+  type JoinResult,
+  type Reading,
+} from './join.ts'
 import { Joiner } from './joiner.ts'
 import type { Member } from './member.ts'
 import { Messages } from './messages.ts'
@@ -189,6 +195,11 @@ export class Memberlist implements AsyncDisposable {
     checkJoinAddresses(addresses)
     if (options.timeoutMs !== undefined) checkTimeout(options.timeoutMs)
     return await this.joiner.join(addresses, options)
+  }
+
+  /** @internal The first step of `join`: finds the endpoints of the addresses. Never rejects. */
+  resolve(addresses: readonly string[]): Promise<readonly JoinOutcome[]> {
+    return this.joiner.resolve(addresses)
   }
 
   /**

@@ -4,6 +4,7 @@ import { MemberlistError } from '../errors.ts'
 import { limits } from '../limits.ts'
 import { canonicalHost, isWildcardHost } from '../transport/address.ts'
 import { advertiseHost } from '../transport/advertise.ts'
+import { isPortUnavailable } from '../transport/bind.ts'
 import { Networks } from '../transport/networks.ts'
 import type { Endpoint, Transport } from '../transport/transport.ts'
 import { UdpTcpTransport } from '../transport/udp-tcp.ts'
@@ -31,7 +32,7 @@ export interface Prepared extends Checked {
 }
 
 /** The first port that is tried if none is given. */
-const DEFAULT_PORT = 7946
+export const DEFAULT_PORT = 7946
 
 /**
  * Checks everything that can be checked before a socket is opened.
@@ -267,7 +268,7 @@ export async function openTransport({ bind, settings }: Checked): Promise<Transp
     try {
       return await open(port)
     } catch (error) {
-      if (!(error instanceof MemberlistError) || error.code !== 'ERR_ADDRESS_IN_USE') throw error
+      if (!isPortUnavailable(error)) throw error
     }
   }
   return await open(0)

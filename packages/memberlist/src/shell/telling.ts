@@ -53,10 +53,11 @@ export async function tellLeaving(
 ): Promise<void> {
   node.checkOpen()
   // A member that we are joining may know us before we know it. Leaving now would not reach it.
-  // One that is there answers within the time that a probe gives it.
+  // One that is there answers within the time that a probe gives it. If we know others, they pass
+  // the news on, and a dead address in DNS need not delay us.
   const { probeTimeoutMs } = node.prepared.settings
   const graceMs = Math.min(timeoutMs, probeTimeoutMs, JOIN_GRACE_MS)
-  if (joiner.isUnderWay) await joiner.finish(graceMs)
+  if (joiner.isUnderWay && !node.engine.hasCompany) await joiner.finish(graceMs)
   joiner.close()
   node.checkOpen()
   const { engine, events } = node

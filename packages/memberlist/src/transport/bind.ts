@@ -24,10 +24,15 @@ export async function bindSamePort<First extends Bound, Second extends Bound>(
       return [first, await openSecond(first.port)]
     } catch (error) {
       await first.close()
-      const inUse = error instanceof MemberlistError && error.code === 'ERR_ADDRESS_IN_USE'
-      if (port !== 0 || !inUse || attempt === MAX_ATTEMPTS) throw error
+      if (port !== 0 || !isPortUnavailable(error) || attempt === MAX_ATTEMPTS) throw error
     }
   }
+}
+
+/** Whether another port may work. Windows answers EACCES for ports that Hyper-V has reserved. */
+export function isPortUnavailable(error: unknown): boolean {
+  if (!(error instanceof MemberlistError)) return false
+  return error.code === 'ERR_ADDRESS_IN_USE' || error.data['reason'] === 'EACCES'
 }
 
 /**

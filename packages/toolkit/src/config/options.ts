@@ -2,6 +2,7 @@ import { settingDefinitions } from '@hearsay/memberlist'
 import { encodeValue, JSON_VALUES } from '../codec/values.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
+import { isAddressList } from '../discovery/custom.ts'
 import { isObject, refuse } from './readers.ts'
 import type { JoinClusterOptions } from './settings.ts'
 
@@ -9,13 +10,14 @@ type Check = readonly [takes: string, isGood: (given: never) => boolean]
 const text: Check = ['text', (given: unknown) => typeof given === 'string' && given !== '']
 const yesOrNo: Check = ['true or false', (given: unknown) => typeof given === 'boolean']
 const address: Check = ["an object such as { host: '10.0.0.5', port: 7946 }", isObject]
+const duration: Check = ['a number of milliseconds', (given: unknown) => typeof given === 'number']
 const any: Check = ['', () => true]
 
 /** What each option takes. What is read from text is checked where it is read. */
 const checks: Readonly<Record<keyof JoinClusterOptions, Check>> = {
   app: ['text', (given: unknown) => typeof given === 'string'],
   name: text,
-  join: ["'auto' or a list such as ['10.0.0.5']", isJoin],
+  join: ["'auto' or a list such as ['10.0.0.5'], or a function that returns one", isJoin],
   key: ['text or a list of texts', (given: unknown) => isText(given) || isListOf(given, isText)],
   meta: ['an object that JSON can hold', isJson],
   minimum: any,
@@ -24,6 +26,10 @@ const checks: Readonly<Record<keyof JoinClusterOptions, Check>> = {
   bind: address,
   advertise: address,
   linkPort: any,
+  advertiseLinkPort: any,
+  coordinator: any,
+  bootstrapTimeoutMs: duration,
+  drainTimeoutMs: duration,
   settings: ['an object', isObject],
   logger: ['false, or an object with the functions info and warn', isLogger],
 }
@@ -36,11 +42,26 @@ export function checkOptions(options: JoinClusterOptions): void {
     const [takes, isGood] = checks[name as keyof JoinClusterOptions]
     if (given !== undefined && !isGood(given as never)) refuse(`\`${name}\``, takes, given)
   }
+  checkCoordinator(options.coordinator)
   const setting = Object.keys(options.settings ?? {}).find(
     (name) => !Object.hasOwn(settingDefinitions, name),
   )
   if (setting === undefined) return
   const text = `There is no setting "${setting}"; \`settingDefinitions\` of @hearsay/memberlist has all.`
+  throw new HearsayError('ERR_CONFIG', text)
+}
+
+/** The message leaves the value out, which may be a URL with a password. */
+function checkCoordinator(given: unknown): void {
+  if (given === undefined) return
+  if (
+    isObject(given) &&
+    'name' in given &&
+    'connect' in given &&
+    typeof given.connect === 'function'
+  )
+    return
+  const text = "`coordinator` must be a Coordinator, such as postgres(url) from 'hearsay/postgres'."
   throw new HearsayError('ERR_CONFIG', text)
 }
 
@@ -53,9 +74,7 @@ function isListOf(given: unknown, isOne: (each: unknown) => boolean): boolean {
 }
 
 function isJoin(given: unknown): boolean {
-  const isAddress = (each: unknown): boolean =>
-    isText(each) || (isObject(each) && 'host' in each && 'port' in each)
-  return given === 'auto' || isListOf(given, isAddress)
+  return given === 'auto' || typeof given === 'function' || isAddressList(given)
 }
 
 /** @throws HearsayError ERR_DATA: it says where what JSON cannot hold is */

@@ -1,8 +1,17 @@
 import type { Memberlist, Settings } from '@hearsay/memberlist'
-import { endpointText } from '@hearsay/memberlist/internal'
+import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
+import { addressText, customSource } from '../discovery/custom.ts'
+import type { JoinAddress, Lookup } from '../discovery/discovery.ts'
+import { checkLoopback, isLoopback } from '../discovery/loopback.ts'
 import { Neighbours } from '../discovery/neighbours.ts'
-import { type Discovery, discover, splitList } from '../discovery/platforms.ts'
+import {
+  type Circumstances,
+  type DiscoveryPlan,
+  discover,
+  splitList,
+} from '../discovery/platforms.ts'
+import type { Coordinator } from '../leases/coordinator.ts'
 import { type App, findApp } from './app.ts'
 import {
   readAddress,
@@ -25,8 +34,11 @@ export interface JoinClusterOptions {
   readonly app?: string
   /** A unique name for this process, not the name of the service. Default: host name and port. */
   readonly name?: string
-  /** Where the others are: addresses, DNS names or members. `[]` stays alone. Default `'auto'`. */
-  readonly join?: 'auto' | readonly (string | { readonly host: string; readonly port: number })[]
+  /**
+   * Where the others are: addresses, DNS names or members, or a function that returns them and is
+   * called every few seconds. `[]` stays alone. Default `'auto'`.
+   */
+  readonly join?: 'auto' | readonly JoinAddress[] | Lookup
   /**
    * The cluster's password: one or more gossip keys in base64 or hexadecimal. The first one
    * encrypts.
@@ -47,15 +59,26 @@ export interface JoinClusterOptions {
    * thread is blocked. Default true.
    */
   readonly thread?: boolean
-  /** Default: 127.0.0.1 without a key, all addresses with one, and the next free port from 7946. */
+  /** Default: all addresses with a key or `insecure`, else 127.0.0.1; the next free port from 7946. */
   readonly bind?: { readonly host?: string; readonly port?: number }
-  /** The address that others use. Default: the bound address, or a private one of this machine. */
+  /** The address that others use. Default: the bound address, or the one that leads to the peers. */
   readonly advertise?: { readonly host?: string; readonly port?: number }
   /**
    * TCP port for links. Open it in the firewall like the gossip port. Default: gossip port + 1000,
    * or a free one.
    */
   readonly linkPort?: number
+  /** The link port that others use, if it is mapped, as with `docker -p`. Default: `linkPort`. */
+  readonly advertiseLinkPort?: number
+  /** Decides on claims, singletons and locks instead of the peers, and lists the processes. */
+  readonly coordinator?: Coordinator
+  /**
+   * How long a process waits to meet the others, or for evidence that it is the first. After that it
+   * goes on alone, with a warning. Default 60,000.
+   */
+  readonly bootstrapTimeoutMs?: number
+  /** How long a leaving process may take to hand over what only it has. Default 25,000. */
+  readonly drainTimeoutMs?: number
   /** Settings of the protocol, as in `Memberlist.create`. */
   readonly settings?: Partial<Settings>
   /** `false` is silent. Default: one line at the start, and warnings, on the console. */
@@ -66,7 +89,7 @@ export interface JoinClusterOptions {
 export interface ClusterSettings {
   readonly app: string
   readonly name: string | undefined
-  readonly discovery: Discovery
+  readonly discovery: DiscoveryPlan
   /** Where the processes of this checkout find each other, if that is how they do. */
   readonly neighbours?: Neighbours
   readonly keys: readonly Uint8Array[]
@@ -76,6 +99,11 @@ export interface ClusterSettings {
   readonly port: number | undefined
   readonly advertise: JoinClusterOptions['advertise']
   readonly linkPort: number | undefined
+  readonly advertiseLinkPort?: number | undefined
+  /** Text is the value of HEARSAY_COORDINATOR. */
+  readonly coordinator?: Coordinator | string | undefined
+  readonly bootstrapTimeoutMs?: number
+  readonly drainTimeoutMs?: number
   readonly thread: boolean
   readonly settings: Partial<Settings>
   readonly logger: Logger
@@ -99,11 +127,20 @@ export function clusterSettings(
 ): ClusterSettings {
   const found = findApp(folder)
   const keys = keysOf(given.key, environment['HEARSAY_KEY'] ?? '')
-  const discovery = discoveryOf(given.join ?? 'auto', environment)
   const bind = given.bind ?? readAddress('HEARSAY_BIND', environment['HEARSAY_BIND'])
   const isOpen = given.insecure ?? readSwitch('HEARSAY_INSECURE', environment['HEARSAY_INSECURE'])
+  const coordinator = given.coordinator ?? (environment['HEARSAY_COORDINATOR'] || undefined)
+  const mayUseNetwork = keys.length > 0 || isOpen === true
+  const discovery = discoveryOf(given.join, environment, {
+    mayUseNetwork,
+    hasCoordinator: coordinator !== undefined,
+  })
   if (keys.length > 0) checkRuntime(process.versions)
-  else if (isOpen !== true) checkLoopback(discovery, bind.host)
+  const isOnNetwork = keys.length > 0 || (mayUseNetwork && !staysOnMachine(discovery))
+  const defaultHosts = isOnNetwork ? ['::', '0.0.0.0'] : ['127.0.0.1']
+  const hosts = bind.host === undefined ? defaultHosts : [bind.host]
+  if (!mayUseNetwork)
+    checkLoopback([...(discovery.by === 'addresses' ? discovery.addresses : []), ...hosts])
   const advertise =
     given.advertise ?? readAddress('HEARSAY_ADVERTISE', environment['HEARSAY_ADVERTISE'])
   const { logger = onConsole } = given
@@ -116,14 +153,20 @@ export function clusterSettings(
     keys,
     meta: given.meta ?? readMeta(environment['HEARSAY_META'] ?? ''),
     minimum: minimumOf(given.minimum ?? environment['HEARSAY_MINIMUM']),
-    hosts:
-      bind.host !== undefined ? [bind.host] : keys.length > 0 ? ['::', '0.0.0.0'] : ['127.0.0.1'],
+    hosts,
     port: readPort('`bind.port`', bind.port),
     advertise: advertise.host === undefined && advertise.port === undefined ? undefined : advertise,
     linkPort: readPort(
       '`linkPort` (HEARSAY_LINK_PORT)',
       given.linkPort ?? environment['HEARSAY_LINK_PORT'],
     ),
+    advertiseLinkPort:
+      readPort(
+        '`advertiseLinkPort` (HEARSAY_ADVERTISE_LINK_PORT)',
+        given.advertiseLinkPort ?? environment['HEARSAY_ADVERTISE_LINK_PORT'],
+      ) || undefined,
+    coordinator,
+    ...timeoutsOf(given, environment),
     thread: given.thread ?? readSwitch('HEARSAY_THREAD', environment['HEARSAY_THREAD']) ?? true,
     settings: given.settings ?? readSettings(environment['HEARSAY_SET']),
     logger: logger === false ? silent : logger,
@@ -140,13 +183,24 @@ function appName(given: string | undefined, { name }: App, folder: string): stri
   )
 }
 
-function discoveryOf(join: JoinClusterOptions['join'], environment: Environment): Discovery {
-  if (join === 'auto' || join === undefined) return discover(environment)
+function discoveryOf(
+  join: JoinClusterOptions['join'],
+  environment: Environment,
+  circumstances: Circumstances,
+): DiscoveryPlan {
+  if (join === 'auto' || join === undefined) return discover(environment, circumstances)
+  const why = '`join` names them'
+  if (typeof join === 'function') {
+    return { by: 'function', source: customSource(join, circumstances.mayUseNetwork), why }
+  }
   if (join.length === 0) return { by: 'nobody', why: 'it was asked to' }
-  const addresses = join.map((each) => {
-    return typeof each === 'string' ? each : endpointText(each.host, each.port)
-  })
-  return { by: 'addresses', addresses, why: '`join` names them' }
+  return { by: 'addresses', addresses: join.map(addressText), why }
+}
+
+/** A process with `join: []` does not count, because other machines may use it as their seed. */
+function staysOnMachine(discovery: DiscoveryPlan): boolean {
+  if (discovery.by === 'addresses') return discovery.addresses.every(isLoopback)
+  return discovery.by === 'machine' || (discovery.by === 'nobody' && discovery.isTest === true)
 }
 
 function keysOf(given: JoinClusterOptions['key'], variable: string): Uint8Array[] {
@@ -167,19 +221,22 @@ export function checkRuntime({ bun, deno }: NodeJS.ProcessVersions): void {
   )
 }
 
-/** Without a key, anybody who can reach a process can send it anything. */
-function checkLoopback(discovery: Discovery, bindHost: string | undefined): void {
-  const addresses = discovery.by === 'addresses' ? discovery.addresses : []
-  const outside = [...addresses, ...(bindHost === undefined ? [] : [bindHost])].find(
-    (address) => !/^(?:127\.|localhost(?::|$)|\[?::1\]?(?::\d+)?$)/.test(address),
-  )
-  if (outside === undefined) return
-  throw new HearsayError(
-    'ERR_CONFIG',
-    `${outside} is no loopback address, and there is no gossip key: anybody who can reach this ` +
-      'process could send it anything. Set HEARSAY_KEY to the same key everywhere (make one with: ' +
-      'openssl rand -base64 32), or `insecure: true` on a network that only your processes can reach.',
-  )
+type Timeouts = Readonly<Record<'bootstrapTimeoutMs' | 'drainTimeoutMs', number>>
+
+export const defaultTimeouts: Timeouts = { bootstrapTimeoutMs: 60_000, drainTimeoutMs: 25_000 }
+
+function timeoutsOf(options: JoinClusterOptions, environment: Environment): Timeouts {
+  const read = (option: keyof Timeouts, variable: string): number => {
+    const given = options[option] ?? (environment[variable]?.trim() || defaultTimeouts[option])
+    const timeoutMs = Number(given)
+    if (timeoutMs >= 0 && timeoutMs <= LONGEST_TIMEOUT_MS) return timeoutMs
+    const takes = `milliseconds from 0 to ${LONGEST_TIMEOUT_MS}`
+    return refuse(`\`${option}\` (${variable})`, takes, String(given))
+  }
+  return {
+    bootstrapTimeoutMs: read('bootstrapTimeoutMs', 'HEARSAY_BOOTSTRAP_TIMEOUT_MS'),
+    drainTimeoutMs: read('drainTimeoutMs', 'HEARSAY_DRAIN_TIMEOUT_MS'),
+  }
 }
 
 function minimumOf(given: number | string | undefined): number {

@@ -8,10 +8,20 @@ export interface DiscoveryContext {
   readonly signal: AbortSignal
 }
 
+/** `host`, `host:port`, a DNS name, or a member. */
+export type JoinAddress = string | { readonly host: string; readonly port: number }
+
+/** An application's own way to list its processes, including this one. See `Discovery.lookup`. */
+export type Lookup = (
+  context: DiscoveryContext,
+) => readonly JoinAddress[] | Promise<readonly JoinAddress[]>
+
 /** A source of the addresses of the other processes. It is asked for as long as the process runs. */
 export interface Discovery {
   /** Names the source in log messages. */
   readonly description: string
+  /** Says why this source is known to miss processes. It is logged, and shown by `health()`. */
+  readonly warning?: string | undefined
   /**
    * Returns all current addresses (`host`, `host:port` or DNS names), which replace those of the
    * previous lookup. An empty list means that nobody is there; a rejection means that there was no

@@ -1,15 +1,23 @@
 import { createHash } from 'node:crypto'
 import {
+  existsSync,
+  type FSWatcher,
   mkdirSync,
   readdirSync,
   readFileSync,
   renameSync,
   rmSync,
   statSync,
+  utimesSync,
+  watch,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
+import { systemClock } from '@hearsay/memberlist/internal'
+
+/** Lets a cleaner finish with the folder first. No process starts in so short a time. */
+const RESTORE_AFTER_MS = 50
 
 interface Neighbour {
   readonly address: string
@@ -19,7 +27,7 @@ interface Neighbour {
 /**
  * Processes of the same user, app and checkout on one machine find each other through files. Each
  * writes its address to a file as soon as it can be reached, and reads the files of the others. A
- * later process finds all earlier ones, so nobody has to look twice.
+ * later process finds all earlier ones, provided that each restores its file if a cleaner removes it.
  *
  * The file of a process that crashed stays as long as others of its checkout run: they still look for
  * it at its port. A process of another checkout that took this port would join them.
@@ -28,6 +36,7 @@ export class Neighbours {
   private readonly home: string
   private readonly folder: string
   private file: string | undefined
+  private watcher: FSWatcher | undefined
 
   constructor(app: string, checkout: string, home = tmpdir()) {
     const hash = createHash('sha256')
@@ -43,12 +52,7 @@ export class Neighbours {
       mkdirSync(this.folder, { recursive: true, mode: 0o700 })
       // Another user may have created the folder to lead us to other addresses.
       if (!isOurs(this.folder)) return []
-      // Its name is the address, and the process is in it. Renamed into place, so that nobody reads half.
-      const name = encodeURIComponent(address)
-      const unfinished = join(this.folder, `.${name}`)
-      writeFileSync(unfinished, `${process.pid}`, { mode: 0o600 })
-      this.file = join(this.folder, name)
-      renameSync(unfinished, this.file)
+      this.register(address)
       // Only now: of two that start together, at least one finds the other.
       return neighboursIn(this.folder)
         .filter((each) => each.isRunning && each.address !== address)
@@ -60,7 +64,9 @@ export class Neighbours {
   }
 
   leave(): void {
+    this.watcher?.close()
     if (this.file !== undefined) rmSync(this.file, { force: true })
+    this.file = undefined
   }
 
   /** Ports at which another checkout looks for a process that crashed. */
@@ -78,6 +84,37 @@ export class Neighbours {
     } catch {
       return []
     }
+  }
+
+  private register(address: string): void {
+    const name = encodeURIComponent(address)
+    const file = join(this.folder, name)
+    if (file === this.file && existsSync(file)) {
+      // Cleaners remove files by age.
+      utimesSync(file, new Date(), new Date())
+      return
+    }
+    this.leave()
+    // Its name is the address, and the process is in it. Renamed into place, so that nobody reads half.
+    const unfinished = join(this.folder, `.${name}`)
+    writeFileSync(unfinished, `${process.pid}`, { mode: 0o600 })
+    renameSync(unfinished, file)
+    this.file = file
+    this.watcher = watchFile(file, () => {
+      if (file === this.file && !existsSync(file)) this.meet(address)
+    })
+  }
+}
+
+/** Where a file cannot be watched, the next lookup restores it. */
+function watchFile(file: string, changed: () => void): FSWatcher | undefined {
+  // On Deno a watcher may keep the process alive.
+  if (process.versions['deno'] !== undefined) return undefined
+  const check = (): void => void systemClock.after(RESTORE_AFTER_MS, changed)
+  try {
+    return watch(file, { persistent: false }, check).on('error', check)
+  } catch {
+    return undefined
   }
 }
 

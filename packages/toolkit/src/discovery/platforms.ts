@@ -1,9 +1,12 @@
 import { HearsayError } from '../common/errors.ts'
+import type { Discovery } from './discovery.ts'
 
 /** How this process finds the others. */
-export type Discovery =
+export type DiscoveryPlan =
   | { readonly by: 'addresses'; readonly addresses: readonly string[]; readonly why: string }
-  | { readonly by: 'machine'; readonly why: string }
+  | { readonly by: 'function'; readonly source: Discovery; readonly why: string }
+  | { readonly by: 'coordinator'; readonly why: string }
+  | { readonly by: 'machine'; readonly why: string; readonly warning?: string }
   | {
       readonly by: 'nobody'
       readonly why: string
@@ -13,27 +16,73 @@ export type Discovery =
 
 type Environment = Readonly<Record<string, string | undefined>>
 
+export interface Circumstances {
+  /** There is a gossip key, or `insecure` is set. */
+  readonly mayUseNetwork: boolean
+  readonly hasCoordinator: boolean
+}
+
 /**
  * What `join: 'auto'` means here.
  * @throws HearsayError ERR_DISCOVERY: on a platform that does not tell processes of each other
  */
-export function discover(environment: Environment): Discovery {
+export function discover(
+  environment: Environment,
+  { mayUseNetwork, hasCoordinator }: Circumstances,
+): DiscoveryPlan {
   const { HEARSAY_JOIN: given, FLY_APP_NAME: flyApp } = environment
   if (given !== undefined && given !== '') {
     return { by: 'addresses', addresses: splitList(given), why: 'HEARSAY_JOIN names them' }
   }
   const runner = testRunner(environment)
   if (runner !== undefined) return { by: 'nobody', why: `${runner} is running`, isTest: true }
+  if (hasCoordinator && mayUseNetwork) return byCoordinator
   if (flyApp !== undefined) {
     return { by: 'addresses', addresses: [`${flyApp}.internal`], why: 'this is Fly.io' }
   }
-  for (const [variable, platform, advice] of platforms) {
-    if (environment[variable] !== undefined) {
-      throw new HearsayError('ERR_DISCOVERY', `${platform} ${advice}`)
-    }
+  // These come first, because a platform that is built on Kubernetes may pass its variables on.
+  for (const { platform, marker, nameVariable } of replicaPlatforms) {
+    if (environment[marker] === undefined) continue
+    const name = nameVariable && environment[nameVariable]
+    if (!name) return isolatedOn(platform, hasCoordinator ? SET_KEY : SET_KEY_AND_SOURCE)
+    if (!mayUseNetwork) return isolatedOn(platform, SET_KEY)
+    return { by: 'addresses', addresses: [name], why: `this is ${platform}` }
   }
-  return { by: 'machine', why: 'on this machine, in this checkout' }
+  for (const [variable, platform, advice] of platforms) {
+    if (environment[variable] === undefined) continue
+    if (hasCoordinator) return isolatedOn(platform, SET_KEY)
+    throw new HearsayError('ERR_DISCOVERY', `${platform} ${advice}`)
+  }
+  return hasCoordinator ? byCoordinator : byMachine
 }
+
+const byCoordinator = { by: 'coordinator', why: 'the coordinator lists them' } as const
+const byMachine = { by: 'machine', why: 'on this machine, in this checkout' } as const
+
+const SET_KEY = 'Set HEARSAY_KEY to the same key on all replicas'
+const SET_KEY_AND_SOURCE = `${SET_KEY}, and HEARSAY_JOIN or HEARSAY_COORDINATOR`
+
+function isolatedOn(platform: string, advice: string): DiscoveryPlan {
+  const warning =
+    `On ${platform} this process cannot find other replicas, so each of them runs alone. ` +
+    `${advice}. If there is only one replica, set \`join: []\`.`
+  return { ...byMachine, warning }
+}
+
+interface ReplicaPlatform {
+  readonly platform: string
+  /** A variable that is set only there. */
+  readonly marker: string
+  /** The variable with a DNS name that lists all replicas. */
+  readonly nameVariable?: string
+}
+
+/** On these platforms a single replica has to start without any setting. */
+const replicaPlatforms: readonly ReplicaPlatform[] = [
+  { platform: 'Railway', marker: 'RAILWAY_REPLICA_ID', nameVariable: 'RAILWAY_PRIVATE_DOMAIN' },
+  { platform: 'Render', marker: 'RENDER', nameVariable: 'RENDER_DISCOVERY_SERVICE' },
+  { platform: 'Azure Container Apps', marker: 'CONTAINER_APP_REPLICA_NAME' },
+]
 
 export function splitList(text: string): string[] {
   return text

@@ -13,6 +13,7 @@ import {
   systemClock,
 } from '@hearsay/memberlist/internal'
 import { STUCK_MS } from '../../node/lag.ts'
+import { AddressJoiner } from './address-joiner.ts'
 import type { FromMember, OpenRequest, PlainMember, Problem, ToMember } from './messages.ts'
 
 /** How often the application's thread is asked whether it runs. */
@@ -42,6 +43,7 @@ export class MemberHost {
   private readonly given: Memberlist | undefined
   private readonly environment: HostEnvironment
   private list: Memberlist | undefined
+  private joiner: AddressJoiner | undefined
   private linkPort = 0
   private isStuck = false
   private heardAt: number
@@ -71,9 +73,14 @@ export class MemberHost {
         this.announce()
         if (this.isWatching) this.askLater()
         return
-      case 'join':
-        await this.join(message.addresses)
+      case 'join': {
+        const report = (await this.joiner?.join(message.addresses)) ?? { outcomes: [] }
+        const problem = report.nameTaken
+          ? { code: 'ERR_NAME_TAKEN', reason: report.nameTaken }
+          : undefined
+        this.tell({ type: 'joined', id: message.id ?? 0, report, problem })
         return
+      }
       case 'here':
         this.heardAt = this.environment.clock.now()
         this.setStuck(false)
@@ -91,6 +98,7 @@ export class MemberHost {
     try {
       const list = this.given ?? (await openList(this.environment, request))
       this.list = list
+      this.joiner = new AddressJoiner(list, this.environment.clock, request.port !== undefined)
       this.report(list)
       this.tell({ type: 'opened', self: plain(list.local) })
     } catch (error) {
@@ -117,16 +125,6 @@ export class MemberHost {
       if (code.startsWith('label-')) this.tell({ type: 'other-app', host })
       else this.tell({ type: 'warning', text })
     })
-  }
-
-  private async join(addresses: readonly string[]): Promise<void> {
-    let problem: Problem | undefined
-    try {
-      await this.list?.join(addresses)
-    } catch (error) {
-      problem = problemOf(error)
-    }
-    this.tell({ type: 'joined', problem })
   }
 
   private askLater(): void {

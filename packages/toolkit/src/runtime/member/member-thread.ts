@@ -15,6 +15,7 @@ export interface MemberThread {
 
 /** A thread that says nothing for so long cannot load its program. */
 const START_MS = 30_000
+const TICK_MS = 1_000
 
 /** Runs the member on a worker thread, which does not keep the process alive. */
 export function onWorker(hear: (message: FromMember) => void): MemberThread {
@@ -32,15 +33,15 @@ export function onWorker(hear: (message: FromMember) => void): MemberThread {
   const failed = (reason: string): void => {
     hear({ type: 'not-opened', problem: { code: '', reason } })
   }
-  // The immediate lets a message in first that came while this thread was blocked.
-  const silence = setTimeout(
-    () => setImmediate(failed, `its thread did not start within ${START_MS / 1_000} s`),
-    START_MS,
-  )
-  silence.unref()
-  worker.once('message', () => {
-    clearTimeout(silence)
-  })
+  // Ticks are counted instead of time, because a worker may not get started while this thread is
+  // blocked. However long a block lasts, it costs one tick.
+  let ticks = 0
+  const silence = setInterval(() => {
+    if (++ticks < START_MS / TICK_MS) return
+    clearInterval(silence)
+    failed(`its thread did not start within ${START_MS / 1_000} s`)
+  }, TICK_MS).unref()
+  worker.once('message', () => clearInterval(silence))
   worker.on('message', (message: FromMember) => {
     if (message.type === 'still-here?') send({ type: 'here' })
     else hear(message)

@@ -39,10 +39,24 @@ export interface Problem {
   readonly reason: string
 }
 
+/** What happened at one address. A DNS name has one outcome for each of its addresses. */
+export interface AddressOutcome {
+  readonly address: string
+  /** `refused`: no process of this cluster is there. `failed`: one may be, and was not reached. */
+  readonly result: 'self' | 'joined' | 'refused' | 'failed' | 'unresolved'
+  readonly problem?: string | undefined
+}
+
+export interface JoinReport {
+  readonly outcomes: readonly AddressOutcome[]
+  /** The error message, if another process has our name. */
+  readonly nameTaken?: string | undefined
+}
+
 export type ToMember =
   | { readonly type: 'open'; readonly request: OpenRequest }
   | { readonly type: 'take-links'; readonly port: number }
-  | { readonly type: 'join'; readonly addresses: readonly string[] }
+  | { readonly type: 'join'; readonly id?: number; readonly addresses: readonly string[] }
   | { readonly type: 'leave'; readonly lastWords?: readonly LastWords[] }
   /** The application's thread runs. */
   | { readonly type: 'here' }
@@ -54,7 +68,12 @@ export type FromMember =
   | { readonly type: 'present'; readonly member: PlainMember }
   | { readonly type: 'absent'; readonly name: string; readonly how: 'left' | 'failed' }
   /** An attempt to join is over. If it reached anybody, the members are already known. */
-  | { readonly type: 'joined'; readonly problem: Problem | undefined }
+  | {
+      readonly type: 'joined'
+      readonly id: number
+      readonly report: JoinReport
+      readonly problem?: Problem | undefined
+    }
   | { readonly type: 'warning'; readonly text: string }
   /** A process there talks to us and belongs to another application. */
   | { readonly type: 'other-app'; readonly host: string | undefined }

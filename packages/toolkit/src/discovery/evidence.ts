@@ -1,0 +1,66 @@
+import type { AddressOutcome, JoinReport } from '../runtime/member/messages.ts'
+import type { Discovery } from './discovery.ts'
+import { isLoopback } from './loopback.ts'
+
+/** One lookup of one source, and the attempt to join what it listed. */
+export interface Round extends JoinReport {
+  /** Why the source gave no answer. */
+  readonly failure?: string
+}
+
+export interface Reason {
+  readonly code: 'discovery-failed' | 'discovery-incomplete' | 'seeds-unreachable' | 'not-listed'
+  readonly message: string
+}
+
+const PROBLEMS_SHOWN = 3
+
+/** Whether the source answered, and no process can be hidden behind one of its addresses. */
+export function isConclusive({ failure, outcomes }: Round): boolean {
+  return failure === undefined && outcomes.every(isSettled)
+}
+
+/**
+ * Whether a process that starts later will find this one: directly, or through a listed member.
+ * Loopback addresses count too, so that a start on one machine never waits.
+ */
+export function isListed({ outcomes }: Round): boolean {
+  if (outcomes.some(({ result }) => result === 'self' || result === 'joined')) return true
+  return outcomes.length > 0 && outcomes.every(({ address }) => isLoopback(address))
+}
+
+/**
+ * @param isInDoubt whether this process may be missing the cluster. Otherwise a dead address is no
+ * trouble: every deploy leaves some in DNS for a while.
+ */
+export function reasonsOf(source: Discovery, round: Round, isInDoubt: boolean): Reason[] {
+  const { description, warning } = source
+  const { failure, outcomes } = round
+  if (warning !== undefined) return [{ code: 'discovery-incomplete', message: warning }]
+  const unsettled = outcomes.filter((outcome) => !isSettled(outcome))
+  const isUnresolved =
+    outcomes.length > 0 && outcomes.every(({ result }) => result === 'unresolved')
+  if (failure !== undefined || isUnresolved) {
+    const why = failure?.replace(/\.?$/, '.') ?? problemsOf(unsettled)
+    const message = `Looking up the other processes failed: ${why} Check ${description}; this process keeps trying.`
+    return [{ code: 'discovery-failed', message }]
+  }
+  if (!isInDoubt) return []
+  if (unsettled.length > 0) {
+    const message = `Some addresses could not be joined: ${problemsOf(unsettled)} Check ${description} and the firewall; this process keeps trying.`
+    return [{ code: 'seeds-unreachable', message }]
+  }
+  if (isListed(round)) return []
+  const message = `No running process is listed by ${description}, not even this one, so it cannot tell whether it is the first. List every process there, including those that are not ready yet.`
+  return [{ code: 'not-listed', message }]
+}
+
+function isSettled({ result }: AddressOutcome): boolean {
+  return result !== 'failed' && result !== 'unresolved'
+}
+
+function problemsOf(outcomes: readonly AddressOutcome[]): string {
+  const problems = outcomes.map(({ problem }) => problem).sort()
+  const more = problems.length - PROBLEMS_SHOWN
+  return problems.slice(0, PROBLEMS_SHOWN).join(' ') + (more > 0 ? ` And ${more} more.` : '')
+}

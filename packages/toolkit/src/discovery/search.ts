@@ -1,0 +1,149 @@
+import { HearsayError } from '../common/errors.ts'
+import type { Logger } from '../config/settings.ts'
+import type { JoinReport } from '../runtime/member/messages.ts'
+import type { CancelTimer, Clock } from '../runtime/runtime.ts'
+import type { Discovery } from './discovery.ts'
+import { isConclusive, isListed, type Reason, type Round, reasonsOf } from './evidence.ts'
+
+interface Peer {
+  readonly name: string
+  readonly host: string
+  readonly port: number
+}
+
+/** What a search needs from its node. */
+export interface SearchHost {
+  readonly clock: Clock
+  readonly logger: Logger
+  self(): Peer
+  members(): readonly Peer[]
+  isJoining(): boolean
+  /** Calls overlap while an address is slow to answer. */
+  join(addresses: readonly string[]): Promise<JoinReport>
+  /** `isExhaustive` or `reasons()` has changed. */
+  changed(): void
+}
+
+const JOINING_INTERVAL_MS = 1_000
+const INTERVAL_MS = 5_000
+const LOOKUP_TIMEOUT_MS = 10_000
+
+interface Poll {
+  readonly source: Discovery
+  /** Rounds are numbered, so that a slow one cannot replace the result of a later one. */
+  started: number
+  finished: number
+  round?: Round
+  /** Cancels the running lookup, or the wait for the next one. */
+  cancel?: CancelTimer
+}
+
+/** Keeps asking the sources where the other processes are, and joins the addresses they list. */
+export class Search {
+  private readonly host: SearchHost
+  private readonly polls: readonly Poll[]
+  private reported = ''
+  private warned: ReadonlySet<string> = new Set()
+  private isStopped = false
+
+  constructor(host: SearchHost, sources: readonly Discovery[]) {
+    this.host = host
+    this.polls = sources.map((source) => ({ source, started: 0, finished: 0 }))
+  }
+
+  /**
+   * Resolves after the first round, which takes as long as its slowest address.
+   * @throws HearsayError ERR_NAME_TAKEN
+   */
+  async start(): Promise<void> {
+    if (this.isStopped) return
+    await Promise.all(
+      this.polls.map(async (poll) => {
+        const { nameTaken } = await this.run(poll)
+        if (nameTaken !== undefined) throw new HearsayError('ERR_NAME_TAKEN', nameTaken)
+      }),
+    )
+  }
+
+  /** Whether there is evidence that no process runs other than those that this one has met. */
+  get isExhaustive(): boolean {
+    const rounds = this.polls.map(({ round }) => round)
+    if (!rounds.every((round) => round !== undefined)) return false
+    return rounds.length === 0 || (rounds.every(isConclusive) && rounds.some(isListed))
+  }
+
+  reasons(): Reason[] {
+    const { host, polls } = this
+    return polls.flatMap(({ source, round }) => {
+      if (round === undefined) return []
+      const { name } = host.self()
+      const isSearching = host.isJoining() || host.members().every((each) => each.name === name)
+      return reasonsOf(source, round, isSearching && !this.isExhaustive)
+    })
+  }
+
+  /** Withdraws this process. Sources that can do so synchronously have done it on return. */
+  async stop(): Promise<void> {
+    if (this.isStopped) return
+    this.isStopped = true
+    await Promise.allSettled(
+      this.polls.map(async ({ source, cancel }) => {
+        cancel?.()
+        await source.withdraw?.()
+      }),
+    )
+  }
+
+  private async run(poll: Poll): Promise<Round> {
+    const number = ++poll.started
+    // The next round does not wait for the join: a dead address must not delay finding a new one.
+    const round: Round = await this.lookUp(poll)
+      .finally(() => this.schedule(poll))
+      .then((addresses) => (this.isStopped ? { outcomes: [] } : this.host.join(addresses)))
+      .catch((error: unknown) => {
+        return { outcomes: [], failure: error instanceof Error ? error.message : String(error) }
+      })
+    if (!this.isStopped && number > poll.finished) {
+      poll.finished = number
+      poll.round = round
+      this.report()
+    }
+    return round
+  }
+
+  private schedule(poll: Poll): void {
+    if (this.isStopped) return
+    const delayMs = this.host.isJoining() ? JOINING_INTERVAL_MS : INTERVAL_MS
+    poll.cancel = this.host.clock.after(delayMs, () => void this.run(poll))
+  }
+
+  private async lookUp(poll: Poll): Promise<readonly string[]> {
+    const { name, host, port } = this.host.self()
+    const controller = new AbortController()
+    let cancelTimer: CancelTimer | undefined
+    try {
+      return await new Promise((resolve, reject) => {
+        poll.cancel = () => {
+          reject(new Error(`no answer within ${LOOKUP_TIMEOUT_MS / 1_000} s`))
+          controller.abort()
+        }
+        cancelTimer = this.host.clock.after(LOOKUP_TIMEOUT_MS, poll.cancel)
+        poll.source.lookup({ name, host, port, signal: controller.signal }).then(resolve, reject)
+      })
+    } finally {
+      cancelTimer?.()
+    }
+  }
+
+  private report(): void {
+    const reasons = this.reasons()
+    for (const { code, message } of reasons) {
+      if (!this.warned.has(code)) this.host.logger.warn(message)
+    }
+    this.warned = new Set(reasons.map(({ code }) => code))
+    const state = JSON.stringify([this.isExhaustive, reasons])
+    if (state === this.reported) return
+    this.reported = state
+    this.host.changed()
+  }
+}

@@ -1,0 +1,39 @@
+import { endpointText } from '@hearsay/memberlist/internal'
+import type { ClusterSettings } from '../config/settings.ts'
+import type { Discovery } from './discovery.ts'
+import type { Neighbours } from './neighbours.ts'
+
+/** The sources that the settings name. A coordinator's source comes from its connection. */
+export function sourcesOf({
+  discovery,
+  neighbours,
+}: Pick<ClusterSettings, 'discovery' | 'neighbours'>): Discovery[] {
+  switch (discovery.by) {
+    case 'addresses':
+      return [listSource(discovery.addresses)]
+    case 'function':
+      return [discovery.source]
+    case 'machine':
+      return neighbours === undefined ? [] : [machineSource(neighbours, discovery.warning)]
+    case 'coordinator':
+    case 'nobody':
+      return []
+  }
+}
+
+/** The member resolves the DNS names among the addresses again in every round. */
+function listSource(addresses: readonly string[]): Discovery {
+  return { description: '`join` (HEARSAY_JOIN)', lookup: () => Promise.resolve(addresses) }
+}
+
+function machineSource(neighbours: Neighbours, warning: string | undefined): Discovery {
+  return {
+    description: 'the temporary folder',
+    warning,
+    lookup: ({ host, port }) => {
+      const own = endpointText(host, port)
+      return Promise.resolve([own, ...neighbours.meet(own)])
+    },
+    withdraw: () => neighbours.leave(),
+  }
+}

@@ -1,0 +1,132 @@
+import { type JoinOutcome, type Memberlist, MemberlistError } from '@hearsay/memberlist'
+import {
+  type Clock,
+  DEFAULT_PORT,
+  endpointText,
+  limits,
+  mapBounded,
+  within,
+} from '@hearsay/memberlist/internal'
+import { isLoopback } from '../../discovery/loopback.ts'
+import type { AddressOutcome, JoinReport } from './messages.ts'
+
+/** How many ports after the default one are tried on a host that was listed without a port. */
+const FALLBACK_PORTS = 15
+/** A firewall may drop connections to those ports, so their silence is not waited out. */
+const FALLBACK_TIMEOUT_MS = 2_000
+/** How often a member is joined again at an address that it does not advertise. */
+const REJOIN_MS = 30_000
+
+/**
+ * Joins the addresses that discovery lists, round after round. Rounds overlap, and share the lookups
+ * and connections that are still running. In a settled cluster a round opens no connection.
+ */
+export class AddressJoiner {
+  private readonly list: Memberlist
+  private readonly clock: Clock
+  private readonly hasFixedPort: boolean
+  private readonly resolving = new Map<string, Promise<readonly JoinOutcome[]>>()
+  private readonly joining = new Map<string, Promise<AddressOutcome>>()
+  /** Each entry is kept for `REJOIN_MS`. */
+  private readonly reached = new Map<string, AddressOutcome>()
+  private isFirstRound = true
+  private hasSearchedOwnHost = false
+  private nameTaken: string | undefined
+
+  constructor(list: Memberlist, clock: Clock, hasFixedPort: boolean) {
+    this.list = list
+    this.clock = clock
+    this.hasFixedPort = hasFixedPort
+  }
+
+  /** Never rejects. */
+  async join(addresses: readonly string[]): Promise<JoinReport> {
+    const { list } = this
+    const targets = await shared(this.resolving, addresses.join(), () => list.resolve(addresses))
+    // The first round also joins members that found us first, because that checks our name.
+    const others = this.isFirstRound ? [] : list.members.filter(({ local }) => !local)
+    this.isFirstRound = false
+    const known = new Set(others.map(({ host, port }) => endpointText(host, port)))
+    const outcomes = await mapBounded(limits.joinConcurrency, targets, (target) =>
+      this.joinTarget(target, known),
+    )
+    return { outcomes, nameTaken: list.nameTakenBy && this.nameTaken }
+  }
+
+  private get isAlone(): boolean {
+    return this.list.members.length <= 1
+  }
+
+  private async joinTarget(
+    { address: listed, name, resolved, error }: JoinOutcome,
+    known: ReadonlySet<string>,
+  ): Promise<AddressOutcome> {
+    if (resolved === undefined) {
+      return { address: listed, result: 'unresolved', problem: error?.message }
+    }
+    const { host, port } = resolved
+    const address = endpointText(host, port)
+    if (known.has(address)) return { address, result: 'joined' }
+    const outcome = await this.joinEndpoint(host, port, name)
+    const isAnyPort = !this.hasFixedPort && port === DEFAULT_PORT && !listed.endsWith(`:${port}`)
+    if (!isAnyPort || !this.isAlone || outcome.result === 'failed') return outcome
+    if (host !== this.list.local.host) return (await this.joinFallbackPorts(host)) ?? outcome
+    // Once is enough on our own host, since a process that starts there later finds us.
+    if (!this.hasSearchedOwnHost) await this.joinFallbackPorts(host)
+    this.hasSearchedOwnHost = true
+    return { address, result: 'self' }
+  }
+
+  /** After `pm2 reload` nobody has the default port: the old process held it at the start. */
+  private async joinFallbackPorts(host: string): Promise<AddressOutcome | undefined> {
+    let found: AddressOutcome | undefined
+    const attempts = Array.from({ length: FALLBACK_PORTS }, async (_, index) => {
+      const outcome = await this.joinEndpoint(host, DEFAULT_PORT + 1 + index)
+      if (outcome.result === 'joined' || outcome.result === 'self') found = outcome
+    })
+    await within(this.clock, Promise.all(attempts), FALLBACK_TIMEOUT_MS)
+    return found
+  }
+
+  private async joinEndpoint(host: string, port: number, name?: string): Promise<AddressOutcome> {
+    const address = endpointText(host, port)
+    const recent = this.reached.get(address)
+    if (recent !== undefined && !this.isAlone) return recent
+    return await shared(this.joining, address, async () => {
+      try {
+        const target = name === undefined ? address : `${name}/${address}`
+        const { joined } = await this.list.join([target], { retry: false })
+        const outcome: AddressOutcome = { address, result: joined > 0 ? 'joined' : 'self' }
+        this.reached.set(address, outcome)
+        this.clock.after(REJOIN_MS, () => this.reached.delete(address))
+        return outcome
+      } catch (error) {
+        return { address, ...this.classify(error, host) }
+      }
+    })
+  }
+
+  private classify(error: unknown, host: string): Omit<AddressOutcome, 'address'> {
+    if (!(error instanceof MemberlistError)) return { result: 'failed', problem: String(error) }
+    if (error.code === 'ERR_NAME_TAKEN') {
+      this.nameTaken = error.message
+      return { result: 'joined' }
+    }
+    const outcomes = error.data['outcomes'] as readonly JoinOutcome[] | undefined
+    const { message, data } = outcomes?.[0]?.error ?? error
+    // No network can hide a process on this machine, so any failure there is as good as a refusal.
+    const isHere = isLoopback(host) || host === this.list.local.host
+    const isRefused = isHere || data['reason'] === 'ECONNREFUSED'
+    return { result: isRefused ? 'refused' : 'failed', problem: message }
+  }
+}
+
+function shared<Result>(
+  running: Map<string, Promise<Result>>,
+  key: string,
+  start: () => Promise<Result>,
+): Promise<Result> {
+  const result = running.get(key) ?? start().finally(() => running.delete(key))
+  running.set(key, result)
+  return result
+}
