@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { KvError } from './errors.ts'
 import { kvLimits } from './limits.ts'
+import { MAX_MS } from './replica/write.ts'
 import type { WriteOptions } from './store.ts'
 
 const DEFAULT_TIMEOUT_MS = 2_000
@@ -37,8 +38,12 @@ export function checkValue(value: Uint8Array): void {
 }
 
 export function checkWriteOptions(options: WriteOptions) {
-  const { ttlMs, acks = 0, timeoutMs = DEFAULT_TIMEOUT_MS, trace = false } = options
+  const { ttlMs, expiresAt, acks = 0, timeoutMs = DEFAULT_TIMEOUT_MS, trace = false } = options
   if (ttlMs !== undefined) checkRange('ttlMs', ttlMs, 1, kvLimits.ttlMs)
+  if (expiresAt !== undefined) checkRange('expiresAt', expiresAt, 1, MAX_MS)
+  if (ttlMs !== undefined && expiresAt !== undefined) {
+    throw new KvError('ERR_KV_OPTION', 'Give a time to live or an expiry time, not both.')
+  }
   checkRange('acks', acks, 0, 1_000_000)
   if (!Number.isInteger(acks)) throw optionError('acks', acks, 'a whole number of members')
   checkRange('timeoutMs', timeoutMs, 1, kvLimits.askMs)
@@ -48,7 +53,7 @@ export function checkWriteOptions(options: WriteOptions) {
       'Give ifVersion or ifAbsent, not both: they exclude each other.',
     )
   }
-  return { ttlMs: ttlMs ?? 0, acks, timeoutMs, isTraced: trace }
+  return { ttlMs: ttlMs ?? 0, expiresAt, acks, timeoutMs, isTraced: trace }
 }
 
 /** @param version what the key has now, if it is there. @throws KvError ERR_KV_CONDITION */

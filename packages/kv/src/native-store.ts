@@ -23,6 +23,7 @@ import type {
   WriteOptions,
   WriteResult,
 } from './store.ts'
+import { UnreadableMembers } from './unreadable-members.ts'
 
 export interface NativeStoreOptions extends Partial<KvSettings> {
   /**
@@ -61,6 +62,7 @@ export class NativeStore extends BaseStore implements KeyValueStore {
   private readonly driver: ReplicaDriver
   private readonly replica: Replica
   private readonly ackWaiters: AckWaiters
+  private unreadable: UnreadableMembers | undefined
   private detach: (() => Promise<void>) | undefined
 
   /** @param life identifies this process in the cursors of watchers */
@@ -74,6 +76,10 @@ export class NativeStore extends BaseStore implements KeyValueStore {
       refusalChanged: (refusal) => this.listeners.refusalChanged(refusal),
     })
     if (driver.damage !== undefined) this.listeners.warn('damaged', driver.damage)
+  }
+
+  get unreadableMembers(): readonly string[] | undefined {
+    return this.unreadable?.names
   }
 
   get(key: string): Entry | undefined {
@@ -110,10 +116,12 @@ export class NativeStore extends BaseStore implements KeyValueStore {
   }
 
   protected async connect(list: Memberlist, links: StoreLinks | undefined): Promise<void> {
+    this.unreadable = new UnreadableMembers(list, (text) => this.listeners.warn('malformed', text))
     this.detach = await attach(this.driver, list, links)
   }
 
   protected async close(): Promise<void> {
+    this.unreadable?.close()
     await this.detach?.()
     await this.driver.close()
     this.ackWaiters.close()

@@ -1,5 +1,6 @@
 import type { CancelTimer } from '@hearsay/memberlist/internal'
 import { KvError } from './errors.ts'
+import { migrate } from './migration.ts'
 import type { ReplicaBatch } from './replica/batches.ts'
 import type {
   Instant,
@@ -10,10 +11,12 @@ import type {
 } from './replica/effects.ts'
 import { decodeMeta, type ReplicaMeta } from './replica/meta.ts'
 import { Replica } from './replica/replica.ts'
+import type { Write } from './replica/write.ts'
 import { type KvRuntime, systemRuntime } from './runtime.ts'
 import { type Saved, Saver } from './saver.ts'
 import type { KvSettings } from './settings.ts'
 import type { Storage, StorageBatch } from './storage/storage.ts'
+import { decodeFormat1Record } from './wire/format-1.ts'
 import { decodeRecord } from './wire/write.ts'
 
 interface Listener {
@@ -156,15 +159,21 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
 
   private async load(storage: Storage): Promise<void> {
     let unreadable = 0
+    const toMigrate: Write[][] = []
     for await (const part of storage.load()) {
-      const entries = part.map(({ record }) => decodeRecord(record))
-      this.replica.restore(
-        this.instant(),
-        entries.filter((entry) => entry !== undefined),
-      )
-      unreadable += entries.filter((entry) => entry === undefined).length
+      const writes: Write[] = []
+      const outdated: Write[] = []
+      for (const { record } of part) {
+        const current = decodeRecord(record)
+        const write = current ?? decodeFormat1Record(record)
+        if (write === undefined) unreadable++
+        else if (current === undefined) outdated.push(write)
+        else writes.push(write)
+      }
+      this.replica.restore(this.instant(), [...writes, ...outdated])
+      if (outdated.length > 0) toMigrate.push(outdated)
     }
-    if (unreadable === 0) return
+    if (unreadable === 0) return migrate(storage, this.replica.state.history, toMigrate)
     throw new KvError(
       'ERR_KV_STORAGE',
       `${unreadable} stored entries are of a form that this version does not know. ` +

@@ -28,6 +28,8 @@ export interface EntryHead extends Omit<Entry, 'value'> {
 export interface WriteOptions {
   /** Time to live in milliseconds. Default: the key never expires. */
   readonly ttlMs?: number
+  /** When the key expires, in milliseconds since the epoch. Give this or `ttlMs`, not both. */
+  readonly expiresAt?: number
   /** Write only if the key has this version in the local replica (compare and set). */
   readonly ifVersion?: string
   /** Write only if the local replica does not have the key. */
@@ -233,6 +235,12 @@ export interface KeyValueStore extends AsyncDisposable {
 
   /** Why the disk refuses writes at the moment. Undefined while it works. */
   readonly refusal: KvError | undefined
+
+  /**
+   * The present members whose map this store cannot read, because they run the first release.
+   * Undefined unless this is a native store that is attached.
+   */
+  readonly unreadableMembers?: readonly string[] | undefined
 
   /**
    * Starts to replicate. Call it once, right after `Memberlist.create`. The native store uses the

@@ -28,8 +28,14 @@ export function checkText(value: Uint8Array): void {
 }
 
 /** @throws KvError ERR_KV_UNSUPPORTED: on this wire nobody confirms writes, and no key expires */
-export function checkOptions({ ttlMs, acks = 0, trace = false }: WriteOptions): void {
-  const option = ttlMs !== undefined ? 'ttlMs' : acks > 0 ? 'acks' : trace ? 'trace' : undefined
+export function checkOptions({ ttlMs, expiresAt, acks = 0, trace = false }: WriteOptions): void {
+  const given = {
+    ttlMs: ttlMs !== undefined,
+    expiresAt: expiresAt !== undefined,
+    acks: acks > 0,
+    trace,
+  }
+  const option = Object.entries(given).find(([, isGiven]) => isGiven)?.[0]
   if (option === undefined) return
   throw new KvError(
     'ERR_KV_UNSUPPORTED',

@@ -1,4 +1,5 @@
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
+import { decodeFormat1Vector } from '../wire/format-1.ts'
 import { history as historyField } from '../wire/history.ts'
 import type { History, OriginHistory } from './history.ts'
 
@@ -34,6 +35,11 @@ export function encodeHistory(history: History): MetaRecord {
 export function decodeMeta(
   read: (name: string) => Uint8Array | undefined,
 ): ReplicaMeta | undefined {
+  const vector = read('history') === undefined ? read('vector') : undefined
+  if (vector !== undefined) {
+    const received = decodeFormat1Vector(vector)
+    return received && { letGoAt: 0, history: received }
+  }
   const time = new ByteReader(read('time') ?? Uint8Array.of(VERSION, 0))
   const history = new ByteReader(read('history') ?? Uint8Array.of(VERSION, 0))
   if (time.byte() !== VERSION || history.byte() !== VERSION) return undefined

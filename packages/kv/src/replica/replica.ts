@@ -124,12 +124,18 @@ export class Replica {
     at: Instant,
     key: string,
     value: Uint8Array | undefined,
-    options: { readonly ttlMs: number; readonly acks: number; readonly isTraced: boolean },
+    options: {
+      readonly ttlMs: number
+      readonly expiresAt?: number | undefined
+      readonly acks: number
+      readonly isTraced: boolean
+    },
   ): Write {
     this.enter(at)
     const { acks, isTraced, ttlMs } = options
     const { time } = this.core
-    const expiresAt = ttlMs > 0 && value !== undefined ? Math.ceil(time + ttlMs) : 0
+    const end = ttlMs > 0 ? time + ttlMs : (options.expiresAt ?? 0)
+    const expiresAt = value === undefined ? 0 : Math.ceil(end)
     const write = this.state.write(key, value, expiresAt, time)
     if (acks > 0 || isTraced) this.confirmations.add(write, acks, isTraced)
     this.armDeadline(LEAST_DEADLINE_MS)

@@ -61,7 +61,7 @@ export async function* entriesOf(database: Database): AsyncGenerator<readonly St
       const record = recordOf(key, value)
       if (record === undefined) throw changedUnderneath(database.location)
       // A copy: LevelDB gives a part's records as views of one buffer, and values are kept long.
-      return { key: key.subarray(1), record: Uint8Array.from(record) }
+      return { key: key.subarray(1), record: new Uint8Array(record) }
     })
   }
 }
@@ -74,7 +74,7 @@ function changedUnderneath(path: string): KvError {
   )
 }
 
-function newerVersion(path: string): KvError {
+export function newerVersion(path: string): KvError {
   return new KvError(
     'ERR_KV_STORAGE',
     `${path} was written by a later version of hearsay; run that version, or give another directory.`,

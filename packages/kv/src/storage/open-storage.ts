@@ -6,6 +6,7 @@ import { diskRefuses, makeDirectory, reasonOf } from './disk.ts'
 import { DiskStorage, type Found } from './disk-storage.ts'
 import { readElsewhere } from './elsewhere.ts'
 import { confirmedPath, Files } from './files.ts'
+import { checkFormat, markFormat } from './format.ts'
 import { rebuild } from './rebuild.ts'
 import { removeAll, removeSnapshots, takeSnapshot } from './snapshot.ts'
 import type { Storage } from './storage.ts'
@@ -14,6 +15,7 @@ import { readConfirmed } from './witness.ts'
 /**
  * Opens the storage in a directory of its own, and creates it if necessary:
  *
+ *     format                       the version of the format
  *     entries/                     a LevelDB. Its LOCK keeps a second process out
  *     confirmed                    how many batches were confirmed
  *     entries.damaged-<time>/      damaged files, as they were found. We never delete them
@@ -31,9 +33,12 @@ export async function openStorage(directory: string): Promise<Storage> {
   const path = join(directory, 'entries')
   try {
     makeDirectory(directory)
+    const isMarked = await checkFormat(directory)
     const snapshot = await takeSnapshot(path)
     try {
-      return new DiskStorage(path, await openOrRebuild(path, snapshot))
+      const found = await openOrRebuild(path, snapshot)
+      if (!isMarked) await markFormat(directory)
+      return new DiskStorage(path, found)
     } finally {
       await removeAll(snapshot)
     }

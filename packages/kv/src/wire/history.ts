@@ -10,7 +10,7 @@ import { originId } from './write.ts'
  * `gap` is the distance from the end of the previous range, or from 0. Only the first one may be 1.
  * `length` is the number of values in the range, minus one.
  */
-const ranges: Field<NumberRanges> = {
+export const ranges = (most: number): Field<NumberRanges> => ({
   write: (writer, { count, all }) => {
     writer.uint(count)
     let before = 0
@@ -22,7 +22,7 @@ const ranges: Field<NumberRanges> = {
   },
   read: (reader) => {
     const count = reader.count(2)
-    if (count > kvLimits.ranges) reader.fail()
+    if (count > most) reader.fail()
     const ends: number[] = []
     let before = 0
     for (let index = 0; index < count && !reader.failed; index++) {
@@ -35,9 +35,9 @@ const ranges: Field<NumberRanges> = {
     }
     return new NumberRanges(reader.failed ? [] : ends)
   },
-}
+})
 
-const origins = list(record({ originId, numbers: ranges }), 9)
+const origins = list(record({ originId, numbers: ranges(kvLimits.ranges) }), 9)
 
 export const history: Field<readonly OriginHistory[]> = {
   write: (writer, value) => origins.write(writer, [...value]),

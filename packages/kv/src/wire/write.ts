@@ -5,9 +5,9 @@ import { MAX_COUNTER, MAX_MS, type Origin, Write } from '../replica/write.ts'
 import type { Field } from './fields.ts'
 
 const RECORD_VERSION = 1
-const DELETE = 0x01
-const EXPIRES = 0x02
-const VALUE = 0x04
+export const DELETE = 0x01
+export const EXPIRES = 0x02
+export const VALUE = 0x04
 
 /**
  * The origins in a message. Each is written out where it is first used:
@@ -65,8 +65,11 @@ export function writeWrite(writer: ByteWriter, origins: OriginTable, write: Writ
 }
 
 /** Undefined if the reader has failed. The value is a view. */
-export function readWrite(reader: ByteReader, origins: OriginTable): Write | undefined {
-  const flags = reader.byte()
+export function readWrite(
+  reader: ByteReader,
+  origins: OriginTable,
+  flags = reader.byte(),
+): Write | undefined {
   const isDelete = (flags & DELETE) !== 0
   if (flags > 7 || (isDelete && flags !== DELETE)) reader.fail()
   const key = reader.text(kvLimits.keyBytes)

@@ -120,7 +120,7 @@ describe('a store that was damaged', () => {
       readdirSync(directory)
         .filter((name) => !name.includes('damaged'))
         .sort(),
-    ).toEqual(['confirmed', 'entries'])
+    ).toEqual(['confirmed', 'entries', 'format'])
   })
 
   test('by the loss of all its files is told, and empty', async () => {
@@ -174,6 +174,6 @@ describe('a store that was damaged', () => {
     await database.put(ledgerKey, storedValue(ledgerKey, Buffer.from([2, 1, 1])))
     await database.close()
     await expect(openStorage(directory)).rejects.toMatchObject({ data: { reason: 'version' } })
-    expect(readdirSync(directory).sort()).toEqual(['confirmed', 'entries'])
+    expect(readdirSync(directory).sort()).toEqual(['confirmed', 'entries', 'format'])
   })
 })

@@ -155,7 +155,7 @@ describe('a directory', () => {
     })
     await storage.write(batchOf({ b: '2' }))
     expect(await contents((await reopen()).storage)).toEqual({ a: '1', b: '2' })
-    expect(readdirSync(directory).sort()).toEqual(['confirmed', 'entries'])
+    expect(readdirSync(directory).sort()).toEqual(['confirmed', 'entries', 'format'])
   })
 
   test('that is a file, or stands in one, cannot be used', async () => {

@@ -1,4 +1,5 @@
 import { local, type Memberlist } from '@hearsay/memberlist'
+import { vi } from 'vitest'
 import { VirtualCluster } from '../../../memberlist/test/shell/virtual-cluster.ts'
 import type { NativeStoreOptions } from '../../src/native-store.ts'
 import { NativeStore } from '../../src/native-store.ts'
@@ -56,6 +57,8 @@ export class StoreCluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const { store } of this.members) await store[Symbol.asyncDispose]()
+    // Messages that are under way still have a timer.
+    await vi.advanceTimersByTimeAsync(WAY_MS)
     await this.virtual[Symbol.asyncDispose]()
   }
 }

@@ -1,0 +1,53 @@
+// Decoders for what the first release stored and sent. Nothing is written in this format any more.
+import { ByteReader } from '@hearsay/memberlist/wire'
+import { kvLimits } from '../limits.ts'
+import type { OriginHistory } from '../replica/history.ts'
+import type { Write } from '../replica/write.ts'
+import { list, record, text, uint } from './fields.ts'
+import { ranges } from './history.ts'
+import { DELETE, EXPIRES, OriginTable, originId, readWrite, VALUE } from './write.ts'
+
+/** The names of the meta records that only format 1 has. */
+export const FORMAT_1_META = ['self', 'vector'] as const
+
+const MESSAGE_START = [0xf5, 0x68, 0x6b, 0x76, 1]
+const MAX_RANGES = 4_096
+
+/** A record of format 1 has today's fields, but other flags. */
+const currentFlags = new Map([
+  [0, VALUE],
+  [1, DELETE],
+  [4, EXPIRES | VALUE],
+  [6, EXPIRES],
+])
+
+/**
+ * Both formats begin with the same version byte. They cannot be confused, though: a delete is the
+ * same in both, and any other flags promise fields that the other format's record does not have.
+ */
+export function decodeFormat1Record(bytes: Uint8Array): Write | undefined {
+  const reader = new ByteReader(bytes)
+  const flags = reader.byte() === 1 ? currentFlags.get(reader.byte()) : undefined
+  if (flags === undefined) return undefined
+  const write = readWrite(reader, new OriginTable(), flags)
+  return reader.left > 0 ? undefined : write
+}
+
+/** The version vector says which writes the replica has received, as the history does today. */
+export function decodeFormat1Vector(bytes: Uint8Array): OriginHistory[] | undefined {
+  const name = text(kvLimits.nameBytes)
+  const vector = list(record({ originId, name, purged: uint(), numbers: ranges(MAX_RANGES) }))
+  const reader = new ByteReader(bytes)
+  if (reader.byte() !== 1) return undefined
+  const origins = vector.read(reader)
+  return reader.failed ? undefined : origins
+}
+
+/** Returns the name of the member that sent this gossip message, if a store of format 1 did. */
+export function format1Sender(bytes: Uint8Array): string | undefined {
+  if (!MESSAGE_START.every((byte, index) => bytes[index] === byte)) return undefined
+  // One byte with the type of the message comes before the name.
+  const reader = new ByteReader(bytes, MESSAGE_START.length + 1)
+  const sender = reader.text(kvLimits.nameBytes)
+  return reader.failed ? undefined : sender
+}
