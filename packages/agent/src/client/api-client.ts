@@ -1,4 +1,4 @@
-import { once } from 'node:events'
+import { once, setMaxListeners } from 'node:events'
 import { type IncomingMessage, request as overHttp } from 'node:http'
 import { request as overHttps } from 'node:https'
 import { Readable } from 'node:stream'
@@ -26,6 +26,8 @@ export interface Call {
   readonly onSent?: (bytes: number) => void
   /** How long the agent itself may take for this call. It is added to `--timeout`. */
   readonly takesMs?: number
+  /** Reuses connections. A command with many calls would otherwise run out of ports. */
+  readonly keepAlive?: boolean
 }
 
 const partBytes = 65_536
@@ -37,6 +39,8 @@ export class ApiClient {
   constructor(options: ApiClientOptions, signal: AbortSignal) {
     this.options = options
     this.signal = signal
+    // Each call that is under way listens to it.
+    setMaxListeners(0, signal)
   }
 
   /**
@@ -74,7 +78,7 @@ export class ApiClient {
       method,
       headers,
       signal: this.signal,
-      agent: false,
+      agent: call.keepAlive === true ? undefined : false,
     })
     // Counted from the last bytes of the body.
     const timeoutMs = timeout + takesMs
@@ -95,6 +99,12 @@ export class ApiClient {
   }
 
   read(incoming: IncomingMessage): Promise<Buffer> {
+    const { timeout } = this.options
+    if (!incoming.complete) {
+      incoming.setTimeout(timeout, () =>
+        incoming.destroy(new Error(`its answer stalled for ${timeout} ms`)),
+      )
+    }
     return buffer(incoming).catch(this.unreachable)
   }
 

@@ -34,6 +34,8 @@ const all: Readonly<Record<string, readonly [summary: string, file: File]>> = {
   'kv del': ['delete a key', kv],
   'kv list': ['list keys, without their values', kv],
   'kv watch': ['print changes of one key, some keys, or all', kv],
+  'kv export': ['save all keys to a file', kv],
+  'kv import': ['write the keys of an exported file', kv],
   events: ['print what happens in the cluster, as it happens', () => import('./events.ts')],
   ping: ['ping a member from an agent, and print the round trip', messages],
   join: ['make an agent join other members', membership],
@@ -79,7 +81,7 @@ interface Group {
 
 export const groups: Readonly<Record<string, Group>> = {
   kv: {
-    summary: 'read and write the keys that all agents share: get, put, del, list, watch',
+    summary: 'the keys that all agents share: get, put, del, list, watch, export, import',
     examples: [
       ['hearsay kv put greeting hello', 'write a key on the agent at 127.0.0.1:4001'],
       ['hearsay kv get greeting --http 127.0.0.1:4002', 'read it on another one'],

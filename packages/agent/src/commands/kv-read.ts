@@ -88,7 +88,7 @@ function cells({ key, bytes, version, origin, modifiedAt, expiresAt }: KvEntryJs
 
 const pageSchema = kvListSchema.loose().extend({ entries: kvEntrySchema.loose().array() })
 
-async function* pages(
+export async function* pages(
   client: ApiClient,
   { prefix, limit = Number.POSITIVE_INFINITY, after: first }: Values<typeof listFlags>,
 ): AsyncGenerator<readonly KvEntryJson[]> {

@@ -71,10 +71,11 @@ export function kvRoutes(agent: Agent): Route[] {
       problems: { 413: `The value is over ${kvLimits.valueBytes} bytes`, ...writeProblems },
       handle: async (input) => {
         const key = keyOf(input)
-        const { ttl: ttlMs } = input.query
+        const { ttl: ttlMs, expires } = input.query
         const options = {
           ...writeOptions(agent, key, input),
           ...(ttlMs !== undefined && { ttlMs }),
+          ...(expires !== undefined && { expiresAt: Date.parse(expires) }),
         }
         const writing = store.put(key, input.bytes, options)
         // The store has its own copy by now.

@@ -52,7 +52,7 @@ describe.each(installed)('In %s', (shell) => {
 
   test('commands of a group are completed', () => {
     const found = complete(shell, ['hearsay', 'kv', ''])
-    expect(found.sort()).toEqual(['del', 'get', 'list', 'put', 'watch'])
+    expect(found.sort()).toEqual(['del', 'export', 'get', 'import', 'list', 'put', 'watch'])
   })
 
   test('flags are completed, before operands and after them', () => {

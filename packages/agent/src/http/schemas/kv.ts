@@ -103,6 +103,9 @@ export const kvPutQuery = z.strictObject({
   ttl: flagText(readDuration(1, kvLimits.ttlMs)).describe(
     'Forget the key after this time, such as 30s or 24h',
   ),
+  expires: instant
+    .optional()
+    .describe('Instead of `ttl`: forget the key at this time; ISO 8601, UTC'),
   ...writeQuery,
 })
 

@@ -1,0 +1,127 @@
+import { createReadStream, createWriteStream, statSync } from 'node:fs'
+import { realpath, rename, rm } from 'node:fs/promises'
+import { addAbortSignal } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import { decodeExport, type ExportEntry, encodeExport } from '../backup/export-format.ts'
+import { readEntries, writeEntries } from '../backup/transfer.ts'
+import { byteSizeText } from '../configuration/byte-size.ts'
+import { single } from '../configuration/flag.ts'
+import { CommandFailure, exitCodes, usageFailure } from '../failure.ts'
+import { printable } from '../output/printable.ts'
+import { withProgress } from '../output/progress.ts'
+import type { Sink } from '../output/streams.ts'
+import { clientCommand } from './command.ts'
+
+interface Totals {
+  keys: number
+  bytes: number
+}
+
+export const kvExport = clientCommand({
+  description:
+    'Saves every key with its value and expiry time, also from agents of earlier releases. Writes that happen during the export may be missing from it. A file is replaced only when the export is complete.',
+  operands: [{ form: '[file]', meaning: 'the file to write; - or none: stdout' }],
+  flags: { prefix: single('TEXT', 'only keys that begin with it', (text) => text) },
+  examples: [
+    ['hearsay kv export keys.ndjson', 'all keys of the agent at 127.0.0.1:4001'],
+    ['hearsay kv export config.ndjson --prefix config/', 'some of them'],
+  ],
+  run: async ({ client, operands: [file = '-'], output, surroundings, values }) => {
+    const totals = { keys: 0, bytes: 0 }
+    await withProgress(surroundings, 'Exporting', (progress) => {
+      async function* entries(): AsyncGenerator<ExportEntry> {
+        for await (const entry of readEntries(client, values.prefix)) {
+          add(totals, entry)
+          progress.update(`Exported ${totalsText(totals)}`)
+          yield entry
+        }
+      }
+      const lines = encodeExport(entries())
+      return file === '-' ? writeTo(surroundings.stdout, lines) : replaceFile(file, lines)
+    }).catch((error: unknown) => {
+      throw explained(error, file, 'The export is not complete.')
+    })
+    const summary = `Exported ${totalsText(totals)}.`
+    if (file === '-') output.narrate(summary)
+    else output.answer(totals, [summary])
+  },
+})
+
+export const kvImport = clientCommand({
+  description:
+    'Overwrites the keys that are in the file, and leaves all others alone. Keys that have expired since the export are skipped. A file is checked before the first write; a pipe is checked as it is read.',
+  operands: [{ form: '[file]', meaning: 'what `kv export` wrote; - or none: stdin' }],
+  examples: [
+    ['hearsay kv import keys.ndjson', 'into the agent at 127.0.0.1:4001, and so everywhere'],
+    ['hearsay kv export | hearsay kv import --http 127.0.0.1:4002', 'from one cluster to another'],
+  ],
+  run: async ({ client, operands: [file = '-'], output, surroundings }) => {
+    const { stdin, interrupted } = surroundings
+    if (file === '-' && stdin.isTTY === true) {
+      throw usageFailure('There is nothing to import. Give a file that `hearsay kv export` wrote.')
+    }
+    const read = (): AsyncGenerator<ExportEntry> =>
+      decodeExport(addAbortSignal(interrupted, file === '-' ? stdin : createReadStream(file)))
+    const totals = { keys: 0, bytes: 0, expired: 0 }
+    await withProgress(surroundings, 'Checking the file', async (progress) => {
+      const all = { keys: 0, bytes: 0 }
+      if (file !== '-' && statSync(file).isFile()) for await (const entry of read()) add(all, entry)
+      const ofAll = all.keys > 0 ? ` of ${totalsText(all)}` : ''
+      await writeEntries(client, read(), (entry, isWritten) => {
+        if (isWritten) add(totals, entry)
+        else totals.expired++
+        progress.update(`Imported ${totalsText(totals)}${ofAll}`)
+      })
+    }).catch((error: unknown) => {
+      const outcome =
+        totals.keys === 0
+          ? 'Nothing was imported.'
+          : `The import stopped after ${totalsText(totals)}.`
+      throw explained(error, file, outcome)
+    })
+    const skipped = totals.expired > 0 ? `, and skipped ${totals.expired} that had expired` : ''
+    output.answer(totals, [`Imported ${totalsText(totals)}${skipped}.`])
+  },
+})
+
+function add(totals: Totals, { value }: ExportEntry): void {
+  totals.keys++
+  totals.bytes += value.length
+}
+
+function totalsText({ keys, bytes }: Totals): string {
+  return `${keys} ${keys === 1 ? 'key' : 'keys'} (${byteSizeText(bytes)})`
+}
+
+async function writeTo(sink: Sink, lines: AsyncIterable<string>): Promise<void> {
+  for await (const line of lines) {
+    await new Promise<void>((resolve, reject) => {
+      sink.write(line, (error) => (error ? reject(error) : resolve()))
+    })
+  }
+}
+
+/** A failed export must not destroy the previous one, so the file gets its name at the end. */
+async function replaceFile(file: string, lines: AsyncIterable<string>): Promise<void> {
+  const existing = statSync(file, { throwIfNoEntry: false })
+  // A pipe or a device is written to, not replaced.
+  if (existing?.isFile() === false) return pipeline(lines, createWriteStream(file))
+  const path = existing === undefined ? file : await realpath(file)
+  const partial = `${path}.${process.pid}.partial`
+  try {
+    await pipeline(lines, createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true }))
+    await rename(partial, path)
+  } finally {
+    await rm(partial, { force: true })
+  }
+}
+
+/** Adds to a failure how far the command got. */
+function explained(error: unknown, file: string, outcome: string): unknown {
+  if (error instanceof CommandFailure) {
+    return new CommandFailure(error.exitCode, error.code, `${error.message} ${outcome}`, error.hint)
+  }
+  if (!(error instanceof Error && 'syscall' in error)) return error
+  const text = `${file === '-' ? 'The pipe' : file} cannot be used: ${error.message}. ${outcome}`
+  return new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', printable(text))
+}

@@ -1,0 +1,104 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { Readable } from 'node:stream'
+import { openGoExampleStore, openNativeStore } from '@hearsay/kv'
+import { expect, onTestFinished, test } from 'vitest'
+import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
+import { decodeExport, encodeExport } from '../../src/backup/export-format.ts'
+import { listening } from './listening.ts'
+
+async function agentWith(keys = [], open = openNativeStore) {
+  const store = await open()
+  onTestFinished(() => store[Symbol.asyncDispose]())
+  await Promise.all(keys.map((key) => store.put(key, Buffer.from(`of ${key}`))))
+  return { ...(await listening({ store })), file: join(temporaryDirectory(), 'keys') }
+}
+
+const contents = ({ store }) =>
+  store
+    .list()
+    .entries.map(({ key, expiresAt }) => [
+      key,
+      Buffer.from(store.get(key).value).toString('hex'),
+      expiresAt,
+    ])
+
+async function exportOf(...entries) {
+  const full = entries.map((entry) => ({ value: Buffer.from('value'), ...entry }))
+  return (await Readable.from(encodeExport(full)).toArray()).join('')
+}
+
+test('Export and import keep every key, byte and expiry time', async () => {
+  const keys = [
+    '.env',
+    '.',
+    '..',
+    'a/../b',
+    '/',
+    '中'.repeat(170),
+    'x'.repeat(512),
+    'a\n\0?#%2e+ ',
+    '\ufeff😀',
+  ]
+  const [from, to] = [await agentWith(keys), await agentWith(['.env'])]
+  await from.store.put('empty', Buffer.alloc(0))
+  await from.store.put('large', Buffer.alloc(300_000, 0xfe), { ttlMs: 3_600_000 })
+  await from.store.put('.', Buffer.from([0, 255]), { ttlMs: 3_600_000 })
+  expect(JSON.parse((await from.ask(['kv', 'export', from.file])).stdout).keys).toBe(11)
+  expect((await to.ask(['kv', 'import', from.file])).failure).toBeUndefined()
+  expect(contents(to)).toEqual(contents(from))
+})
+
+test('Export and import work through a pipe, and with the empty key of the Go example', async () => {
+  const from = await agentWith(['', 'a'], openGoExampleStore)
+  const to = await agentWith([], openGoExampleStore)
+  await to.ask(['kv', 'import'], (await from.ask(['kv', 'export'])).bytes)
+  expect(contents(to)).toEqual(contents(from))
+})
+
+test('An export that is cut off at any byte is reported as truncated', async () => {
+  const bytes = Buffer.from(await exportOf({ key: 'a' }, { key: 'b' }))
+  for (let length = 0; length < bytes.length - 1; length++) {
+    const read = Readable.from(decodeExport([bytes.subarray(0, length)])).toArray()
+    await expect(read).rejects.toThrow('truncated')
+  }
+})
+
+test.each([
+  ['is truncated after 40 keys', (text) => text.replace('{"keys":40}', '')],
+  ['is damaged after 39 keys', (text) => text.replace('"k39"', '"k93"')],
+  ['has 39 keys, but 40 were exported', (text) => text.replace(/.*"k39".*\n/, '')],
+  ['goes on after the end of the export', (text) => text + text],
+  ['was written by a later version of hearsay', (text) => text.replace(':1}', ':2}')],
+])('Import writes nothing of a file that %s', async (what, spoil) => {
+  const { ask, file, store } = await agentWith()
+  writeFileSync(
+    file,
+    spoil(await exportOf(...Array.from({ length: 40 }, (_, n) => ({ key: `k${n}` })))),
+  )
+  const { exitCode, failure } = await ask(['kv', 'import', file])
+  expect([exitCode, failure.message]).toEqual([1, `The file ${what}. Nothing was imported.`])
+  expect(store.stats().keys).toBe(0)
+})
+
+test('Import reads what PowerShell saved, and an expired key overwrites nothing', async () => {
+  const { ask, file, store } = await agentWith(['old'])
+  const text = await exportOf({ key: '中' }, { key: 'old', expiresAt: '2020-01-01T00:00:00.000Z' })
+  writeFileSync(file, `\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')
+  expect(JSON.parse((await ask(['kv', 'import', file])).stdout)).toEqual({
+    keys: 1,
+    bytes: 5,
+    expired: 1,
+  })
+  expect(store.list().entries.map(({ key }) => key)).toEqual(['old', '中'])
+})
+
+test('A failed export leaves the previous file as it was', async () => {
+  const { ask, file, store } = await agentWith(['a'])
+  writeFileSync(file, 'previous')
+  store.get = () => {
+    throw new Error('broken')
+  }
+  expect((await ask(['kv', 'export', file])).failure.message).toContain('not complete')
+  expect([readdirSync(dirname(file)), readFileSync(file, 'utf8')]).toEqual([['keys'], 'previous'])
+})
