@@ -2,10 +2,17 @@ import type { KeyValueStore } from '@hearsay/kv'
 import type { MemberlistEvent } from '@hearsay/memberlist'
 import type { ReadinessReason } from '../http/schemas.ts'
 import type { AgentMemberlist } from './memberlist-port.ts'
+import { isSerf } from './serf.ts'
 
 export const dataGone =
   'The data directory was deleted, so this member loses its keys and values when it ends. ' +
   'Restart it while other members are here: they give it everything again.'
+
+/**
+ * An agent of the first release looks like a Go program until it sends a message of its map. It
+ * greets a new member three times in 1.5 s, and one whose restart it has missed only every 5 s.
+ */
+const greetingMs = { newName: 1_500, knownName: 6_000 }
 
 const texts = {
   leaving: () => 'This member is leaving its cluster. Start it again if it is to come back.',
@@ -14,12 +21,16 @@ const texts = {
     'Another process has the name of this member and answers to it, so the others know only that one. ' +
     'Give each a name of its own, or stop one of them.',
   'cut-off': () =>
-    'No other member answers, so this one is probably cut off from them. ' +
+    'No other member answers, so this one is probably cut off from them, or they all hang. ' +
     'Check its network. If the others are gone for good, dismiss them with `hearsay forget`.',
   store: () =>
     'The key/value store takes no writes, because the disk of the data directory refuses them. ' +
     "Make room on it or repair it: the agent's log says why. Writes then go on by themselves.",
   'data-gone': () => dataGone,
+  'store-version': (count: number) =>
+    `The first release of hearsay runs on ${count} of the other members, and this one cannot read their keys. ` +
+    'Copy the keys with `hearsay kv export` from an old agent and `hearsay kv import` into this one, ' +
+    'then upgrade all the others. With data directories, stop all agents and start the new version.',
   'store-behind': (count: number) =>
     `The key/value store does not have all yet that ${count} other members have. ` +
     'Wait; if it lasts, check that this member reaches them by TCP, also at their gossip port + 1000.',
@@ -45,6 +56,8 @@ export class Readiness {
   private readonly failed = new Set<string>()
   /** With those that were there when it joined; from then on the store only ever lags a little. */
   private hasCaughtUp = false
+  /** When the first other member appeared during a join of this one. */
+  private joinedAt: number | undefined
 
   constructor(list: AgentMemberlist, store: KeyValueStore) {
     this.list = list
@@ -68,7 +81,10 @@ export class Readiness {
     const add = (code: keyof typeof texts, count = 0) =>
       reasons.push({ code, text: texts[code](count) })
     if (this.isLeaving) add('leaving')
-    if (this.isJoining && this.isAlone && !this.hasCaughtUp) add('joining')
+    const unreadable = this.store.unreadableMembers?.length ?? 0
+    if (unreadable > 0) add('store-version', unreadable)
+    else if (this.awaitsGreetings || (this.isJoining && this.isAlone && !this.hasCaughtUp))
+      add('joining')
     if (this.list.nameTakenBy !== undefined) add('name-conflict')
     if (this.isCutOff) add('cut-off')
     if (this.store.refusal !== undefined) add('store')
@@ -76,6 +92,17 @@ export class Readiness {
     const behind = this.membersAhead
     if (behind > 0) add('store-behind', behind)
     return reasons
+  }
+
+  private get awaitsGreetings(): boolean {
+    if (this.joinedAt === undefined || this.store.unreadableMembers === undefined) return false
+    const waitedMs = performance.now() - this.joinedAt
+    if (waitedMs >= greetingMs.knownName) return false
+    // A member refutes what the others remember of an earlier process with its name.
+    if (waitedMs >= greetingMs.newName && this.list.stats().protocol.refutations === 0) return false
+    return this.list.members.some(
+      (member) => !member.local && member.speaks === undefined && !isSerf(member),
+    )
   }
 
   private get isAlone(): boolean {
@@ -96,6 +123,8 @@ export class Readiness {
   }
 
   private happened(event: MemberlistEvent): void {
+    if (event.type === 'join' && !event.member.local && (this.isJoining || this.isSeeking))
+      this.joinedAt ??= performance.now()
     switch (event.type) {
       case 'fail':
         this.failed.add(event.member.name)

@@ -38,9 +38,10 @@ export async function withAgent(
   try {
     const data = dataDir === undefined ? undefined : new DataDirectory(dataDir)
     closes.push(() => data?.release())
-    const keys = openKeys(configuration, data?.keyringPath, log)
+    // The store comes first: if it refuses a newer format, the keyring must stay as it is.
     const store = await openStore(configuration, data)
     closes.push(() => store[Symbol.asyncDispose]())
+    const keys = openKeys(configuration, data?.keyringPath, log)
     interrupted.throwIfAborted()
     const list = await openGossip(configuration, keys.keyring, store)
     closes.push(() => list.shutdown())

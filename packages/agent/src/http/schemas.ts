@@ -179,7 +179,16 @@ export const healthSchema = object('Health', { status: text })
 
 const reasonSchema = z.strictObject({
   code: z
-    .enum(['leaving', 'joining', 'name-conflict', 'cut-off', 'store', 'store-behind', 'data-gone'])
+    .enum([
+      'leaving',
+      'joining',
+      'name-conflict',
+      'cut-off',
+      'store',
+      'store-behind',
+      'store-version',
+      'data-gone',
+    ])
     .describe('For programs'),
   text: text.describe('What is wrong, and what to do'),
 })

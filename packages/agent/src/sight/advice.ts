@@ -160,6 +160,14 @@ export const steps = {
       commandFor('restart', figure),
     ),
   ],
+  storeVersion: (): Step[] => [
+    step(
+      'Stop writing, and save the keys of an old agent.',
+      'hearsay kv export keys.ndjson --http OLD_AGENT',
+    ),
+    step('Load them into a new agent.', 'hearsay kv import keys.ndjson --http NEW_AGENT'),
+    step('Upgrade all remaining agents. The new ones are ready when the last old one is gone.'),
+  ],
   storeFull: (): Step[] => [
     step('See which keys take the room.', 'hearsay kv list'),
     step('Delete some, or start all agents with a higher --kv-max-bytes.'),

@@ -63,6 +63,8 @@ export const saidSchema = z.object({
       path: z.string().max(1_024).optional(),
     })
     .optional(),
+  /** Members whose map it cannot read. */
+  unreadable: z.array(name).max(64).optional(),
   /** Processes that use the name of a member. */
   namesakes: z
     .array(z.object({ name, at: z.string().max(256), sinceMs: age }))

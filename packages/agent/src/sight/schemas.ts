@@ -17,6 +17,7 @@ export const verdictCodes = [
   'stuck',
   'clock',
   'store',
+  'store-version',
   'data-gone',
 ] as const
 

@@ -15,6 +15,7 @@ export function selfReports(picture: Picture): VerdictJson[] {
     ...stuck(picture),
     ...clocks(picture),
     ...stores(picture),
+    ...unreadableStores(picture),
     ...deleted(picture),
   ]
 }
@@ -184,6 +185,20 @@ function stores(picture: Picture): VerdictJson[] {
             : steps.store(store.path, figureOf(picture, name)),
         }),
   )
+}
+
+function unreadableStores(picture: Picture): VerdictJson[] {
+  const reports = [...picture.said.values()].map(({ unreadable = [] }) => unreadable)
+  const members = [...new Set(reports.flat())].sort()
+  if (members.length === 0) return []
+  const about = {
+    code: 'store-version' as const,
+    text: `The keys of ${namesText(members)} cannot be read by newer members.`,
+    why: 'The first release of hearsay replicates by another protocol. Without data directories, its keys are lost when its last agent stops.',
+    members,
+    steps: steps.storeVersion(),
+  }
+  return [verdict(picture, about, { agree: reports.filter((names) => names.length > 0).length })]
 }
 
 function deleted(picture: Picture): VerdictJson[] {

@@ -26,6 +26,8 @@ const greetMs = 1_500
 const freshMs = 1_000
 /** So often it looks whether this member is the one that is cut off, while there is a sign of it. */
 const watchMs = 1_000
+/** If no member answers this many checks in a row, they all hang, or this member is cut off. */
+const maxSilentChecks = 5
 /** Members that are asked whether they are there: one is enough. */
 const maxAskedAtOnce = 8
 /** For metrics, each agent asks ten others a second on average, however many there are. */
@@ -70,6 +72,7 @@ export class Sight implements Disposable {
   private readonly told = new Map<string, Pick<Said, 'http' | 'runs'>>()
   private readonly watch: NodeJS.Timeout
   private isCutOff = false
+  private silentChecks = 0
   private latest: Latest | undefined
 
   constructor(parts: SightParts) {
@@ -98,7 +101,7 @@ export class Sight implements Disposable {
       if (event.type === 'join') void this.meet(event.member.name)
     })
     this.watch = setInterval(() => {
-      if (this.isCutOff || parts.lost.hearsNobody) void this.check()
+      if (this.isCutOff || this.silentChecks > 0 || parts.lost.hearsNobody) void this.check()
     }, watchMs)
     this.watch.unref()
   }
@@ -134,7 +137,13 @@ export class Sight implements Disposable {
 
   /** Somebody did not answer a probe, and nobody has since: is it one of them, or this one? */
   private async check(): Promise<void> {
-    if (this.isCutOff || !(await this.isAnybodyThere())) await this.view()
+    const isAnswered = await this.isAnybodyThere()
+    // The loss of an only peer leaves a member ready, so a silence can begin only with two peers.
+    const hasPeers = this.parts.peers.names.length > (this.silentChecks > 0 ? 0 : 1)
+    const isSilent = !isAnswered && hasPeers && this.parts.lost.hearsNobody
+    this.silentChecks = isSilent ? this.silentChecks + 1 : 0
+    this.reportCutOff()
+    if (this.isCutOff || !isAnswered) await this.view()
   }
 
   private async isAnybodyThere(): Promise<boolean> {
@@ -153,7 +162,11 @@ export class Sight implements Disposable {
   private noteCutOff(verdicts: ViewJson['verdicts']): void {
     const self = this.parts.list.local.name
     this.isCutOff = verdicts.some(({ code, members }) => code === 'cut-off' && members[0] === self)
-    this.parts.onCutOff?.(this.isCutOff)
+    this.reportCutOff()
+  }
+
+  private reportCutOff(): void {
+    this.parts.onCutOff?.(this.isCutOff || this.silentChecks >= maxSilentChecks)
   }
 
   /** What this agent answers when another one asks what it sees. */
@@ -210,6 +223,7 @@ export class Sight implements Disposable {
           path: this.parts.dataDir,
         },
       }),
+      unreadable: store.unreadableMembers?.slice(0, 64),
       overloadMs: this.lateness.overloadMs,
       ...(this.parts.isDataGone() && { isDataGone: true }),
       namesakes: this.namesakes.told(),

@@ -1,5 +1,5 @@
-import { KvError } from '@hearsay/kv'
-import { describe, expect, test } from 'vitest'
+import { KvError, openNativeStore } from '@hearsay/kv'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Readiness } from '../../src/agent/readiness.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
@@ -134,4 +134,50 @@ describe('A store', () => {
     store.counters = { peersAhead: 1, full: true }
     expect(codes()).toEqual([])
   })
+})
+
+describe('Beside a member that announces no map', () => {
+  async function joined(refutations = 0) {
+    vi.useFakeTimers({ toFake: ['performance'] })
+    onTestFinished(() => void vi.useRealTimers())
+    const other = memberOf('old')
+    const list = Object.assign(new FakeMemberlist([other]), {
+      announce: () => {},
+      off: () => {},
+      stats: () => ({ protocol: { refutations } }),
+    })
+    const store = await openNativeStore()
+    onTestFinished(() => store[Symbol.asyncDispose]())
+    await store.attach(list, { answer: () => {}, ask: async () => undefined })
+    const readiness = new Readiness(list, store)
+    readiness.isJoining = true
+    list.tell({ type: 'join', member: other })
+    readiness.isJoining = false
+    return { list, other, readiness, codes: () => readiness.reasons.map(({ code }) => code) }
+  }
+
+  test.each([
+    [0, 1_500],
+    [1, 6_000],
+  ])('with %i refutations, an agent waits %i ms for a greeting', async (refutations, waitMs) => {
+    const { list, codes } = await joined(refutations)
+    list.tell({ type: 'message', bytes: Buffer.from('from a Go program') })
+    vi.advanceTimersByTime(waitMs - 1)
+    expect(codes()).toEqual(['joining'])
+    vi.advanceTimersByTime(1)
+    expect(codes()).toEqual([])
+  })
+
+  test.each([{ state: 'left' }, { speaks: { map: true } }])(
+    'a greeting of the first release keeps an agent unready until %j',
+    async (change) => {
+      const { list, other, codes, readiness } = await joined()
+      list.tell({ type: 'message', bytes: Buffer.from('\xf5hkv\x01\x00\x03old', 'latin1') })
+      vi.advanceTimersByTime(600_000)
+      expect(codes()).toEqual(['store-version'])
+      expect(readiness.reasons[0].text).toContain('hearsay kv export')
+      Object.assign(other, change)
+      expect(codes()).toEqual([])
+    },
+  )
 })

@@ -161,3 +161,33 @@ describe('What became of whom', () => {
     ])
   })
 })
+
+test('Members whose map cannot be read get a verdict', async () => {
+  const { sight } = sightOf([agentAt('b'), memberOf('old')], { b: said({ unreadable: ['old'] }) })
+  expect((await sight.view()).verdicts).toMatchObject([{ code: 'store-version', members: ['old'] }])
+})
+
+test.each([
+  [['b', 'c'], true],
+  [['b'], false],
+])('When its peers %j all hang, an agent is cut off after 5 s: %s', async (names, expected) => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const answers = {}
+  const found = []
+  const { lost, sight } = sightOf(
+    names.map((name) => agentAt(name)),
+    answers,
+    (is) => found.push(is),
+  )
+  // The ports of a process that hangs are open, so no verdict blames the network.
+  vi.spyOn(sight, 'view').mockResolvedValue({ verdicts: [] })
+  vi.spyOn(lost, 'hearsNobody', 'get').mockReturnValue(true)
+  await vi.advanceTimersByTimeAsync(4_000)
+  expect(found).not.toContain(true)
+  await vi.advanceTimersByTimeAsync(1_000)
+  expect(found.at(-1)).toBe(expected)
+  answers.b = said()
+  await vi.advanceTimersByTimeAsync(1_000)
+  expect(found.at(-1)).toBe(false)
+})

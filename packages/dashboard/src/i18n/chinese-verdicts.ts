@@ -38,11 +38,19 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
     '有存活时间的键可能过早或过晚失效，两次写入中也可能由错误的一次胜出。',
   ],
   'data-gone': ['{names} 的数据目录已被删除。', '它仍在运行，但结束时会丢失全部键值。'],
+  'store-version': [
+    '{names} 运行的是第一个发行版，新版成员无法读取其键值。',
+    '新旧成员之间不会同步写入。没有数据目录时，键值会随最后一个旧成员一起丢失。',
+  ],
   store: ['{names} 的键值存储拒绝写入。', '磁盘拒绝写入，或存储已满。'],
 }
 
 /** The next steps, by the agent's English sentence. */
 export const chineseSteps: Readonly<Record<string, string>> = {
+  'Stop writing, and save the keys of an old agent.': '停止写入，并从旧节点导出键值。',
+  'Load them into a new agent.': '将键值导入新节点。',
+  'Upgrade all remaining agents. The new ones are ready when the last old one is gone.':
+    '升级其余所有节点。最后一个旧节点退出后，新节点即就绪。',
   'Find out why it ended: read the last lines of its log.': '看日志的最后几行，找出它结束的原因。',
   'Start it again.': '重新启动它。',
   'Gone for good? Dismiss it.': '不再回来？将它移除。',
