@@ -1,0 +1,101 @@
+import { createInterface } from 'node:readline'
+import { Readable } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type Event, nameOf } from './history.ts'
+import { Replica, untilNone } from './replica.ts'
+
+/** An agent, and a client that uses it while it is ready. */
+export class AgentReplica extends Replica {
+  private http = ''
+  private isStopping = false
+  private working = Promise.resolve()
+
+  constructor(id: string, history: Event[], checkout: string, join: string[], data?: string) {
+    super(id, history, `${checkout}/packages/agent/bin/hearsay.js`, [
+      ...['agent', '--name', nameOf(id), '--output', 'json'],
+      ...['--bind', '127.0.0.1:0', '--http', '127.0.0.1:0'],
+      ...join.flatMap((address) => ['--join', address]),
+      ...(data === undefined ? [] : ['--data-dir', `${data}/${nameOf(id)}`]),
+    ])
+  }
+
+  override async start() {
+    await super.start()
+    await untilNone(async () => {
+      const { ok, text } = await this.call('GET', '/readyz')
+      return ok ? [] : [`${this.id} is not ready: ${text}`]
+    })
+    await this.subscribe()
+    // The work that is then missing fails the deploy.
+    this.working = this.work().catch((error) => {
+      this.log += `The client failed: ${error}\n`
+    })
+  }
+
+  override async stop() {
+    this.isStopping = true
+    await this.working
+    await super.stop()
+  }
+
+  async contents() {
+    const map = {}
+    for (let after = ''; after !== undefined; ) {
+      const page = JSON.parse((await this.call('GET', `/v1/kv${after}`)).text)
+      await Promise.all(
+        page.entries.map(async ({ key }) => {
+          const { ok, text } = await this.call('GET', `/v1/kv/${key}`)
+          if (ok) map[key] = text
+        }),
+      )
+      after = page.next ? `?after=${page.next}` : undefined
+    }
+    return map
+  }
+
+  missingWork(recent: Event[], peers: string[]) {
+    return [...this.lacks(recent, 'deleted'), ...this.lacks(recent, 'heard', peers)]
+  }
+
+  protected read({ gossip, http }: { gossip: string; http?: string }) {
+    if (http === undefined) return
+    this.http = http
+    this.gossip = gossip
+  }
+
+  private async subscribe() {
+    const { body } = await fetch(`http://${this.http}/v1/topics/news`)
+    this.record({ type: 'subscribed' })
+    createInterface({ input: Readable.fromWeb(body) })
+      // The stream breaks when the agent ends.
+      .on('error', () => {})
+      .on('line', (line) => {
+        if (!line.startsWith('data: ')) return
+        const { event, from, data } = JSON.parse(line.slice('data: '.length))
+        this.record(event === 'gap' ? { type: 'gap', from } : { type: 'heard', ...data })
+      })
+  }
+
+  private async work() {
+    for (let number = 1; !this.isStopping; number++) {
+      const message = JSON.stringify({ from: this.id, number })
+      const { ok, text } = await this.call('POST', '/v1/topics/news', message)
+      if (!ok) throw new Error(text)
+      this.record({ type: 'published', number })
+      const key = `${this.id}/${number}`
+      const path = `/v1/kv/${key}?acks=1&timeout=2s`
+      if ((await this.call('PUT', path, key)).ok) this.record({ type: 'stored', key })
+      if (number % 3 === 0) {
+        this.record({ type: 'deleting', key })
+        if ((await this.call('DELETE', path)).ok) this.record({ type: 'deleted', key })
+      }
+      await sleep(100)
+    }
+  }
+
+  private async call(method: string, path: string, body?: string) {
+    const signal = AbortSignal.timeout(60_000)
+    const response = await fetch(`http://${this.http}${path}`, { method, body, signal })
+    return { ok: response.ok, text: await response.text() }
+  }
+}

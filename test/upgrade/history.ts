@@ -1,0 +1,76 @@
+// What the processes of a deploy reported, and the promises that must hold in it.
+
+/** A process is `name/generation`, since an agent keeps its member name when it restarts. */
+export type Event = { by: string } & Report
+export type Report =
+  | { type: 'started' | 'subscribed' | 'stopping' | 'stopped' }
+  | { type: 'claimed' | 'stored' | 'deleting' | 'deleted'; key: string }
+  | { type: 'published'; number: number }
+  | { type: 'heard'; from: string; number: number }
+  | { type: 'gap' | 'answered' | 'present'; from: string }
+  | { type: 'singleton'; sinceMs: number; untilMs: number }
+
+export const nameOf = (id: string) => id.split('/')[0]
+
+export function only<Type extends Event['type']>(history: Event[], type: Type) {
+  return history.filter((event): event is Event & { type: Type } => event.type === type)
+}
+
+export function doubledClaims(history: Event[]): string[] {
+  const winners = new Map<string, string>()
+  return only(history, 'claimed').flatMap(({ key, by }) => {
+    const first = winners.get(key)
+    winners.set(key, by)
+    return first === undefined ? [] : [`${first} and ${by} both claimed ${key}`]
+  })
+}
+
+/** All processes are on one machine, so their monotonic clocks can be compared. */
+export function doubledSingletons(history: Event[]): string[] {
+  const latest = new Map(only(history, 'singleton').map((run) => [run.by + run.sinceMs, run]))
+  const runs = [...latest.values()].sort((a, b) => a.sinceMs - b.sinceMs)
+  return runs.flatMap((run, index) =>
+    runs
+      .slice(index + 1)
+      .filter(({ sinceMs }) => sinceMs < run.untilMs)
+      .map(({ by }) => `${by} started the singleton while ${run.by} ran it`),
+  )
+}
+
+/** Compares a map with the confirmed writes. Every value is its own key. */
+export function wrongKeys(history: Event[], map: Record<string, string>): string[] {
+  const deleting = new Set(only(history, 'deleting').map(({ key }) => key))
+  const lost = only(history, 'stored').filter(({ key }) => !deleting.has(key) && map[key] !== key)
+  const back = only(history, 'deleted').filter(({ key }) => key in map)
+  return [...lost.map(({ key }) => `${key} is lost`), ...back.map(({ key }) => `${key} is back`)]
+}
+
+/** Each publisher counts from 1, and each subscriber must get every number or a gap. */
+export function silentHoles(history: Event[]): string[] {
+  const processes = only(history, 'started').map(({ by }) => by)
+  return processes.flatMap((to) => processes.flatMap((from) => holesBetween(history, from, to)))
+}
+
+function holesBetween(history: Event[], from: string, to: string): string[] {
+  const when = (by: string, type: Event['type']) => {
+    const index = history.findIndex((event) => event.by === by && event.type === type)
+    return index < 0 ? Number.POSITIVE_INFINITY : index
+  }
+  const holes: string[] = []
+  let last = 0
+  let maySkip = when(to, 'subscribed') > when(from, 'started')
+  for (const event of history.filter(({ by }) => by === to)) {
+    if (event.type === 'gap' && event.from === nameOf(from)) maySkip = true
+    if (event.type !== 'heard' || event.from !== from) continue
+    if (event.number <= last || (event.number > last + 1 && !maySkip)) {
+      holes.push(`${to} heard ${event.number} after ${last} from ${from}`)
+    }
+    last = event.number
+    maySkip = false
+  }
+  const published = only(history, 'published').findLast(({ by }) => by === from)?.number ?? 0
+  if (when(from, 'stopped') < when(to, 'stopping') && last < published && !maySkip) {
+    holes.push(`${to} heard only ${last} of ${published} from ${from}`)
+  }
+  return holes
+}

@@ -1,0 +1,26 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+/** The commit of the last release, whose members must work in one cluster with today's. */
+export const LAST_RELEASE = '2609ca0'
+
+/** Builds a commit of `repository` with its own dependencies, once, and returns the folder. */
+export function buildRelease(repository: string, commit: string): string {
+  const folder = join(repository, '.cache/releases', commit)
+  if (existsSync(join(folder, '.built'))) return folder
+  const archive = spawnSync('git', ['archive', commit], { cwd: repository, maxBuffer: 2 ** 30 })
+  if (archive.status !== 0) {
+    throw new Error(
+      `The release ${commit} is not in this checkout's history: run \`git fetch --unshallow\`.`,
+    )
+  }
+  rmSync(folder, { recursive: true, force: true })
+  mkdirSync(folder, { recursive: true })
+  execFileSync('tar', ['-x'], { cwd: folder, input: archive.stdout })
+  for (const script of ['scripts/setup.mjs', 'scripts/javascript.mjs']) {
+    execFileSync(process.execPath, [script], { cwd: folder, stdio: 'inherit' })
+  }
+  writeFileSync(join(folder, '.built'), '')
+  return folder
+}
