@@ -7,7 +7,7 @@
 import { browser } from './check/browser.mjs'
 import { builtPackages } from './check/built-packages.mjs'
 import { chaos } from './check/chaos.mjs'
-import { npmScript, tool } from './check/commands.mjs'
+import { npmScript, tool, typeScriptTool } from './check/commands.mjs'
 import { crash } from './check/crash.mjs'
 import { deployment } from './check/deploy.mjs'
 import { documents } from './check/documents.mjs'
@@ -32,6 +32,8 @@ const suites = [
   ['build', () => npmScript('build')],
   ['built packages', builtPackages],
   ['packages and a release, dry run', packages],
+  ['public surface', () => typeScriptTool('scripts/surface/main.ts')],
+  ['rolling deploy from the last release', () => typeScriptTool('test/upgrade/main.ts')],
   ['topics over real processes', () => tool('scripts/check/topics.mjs')],
   ['plugs over real processes', () => tool('scripts/check/plugs.mjs')],
   ['programs in documents', () => documents()],

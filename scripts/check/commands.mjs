@@ -35,6 +35,9 @@ export async function tool(...command) {
   return outcome(code === 0)
 }
 
+export const typeScriptTool = (...command) =>
+  tool('--import', './scripts/typescript.mjs', ...command)
+
 export async function npmScript(name) {
   const { code } = await run('npm', ['run', name])
   return outcome(code === 0)

@@ -1,0 +1,120 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import ts from 'typescript'
+
+/** How many properties, parameters and results deep a type is followed. */
+const DEPTH = 3
+
+interface Manifest {
+  readonly name: string
+  readonly exports?: Readonly<Record<string, { readonly default?: string }>>
+}
+
+/** What the public entry points of a checkout export, as the compiler sees it. */
+export class Exports {
+  private readonly checker: ts.TypeChecker
+  private readonly exported: { path: string; isValue: boolean; types: ts.Type[] }[]
+
+  constructor(checkout: string) {
+    const files = entryPoints(checkout)
+    const base = readFileSync(join(checkout, 'tsconfig.base.json'), 'utf8')
+    const { options } = ts.parseJsonConfigFileContent(JSON.parse(base), ts.sys, checkout)
+    const program = ts.createProgram([...files.values()], options)
+    this.checker = program.getTypeChecker()
+    this.exported = [...files].flatMap(([name, file]) => {
+      const source = program.getSourceFile(file)
+      const module = source && this.checker.getSymbolAtLocation(source)
+      if (module === undefined) throw new Error(`${file} exports nothing.`)
+      return this.checker
+        .getExportsOfModule(module)
+        .map((symbol) => ({ path: `${name} ${symbol.name}`, ...this.describe(symbol) }))
+    })
+  }
+
+  /** Every name, by every path that leads to it. */
+  all(): string[] {
+    return this.names(new Set())
+  }
+
+  /** The same, but the members of an exported type are listed under its own name only. */
+  withoutRepeats(): string[] {
+    return this.names(new Set(this.exported.flatMap(({ types }) => types)))
+  }
+
+  private names(skipped: ReadonlySet<ts.Type>): string[] {
+    const below = (type: ts.Type, path: string, depth: number): string[] => {
+      if (depth > 0 && skipped.has(this.checker.getNonNullableType(type))) return []
+      if (type.isStringLiteral()) return [`${path} = ${JSON.stringify(type.value)}`]
+      if (type.isUnion()) return type.types.flatMap((each) => below(each, path, depth))
+      if (depth === DEPTH) return []
+      return this.partsOf(type).flatMap(([step, part]) => [
+        ...(step.startsWith('.') ? [path + step] : []),
+        ...below(part, path + step, depth + 1),
+      ])
+    }
+    return this.exported.flatMap(({ path, isValue, types }) => [
+      path,
+      ...(isValue ? [`${path} (value)`] : []),
+      ...types.flatMap((type) => below(type, path, 0)),
+    ])
+  }
+
+  private describe(exported: ts.Symbol): { isValue: boolean; types: ts.Type[] } {
+    const { checker } = this
+    const symbol =
+      exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported
+    const isTypeOnly = exported.declarations?.some(ts.isTypeOnlyImportOrExportDeclaration)
+    const isValue = (symbol.flags & ts.SymbolFlags.Value) !== 0 && !isTypeOnly
+    const declared =
+      symbol.flags & ts.SymbolFlags.Type ? [checker.getDeclaredTypeOfSymbol(symbol)] : []
+    return { isValue, types: isValue ? [...declared, checker.getTypeOfSymbol(symbol)] : declared }
+  }
+
+  /** `.name` is a property, `[]` an element, `(0)` the first parameter and `()` the result. */
+  private partsOf(type: ts.Type): [step: string, type: ts.Type][] {
+    const { checker } = this
+    const element = checker.isArrayLikeType(type) ? type.getNumberIndexType() : undefined
+    if (element !== undefined) return [['[]', element]]
+    const parts: [string, ts.Type][] = []
+    for (const property of type.getProperties().filter(isPublic)) {
+      const part = checker.getTypeOfSymbol(property)
+      // The wording of a constant, such as a help text, is no promise.
+      const isText = part.isStringLiteral() && part.value.includes(' ')
+      parts.push([`.${property.name}`, isText ? checker.getStringType() : part])
+    }
+    for (const signature of type.getCallSignatures()) {
+      const result = signature.getReturnType()
+      parts.push(['()', checker.getAwaitedType(result) ?? result])
+      for (const [index, parameter] of signature.parameters.entries()) {
+        parts.push([`(${index})`, checker.getTypeOfSymbol(parameter)])
+      }
+    }
+    return parts
+  }
+}
+
+function isPublic({ name, declarations = [] }: ts.Symbol): boolean {
+  if (/^(#|__@|prototype$)/.test(name)) return false
+  return declarations.every(
+    (node) =>
+      !node.getSourceFile().fileName.includes('/node_modules/') &&
+      !(ts.getCombinedModifierFlags(node) & ts.ModifierFlags.NonPublicAccessibilityModifier) &&
+      !ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal'),
+  )
+}
+
+/** The source files by the names that import them. `/internal` and `/wire` are for our own packages. */
+function entryPoints(checkout: string): Map<string, string> {
+  const files = new Map<string, string>()
+  for (const folder of readdirSync(join(checkout, 'packages'))) {
+    const path = (file: string): string => join(checkout, 'packages', folder, file)
+    const { name, exports = {} } = JSON.parse(
+      readFileSync(path('package.json'), 'utf8'),
+    ) as Manifest
+    for (const [subpath, { default: built }] of Object.entries(exports)) {
+      if (built === undefined || ['./internal', './wire'].includes(subpath)) continue
+      files.set(name + subpath.slice(1), path(built.replace(/dist(.*)\.c?js$/, 'src$1.ts')))
+    }
+  }
+  return files
+}

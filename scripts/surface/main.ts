@@ -1,0 +1,47 @@
+// Compares the public surface with test/surface.txt, and fails if a name of that report is gone.
+//   npm run surface -- [--write] [--from BUILT_CHECKOUT]
+// --write adds the new names. It never takes one out, so regenerating cannot hide a removal.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import ts from 'typescript'
+import { agentSurface } from './agent.ts'
+import { Exports } from './exports.ts'
+import { fieldsOf, type Schema } from './schema.ts'
+
+const root = resolve(import.meta.dirname, '../..')
+const report = join(root, 'test/surface.txt')
+const { values } = parseArgs({ options: { write: { type: 'boolean' }, from: { type: 'string' } } })
+const checkout = resolve(values.from ?? root)
+
+/** The variables that the toolkit reads. A mention inside a longer text does not count. */
+function variables(): string[] {
+  return ts.sys.readDirectory(join(checkout, 'packages/toolkit/src')).flatMap((file) => {
+    const uses = readFileSync(file, 'utf8').matchAll(/'(HEARSAY_\w+)'|[{,]\s+(HEARSAY_\w+):/g)
+    return Array.from(uses, ([, quoted, destructured]) => `variable ${quoted ?? destructured}`)
+  })
+}
+
+const schema = readFileSync(join(checkout, 'packages/simulator/scenario.schema.json'), 'utf8')
+const others = [
+  ...(await agentSurface(checkout)),
+  ...variables(),
+  ...fieldsOf(JSON.parse(schema) as Schema, 'scenario'),
+]
+const exported = new Exports(checkout)
+const present = new Set([...others, ...exported.all()])
+const promised = new Set(readFileSync(report, 'utf8').match(/.+/g))
+const gone = [...promised].filter((name) => !present.has(name))
+const next = new Set([...promised, ...others, ...exported.withoutRepeats()])
+
+if (values.write) writeFileSync(report, `${[...next].sort().join('\n')}\n`)
+for (const name of gone) console.log(`gone: ${name}`)
+console.log(
+  `${promised.size} names in the report, ${gone.length} gone, ${next.size - promised.size} new.`,
+)
+if (gone.length > 0) {
+  console.error('Programs may use what is gone: bring it back, and mark it @deprecated.')
+  process.exitCode = 1
+} else if (next.size > promised.size && !values.write) {
+  console.log('`npm run surface -- --write` adds the new names. A release does that too.')
+}
