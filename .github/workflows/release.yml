@@ -17,6 +17,6 @@ jobs:
           node-version: 24
           registry-url: https://registry.npmjs.org
       - run: npm run packages -- --short
-      - run: for tarball in dist/*.tgz; do npm publish "$tarball"; done
+      - run: for tarball in ./dist/*.tgz; do npm publish "$tarball"; done
         env:
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
