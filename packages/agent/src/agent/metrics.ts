@@ -1,6 +1,7 @@
 import type { KeyValueStore, KvStats } from '@hearsay/kv'
 import { memberlistMetrics } from '@hearsay/memberlist'
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
+import { deprecatedMetrics } from '../deprecated.ts'
 import { printable } from '../output/printable.ts'
 import type { Lost } from '../sight/lost.ts'
 import type { VerdictJson } from '../sight/schemas.ts'
@@ -97,7 +98,7 @@ export class Metrics {
     for (const [name, [help, value]] of Object.entries(ofMember)) {
       this.add(name, help, [], () => [[{}, value(agent.stats())]])
     }
-    for (const [name, [help, value]] of Object.entries(ofStore)) {
+    for (const [name, [help, value]] of Object.entries({ ...ofStore, ...deprecatedMetrics })) {
       this.add(name, help, [], () => [[{}, value(store.stats())]])
     }
     this.addNamedByGo(() => agent.stats())

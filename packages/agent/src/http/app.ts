@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Agent } from '../agent/agent.ts'
+import { deprecatedRoutes } from '../deprecated.ts'
 import { viewRoutes } from '../live/routes.ts'
 import { clusterRoutes } from './cluster-routes.ts'
 import { exampleRoutes } from './example-routes.ts'
@@ -51,6 +52,7 @@ export class App {
       ...(hasStore ? storeRoutes : withoutStore(storeRoutes)),
       ...viewRoutes(agent),
       ...operatorRoutes(agent, report, hasToken),
+      ...deprecatedRoutes(agent.list),
     ]
     const document = openApiDocument(routes, hasToken)
     this.parts = parts

@@ -101,24 +101,24 @@ export class MemoryNetwork {
     this.groups.clear()
   }
 
-  /** @internal */
+  /** Whether no partition lies between the two. */
   reaches(from: Endpoint, to: Endpoint): boolean {
     const one = this.groups.get(endpointText(from.host, from.port))
     const other = this.groups.get(endpointText(to.host, to.port))
     return one === undefined || other === undefined || one === other
   }
 
-  /** @internal */
+  /** The transport that is bound to this address. */
   at(host: string, port: number): MemoryTransport | undefined {
     return this.transports.get(endpointText(host, port))
   }
 
-  /** @internal */
+  /** Frees a transport's address, as closing it does. */
   release({ local }: MemoryTransport): void {
     this.transports.delete(endpointText(local.host, local.port))
   }
 
-  /** @internal */
+  /** Runs a task on the network's schedule. */
   later(task: () => void, delayMs = 0): void {
     this.schedule(task, delayMs)
   }

@@ -1,0 +1,41 @@
+// Names of the first release, kept so that its scenarios still run.
+import type { Rules } from '@hearsay/memberlist/internal'
+
+/** The switches that `beyondGo` replaced. */
+export const deprecatedRules = [
+  'earlyNack',
+  'refuteAgain',
+  'accuseAgain',
+  'leastConfirmations',
+  'freshSuspicion',
+  'boundedIncarnations',
+  'checkedAcks',
+  'checkedVersions',
+  'earlyReclaim',
+  'catchUp',
+  'digests',
+  'reconnect',
+  'clockIncarnation',
+  'noticedPauses',
+] as const
+
+/** @deprecated Use `beyondGo`. These have an effect only when all of them are off. */
+type DeprecatedRules = { readonly [Name in (typeof deprecatedRules)[number]]?: boolean }
+
+export type ScenarioRules = Rules & DeprecatedRules
+
+let hasWarned = false
+
+/** Replaces deprecated switches by `beyondGo`, and warns once. */
+export function currentRules(rules: ScenarioRules): Rules {
+  const given = deprecatedRules.filter((name) => name in rules)
+  if (given.length === 0) return rules
+  const { suspicion, localHealthProbe, localHealthSuspicion, buddySystem } = rules
+  const beyondGo = rules.beyondGo !== false && deprecatedRules.some((name) => rules[name] !== false)
+  if (!hasWarned) {
+    hasWarned = true
+    const text = `beyondGo has replaced the rules ${given.join(', ')}, and is ${beyondGo} in this run.`
+    process.emitWarning(text, 'DeprecationWarning')
+  }
+  return { suspicion, localHealthProbe, localHealthSuspicion, buddySystem, beyondGo }
+}
