@@ -50,7 +50,7 @@ export class Arrivals {
       return false
     }
     // What came is a view of what the socket read.
-    arrival.parts.push(Uint8Array.from(data))
+    arrival.parts.push(Buffer.from(data))
     arrival.left = left
     arrival.untold += data.length
     arrival.lastPartAt = now

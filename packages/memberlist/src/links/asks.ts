@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer'
+import { LONGEST_TIMEOUT_MS } from '../limits.ts'
 import type { Ask, FrameOf } from './frame.ts'
 import type { Parcel } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
@@ -87,6 +88,18 @@ class UnderWay {
     return all.sort((one, other) => one.id - other.id)
   }
 
+  /** Returns those whose time is over, in order, and when the first of the others ends. */
+  expired(now: number): { readonly over: Asked[]; readonly next: number } {
+    const over: Asked[] = []
+    let next = Number.POSITIVE_INFINITY
+    for (const asked of this.places) {
+      if (asked === undefined) continue
+      if (asked.until > now) next = Math.min(next, asked.until)
+      else over.push(asked)
+    }
+    return { over: over.sort((one, other) => one.id - other.id), next }
+  }
+
   private grow(): void {
     const places = Array.from<Asked | undefined>({ length: 2 * this.places.length })
     for (const asked of this.all) places[asked.id % places.length] = asked
@@ -117,7 +130,7 @@ export class Asks {
 
   /** Whether something for that peer waits for a link. */
   isWaiting(peer: Peer): boolean {
-    return this.asked.get(peer)?.all.some(({ link }) => link === undefined) === true
+    return peer.link === undefined && (this.asked.get(peer)?.size ?? 0) > 0
   }
 
   /** Returns what gives it up. Undefined: too many are under way. */
@@ -130,7 +143,7 @@ export class Asks {
     const { questions, questionsBytes } = this.limits
     const bytes = toPeer.bytes + question.data.length
     if (toPeer.size >= questions || bytes > questionsBytes) return undefined
-    const until = now + question.timeoutMs
+    const until = now + timeoutOf(question)
     const asked = toPeer.add(question, until)
     if (peer.link !== undefined) write(now, peer.link, asked)
     return (then) => toPeer.end(asked.id) !== undefined && takeBack(then, asked)
@@ -150,9 +163,10 @@ export class Asks {
       if (isGone) toPeer.endsAt = Number.POSITIVE_INFINITY
       next = Math.min(next, toPeer.endsAt)
       if (toPeer.size === 0) continue
-      for (const asked of toPeer.all) {
-        if (asked.until > now && !isGone) next = Math.min(next, asked.until)
-        else if (toPeer.end(asked.id) !== undefined) {
+      const expired = toPeer.expired(isGone ? Number.POSITIVE_INFINITY : now)
+      next = Math.min(next, expired.next)
+      for (const asked of expired.over) {
+        if (toPeer.end(asked.id) !== undefined) {
           asked.question.answered(noAnswer(isGone, takeBack(now, asked)))
         }
       }
@@ -165,7 +179,8 @@ export class Asks {
     if (!request.isOpen) return true
     request.isOpen = false
     const { link, id } = request
-    const { outcome, form, data } = answer
+    const { outcome, form, data } =
+      answer.data.length > this.limits.questionBytes ? TOO_LARGE : answer
     link.send(now, { type: 'answer', id, outcome, form, data })
     this.requests.get(link)?.delete(id)
     return link.lanes.waitingBytes <= this.limits.questionsBytes
@@ -238,6 +253,17 @@ export class Asks {
 
 const NOTHING = new Uint8Array(0)
 
+const TOO_LARGE: GivenAnswer = {
+  outcome: 'threw',
+  form: 0,
+  data: Buffer.from('[{"message":"The answer is too large to be sent.","code":"ERR_TOO_LARGE"}]'),
+}
+
+/** The wire and the timers take only whole numbers in a range. */
+export function timeoutOf({ timeoutMs }: Question): number {
+  return timeoutMs > 0 ? Math.min(Math.ceil(timeoutMs), LONGEST_TIMEOUT_MS) : 0
+}
+
 function noAnswer(isGone: boolean, isUnsent: boolean): Answer {
   if (!isGone) return { outcome: 'late', isUnsent }
   return isUnsent ? { outcome: 'unsent' } : { outcome: 'lost' }
@@ -249,7 +275,8 @@ function cancel(request: Request): void {
 }
 
 function write(now: number, link: Link, asked: Asked): void {
-  const { handler, key, timeoutMs, form, data } = asked.question
+  const { handler, key, form, data } = asked.question
+  const timeoutMs = timeoutOf(asked.question)
   asked.link = link
   asked.parcel = link.send(now, { type: 'ask', id: asked.id, handler, key, timeoutMs, form, data })
 }

@@ -4,7 +4,7 @@ import type { LinkLimits } from './limits.ts'
 import { Connection, type Dialling, Link, Peer } from './link.ts'
 
 /** The version of the frames that we write; a link speaks the lower of both sides' highest. */
-const VERSION = 1
+const VERSION = 2
 /** How long an attempt of ours that does not get through keeps out one of the peer. */
 const OUR_TURN_MS = 1_000
 
@@ -15,6 +15,8 @@ export interface ConnectorOptions {
   /** From 0 up to 1. */
   readonly random: () => number
   readonly limits: LinkLimits
+  /** The highest version to speak; tests set an earlier one. */
+  readonly version?: number
 }
 
 /** What the connector asks and tells the rest of the links. */
@@ -28,9 +30,7 @@ export interface ConnectorHooks {
   opened(now: number, link: Link): void
   closed(now: number, link: Link): void
   /** Gossip says that it is gone, and there is no link that says otherwise. */
-  lost(peer: Peer): void
-  /** Gossip says that it is there, but no attempt to connect has succeeded for a while. */
-  unreachable(peer: Peer): void
+  lost(now: number, peer: Peer): void
   /** There are more peers than links, so from now on they take turns. Told once. */
   crowded(): void
 }
@@ -44,6 +44,9 @@ export interface ConnectorHooks {
  * The acceptor waits for `listens` because a process that has died cannot send it: a late `hello` of
  * one would otherwise take the place of its successor. When both dial at once, the one whose name is
  * smaller goes first. Whichever connection opens closes all others with that peer.
+ *
+ * Beside a link that is overdue, a second connection is dialled. It replaces the link only if the peer
+ * answers there and still not on the link. A peer whose thread was blocked answers on both.
  */
 export class Connector {
   readonly peers = new Map<string, Peer>()
@@ -84,12 +87,20 @@ export class Connector {
 
   dialIfNeeded(now: number, peer: Peer): void {
     const isPossible = peer.isPresent && !this.isLeaving && now >= peer.retryAt
-    if (!isPossible || peer.link !== undefined || peer.dialling !== undefined) return
-    if (this.attempts.size >= this.options.limits.attempts || !this.hooks.isNeeded(peer)) return
+    if (!isPossible || peer.dialling !== undefined) return
+    if (this.attempts.size >= this.options.limits.attempts || !this.needsConnection(peer)) return
+    peer.awaitedSince ??= now
     peer.dialling = { peer, since: now, connection: undefined }
     this.attempts.add(peer)
     this.hooks.wakeAfter(now, this.options.limits.greetingMs)
     this.hooks.dial(peer.dialling)
+  }
+
+  /** Something came on the peer's link, so that needs no replacement. */
+  answered(now: number, peer: Peer): void {
+    peer.answered()
+    peer.dialling?.connection?.pipe.close()
+    this.endAttempt(now, peer)
   }
 
   dialled(now: number, dialling: Dialling, pipe: Pipe): Connection {
@@ -101,8 +112,8 @@ export class Connector {
     }
     dialling.connection = connection
     connection.peer = peer
-    const { name, life } = this.options
-    connection.send({ type: 'hello', from: name, to: peer.name, life, version: VERSION })
+    const { name, life, version = VERSION } = this.options
+    connection.send({ type: 'hello', from: name, to: peer.name, life, version })
     return connection
   }
 
@@ -126,7 +137,11 @@ export class Connector {
     if (peer === undefined) return false
     if (frame.type === 'welcome' && peer.dialling?.connection === connection) {
       connection.life = frame.life
-      this.open(now, connection, peer)
+      connection.version = frame.version
+      if (peer.link?.life === frame.life) {
+        peer.dialling.opensAt = now + this.options.limits.replaceAfterMs
+        this.hooks.wakeAfter(now, this.options.limits.replaceAfterMs)
+      } else this.open(now, connection, peer)
       return true
     }
     if (frame.type !== 'listens' || !this.greeting.has(connection)) return false
@@ -139,7 +154,9 @@ export class Connector {
     this.greeting.delete(connection)
     const { peer } = connection
     if (peer?.dialling?.connection === connection) this.retryLater(now, peer)
-    if (peer?.link?.connection === connection) this.drop(now, peer.link)
+    if (peer?.link?.connection !== connection) return
+    peer.hasHungUp = true
+    this.drop(now, peer.link)
   }
 
   close(now: number, connection: Connection): void {
@@ -151,12 +168,15 @@ export class Connector {
   drop(now: number, link: Link, isTooMuch = false): void {
     const { peer } = link
     this.end(now, link)
-    // One that opened and then brought nothing is another failure, as where large packets get lost.
-    const hasLasted = link.lastHeardAt - link.openedAt >= this.options.limits.pingAfterMs
-    if (isTooMuch || hasLasted) peer.forgive()
+    if (isTooMuch || (link.hasLasted && !peer.isOverdue)) peer.forgive()
     if (isTooMuch) peer.retryMs = this.options.limits.longestRetryMs
-    this.retryLater(now, peer)
-    if (!peer.isPresent) this.hooks.lost(peer)
+    if (peer.dialling === undefined) this.retryLater(now, peer)
+    if (isTooMuch) {
+      // Taking turns is no failure.
+      peer.failingSince = undefined
+      peer.answered()
+    }
+    if (!peer.isPresent) this.hooks.lost(now, peer)
   }
 
   /** Gives up what takes too long, and dials again where it is time. */
@@ -166,7 +186,10 @@ export class Connector {
     }
     for (const peer of this.peers.values()) {
       const { dialling } = peer
-      if (dialling !== undefined && now - dialling.since >= this.options.limits.greetingMs) {
+      if (dialling?.opensAt !== undefined && dialling.connection !== undefined) {
+        if (now >= dialling.opensAt) this.open(now, dialling.connection, peer)
+        else this.hooks.wakeAfter(now, Math.ceil(dialling.opensAt - now))
+      } else if (dialling !== undefined && now - dialling.since >= this.options.limits.greetingMs) {
         this.retryLater(now, peer)
         dialling.connection?.pipe.close()
       }
@@ -174,8 +197,14 @@ export class Connector {
     }
   }
 
+  /** A peer in trouble is dialled without a need, since only that can show that it is back. */
+  private needsConnection(peer: Peer): boolean {
+    if (peer.link !== undefined) return peer.isOverdue
+    return peer.failingSince !== undefined || this.hooks.isNeeded(peer)
+  }
+
   private answer(now: number, connection: Connection, hello: FrameOf<'hello'>): boolean {
-    const { name, life } = this.options
+    const { name, life, version = VERSION } = this.options
     // The address belongs to another process than the peer thinks.
     if (hello.to !== name || hello.from === name || this.isLeaving) return false
     const peer = this.peer(hello.from)
@@ -188,7 +217,8 @@ export class Connector {
     }
     connection.peer = peer
     connection.life = hello.life
-    connection.send({ type: 'welcome', life, version: Math.min(VERSION, hello.version) })
+    connection.version = Math.min(version, hello.version)
+    connection.send({ type: 'welcome', life, version: connection.version })
     return true
   }
 
@@ -198,9 +228,15 @@ export class Connector {
     const ours = peer.dialling?.connection
     this.endAttempt(now, peer)
     if (ours !== connection) ours?.pipe.close()
-    if (peer.link !== undefined) this.end(now, peer.link)
+    const former = peer.link
+    // Whoever hears that the former link has ended must not cause another dial.
+    peer.retryAt = Number.POSITIVE_INFINITY
+    if (former !== undefined) this.end(now, former)
+    peer.answered()
     peer.retryAt = now
     peer.link = new Link(connection, peer, now, this.options.limits)
+    // The greeting of a replacement includes a wait.
+    if (former?.life === connection.life) peer.link.roundTripMs = former.roundTripMs
     this.makeRoom(now, peer.link)
     this.hooks.opened(now, peer.link)
   }
@@ -231,15 +267,12 @@ export class Connector {
   }
 
   private retryLater(now: number, peer: Peer): void {
-    const { retryMs, longestRetryMs, silenceMs } = this.options.limits
+    const { retryMs, longestRetryMs } = this.options.limits
+    const waitedMs = now - (peer.dialling?.since ?? now)
     this.endAttempt(now, peer)
     peer.failingSince ??= now
-    if (peer.isPresent && !peer.isReported && now - peer.failingSince >= silenceMs) {
-      peer.isReported = true
-      this.hooks.unreachable(peer)
-    }
     peer.retryMs = Math.min(longestRetryMs, Math.max(retryMs, peer.retryMs * 2))
-    const delayMs = peer.retryMs * (0.5 + this.options.random())
+    const delayMs = Math.max(0, peer.retryMs * (0.5 + this.options.random()) - waitedMs)
     peer.retryAt = now + delayMs
     this.hooks.wakeAfter(now, delayMs)
   }

@@ -50,8 +50,8 @@ export interface Ask extends Content {
 interface Bodies {
   hello: { from: string; to: string; life: string; version: number }
   welcome: { life: string; version: number }
-  /** All topics that the sender listens to. The first frame of both sides on every link. */
-  listens: { wishes: readonly Wish[] }
+  /** Topics that the sender listens to. The first frame of both sides on every link. */
+  listens: { wishes: readonly Wish[]; hasMore: boolean }
   listen: { wish: Wish }
   unlisten: { ticket: number }
   position: {
@@ -77,6 +77,8 @@ interface Bodies {
   /** So many more bytes may follow in that lane. */
   taken: { lane: number; bytes: number }
   ping: object
+  /** Whether the sender's application is behind with its messages. From version 2 on. */
+  backlog: { hasBacklog: boolean }
   bye: { reason: (typeof byeReasons)[number] }
 }
 
@@ -120,7 +122,8 @@ function writeBody(out: ByteWriter, frame: Frame): ByteWriter {
     case 'welcome':
       return out.byte(2).raw(Buffer.from(frame.life, 'hex')).byte(frame.version)
     case 'listens':
-      return frame.wishes.reduce(writeWish, out.byte(3).uint(frame.wishes.length))
+      frame.wishes.reduce(writeWish, out.byte(3).uint(frame.wishes.length))
+      return out.byte(Number(frame.hasMore))
     case 'listen':
       return writeWish(out.byte(4), frame.wish)
     case 'unlisten':
@@ -147,6 +150,8 @@ function writeBody(out: ByteWriter, frame: Frame): ByteWriter {
       return out.byte(12).uint(frame.lane).uint(frame.bytes)
     case 'ping':
       return out.byte(13)
+    case 'backlog':
+      return out.byte(15).byte(Number(frame.hasBacklog))
     case 'bye':
       return out.byte(14).byte(byeReasons.indexOf(frame.reason))
   }
@@ -159,7 +164,11 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
     case 2:
       return { type: 'welcome', ...readGreeting(from) }
     case 3:
-      return { type: 'listens', wishes: readWishes(from) }
+      return {
+        type: 'listens',
+        wishes: readWishes(from),
+        hasMore: from.left > 0 && from.byte() === 1,
+      }
     case 4:
       return { type: 'listen', wish: readWish(from) }
     case 5:
@@ -210,6 +219,8 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
       return { type: 'ping' }
     case 14:
       return { type: 'bye', reason: byeReasons.at(from.byte()) ?? 'protocol' }
+    case 15:
+      return { type: 'backlog', hasBacklog: from.byte() === 1 }
     default:
       return undefined
   }

@@ -103,13 +103,13 @@ export class Lanes {
 
   /** In order, for topics. */
   writeInOrder(frame: Uint8Array): void {
-    if (this.isBehind || frame.length > this.limits.partBytes) this.topics.add(frame)
+    if (this.isBehind || frame.length > 2 * this.limits.partBytes) this.topics.add(frame)
     else this.pipe.write(frame)
   }
 
   /** Returns what still waits, if it could not go out at once. */
   write(frame: Uint8Array): Parcel | undefined {
-    if (frame.length <= this.limits.partBytes) {
+    if (frame.length <= 2 * this.limits.partBytes) {
       this.pipe.write(frame)
       return undefined
     }

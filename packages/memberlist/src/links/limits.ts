@@ -11,7 +11,7 @@ export const linkLimits = {
   publicationBytes: 1024 * 1024,
   /** One frame with its type; more closes the link. */
   frameBytes: 16 * 1024 * 1024 + 1024,
-  /** A larger frame travels as parts of this size, with others in between. */
+  /** A frame of more than twice this size travels as parts of this size, with others in between. */
   partBytes: 64 * 1024,
   /** Bytes of parts that a lane sends ahead of what the peer has taken; more closes the link. */
   untakenBytes: 256 * 1024,
@@ -25,8 +25,12 @@ export const linkLimits = {
   nameBytes: 255,
   /** Topics that we have published on. Beyond it, those that nobody needs are forgotten. */
   topics: 65_536,
-  /** Topics that one peer may listen to; one more closes the link. */
-  wishes: 65_536,
+  /** Topics that one process may subscribe to; one more is refused with ERR_TOO_LARGE. */
+  wishes: 1_000_000,
+  /** A peer that speaks version 1 is told of no more subscriptions than this. */
+  firstVersionWishes: 65_536,
+  /** A peer is told of so many subscriptions in one round trip. */
+  wishesAtOnce: 2_000,
   /** Links that are open at the same time. One more, and the one that was not used for longest closes. */
   links: 1_024,
   /** Peers that are gone and remembered, so that a false alarm costs nothing. */
@@ -35,6 +39,18 @@ export const linkLimits = {
   silenceMs: 15_000,
   /** A ping goes out after so long without a byte to send. */
   pingAfterMs: 5_000,
+  /** A link on which nothing has come for so long gets a probe. */
+  probeAfterMs: 500,
+  /** A probe also follows so many bytes, so that a slow network with full buffers brings answers. */
+  probeAfterBytes: 128 * 1024,
+  /** Without an answer to a probe or a dial for so long, the peer counts as unreachable. */
+  overdueMs: 1_000,
+  /** Without an answer for so long, it counts as lost. */
+  unansweredMs: 3_000,
+  /** Without an answer for so long, there is a warning. */
+  reportMs: 8_000,
+  /** Once a second connection is ready, an overdue link has this long to answer after all. */
+  replaceAfterMs: 150,
   /** To connect, and for each step of the greeting. */
   greetingMs: 5_000,
   /** The first bytes of a connection, which prove the key, have to come within this. */

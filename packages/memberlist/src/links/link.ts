@@ -2,6 +2,12 @@ import { encodeFrame, type Frame } from './frame.ts'
 import { Lanes, type Parcel, type Pipe } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
 
+/** A probe is a request with an id that no other has. Every version answers it: "no handler". */
+export const PROBE_ID = 0
+const EMPTY = { id: PROBE_ID, form: 0, data: new Uint8Array(0) }
+const PROBE = encodeFrame({ ...EMPTY, type: 'ask', handler: '', key: undefined, timeoutMs: 0 })
+const PROBE_ANSWER = encodeFrame({ ...EMPTY, type: 'answer', outcome: 'no-handler' })
+
 /** A member as the links see it: present or not, and on the way to a link or with one. */
 export class Peer {
   readonly name: string
@@ -13,7 +19,13 @@ export class Peer {
   retryMs = 0
   /** Since when no link has lasted. */
   failingSince: number | undefined
-  /** We have said so. */
+  /** When we dialled or probed it, if nothing has come since. */
+  awaitedSince: number | undefined
+  /** That was more than `overdueMs` ago. */
+  isOverdue = false
+  /** Its end closed the last link. */
+  hasHungUp = false
+  /** We have warned that it cannot be reached. */
   isReported = false
   /** The life of it that we know to publish on topics of ours. */
   publisher: { readonly life: string; isSilent: boolean } | undefined
@@ -23,6 +35,13 @@ export class Peer {
 
   constructor(name: string) {
     this.name = name
+  }
+
+  /** There is a sign of life. */
+  answered(): void {
+    this.awaitedSince = undefined
+    this.isOverdue = false
+    this.hasHungUp = false
   }
 
   /** What failed before no longer counts. */
@@ -38,6 +57,8 @@ export interface Dialling {
   readonly peer: Peer
   readonly since: number
   connection: Connection | undefined
+  /** When it replaces the overdue link, if that stays silent. */
+  opensAt?: number
 }
 
 /** One TCP connection, from its first byte on. */
@@ -48,6 +69,8 @@ export class Connection {
   peer: Peer | undefined
   /** Which process that is; empty until it says so. */
   life = ''
+  /** The lower of both ends' highest versions. */
+  version = 1
 
   constructor(pipe: Pipe, since: number) {
     this.pipe = pipe
@@ -88,6 +111,14 @@ export class Link {
   saidBye = false
   /** It has said what it listens to. */
   hasListened = false
+  /** Its application is behind with the messages that it has received. */
+  hasBacklog = false
+  /** We have told it the same of ours. */
+  toldBacklog = false
+  probesAnswered = 0
+  private probesSent = 0
+  private bytesSinceProbe = 0
+  private isTimed = false
   private readonly limits: LinkLimits
 
   constructor(connection: Connection, peer: Peer, now: number, limits: LinkLimits) {
@@ -107,7 +138,10 @@ export class Link {
   send(now: number, frame: Frame): Parcel | undefined {
     this.lastSentAt = now
     if (frame.type !== 'ping') this.lastUsedAt = now
-    return this.lanes.write(encodeFrame(frame))
+    const bytes = encodeFrame(frame)
+    const parcel = this.lanes.write(bytes)
+    this.count(now, bytes)
+    return parcel
   }
 
   /** For all that is said of topics. */
@@ -115,6 +149,41 @@ export class Link {
     this.lastSentAt = now
     this.lastUsedAt = now
     this.lanes.writeInOrder(frame)
+    this.count(now, frame)
+  }
+
+  /** Returns what `probesAnswered` will be when the peer has read it. */
+  probe(now: number): number {
+    this.lastSentAt = now
+    this.bytesSinceProbe = 0
+    this.connection.pipe.write(PROBE)
+    return ++this.probesSent
+  }
+
+  answerProbe(now: number): void {
+    this.lastSentAt = now
+    this.connection.pipe.write(PROBE_ANSWER)
+  }
+
+  heardListens(now: number, hasMore: boolean): void {
+    this.hasListened ||= !hasMore
+    // The first one answers ours, unless it opened the link.
+    if (!this.isTimed) this.roundTripMs = Math.max(this.roundTripMs, now - this.openedAt)
+    this.isTimed = true
+  }
+
+  get version(): number {
+    return this.connection.version
+  }
+
+  /** A link that opens and then brings nothing is another failure, as where large packets get lost. */
+  get hasLasted(): boolean {
+    return this.lastHeardAt - this.openedAt >= this.limits.pingAfterMs
+  }
+
+  private count(now: number, frame: Uint8Array): void {
+    this.bytesSinceProbe += frame.length
+    if (this.bytesSinceProbe >= this.limits.probeAfterBytes) this.probe(now)
   }
 
   /** Nothing has come for too long. If gossip misses the peer as well, one ping that is late will do. */

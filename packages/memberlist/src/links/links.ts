@@ -7,22 +7,32 @@ import {
   type GiveUp,
   type Question,
   type Request,
+  timeoutOf,
 } from './asks.ts'
+import { checkBytes, checkName } from './checks.ts'
 import { Connector, type ConnectorOptions } from './connector.ts'
-import { decodeFrame, type Frame, type FrameOf, type Wish } from './frame.ts'
+import { decodeFrame, type Frame, type FrameOf } from './frame.ts'
 import type { Pipe } from './lanes.ts'
 import { type LinkLimits, linkLimits } from './limits.ts'
-import type { Connection, Dialling, Link, LinkState, Peer } from './link.ts'
-import { type Publication, Publisher } from './publisher.ts'
-import { Receipts } from './receipts.ts'
-import { Subscriber, type SubscriberEffects } from './subscriber.ts'
+import {
+  type Connection,
+  type Dialling,
+  type Link,
+  type LinkState,
+  type Peer,
+  PROBE_ID,
+} from './link.ts'
+import { Liveness } from './liveness.ts'
+import type { Publication } from './publisher.ts'
+import type { SubscriberEffects } from './subscriber.ts'
+import { Topics } from './topics.ts'
 
 /** What the links want done. */
 export interface LinkEffects extends SubscriberEffects, AskEffects {
   /** Connect to that peer, and say `dialled` or `dialFailed`. */
   dial(dialling: Dialling): void
   /**
-   * Connecting to that peer has failed for 15 s, though gossip says that it is there. Told once, until
+   * Connecting to that peer has failed for 8 s, though gossip says that it is there. Told once, until
    * it succeeds.
    */
   unreachable(peer: string): void
@@ -58,10 +68,9 @@ export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
  *   recovery   once the faults are over, every new message arrives
  */
 export class Links {
+  readonly liveness: Liveness
+  readonly topics: Topics
   private readonly connector: Connector
-  private readonly publisher: Publisher
-  private readonly subscriber: Subscriber
-  private readonly receipts: Receipts
   private readonly asks: Asks
   private readonly arrivals: Arrivals
   private readonly limits: LinkLimits
@@ -70,8 +79,6 @@ export class Links {
   constructor(options: LinksOptions, effects: LinkEffects) {
     this.alarm = new Alarm((delayMs) => effects.wakeAfter(delayMs))
     this.limits = options.limits ?? linkLimits
-    this.publisher = new Publisher(this.limits)
-    this.subscriber = new Subscriber(effects)
     this.asks = new Asks(effects, this.limits)
     this.arrivals = new Arrivals(this.limits)
     this.connector = new Connector(
@@ -80,20 +87,24 @@ export class Links {
         dial: (dialling) => effects.dial(dialling),
         wakeAfter: (now, delayMs) => this.alarm.watchAfter(now, delayMs),
         isNeeded: (peer) =>
-          this.publisher.hasPublished || peer.publisher !== undefined || this.asks.isWaiting(peer),
+          this.topics.publisher.hasPublished ||
+          peer.publisher !== undefined ||
+          this.asks.isWaiting(peer),
         opened: (now, link) => this.opened(now, link),
         closed: (now, link) => {
-          this.publisher.closed(link)
+          this.topics.closed(now, link)
           this.asks.closed(link)
           if (this.connector.isLeaving) this.asks.lost(link.peer)
           this.arrivals.closed(now, link)
         },
-        lost: (peer) => this.lost(peer),
-        unreachable: ({ name }) => effects.unreachable(name),
+        lost: (now, peer) => this.lost(now, peer),
         crowded: () => effects.crowded(),
       },
     )
-    this.receipts = new Receipts(this.connector.peers, this.limits)
+    this.topics = new Topics(this.connector, this.alarm, this.limits, effects)
+    this.liveness = new Liveness(this.connector.peers, this.limits, (name) =>
+      effects.unreachable(name),
+    )
   }
 
   // What the application asks for.
@@ -105,28 +116,24 @@ export class Links {
     publication: Publication,
     settled: (receivers: number) => void,
   ): void {
-    this.receipts.add(this.publisher.publish(now, topic, publication), settled)
-    for (const peer of this.connector.peers.values()) {
-      if (peer.link === undefined) this.connector.dialIfNeeded(now, peer)
-      else this.pump(now, peer.link)
-    }
-    this.settle(now)
+    this.topics.append(now, topic, publication, settled)
+    this.topics.flush(now)
   }
 
-  /** Once for a topic, until it is unsubscribed. */
   subscribe(now: number, topic: string): void {
-    const wishFor = this.subscriber.subscribe(now, topic)
-    for (const { link } of this.connector.peers.values()) {
-      link?.send(now, { type: 'listen', wish: wishFor(link) })
-    }
+    this.topics.subscriber.subscribe(now, topic)
   }
 
   unsubscribe(now: number, topic: string): void {
-    const ticket = this.subscriber.unsubscribe(topic)
-    if (ticket === undefined) return
-    for (const { link } of this.connector.peers.values()) {
-      link?.send(now, { type: 'unlisten', ticket })
-    }
+    this.topics.subscriber.unsubscribe(now, topic)
+  }
+
+  /** Tells a publisher whether the application is behind with its messages, so that it slows down. */
+  setBacklog(now: number, name: string, hasBacklog: boolean): void {
+    const link = this.connector.peers.get(name)?.link
+    if (link === undefined || link.version < 2 || link.toldBacklog === hasBacklog) return
+    link.toldBacklog = hasBacklog
+    link.send(now, { type: 'backlog', hasBacklog })
   }
 
   /**
@@ -134,6 +141,9 @@ export class Links {
    * many are under way.
    */
   ask(now: number, name: string, question: Question): GiveUp | undefined {
+    checkName('The name of a handler', question.handler)
+    checkName('A key', question.key ?? '')
+    checkBytes('A request', question.data.length, this.limits.questionBytes)
     const peer = this.connector.peer(name)
     const isPossible = peer.isPresent && !this.connector.isLeaving
     if (!isPossible && peer.link === undefined) {
@@ -141,23 +151,9 @@ export class Links {
       return () => true
     }
     const giveUp = this.asks.ask(now, peer, question)
-    this.alarm.ringAfter(now, question.timeoutMs)
+    this.alarm.ringAfter(now, timeoutOf(question))
     this.connector.dialIfNeeded(now, peer)
     return giveUp
-  }
-
-  /** There is a link, or nothing speaks against one. */
-  canReach(name: string): boolean {
-    const peer = this.connector.peers.get(name)
-    if (peer === undefined || peer.link !== undefined) return peer !== undefined
-    return peer.isPresent && peer.retryMs <= this.limits.retryMs
-  }
-
-  /** Connecting to that peer has failed for so long that it probably is not there. */
-  isLost(now: number, name: string): boolean {
-    const peer = this.connector.peers.get(name)
-    if (peer?.failingSince === undefined || peer.link !== undefined) return false
-    return now - peer.failingSince >= this.limits.lostMs
   }
 
   answer(now: number, request: Request, answer: GivenAnswer): void {
@@ -169,7 +165,7 @@ export class Links {
   leave(now: number): void {
     this.connector.isLeaving = true
     for (const peer of this.connector.peers.values()) {
-      if (peer.link !== undefined) this.pump(now, peer.link)
+      if (peer.link !== undefined) this.topics.pump(now, peer.link)
       // There will be no other for what waits.
       else this.asks.lost(peer)
     }
@@ -199,6 +195,7 @@ export class Links {
     peer.isPresent = true
     peer.retryAt = now
     peer.forgive()
+    if (peer.link === undefined && peer.dialling === undefined) peer.answered()
     this.asks.endAt(peer, Number.POSITIVE_INFINITY)
     this.connector.dialIfNeeded(now, peer)
     this.alarm.watchAfter(now, WATCH_MS)
@@ -210,13 +207,13 @@ export class Links {
     if (!peer?.isPresent) return
     peer.isPresent = false
     const { link } = peer
-    if (link === undefined) this.lost(peer)
+    if (link === undefined) this.lost(now, peer)
     else if (link.isSilent(now)) this.connector.drop(now, link)
     if (hasFailed) {
       this.asks.endAt(peer, now + this.limits.lastAnswersMs)
       this.alarm.ringAfter(now, this.limits.lastAnswersMs)
     }
-    for (const forgotten of this.connector.remember(peer)) this.subscriber.forget(forgotten)
+    for (const forgotten of this.connector.remember(peer)) this.topics.subscriber.forget(forgotten)
   }
 
   // What the connections do.
@@ -240,8 +237,8 @@ export class Links {
   /** Its socket takes the next write. Topics get a share of it, however many questions wait. */
   drained(now: number, connection: Connection): void {
     const link = openLink(connection)
-    if (link !== undefined) this.pump(now, link, connection.pipe.waitingBytes)
-    this.settle(now)
+    if (link !== undefined) this.topics.pump(now, link, connection.pipe.waitingBytes)
+    this.topics.settle(now)
   }
 
   /** One frame, from its type byte to its end. */
@@ -265,12 +262,13 @@ export class Links {
   tick(now: number): void {
     const isDue = this.alarm.rang(now)
     this.alarm.ringAfter(now, this.asks.tick(now) - now)
+    this.topics.chores.resume(now)
     if (!isDue) return
-    this.publisher.log.trim(now)
+    this.topics.publisher.trim(now)
     for (const link of this.arrivals.stalled(now)) this.connector.drop(now, link)
     for (const peer of this.connector.peers.values()) this.watch(now, peer)
     this.connector.tick(now)
-    this.settle(now)
+    this.topics.settle(now)
     if (this.connector.peers.size > 0) this.alarm.watchAfter(now, WATCH_MS)
   }
 
@@ -278,25 +276,15 @@ export class Links {
   private heard(now: number, link: Link, frame: Frame): boolean {
     const { peer } = link
     link.lastHeardAt = now
-    if (frame.type !== 'ping') link.lastUsedAt = now
+    if (peer.awaitedSince !== undefined) this.connector.answered(now, peer)
     peer.lastHeardAt = now
     if (peer.publisher !== undefined) peer.publisher.isSilent = false
+    if ((frame.type === 'ask' || frame.type === 'answer') && frame.id === PROBE_ID) {
+      this.heardProbe(now, link, frame.type)
+      return true
+    }
+    if (frame.type !== 'ping') link.lastUsedAt = now
     switch (frame.type) {
-      case 'listens':
-        link.hasListened = true
-        // It answers ours, unless it opened the link.
-        link.roundTripMs = Math.max(link.roundTripMs, now - link.openedAt)
-        return this.listen(now, link, frame.wishes)
-      case 'listen':
-        return this.listen(now, link, [frame.wish])
-      case 'unlisten':
-        this.publisher.unlisten(link, frame.ticket)
-        return true
-      case 'position':
-        this.subscriber.positioned(now, link, frame)
-        return true
-      case 'messages':
-        return this.subscriber.received(link, frame)
       case 'ask':
       case 'answer':
       case 'cancel':
@@ -306,11 +294,11 @@ export class Links {
         return this.heardPart(now, link, frame)
       case 'taken':
         if (!link.lanes.taken(frame.lane, frame.bytes)) return false
-        this.pump(now, link)
-        this.settle(now)
+        this.topics.pump(now, link)
+        this.topics.settle(now)
         return true
       case 'bye':
-        if (frame.reason === 'leaving') this.subscriber.forget(peer)
+        if (frame.reason === 'leaving') this.topics.subscriber.saidBye(now, peer)
         this.connector.drop(now, link, frame.reason === 'limit')
         return true
       case 'welcome':
@@ -318,6 +306,16 @@ export class Links {
         return true
       case 'hello':
         return false
+      default:
+        return this.topics.heard(now, link, frame)
+    }
+  }
+
+  private heardProbe(now: number, link: Link, type: 'ask' | 'answer'): void {
+    if (type === 'ask') link.answerProbe(now)
+    else {
+      link.probesAnswered++
+      this.topics.subscriber.announce(now, link)
     }
   }
 
@@ -329,57 +327,31 @@ export class Links {
     return frame !== undefined && frame.type !== 'part' && this.heard(now, link, frame)
   }
 
-  private settle(now: number): void {
-    const againMs = this.receipts.settle(now)
-    if (againMs !== undefined) this.alarm.watchAfter(now, againMs)
-  }
-
-  private listen(now: number, link: Link, wishes: readonly Wish[]): boolean {
-    for (const wish of wishes) this.publisher.listen(now, link, wish)
-    this.pump(now, link)
-    this.settle(now)
-    return this.publisher.wishesOf(link) <= this.limits.wishes
-  }
-
   private opened(now: number, link: Link): void {
-    link.place = this.publisher.log.end
-    // Whole, however large: what is listened to later comes after it.
-    link.connection.send({ type: 'listens', wishes: this.subscriber.wishes(now, link) })
+    this.topics.opened(now, link)
     this.asks.opened(now, link)
     // Last, since whoever hears of the gap may ask or publish on this link.
     const { peer, life } = link
     if (peer.publisher !== undefined && peer.publisher.life !== life) {
-      this.subscriber.lost(peer, 'restarted')
-      this.subscriber.forget(peer)
+      this.topics.subscriber.lost(now, peer, 'restarted')
+      this.topics.subscriber.forget(peer)
     }
   }
 
-  private lost(peer: Peer): void {
-    this.subscriber.lost(peer, 'failed')
+  private lost(now: number, peer: Peer): void {
+    this.topics.subscriber.lost(now, peer, 'failed')
     this.asks.lost(peer)
   }
 
-  private pump(now: number, link: Link, besideBytes = 0): void {
-    this.publisher.pump(now, link, besideBytes)
-    if (!this.connector.isLeaving || link.saidBye) return
-    // Before it has said what it listens to, nobody knows what it needs.
-    const hasAll = link.hasListened && link.hasAll && link.place === this.publisher.log.end
-    if (!hasAll) return
-    link.saidBye = true
-    link.send(now, { type: 'bye', reason: 'leaving' })
-  }
-
   private watch(now: number, peer: Peer): void {
-    const { link, publisher } = peer
+    const { link } = peer
     if (link !== undefined) {
-      this.pump(now, link)
+      this.topics.pump(now, link)
       if (link.isSilent(now)) this.connector.drop(now, link)
       else if (now - link.lastSentAt >= this.limits.pingAfterMs) link.send(now, { type: 'ping' })
     }
-    if (publisher === undefined || publisher.isSilent || !peer.isPresent) return
-    if (now - peer.lastHeardAt < this.limits.silenceMs) return
-    publisher.isSilent = true
-    this.subscriber.lost(peer, 'silent')
+    this.topics.watch(now, peer)
+    this.alarm.watchAfter(now, Math.ceil(this.liveness.watch(now, peer)))
   }
 
   private refuse(now: number, connection: Connection, reason: FrameOf<'bye'>['reason']): void {

@@ -1,5 +1,5 @@
 import type { LinkLimits } from './limits.ts'
-import type { LogEntry, Topic } from './topic.ts'
+import type { LogEntry, Topic, Unbatch } from './topic.ts'
 
 /**
  * What we published lately, over all topics. Every peer has a place in it instead of a queue of its
@@ -25,8 +25,16 @@ export class Log {
     return this.entries[this.indexOf(place)]
   }
 
-  append(now: number, topic: Topic, last: number, frame: Uint8Array): LogEntry {
-    const entry = { topic, place: this.end++, last, publishedAt: now, frame, next: undefined }
+  append(now: number, topic: Topic, last: number, frame: Uint8Array, unbatch?: Unbatch): LogEntry {
+    const entry = {
+      topic,
+      place: this.end++,
+      last,
+      publishedAt: now,
+      frame,
+      unbatch,
+      next: undefined,
+    }
     this.entries.push(entry)
     this.bytes += frame.length
     topic.logged(entry)

@@ -61,12 +61,14 @@ export class Receipts {
 }
 
 function hasTaken({ link }: Peer, { place }: LogEntry): boolean {
-  return link?.hasListened === true && link.place > place && !link.lanes.isBehind
+  return (
+    link?.hasListened === true && link.place > place && !link.lanes.isBehind && !link.hasBacklog
+  )
 }
 
 function receivers({ topic, last }: LogEntry): number {
   let count = 0
-  for (const { after, missed } of topic.listeners.values())
-    if (after >= last && missed < last) count++
+  for (const { after, missed, link } of topic.listeners.values())
+    if (after >= last && missed < last && link.peer.link === link) count++
   return count
 }

@@ -1,5 +1,11 @@
+import { MemberlistError } from '../errors.ts'
+import { Announcer } from './announcer.ts'
+import { checkName } from './checks.ts'
+import type { Chores } from './chores.ts'
 import type { FrameOf, Run, Wish } from './frame.ts'
+import type { LinkLimits } from './limits.ts'
 import type { Link, Peer } from './link.ts'
+import { type Subscription, Subscriptions } from './subscriptions.ts'
 
 /** Why a subscriber may have missed messages of a publisher. */
 export type GapReason =
@@ -15,47 +21,16 @@ export type GapReason =
 export interface SubscriberEffects {
   deliver(topic: string, from: string, run: Run): void
   gap(topic: string, from: string, reason: GapReason): void
+  /** That peer runs an earlier release, which takes fewer subscriptions than we have. */
+  outgrown?(peer: string): void
 }
 
 /** A publisher's clock may run this much faster than ours. */
 const FASTEST_CLOCK = 1.03
 
-/** What this process wants to hear; one for each topic, however many listeners it has. */
-class Subscription {
-  readonly topic: string
-  readonly ticket: number
-  private readonly since: number
-  /** How far each publisher is. */
-  readonly heard = new Map<Peer, Heard>()
-
-  constructor(topic: string, ticket: number, since: number) {
-    this.topic = topic
-    this.ticket = ticket
-    this.since = since
-  }
-
-  /** The most that a publisher's clock has counted since we subscribed. */
-  elapsedMs(now: number): number {
-    return (now - this.since) * FASTEST_CLOCK
-  }
-
-  /** What a publisher is told of it. */
-  wish(now: number, { life, peer }: Link): Wish {
-    const heard = this.heard.get(peer)
-    const have = heard?.life === life ? heard.number : undefined
-    return {
-      topic: this.topic,
-      ticket: this.ticket,
-      have,
-      elapsedMs: Math.ceil(this.elapsedMs(now)),
-    }
-  }
-}
-
 /** How far we are with one topic of one life of a publisher. */
 interface Heard {
   readonly subscription: Subscription
-  readonly life: string
   readonly topicId: number
   number: number
 }
@@ -66,36 +41,69 @@ interface Heard {
  */
 export class Subscriber {
   private readonly effects: SubscriberEffects
-  private readonly byTopic = new Map<string, Subscription>()
-  private readonly byTicket = new Map<number, Subscription>()
-  /** What each peer sends us, by its number for the topic. */
-  private readonly heard = new WeakMap<Link, Map<number, Heard>>()
-  private lastTicket = 0
+  private readonly limits: LinkLimits
+  private readonly chores: Chores
+  private readonly subscriptions = new Subscriptions()
+  /** How far we are with the life in `peer.publisher`. It outlasts the links. */
+  private readonly progress = new Map<Peer, Map<Subscription, Heard>>()
+  /** For each open link: what the peer sends us, by its number for the topic. */
+  private readonly incoming = new Map<Link, Map<number, Heard>>()
+  /** Of each open link. That of an outgrown peer stays, for the gaps when the peer fails. */
+  private readonly announcers = new WeakMap<Peer, Announcer>()
+  /** Peers that could not be told of all subscriptions. */
+  private readonly outgrown = new WeakSet<Peer>()
 
-  constructor(effects: SubscriberEffects) {
+  constructor(effects: SubscriberEffects, limits: LinkLimits, chores: Chores) {
     this.effects = effects
+    this.limits = limits
+    this.chores = chores
   }
 
-  /** What to tell the peers of it. Once for a topic, until it is unsubscribed. */
-  subscribe(now: number, topic: string): (link: Link) => Wish {
-    const subscription = new Subscription(topic, ++this.lastTicket, now)
-    this.byTopic.set(topic, subscription)
-    this.byTicket.set(subscription.ticket, subscription)
-    return (link) => subscription.wish(now, link)
+  /** @throws MemberlistError ERR_TOO_LARGE */
+  subscribe(now: number, topic: string): void {
+    if (this.subscriptions.has(topic)) return
+    checkName('The name of a topic', topic)
+    if (this.subscriptions.size >= this.limits.wishes) {
+      const text = `A process may subscribe to ${this.limits.wishes} topics. End others first.`
+      throw new MemberlistError('ERR_TOO_LARGE', text)
+    }
+    this.subscriptions.add(now, topic)
+    for (const link of this.incoming.keys()) this.announce(now, link)
   }
 
-  /** Returns its ticket; undefined: there is no subscription. */
-  unsubscribe(topic: string): number | undefined {
-    const subscription = this.byTopic.get(topic)
-    if (subscription === undefined) return undefined
-    this.byTopic.delete(topic)
-    this.byTicket.delete(subscription.ticket)
-    for (const [peer, heard] of subscription.heard) this.release(peer, heard)
-    return subscription.ticket
+  unsubscribe(now: number, topic: string): void {
+    const subscription = this.subscriptions.remove(topic)
+    if (subscription === undefined) return
+    for (const [peer, progress] of this.progress) {
+      this.release(peer, progress.get(subscription))
+      progress.delete(subscription)
+    }
+    for (const { peer } of this.incoming.keys()) {
+      this.announcers.get(peer)?.withdraw(now, subscription)
+    }
   }
 
-  wishes(now: number, link: Link): Wish[] {
-    return Array.from(this.byTopic.values(), (subscription) => subscription.wish(now, link))
+  opened(now: number, link: Link): void {
+    const { peer } = link
+    const announcer = new Announcer(link, this.subscriptions, this.limits, {
+      wish: (then, subscription) => this.wish(then, link, subscription),
+      full: () => {
+        this.outgrown.add(peer)
+        this.effects.outgrown?.(peer.name)
+      },
+    })
+    this.incoming.set(link, new Map())
+    this.announcers.set(peer, announcer)
+    announcer.advance(now)
+  }
+
+  announce(now: number, { peer }: Link): void {
+    this.announcers.get(peer)?.advance(now)
+  }
+
+  closed(link: Link): void {
+    this.incoming.delete(link)
+    if (!this.outgrown.has(link.peer)) this.announcers.delete(link.peer)
   }
 
   /** The publisher says with which number it goes on. */
@@ -104,30 +112,29 @@ export class Subscriber {
     link: Link,
     { topicId, ticket, number, ageMs }: FrameOf<'position'>,
   ): void {
-    const subscription = this.byTicket.get(ticket)
+    const subscription = this.subscriptions.withTicket(ticket)
     // Of a subscription that is over: the answer to an old wish.
     if (subscription === undefined) return
     const { peer, life } = link
-    const former = subscription.heard.get(peer)
+    const progress = this.progress.get(peer) ?? new Map<Subscription, Heard>()
+    const former = progress.get(subscription)
     const isMissing =
-      former?.life === life
-        ? former.number !== number
-        : ageMs !== undefined && ageMs <= subscription.elapsedMs(now)
+      former === undefined
+        ? ageMs !== undefined && ageMs <= elapsedMs(now, subscription)
+        : former.number !== number
     peer.publisher ??= { life, isSilent: false }
-    const heard = { subscription, life, topicId, number }
-    const fromLink = this.heard.get(link) ?? new Map<number, Heard>()
-    this.heard.set(link, fromLink)
-    if (former !== undefined) this.release(peer, former)
-    subscription.heard.set(peer, heard)
-    fromLink.set(topicId, heard)
+    const heard = { subscription, topicId, number }
+    this.release(peer, former)
+    this.progress.set(peer, progress.set(subscription, heard))
+    this.incoming.get(link)?.set(topicId, heard)
     if (isMissing) this.effects.gap(subscription.topic, peer.name, 'missed')
   }
 
   /** False: the peer does not count as it should. */
   received(link: Link, run: Run): boolean {
-    const heard = this.heard.get(link)?.get(run.topicId)
+    const heard = this.incoming.get(link)?.get(run.topicId)
     // What was on its way when we unsubscribed.
-    if (heard === undefined || !this.byTicket.has(heard.subscription.ticket)) return true
+    if (heard?.subscription.isActive !== true) return true
     if (run.first !== heard.number + 1 || run.count === 0) return false
     heard.number += run.count
     this.effects.deliver(heard.subscription.topic, link.peer.name, run)
@@ -135,23 +142,58 @@ export class Subscriber {
   }
 
   /** Of all topics that we heard from it something may be missing. */
-  lost(peer: Peer, reason: GapReason): void {
-    if (peer.publisher === undefined) return
-    const { life } = peer.publisher
-    for (const { topic, heard } of this.byTopic.values()) {
-      if (heard.get(peer)?.life === life) this.effects.gap(topic, peer.name, reason)
-    }
+  lost(now: number, peer: Peer, reason: GapReason): void {
+    this.tellGaps(now, peer, this.progress.get(peer)?.keys(), reason)
+    if (peer.link === undefined) this.tellUntold(now, peer)
+  }
+
+  /** It has sent everything, but only on the topics that it knew we listen to. */
+  saidBye(now: number, peer: Peer): void {
+    this.tellUntold(now, peer)
+    this.forget(peer)
   }
 
   /** Where it is with our topics no longer matters: it is another process now, or gone for good. */
   forget(peer: Peer): void {
     peer.publisher = undefined
-    for (const { heard } of this.byTopic.values()) heard.delete(peer)
+    this.progress.delete(peer)
+  }
+
+  private tellUntold(now: number, peer: Peer): void {
+    const untold = this.announcers.get(peer)?.untold
+    this.announcers.delete(peer)
+    this.outgrown.delete(peer)
+    this.tellGaps(now, peer, untold?.values(), 'missed')
+  }
+
+  private tellGaps(
+    now: number,
+    peer: Peer,
+    subscriptions: Iterator<Subscription> | undefined,
+    reason: GapReason,
+  ): void {
+    if (subscriptions === undefined) return
+    this.chores.each(now, subscriptions, ({ topic, isActive }) => {
+      if (isActive) this.effects.gap(topic, peer.name, reason)
+    })
+  }
+
+  private wish(now: number, { peer, life }: Link, subscription: Subscription): Wish {
+    const { topic, ticket } = subscription
+    const progress = peer.publisher?.life === life ? this.progress.get(peer) : undefined
+    const have = progress?.get(subscription)?.number
+    return { topic, ticket, have, elapsedMs: Math.ceil(elapsedMs(now, subscription)) }
   }
 
   /** The peer's link may live for much longer than the subscription. */
-  private release({ link }: Peer, heard: Heard): void {
-    const fromLink = link && this.heard.get(link)
-    if (fromLink?.get(heard.topicId) === heard) fromLink.delete(heard.topicId)
+  private release({ link }: Peer, heard: Heard | undefined): void {
+    const fromLink = link && this.incoming.get(link)
+    if (heard !== undefined && fromLink?.get(heard.topicId) === heard)
+      fromLink.delete(heard.topicId)
   }
+}
+
+/** The most that a publisher's clock has counted since we subscribed. */
+function elapsedMs(now: number, { since }: Subscription): number {
+  return (now - since) * FASTEST_CLOCK
 }

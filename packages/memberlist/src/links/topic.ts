@@ -1,4 +1,8 @@
+import type { Run } from './frame.ts'
 import type { Link } from './link.ts'
+
+/** Turns a run into one content for each message, in the forms that version 1 reads. */
+export type Unbatch = (run: Run) => readonly Pick<Run, 'form' | 'data'>[]
 
 /** One run of messages, as it goes on the wire to everybody who listens. */
 export interface LogEntry {
@@ -8,6 +12,7 @@ export interface LogEntry {
   readonly last: number
   readonly publishedAt: number
   readonly frame: Uint8Array
+  readonly unbatch: Unbatch | undefined
   /** The next one of the same topic. */
   next: LogEntry | undefined
 }
@@ -15,6 +20,9 @@ export interface LogEntry {
 /** A peer that listens to one of our topics. */
 export interface Listener {
   readonly topic: Topic
+  readonly link: Link
+  /** Shared by the listeners of a link: those whose next message has left the log. */
+  readonly overrun: Set<Listener>
   readonly ticket: number
   /** It had everything up to this number, or knows what it missed. */
   after: number
@@ -83,6 +91,9 @@ export class Topic {
     this.oldest = entry.next
     if (entry === this.newest) this.newest = undefined
     entry.next = undefined
+    for (const listener of this.listeners.values()) {
+      if (listener.after < entry.last) listener.overrun.add(listener)
+    }
   }
 
   /** For somebody who needs that entry and all later ones. */

@@ -86,7 +86,7 @@ export class Messages {
     signal: AbortSignal | undefined,
   ): Promise<boolean> {
     const { links } = this
-    if (bytes.length > linkLimits.questionBytes || links?.canReach(member) !== true) return false
+    if (bytes.length > linkLimits.questionBytes || links?.mayDeliver(member) !== true) return false
     const outcome = signal?.aborted ? 'aborted' : await this.ask(links, member, bytes, signal)
     if (signal !== undefined && outcome === 'aborted') {
       throw abortedError(signal, `Sending to ${member}`)
@@ -117,7 +117,7 @@ export class Messages {
       }
       // What was sent is confirmed, or lost with the connection. What was not has to get one.
       const looking = setInterval(() => {
-        if (!links.canReach(member)) end(giveUp?.() === true ? 'unsent' : 'lost')
+        if (!links.mayDeliver(member)) end(giveUp?.() === true ? 'unsent' : 'lost')
       }, LOOK_MS)
       signal?.addEventListener('abort', abort)
       const answered = ({ outcome }: Answer): void => {

@@ -17,7 +17,6 @@ it('peers that are gone are remembered up to a bound, the latest for longest', (
       opened: unused,
       closed: unused,
       lost: unused,
-      unreachable: unused,
       crowded: unused,
     },
   )

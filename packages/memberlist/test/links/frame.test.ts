@@ -8,6 +8,7 @@ import {
   encodeFrame,
   type Frame,
 } from '../../src/links/frame.ts'
+import { FrameSplitter } from '../../src/links/sockets/frame-splitter.ts'
 
 const text = fc.string({ unit: 'grapheme', maxLength: 40 })
 const byte = fc.integer({ min: 0, max: 255 })
@@ -23,7 +24,12 @@ const wish = fc.record({ topic: text, ticket: uint, have: optional, elapsedMs: u
 const frame: fc.Arbitrary<Frame> = fc.oneof(
   fc.record({ type: fc.constant('hello' as const), from: text, to: text, life, version: byte }),
   fc.record({ type: fc.constant('welcome' as const), life, version: byte }),
-  fc.record({ type: fc.constant('listens' as const), wishes: fc.array(wish, { maxLength: 5 }) }),
+  fc.record({
+    type: fc.constant('listens' as const),
+    wishes: fc.array(wish, { maxLength: 5 }),
+    hasMore: fc.boolean(),
+  }),
+  fc.record({ type: fc.constant('backlog' as const), hasBacklog: fc.boolean() }),
   fc.record({ type: fc.constant('listen' as const), wish }),
   fc.record({ type: fc.constant('unlisten' as const), ticket: uint }),
   fc.record({
@@ -117,7 +123,8 @@ describe('a frame', () => {
       fc.property(frame, fc.nat(), (written, cut) => {
         const whole = encodeFrame(written).subarray(4)
         const bytes = whole.subarray(0, cut % whole.length)
-        const isCutInFields = !('data' in written)
+        const isOfVersion1 = written.type === 'listens' && bytes.length === whole.length - 1
+        const isCutInFields = !('data' in written) && !isOfVersion1
         const read = decodeFrame(bytes)
         if (isCutInFields) expect(read).toBeUndefined()
       }),
@@ -128,4 +135,25 @@ describe('a frame', () => {
       }),
     )
   })
+})
+
+it('frames stay whole however the socket cuts them', () => {
+  fc.assert(
+    fc.property(
+      fc.array(frame),
+      fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1 }),
+      (frames, sizes) => {
+        const written = frames.map(encodeFrame)
+        const splitter = new FrameSplitter(100_000)
+        const read = []
+        let rest = Buffer.concat(written)
+        for (let index = 0; rest.length > 0; index++) {
+          const size = sizes[index % sizes.length]
+          splitter.push(rest.subarray(0, size), (bytes) => read.push(bytes.toString('hex')))
+          rest = rest.subarray(size)
+        }
+        expect(read).toEqual(written.map((bytes) => Buffer.from(bytes).toString('hex', 4)))
+      },
+    ),
+  )
 })

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer'
 import { afterEach, describe, expect, it } from 'vitest'
-import { LinkNode } from '../../src/links/sockets/link-node.ts'
+import { LinkNode, linkPorts } from '../../src/links/sockets/link-node.ts'
 import { Keyring } from '../../src/wire/keyring.ts'
 
 const HOST = '127.0.0.1'
@@ -13,7 +13,7 @@ afterEach(async () => {
 })
 
 /** A node that notes what it hears, and says when it has heard so much. */
-async function start(name: string) {
+async function start(name: string, ports = [0]) {
   const keyring = new Keyring([OLD, NEW])
   const heard: string[] = []
   const waiting: { readonly count: number; readonly done: () => void }[] = []
@@ -25,7 +25,7 @@ async function start(name: string) {
     name,
     host: '127.0.0.1',
     hosts: [HOST],
-    ports: [0],
+    ports,
     security: {
       label: Buffer.from('test'),
       keyring,
@@ -57,7 +57,7 @@ async function start(name: string) {
 }
 
 async function cluster(...names: string[]) {
-  const members = await Promise.all(names.map(start))
+  const members = await Promise.all(names.map((name) => start(name)))
   for (const { node } of members) {
     for (const other of members) {
       if (other.node !== node) node.present(other.name, HOST, other.node.port)
@@ -149,4 +149,13 @@ describe('links on real sockets', () => {
     const heard = (await b.hears(3)).map((text) => text.slice(0, 8))
     expect(heard).toEqual(['t a firs', 't a xxxx', 't a last'])
   })
+})
+
+it('a taken link port falls back to one of the next hundred', async () => {
+  const ports = []
+  for (let count = 0; count < 12; count++) {
+    ports.push((await start('a', linkPorts(undefined, 20_000))).node.port)
+  }
+  expect(ports.filter((port) => port < 21_000 || port > 21_099)).toEqual([])
+  expect(linkPorts(undefined, 64_534)).toEqual([65_534, 65_535, 0])
 })

@@ -28,6 +28,8 @@ export class Network implements NetworkWorld {
   readonly random: () => number
   /** Processes behind a firewall that drops every attempt to connect to them. */
   readonly walled = new Set<string>()
+  /** The highest version of processes that speak an earlier one. */
+  readonly versions = new Map<string, number>()
   /** Links that one closed because the other did what the protocol does not know. */
   refusals = 0
   private readonly cuts = new CutLinks()
@@ -145,6 +147,7 @@ export class Process implements Host {
   readonly unreachable: string[] = []
   /** How often it said that its links take turns. */
   crowded = 0
+  readonly outgrown: string[] = []
   /** When something came from whom. */
   readonly contacts: { readonly at: number; readonly from: string }[] = []
   readonly startedAt: number
@@ -164,13 +167,16 @@ export class Process implements Host {
     const life = network.processes.length.toString(16).padStart(16, '0')
     const { limits, random } = network
     this.links = new Links(
-      { name, life, random, limits },
+      { name, life, random, limits, version: network.versions.get(name) },
       {
         dial: (dialling) => {
           network.connect(this, dialling)
         },
         unreachable: (peer) => {
           this.unreachable.push(peer)
+        },
+        outgrown: (peer) => {
+          this.outgrown.push(peer)
         },
         crowded: () => {
           this.crowded++

@@ -99,8 +99,9 @@ describe('a process that gets large frames from several peers at once', () => {
     c.ask('a', LARGE)
     network.run(linkLimits.silenceMs - 1_000)
     expect([answered(c), a.ends.size]).toEqual([[], 2])
+    const former = [...a.ends]
     network.run(3_000)
-    expect([answered(c), a.ends.size]).toEqual([['large'], 1])
+    expect([answered(c), former.filter((end) => end.isOpen).length]).toEqual([['large'], 1])
   })
 })
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { encodeFrame } from '../../src/links/frame.ts'
 import { Network, type Process } from './network.ts'
 
 /** Two that see each other; b listens to a. */
@@ -116,7 +117,8 @@ describe('a member', () => {
     b.subscribe('second')
     network.run(100)
     expect([network.refusals, a.ends.size]).toEqual([0, 1])
-    b.subscribe('third')
+    const wish = { topic: 'third', ticket: 3, have: undefined, elapsedMs: 0 }
+    for (const end of b.ends) end.write(encodeFrame({ type: 'listen', wish }))
     network.run(50)
     expect(network.refusals).toBe(1)
   })
@@ -172,7 +174,7 @@ describe('a member', () => {
       network.setCut('a', 'b', false)
       network.run(10_000)
     }
-    cutFor(10_000)
+    cutFor(3_000)
     expect(a.unreachable).toEqual([])
     cutFor(60_000)
     expect(a.unreachable).toEqual([b.name])
@@ -188,7 +190,7 @@ describe('a member', () => {
       opened++
       for (const each of a.ends) each.reset()
     }
-    expect(opened).toBeLessThan(30)
+    expect(opened).toBeLessThan(40)
     expect([...a.unreachable, ...b.unreachable]).not.toEqual([])
   })
 

@@ -38,7 +38,8 @@ const SLACK_MS = 2_500
 const smallLimits: Partial<LinkLimits> = {
   logBytes: 600,
   waitingBytes: 100,
-  partBytes: 40,
+  partBytes: 20,
+  wishesAtOnce: 2,
   untakenBytes: 100,
   arrivingBytes: 400,
   frameBytes: 300,

@@ -16,36 +16,36 @@ export class FrameSplitter {
   }
 
   /**
-   * Reads the first `size` bytes of the chunk, which may be overwritten afterwards. Gives `take` each
-   * frame that is whole now. False: one is longer than any may be.
+   * Gives `take` each frame that is whole now, and keeps a view of the rest. Only a frame that spans
+   * chunks is copied. Returns false if a frame is longer than any may be.
    */
-  push(chunk: Buffer, size: number, take: (frame: Buffer) => void): boolean {
-    const end = this.held + size
-    if (end < this.needed) {
-      this.hold(chunk, 0, size)
-      return true
-    }
-    const bytes = this.held === 0 ? chunk : Buffer.concat([...this.chunks.splice(0), chunk], end)
-    this.held = 0
+  push(chunk: Buffer, take: (frame: Buffer) => void): boolean {
     let start = 0
-    for (;;) {
-      const left = end - start
-      this.needed = LENGTH_BYTES
-      if (left >= LENGTH_BYTES) {
-        const length = bytes.readUInt32BE(start)
-        if (length > this.maxBytes) return false
-        this.needed += length
-      }
-      if (left < this.needed) break
-      take(bytes.subarray(start + LENGTH_BYTES, start + this.needed))
-      start += this.needed
+    while (this.held > 0) {
+      const piece = chunk.subarray(start, start + this.needed - this.held)
+      start += piece.length
+      this.hold(piece)
+      if (this.held < this.needed) return true
+      this.held = 0
+      if (!this.split(Buffer.concat(this.chunks.splice(0)), 0, take)) return false
     }
-    if (start < end) this.hold(bytes, start, end)
+    return this.split(chunk, start, take)
+  }
+
+  private split(bytes: Buffer, from: number, take: (frame: Buffer) => void): boolean {
+    for (let start = from; start < bytes.length; start += this.needed) {
+      const left = bytes.length - start
+      const length = left < LENGTH_BYTES ? 0 : bytes.readUInt32BE(start)
+      if (length > this.maxBytes) return false
+      this.needed = LENGTH_BYTES + length
+      if (left < this.needed) this.hold(bytes.subarray(start))
+      else take(bytes.subarray(start + LENGTH_BYTES, start + this.needed))
+    }
     return true
   }
 
-  private hold(bytes: Buffer, start: number, end: number): void {
-    this.chunks.push(Buffer.from(bytes.subarray(start, end)))
-    this.held += end - start
+  private hold(bytes: Buffer): void {
+    this.chunks.push(bytes)
+    this.held += bytes.length
   }
 }

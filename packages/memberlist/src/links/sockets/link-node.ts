@@ -31,12 +31,17 @@ export interface LinkNodeOptions extends SubscriberEffects, AskEffects {
 export type LinkWarning =
   /** A member is there, but its port for links cannot be reached. */
   | 'links-blocked'
-  /** There are more members than links, so these take turns. */
+  /** There are more members than links, so these take turns; or more topics than a peer takes. */
   | 'links-crowded'
 
-/** Where to take links: at the given port, or beside that for gossip if it is free. */
+/** How many ports are tried, from the gossip port + 1000 on, so that a firewall rule can name them. */
+const PORT_RANGE = 100
+
+/** Where to take links: at the given port, else the first free one of the range, else at any. */
 export function linkPorts(given: number | undefined, gossipPort: number): readonly number[] {
-  return given === undefined ? [gossipPort + 1_000, 0] : [given]
+  if (given !== undefined) return [given]
+  const range = Array.from({ length: PORT_RANGE }, (_, index) => gossipPort + 1_000 + index)
+  return [...range.filter((port) => port <= 65_535), 0]
 }
 
 /** Where a member takes links. */
@@ -87,6 +92,7 @@ export class LinkNode {
           options.warn('links-blocked', blockedText(peer, host, port), host, port)
         },
         crowded: () => options.warn('links-crowded', CROWDED),
+        outgrown: (peer) => options.warn('links-crowded', outgrownText(peer)),
       },
     )
   }
@@ -135,14 +141,24 @@ export class LinkNode {
     this.links.publish(this.clock.now(), topic, publication, settled)
   }
 
-  /** There is a link to that member, or nothing speaks against one. */
-  canReach(name: string): boolean {
-    return this.links.canReach(name)
+  /** Tells a publisher whether the application is behind with its messages, so that it slows down. */
+  setBacklog(name: string, hasBacklog: boolean): void {
+    this.links.setBacklog(this.clock.now(), name, hasBacklog)
   }
 
-  /** Connecting to that member has failed for so long that it probably is not there. */
+  /** A request to that member should be answered promptly: it does not refuse us, and is not silent. */
+  canReach(name: string): boolean {
+    return this.links.liveness.canReach(name)
+  }
+
+  /** Like `canReach`, but also true for a member that is only slow to answer. */
+  mayDeliver(name: string): boolean {
+    return this.links.liveness.mayDeliver(name)
+  }
+
+  /** That member has refused connections for a second, or has not answered for three. */
   isLost(name: string): boolean {
-    return this.links.isLost(this.clock.now(), name)
+    return this.links.liveness.isLost(this.clock.now(), name)
   }
 
   /**
@@ -255,11 +271,19 @@ const CROWDED =
   `This cluster has more members than the ${MOST} connections that each one keeps, so these take turns: ` +
   `messages may come 10 s late, and questions may time out. Split it into clusters of up to ${MOST} members.`
 
+function outgrownText(peer: string): string {
+  const most = linkLimits.firstVersionWishes.toLocaleString('en')
+  return (
+    `${peer} runs an earlier release, which takes ${most} subscriptions from a process. ` +
+    'Its messages on our other topics do not arrive until it is upgraded.'
+  )
+}
+
 function blockedText(peer: string, host: string, port: number): string {
   return (
     `${peer} is in the cluster, but TCP port ${port} at ${host} cannot be reached. ` +
     'Topics and questions do not get there. Has one of the two machines just lost its network? If ' +
-    'not: is the port closed by a firewall, does the network lose large packets (a wrong MTU), or is ' +
-    'that process overloaded?'
+    'not: is the port closed by a firewall, does that member advertise a wrong address or port, ' +
+    'does the network lose large packets (a wrong MTU), or is that process overloaded?'
   )
 }

@@ -45,6 +45,8 @@ export class LinkPort implements LinkSockets {
   /** Resolves with the port. @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND */
   async listen(host: string, port: number, accepted: (pipe: SocketPipe) => void): Promise<number> {
     this.accepted = accepted
+    // Each attempt at a taken port leaves one behind.
+    this.server.removeAllListeners('listening')
     const bound = await listen(this.server, host, port)
     // Accepting fails for want of file descriptors; the listener stays.
     this.server.on('error', () => undefined)

@@ -1,20 +1,22 @@
 import { Buffer } from 'node:buffer'
 import type { Socket } from 'node:net'
+import { performance } from 'node:perf_hooks'
+import { systemClock } from '../../clock.ts'
 import { linkLimits } from '../limits.ts'
 import type { LinkPipe, PipeHandler, Rest } from './environment.ts'
 import { FrameSplitter } from './frame-splitter.ts'
-import { startReading } from './reading.ts'
 import { secretNameOf } from './tls.ts'
 
 /** A link's connection on a socket, encrypted or not. */
 export class SocketPipe implements LinkPipe {
   /** The key by which it was opened. */
   readonly keyId: string
-  private socket: Socket
+  private readonly socket: Socket
   /** Undefined: it is not encrypted. */
   private readonly name: string | undefined
   private readonly splitter = new FrameSplitter(linkLimits.frameBytes)
-  private writes = 0
+  /** How long the thread had been busy in all at the last write. */
+  private busyMs = busyMs()
   private sentBytes = 0
   private receivedBytes = 0
   private rest: { readonly offset: number; readonly bytes: Buffer } | undefined
@@ -35,11 +37,11 @@ export class SocketPipe implements LinkPipe {
   }
 
   start(handler: PipeHandler): void {
-    const socket = startReading(this.socket.setTimeout(0), this.read)
-    this.socket = socket
+    const { socket } = this
+    socket.setTimeout(0)
+    socket.on('data', this.read)
     socket.setNoDelay(true)
     socket.unref()
-    readBeforeFailing(socket)
     this.handler = handler
     socket.on('error', () => undefined)
     socket.on('close', () => handler.closed())
@@ -55,12 +57,12 @@ export class SocketPipe implements LinkPipe {
    */
   write(frame: Uint8Array): void {
     if (this.isClosing) return
-    if (!this.isWriting && this.name === undefined) this.send(frame)
-    else {
-      if (!this.isWriting) process.nextTick(this.written)
+    this.queue.push(frame)
+    this.queuedBytes += frame.length
+    if (!this.isWriting) {
       this.isWriting = true
-      this.queue.push(frame)
-      this.queuedBytes += frame.length
+      if (this.name === undefined) this.flushUnlessStale()
+      else process.nextTick(this.written)
     }
     this.wasFull ||= this.waitingBytes >= linkLimits.waitingBytes
   }
@@ -81,20 +83,32 @@ export class SocketPipe implements LinkPipe {
     this.readRest()
   }
 
-  private readonly read = (chunk: Buffer, length: number): void => {
-    this.receivedBytes += length
-    if (this.splitter.push(chunk, length, this.take)) this.readRest()
+  private readonly read = (chunk: Buffer): void => {
+    this.receivedBytes += chunk.length
+    if (this.splitter.push(chunk, this.take)) this.readRest()
     else this.socket.destroy()
   }
 
   private readRest(): void {
     const { rest } = this
-    if (rest?.offset === this.receivedBytes) this.read(rest.bytes, rest.bytes.length)
+    if (rest?.offset === this.receivedBytes) this.read(rest.bytes)
   }
 
   private readonly take = (frame: Buffer): void => {
     // One that closes the link may have others behind it.
     if (!this.socket.destroyed && !this.isClosing) this.handler?.frame(frame)
+  }
+
+  /**
+   * When a write fails, Node destroys the socket with all that it has not read. That may be the last
+   * messages of a peer that exited while this thread was busy, so then the socket is read first.
+   */
+  private flushUnlessStale(): void {
+    const before = this.busyMs
+    this.busyMs = busyMs()
+    if (this.busyMs - before < STALE_MS) this.flush()
+    // Only the second of these is sure to come after the event loop has polled.
+    else systemClock.defer(() => systemClock.defer(() => this.flush()))
   }
 
   private flush(): void {
@@ -111,15 +125,7 @@ export class SocketPipe implements LinkPipe {
   private send(bytes: Uint8Array): void {
     this.isWriting = true
     this.sentBytes += bytes.length
-    const { socket } = this
-    if (this.name !== undefined || ++this.writes % MOST_IN_A_TICK === 0)
-      socket.write(bytes, this.written)
-    else {
-      // The kernel mostly takes it at once. A callback would then make Node run its queue of ticks.
-      socket.write(bytes)
-      if (socket.writableLength > 0) socket.write(NOTHING, this.written)
-      else if (socket.writable) void SOON.then(this.written)
-    }
+    this.socket.write(bytes, this.written)
   }
 
   private readonly written = (error?: Error | null): void => {
@@ -128,8 +134,8 @@ export class SocketPipe implements LinkPipe {
       this.handler?.drained()
       this.wasFull = this.waitingBytes >= linkLimits.waitingBytes
     }
-    this.isWriting = false
-    this.flush()
+    this.isWriting = this.queuedBytes > 0
+    if (this.isWriting) this.flushUnlessStale()
   }
 
   /** What was written still goes out, if the peer reads it soon. */
@@ -139,35 +145,16 @@ export class SocketPipe implements LinkPipe {
     this.isClosing = true
     this.flush()
     socket.end()
-    const giveUp = setTimeout(() => socket.destroy(), CLOSE_MS)
-    giveUp.unref()
-    socket.once('close', () => clearTimeout(giveUp))
+    socket.once(
+      'close',
+      systemClock.after(CLOSE_MS, () => socket.destroy()),
+    )
   }
 }
 
 const CLOSE_MS = 1_000
-/**
- * One in so many writes waits for the next tick, so that a loop with an `await` in it does not write
- * each frame by itself. A Unix socket is full after some 270 writes, however small they are.
- */
-const MOST_IN_A_TICK = 16
-const NOTHING = new Uint8Array(0)
-const SOON = Promise.resolve(null)
+const STALE_MS = 100
 
-/**
- * When a write fails, Node destroys the socket with all that it has not read. That may be the last
- * messages of a peer that exited while we were busy. So the failure waits until they were read.
- */
-function readBeforeFailing(socket: Socket): void {
-  const write = socket._write.bind(socket)
-  socket._write = (bytes, encoding, done) => {
-    write(bytes, encoding, (error) => {
-      if (!error || !socket.readable) done(error)
-      else {
-        const destroy = (): unknown => socket.destroy()
-        socket.once('end', destroy)
-        setTimeout(() => setImmediate(destroy), CLOSE_MS).unref()
-      }
-    })
-  }
+function busyMs(): number {
+  return performance.eventLoopUtilization().active
 }

@@ -1,0 +1,87 @@
+import type { LinkLimits } from './limits.ts'
+import type { Link, Peer } from './link.ts'
+
+/** Idle links are probed less often in a large cluster: about 50 probes a second in all. */
+const IDLE_MS_PER_PEER = 20
+
+/**
+ * Finds peers that do not answer, also where packets are dropped without an error.
+ *
+ * A quiet link gets a probe, which the peer answers without its application, so a slow handler does
+ * not look like a dead link. Peers are judged only in `watch`, after the sockets were read, so a
+ * thread that was blocked does not blame the others.
+ */
+export class Liveness {
+  private readonly peers: ReadonlyMap<string, Peer>
+  private readonly limits: LinkLimits
+  private readonly unreachable: (name: string) => void
+
+  constructor(
+    peers: ReadonlyMap<string, Peer>,
+    limits: LinkLimits,
+    unreachable: (name: string) => void,
+  ) {
+    this.peers = peers
+    this.limits = limits
+    this.unreachable = unreachable
+  }
+
+  /** There is a link, however slow, or no attempt to open one has failed twice. */
+  mayDeliver(name: string): boolean {
+    const peer = this.peers.get(name)
+    if (peer === undefined || peer.link !== undefined) return peer !== undefined
+    return (
+      peer.isPresent && (peer.failingSince === undefined || peer.retryMs <= this.limits.retryMs)
+    )
+  }
+
+  canReach(name: string): boolean {
+    return this.peers.get(name)?.isOverdue === false && this.mayDeliver(name)
+  }
+
+  isLost(now: number, name: string): boolean {
+    const peer = this.peers.get(name)
+    if (peer === undefined) return false
+    if (peer.isOverdue && now - (peer.awaitedSince ?? now) >= this.limits.unansweredMs) return true
+    return peer.link === undefined && now - (peer.failingSince ?? now) >= this.limits.lostMs
+  }
+
+  /** Returns after how many ms this peer needs the next look. */
+  watch(now: number, peer: Peer): number {
+    const { link } = peer
+    if (!peer.isPresent) return Number.POSITIVE_INFINITY
+    if (link !== undefined && peer.awaitedSince === undefined) {
+      if (link.hasLasted) peer.forgive()
+      if (this.isQuiet(now, link)) {
+        link.probe(now)
+        peer.awaitedSince = now
+      }
+      return Number.POSITIVE_INFINITY
+    }
+    // This look comes late, so our own thread stood still. That time is not held against the peer.
+    if (!peer.isOverdue && now - (peer.awaitedSince ?? now) > 2 * this.limits.overdueMs) {
+      peer.awaitedSince = now
+    }
+    const awaitedMs = now - (peer.awaitedSince ?? now)
+    const leftMs = this.limits.overdueMs - awaitedMs
+    peer.isOverdue = leftMs <= 0
+    const failedMs = link === undefined ? now - (peer.failingSince ?? now) : 0
+    const reportInMs = this.report(peer, Math.max(awaitedMs, failedMs))
+    return peer.isOverdue ? reportInMs : Math.min(leftMs, reportInMs)
+  }
+
+  private isQuiet(now: number, link: Link): boolean {
+    const idleMs = link.lastUsedAt > link.lastHeardAt ? 0 : IDLE_MS_PER_PEER * this.peers.size
+    return now - link.lastHeardAt >= Math.max(this.limits.probeAfterMs, idleMs)
+  }
+
+  /** Returns after how many ms the report is due. */
+  private report(peer: Peer, troubledMs: number): number {
+    // A peer that hung up has probably crashed, and gossip needs longer to say so.
+    const leftMs = (peer.hasHungUp ? this.limits.silenceMs : this.limits.reportMs) - troubledMs
+    if (leftMs > 0) return leftMs
+    if (!peer.isReported) this.unreachable(peer.name)
+    peer.isReported = true
+    return Number.POSITIVE_INFINITY
+  }
+}

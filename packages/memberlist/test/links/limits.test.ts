@@ -1,0 +1,157 @@
+import { Buffer } from 'node:buffer'
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { Network } from './network.ts'
+
+const names = (count) => Array.from({ length: count }, (_, index) => `t${index}`)
+
+function linked(limits, version = 2) {
+  const network = new Network(1, limits)
+  network.versions.set('a', version)
+  const [a, b] = network.meet('a', 'b')
+  a.publish('first', 'connects them')
+  network.run(500)
+  return { network, a, b }
+}
+
+it('no call makes a frame that the peer refuses', () => {
+  const unit = fc.constantFrom('a', 'é', '€', '😀', '\0', '\ud800')
+  const name = fc
+    .tuple(unit, fc.constantFrom(0, 1, 63, 64, 85, 86, 127, 128, 255, 256, 70_000))
+    .map(([each, count]) => each.repeat(count))
+  const call = fc.record({
+    kind: fc.constantFrom('publish', 'subscribe', 'unsubscribe', 'ask', 'give up', 'wait'),
+    name,
+    key: fc.option(name, { nil: undefined }),
+    timeoutMs: fc.oneof(fc.double(), fc.constantFrom(Number.NaN, Infinity, -1, 127.5, 2 ** 53)),
+    count: fc.nat(3),
+    data: fc.constantFrom(0, 1, 201, 2_000, 2_001, 4_000).map((size) => new Uint8Array(size)),
+  })
+  const limits = {
+    questionBytes: 2_000,
+    frameBytes: 3_024,
+    partBytes: 100,
+    wishes: 4,
+    wishesAtOnce: 2,
+  }
+  const calls = fc.array(call, { minLength: 20, maxLength: 40 })
+  fc.assert(
+    fc.property(calls, fc.constantFrom(1, 2), (all, version) => {
+      const { network, a, b } = linked({ ...limits, firstVersionWishes: 3 }, version)
+      const [end] = a.ends
+      for (const { kind, name, ...fields } of all) {
+        const content = { ...fields, form: 1, handler: name, answered: () => undefined }
+        const actions = {
+          publish: () => a.links.publish(network.now, name, content, () => undefined),
+          subscribe: () => b.subscribe(name),
+          unsubscribe: () => b.links.unsubscribe(network.now, name),
+          ask: () => a.links.ask(network.now, 'b', content),
+          'give up': () => actions.ask()(network.now),
+          wait: () => network.run(30),
+        }
+        try {
+          actions[kind]()
+        } catch (error) {
+          expect(error.code).toBe('ERR_TOO_LARGE')
+        }
+      }
+      network.run(1_000)
+      expect([network.refusals, end.isOpen]).toEqual([0, true])
+    }),
+  )
+})
+
+describe('many subscriptions', () => {
+  it('go out bit by bit behind a request, and miss nothing that is published meanwhile', () => {
+    const { network, a, b } = linked({ wishesAtOnce: 10 })
+    for (const name of names(500)) b.subscribe(name)
+    for (const name of names(500)) a.publish(name, name)
+    b.ask('a', 'one')
+    network.run(100)
+    expect([b.answers, b.log('t499')]).toEqual([['one, says a'], []])
+    network.run(5_000)
+    expect(names(500).flatMap((name) => b.log(name))).toEqual(names(500))
+  })
+
+  it.each([1, 2])(
+    'get the message or a gap when a publisher of version %i leaves meanwhile',
+    (version) => {
+      for (let delayMs = 0; delayMs < 200; delayMs += 10) {
+        const { network, a, b } = linked({ wishesAtOnce: 10 }, version)
+        for (const name of names(55)) b.subscribe(name)
+        a.publish('t54', 'last')
+        network.run(delayMs)
+        a.links.leave(network.now)
+        network.run(1_000)
+        expect([delayMs, b.log('t54')]).not.toEqual([delayMs, []])
+      }
+    },
+  )
+
+  it('all get their gap when the publisher fails, but not in one turn', () => {
+    const { network, a, b } = linked({ waitingBytes: 1e6 })
+    for (const name of names(2_500)) b.subscribe(name)
+    for (const name of names(2_500)) a.publish(name, '')
+    network.run(1_000)
+    a.crash()
+    network.run(100)
+    let gaps = 0
+    b.afterGap = () => gaps++
+    b.misses('a')
+    expect(gaps).toBe(2_000)
+    network.run(10)
+    expect(gaps).toBe(2_500)
+  })
+
+  it('beyond the limit are refused at the call, and the others go on', () => {
+    const { network, a, b } = linked({ wishes: 2 })
+    for (const name of names(2)) b.subscribe(name)
+    expect(() => b.subscribe('more')).toThrow('may subscribe to 2 topics')
+    a.publish('t1', 'one')
+    network.run(500)
+    expect(b.log('t1')).toEqual(['one'])
+  })
+
+  it('beyond what version 1 takes cause a warning, move up, or end in a gap', () => {
+    const { network, a, b } = linked({ firstVersionWishes: 2 }, 1)
+    for (const name of names(4)) b.subscribe(name)
+    for (const name of names(4)) a.publish(name, name)
+    network.run(500)
+    expect([b.outgrown, b.log('t1'), b.log('t2')]).toEqual([['a'], ['t1'], []])
+    b.links.unsubscribe(network.now, 't0')
+    network.run(500)
+    a.crash()
+    b.misses('a')
+    network.run(500)
+    expect([b.log('t2')[0], b.log('t3')]).toEqual(['t2', ['(gap a: missed)']])
+  })
+})
+
+it('version 1 gets a run message by message, each once, wherever the connection breaks', () => {
+  const letters = [...'abcdefghijklmnop']
+  const unbatch = ({ data }) => [...data].map((byte) => ({ form: 1, data: Uint8Array.of(byte) }))
+  const run = { count: 16, form: 3, data: Buffer.from(letters.join('')), unbatch }
+  for (let delayMs = 0; delayMs < 22; delayMs++) {
+    const { network, a, b } = linked({}, 1)
+    a.subscribe('t')
+    network.run(100)
+    b.links.publish(network.now, 't', run, () => undefined)
+    network.run(delayMs)
+    for (const end of [...a.ends, ...b.ends]) end.reset()
+    network.run(2_000)
+    expect(a.log('t')).toEqual(letters)
+  }
+})
+
+it('a subscriber with a backlog slows the publisher down, but still gets its messages', () => {
+  const { network, a, b } = linked({})
+  b.subscribe('t')
+  b.links.setBacklog(network.now, 'a', true)
+  network.run(100)
+  a.publish('t', 'one')
+  network.run(300)
+  expect([b.log('t'), a.settled.length]).toEqual([['one'], 1])
+  b.links.setBacklog(network.now, 'a', false)
+  network.run(30)
+  expect(a.settled).toHaveLength(2)
+})

@@ -1,0 +1,84 @@
+import { describe, expect, it } from 'vitest'
+import { Network } from './network.ts'
+
+const seeds = Array.from({ length: 20 }, (_, index) => index + 1)
+
+/** Two with a link, each seed at another moment between two probes. */
+function linked(seed) {
+  const network = new Network(seed)
+  const [a, b] = network.meet('a', 'b')
+  b.subscribe('t')
+  a.publish('t', 'first')
+  network.run(6_000 + 97 * seed)
+  const state = () => [a.links.liveness.canReach('b'), a.links.liveness.isLost(network.now, 'b')]
+  return { network, a, b, state }
+}
+
+describe('a link', () => {
+  it('that a firewall has forgotten is replaced within 3 s, and no message is lost', () => {
+    for (const seed of seeds) {
+      const { network, a, b } = linked(seed)
+      for (const end of [...a.ends, ...b.ends]) end.abandon(true)
+      if (seed % 2 === 0) a.publish('t', 'second')
+      network.run(2_950)
+      if (seed % 2 === 1) a.publish('t', 'second')
+      a.ask('b', 'one')
+      network.run(50)
+      expect([seed, b.log('t'), a.answers]).toEqual([seed, ['first', 'second'], ['one, says b']])
+    }
+  })
+
+  it('stays while a handler takes a minute', () => {
+    const { network, a, b, state } = linked(1)
+    a.ask('b', 'keep waiting')
+    for (let step = 0; step < 600; step++) {
+      network.run(100)
+      expect(state()).toEqual([true, false])
+    }
+    expect([a.answers, b.cancelled]).toEqual([[], []])
+  })
+
+  it.each(['a', 'b'])('stays, with its requests, while the thread of %s is blocked', (name) => {
+    for (const seed of seeds) {
+      const { network, a, b, state } = linked(seed)
+      a.ask('b', 'keep waiting')
+      network.find(name).block(400 * seed)
+      network.run(400 * seed + 1_000)
+      expect([seed, a.answers, b.cancelled, state()]).toEqual([seed, [], [], [true, false]])
+    }
+  })
+})
+
+describe('a peer whose packets are dropped', () => {
+  it('is unreachable within 2.5 s, lost within 4.5, reported within 10, and comes back', () => {
+    for (const seed of seeds) {
+      const { network, a, state } = linked(seed)
+      network.setCut('a', 'b', true)
+      network.run(2_510)
+      expect(state()[0]).toBe(false)
+      network.run(2_000)
+      for (let ms = 4_500; ms < 40_000; ms += 500) {
+        expect([ms, state()]).toEqual([ms, [false, true]])
+        if (ms >= 10_000) expect(a.unreachable).toEqual(['b'])
+        network.run(500)
+      }
+      network.setCut('a', 'b', false)
+      network.run(8_500)
+      expect(state()).toEqual([true, false])
+    }
+  })
+
+  it('from the start is noticed too, and is dialled on after the request has ended', () => {
+    const network = new Network()
+    network.walled.add('b')
+    const [a] = network.meet('a', 'b')
+    a.ask('b', 'one', [], 100)
+    network.run(1_010)
+    expect(a.links.liveness.canReach('b')).toBe(false)
+    network.run(7_000)
+    expect(a.unreachable).toEqual(['b'])
+    network.walled.clear()
+    network.run(5_000)
+    expect(a.links.liveness.canReach('b')).toBe(true)
+  })
+})
