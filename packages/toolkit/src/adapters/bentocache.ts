@@ -1,7 +1,12 @@
 import type { CreateBusDriverResult } from 'bentocache/types'
-import { joinCluster } from '../join-cluster.ts'
 import { Channel } from './channel/channel.ts'
+import { snapshot } from './channel/snapshot.ts'
+import { checkHost } from './support/check-host.ts'
 import { internalsOf } from './support/internals.ts'
+import { fitName } from './support/names.ts'
+import { type AdapterOptions, clusterOf } from './support/options.ts'
+
+checkHost('bentocache')
 
 type Bus = ReturnType<CreateBusDriverResult['factory']>
 type Message = Parameters<Bus['publish']>[1]
@@ -12,9 +17,17 @@ interface Said {
   readonly message: Message
 }
 
+/** The bus that first used a namespace, and the namespace itself if it does not fit into the key. */
+type FirstUse = string | readonly [by: string, namespace: string]
+
 class HearsayBus implements Bus {
   private id = ''
   private readonly stops = new Map<string, () => void>()
+  private readonly options: AdapterOptions
+
+  constructor(options: AdapterOptions) {
+    this.options = options
+  }
 
   setId(id: string): this {
     this.id = id
@@ -25,21 +38,26 @@ class HearsayBus implements Bus {
   onReconnect(): void {}
 
   async publish(channel: string, message: Message): Promise<void> {
-    const { all, namespaces } = await open(channel)
+    const said = { by: this.id, message: snapshot(message) ?? message }
+    const { all, namespaces } = await open(channel, this.options)
+    all.send(said, { self: true })
     const { namespace } = message as { readonly namespace?: string }
-    if (namespace !== undefined && !namespaces.has(namespace)) {
-      // Without this, the message still arrives.
-      await namespaces.set(namespace, this.id).catch(() => undefined)
-    }
-    all.send({ by: this.id, message }, { self: true })
+    if (namespace === undefined) return
+    const key = fitName(namespace)
+    if (namespaces.has(key)) return
+    // Without this, the message still arrives.
+    await namespaces
+      .set(key, key === namespace ? this.id : [this.id, namespace])
+      .catch(() => undefined)
   }
 
   async subscribe<Heard extends Message>(
     channel: string,
     hear: (message: Heard) => unknown,
   ): Promise<void> {
-    const { all, namespaces } = await open(channel)
-    const clear = (namespace: string): void => {
+    const { all, namespaces } = await open(channel, this.options)
+    const clear = (key: string, use: FirstUse | undefined): void => {
+      const namespace = typeof use === 'object' ? use[1] : key
       hear({ type: 'clear', keys: [], namespace } as Message as Heard)
     }
     const stops = [
@@ -48,12 +66,12 @@ class HearsayBus implements Bus {
           if (by !== this.id) hear(message as Heard)
         },
         () => {
-          for (const [namespace] of namespaces) clear(namespace)
+          for (const [key, use] of namespaces) clear(key, use)
         },
       ),
       // Its first message may have been missed.
       namespaces.on('change', ({ key, value }) => {
-        if (value !== this.id) clear(key)
+        if ((typeof value === 'object' ? value[0] : value) !== this.id) clear(key, value)
       }),
     ]
     this.stops.set(channel, () => {
@@ -72,15 +90,15 @@ class HearsayBus implements Bus {
   }
 }
 
-async function open(channel: string) {
-  const cluster = await joinCluster()
+async function open(channel: string, options: AdapterOptions) {
+  const cluster = await clusterOf(options)
   return {
     all: new Channel<Said>(cluster, channel),
     /**
      * Those that messages were about. A cache that may have missed one has to clear them, and
      * bentocache does not tell us which it has.
      */
-    namespaces: internalsOf(cluster).map<string>(channel),
+    namespaces: internalsOf(cluster).map<FirstUse>(fitName(channel)),
   }
 }
 
@@ -91,6 +109,6 @@ async function open(channel: string) {
  * bentostore().useL1Layer(memoryDriver()).useBus(hearsayBusDriver())
  * ```
  */
-export function hearsayBusDriver(): CreateBusDriverResult {
-  return { options: {}, factory: () => new HearsayBus() }
+export function hearsayBusDriver(options: AdapterOptions = {}): CreateBusDriverResult {
+  return { options: {}, factory: () => new HearsayBus(options) }
 }

@@ -1,6 +1,9 @@
 import type { Cacheable, CacheableSyncItem } from 'cacheable'
-import { joinCluster } from '../join-cluster.ts'
-import { Channel } from './channel/channel.ts'
+import { Relay } from './channel/relay.ts'
+import { checkHost } from './support/check-host.ts'
+import type { AdapterOptions } from './support/options.ts'
+
+checkHost('cacheable')
 
 type Storage = Cacheable['primary']
 
@@ -17,46 +20,41 @@ class Sync {
   /** The cache disconnects it. */
   readonly qified = {
     disconnect: (): void => {
-      this.isOver = true
-      this.stop?.()
+      this.relay.close()
     },
   }
   /** The one of the storage counts. */
   namespace: unknown
   private storage: Storage | undefined
-  private stop: (() => void) | undefined
-  private isOver = false
+  private cacheId: string | undefined
+  private readonly relay: Relay<Said>
+
+  constructor({ cluster }: AdapterOptions) {
+    this.relay = new Relay('cacheable', {
+      cluster,
+      receive: (said) => this.receive(said),
+      missed: () => void this.storage?.clear(),
+    })
+  }
 
   async publish(event: string, item: CacheableSyncItem): Promise<void> {
     const said = { ...item, event, namespace: this.storage?.namespace ?? '' }
-    const channel = await openChannel()
-    if (channel.send(said, { self: true })) return
-    // The value is too large. Nobody may keep the one before.
-    channel.send({ ...said, event: 'cache:delete', value: undefined }, { self: true })
+    // If the others cannot get the new value, they must at least forget the old one.
+    this.relay.send(said, { ...said, event: 'cache:delete', value: undefined })
+    await this.relay.opened
   }
 
   subscribe(storage: Storage, cacheId: string): void {
     this.storage = storage
-    void this.listen(storage, cacheId)
+    this.cacheId = cacheId
   }
 
-  private async listen(storage: Storage, cacheId: string): Promise<void> {
-    const channel = await openChannel()
-    if (this.isOver) return
-    this.stop?.()
-    this.stop = channel.hear(
-      ({ event, namespace, key, value, ttl, cacheId: by }) => {
-        if (by === cacheId || namespace !== (storage.namespace ?? '')) return
-        if (event === 'cache:set') void storage.set(key, value, ttl)
-        else if (event === 'cache:delete') void storage.delete(key)
-      },
-      () => void storage.clear(),
-    )
+  private receive({ event, namespace, key, value, ttl, cacheId }: Said): void {
+    const { storage } = this
+    if (cacheId === this.cacheId || namespace !== (storage?.namespace ?? '')) return
+    if (event === 'cache:set') void storage?.set(key, value, ttl)
+    else if (event === 'cache:delete') void storage?.delete(key)
   }
-}
-
-async function openChannel(): Promise<Channel<Said>> {
-  return new Channel(await joinCluster(), 'cacheable')
 }
 
 /**
@@ -66,7 +64,10 @@ async function openChannel(): Promise<Channel<Said>> {
  * const cache = inStep(new Cacheable({ namespace: 'prices' }))
  * ```
  */
-export function inStep<Cache extends { readonly sync: unknown }>(cache: Cache): Cache {
-  Object.assign(cache, { sync: new Sync() })
+export function inStep<Cache extends { readonly sync: unknown }>(
+  cache: Cache,
+  options: AdapterOptions = {},
+): Cache {
+  Object.assign(cache, { sync: new Sync(options) })
   return cache
 }

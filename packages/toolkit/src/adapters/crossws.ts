@@ -1,7 +1,8 @@
 import type { SyncAdapter, SyncMessage } from 'crossws/sync'
-import type { Stop } from '../common/emitter.ts'
-import { joinCluster } from '../join-cluster.ts'
-import { Channel } from './channel/channel.ts'
+import { Relay } from './channel/relay.ts'
+import { checkHost } from './support/check-host.ts'
+
+checkHost('crossws')
 
 interface Said {
   /** The instance that does not want it back. */
@@ -17,21 +18,21 @@ interface Said {
  * ```
  */
 export const hearsaySync: SyncAdapter = ({ id }) => {
-  let stop: Stop | undefined
+  let deliver: ((message: SyncMessage) => void) | undefined
+  const relay = new Relay<Said>('crossws', {
+    receive: ({ by, message }) => {
+      if (by !== id) deliver?.(message)
+    },
+  })
   return {
-    async subscribe(deliver) {
-      stop = (await openChannel()).hear(({ by, message }) => {
-        if (by !== id) deliver(message)
-      })
+    async subscribe(listener) {
+      deliver = listener
+      await relay.opened
     },
     async publish(message) {
-      const channel = await openChannel()
-      channel.send({ by: id, message }, { self: true })
+      relay.send({ by: id, message })
+      await relay.opened
     },
-    close: () => stop?.(),
+    close: () => relay.close(),
   }
-}
-
-async function openChannel(): Promise<Channel<Said>> {
-  return new Channel(await joinCluster(), 'crossws')
 }

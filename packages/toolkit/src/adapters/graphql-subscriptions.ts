@@ -1,7 +1,13 @@
+import { randomUUID } from 'node:crypto'
 import { PubSub } from 'graphql-subscriptions'
-import { relay } from './channel/relay.ts'
+import { Relay } from './channel/relay.ts'
+import { checkHost } from './support/check-host.ts'
+
+checkHost('graphql-subscriptions')
 
 interface Said {
+  /** The sender, which has told its own subscribers already. */
+  readonly by: string
   readonly trigger: string
   readonly payload: unknown
 }
@@ -15,11 +21,16 @@ interface Said {
  * ```
  */
 export class HearsayPubSub extends PubSub {
-  private readonly tell = relay<Said>('graphql-subscriptions', ({ trigger, payload }) => {
-    void super.publish(trigger, payload)
+  private readonly id = randomUUID()
+  private readonly relay = new Relay<Said>('graphql-subscriptions', {
+    receive: ({ by, trigger, payload }) => {
+      if (by !== this.id) void super.publish(trigger, payload)
+    },
   })
 
   override async publish(trigger: string, payload: unknown): Promise<void> {
-    await this.tell({ trigger, payload })
+    this.relay.send({ by: this.id, trigger, payload })
+    await super.publish(trigger, payload)
+    await this.relay.opened
   }
 }

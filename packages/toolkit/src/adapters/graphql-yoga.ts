@@ -1,6 +1,9 @@
-import { relay } from './channel/relay.ts'
+import { randomUUID } from 'node:crypto'
+import { Relay } from './channel/relay.ts'
 
 interface Said {
+  /** The sender, which has told its own subscribers already. */
+  readonly by: string
   readonly type: string
   readonly detail: unknown
 }
@@ -13,13 +16,16 @@ interface Said {
  * ```
  */
 export class HearsayEventTarget extends EventTarget {
-  private readonly tell = relay<Said>('graphql-yoga', ({ type, detail }) => {
-    super.dispatchEvent(new CustomEvent(type, { detail }))
+  private readonly id = randomUUID()
+  private readonly relay = new Relay<Said>('graphql-yoga', {
+    receive: ({ by, type, detail }) => {
+      if (by !== this.id) super.dispatchEvent(new CustomEvent(type, { detail }))
+    },
   })
 
   override dispatchEvent(event: Event): boolean {
     const { type, detail } = event as Event & { readonly detail: unknown }
-    void this.tell({ type, detail })
-    return true
+    this.relay.send({ by: this.id, type, detail })
+    return super.dispatchEvent(event)
   }
 }

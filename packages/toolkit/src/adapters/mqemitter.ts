@@ -1,7 +1,9 @@
 import mqemitter from 'mqemitter'
-import { joinCluster } from '../join-cluster.ts'
-import { Channel } from './channel/channel.ts'
+import { Relay } from './channel/relay.ts'
 import { withBuffers } from './channel/with-buffers.ts'
+import { checkHost } from './support/check-host.ts'
+
+checkHost('mqemitter')
 
 type Message = mqemitter.Message
 
@@ -19,19 +21,17 @@ export function hearsayEmitter(
   const emitter = mqemitter(options) as ReturnType<typeof hearsayEmitter>
   const emit = emitter.emit.bind(emitter)
   const close = emitter.close.bind(emitter)
-  const opened = joinCluster().then((cluster) => {
-    const channel = new Channel<Message>(cluster, 'mqemitter')
-    const stop = channel.hear((message) => emit(withBuffers(message)))
-    return { channel, stop }
+  const relay = new Relay<Message>('mqemitter', {
+    self: false,
+    receive: (message) => emit(withBuffers(message)),
   })
   return Object.assign(emitter, {
     emit(message: Message, callback?: (error?: Error) => void) {
-      const copy = { ...message }
-      if (!emitter.closed) void opened.then(({ channel }) => channel.send(copy))
+      relay.send({ ...message })
       return emit(message, callback)
     },
     close(callback: () => void) {
-      void opened.then(({ stop }) => stop())
+      relay.close()
       return close(callback)
     },
   })

@@ -55,3 +55,22 @@ it('what one pubSub of GraphQL Yoga publishes, the subscribers of all get', asyn
     { value: 499, done: false },
   ])
 })
+
+it('subscribers get a payload within the call, and other servers get it as it was then', async () => {
+  const [one, other] = [new HearsayPubSub(), new HearsayPubSub()]
+  const [target, otherTarget] = [new HearsayEventTarget(), new HearsayEventTarget()]
+  const here: string[] = []
+  const there: string[] = []
+  void one.subscribe('BATCH', (batch) => here.push(String(batch)))
+  void other.subscribe('BATCH', (batch) => there.push(String(batch)))
+  target.addEventListener('batch', (event) => here.push(String((event as CustomEvent).detail)))
+  otherTarget.addEventListener('batch', (event) =>
+    there.push(String((event as CustomEvent).detail)),
+  )
+  const batch = [1, 2]
+  void one.publish('BATCH', batch)
+  target.dispatchEvent(new CustomEvent('batch', { detail: batch }))
+  batch.length = 0
+  expect(here).toEqual(['1,2', '1,2'])
+  await expect.poll(() => [there, here.length]).toEqual([['1,2', '1,2'], 2])
+})

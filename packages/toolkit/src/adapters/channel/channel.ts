@@ -3,7 +3,9 @@ import { decodeOne, encodeOne } from '../../codec/values.ts'
 import { type Stop, stopOf } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { Topic } from '../../topics/topic.ts'
+import { attempt } from '../support/attempt.ts'
 import { internalsOf } from '../support/internals.ts'
+import { fitName } from '../support/names.ts'
 import { asJson } from './as-json.ts'
 
 /** A piece of a message that is too large for a topic. */
@@ -14,50 +16,70 @@ interface Part {
   readonly left: number
 }
 
+export interface SendOptions {
+  /** Whether this process gets the message, too. */
+  readonly self?: boolean
+  /** Refuses a value that would arrive changed, such as a `Map`, and leaves the rest to the caller. */
+  readonly exact?: boolean
+}
+
 const PART_BYTES = 512 * 1_024
 /** As much as a process keeps for those who are behind. */
 const MAX_BYTES = 16 * 1_024 * 1_024
 
 /**
- * A topic for host packages. It takes messages up to 16 MiB, and every value that their own
- * transport takes.
+ * A topic for host packages. It takes any name, messages up to 16 MiB, and every value that their
+ * own transport takes.
  */
 export class Channel<Message extends object> {
   private readonly cluster: Cluster
   private readonly topic: Topic<Message | Part>
-  /** The pieces of large messages that have arrived, by sender. */
-  private readonly parts = new Map<string, Uint8Array[]>()
 
   constructor(cluster: Cluster, name: string) {
     this.cluster = cluster
-    this.topic = internalsOf(cluster).topic(name)
+    this.topic = internalsOf(cluster).topic(fitName(name))
   }
 
   /**
-   * @param options.self whether this process gets it, too
-   * @returns false: it is too large
+   * Never throws, because hosts call it where an exception would end the process.
+   * @returns false if the message is too large or cannot be encoded
    */
-  send(message: Message, options: { readonly self?: boolean } = {}): boolean {
+  send(message: Message, { self = false, exact = false }: SendOptions = {}): boolean {
     try {
-      this.topic.send(message, options)
+      try {
+        this.sendWhole(message, self)
+      } catch (error) {
+        if (exact || codeOf(error) !== 'ERR_DATA') throw error
+        this.sendWhole((attempt(() => asJson(message)) ?? message) as Message, self)
+      }
+      return true
     } catch (error) {
-      const code = error instanceof HearsayError ? error.code : undefined
-      if (code === 'ERR_DATA') return this.send(asJson(message) as Message, options)
-      if (code === 'ERR_TOO_LARGE') return this.sendParts(message, options)
-      if (code !== 'ERR_CLOSED') throw error
+      if (codeOf(error) === 'ERR_CLOSED') return true
+      if (!exact) this.warn(error)
+      return false
     }
-    return true
   }
 
   /** @param missed called when a message may have been missed */
   hear(listener: (message: Message) => void, missed: () => void = () => undefined): Stop {
+    const partsBySender = new Map<string, Uint8Array[]>()
+    const collect = (from: string, { form, bytes, left }: Part): void => {
+      const parts = partsBySender.get(from) ?? []
+      partsBySender.set(from, parts)
+      parts.push(bytes)
+      if (left > 0 && parts.length * PART_BYTES < MAX_BYTES) return
+      partsBySender.delete(from)
+      const whole = decodeOne({ form, data: Buffer.concat(parts) }) as Message | undefined
+      if (whole === undefined) missed()
+      else listener(whole)
+    }
     const stops = [
       this.topic.subscribe((message, { from }) => {
-        const whole = 'left' in message ? this.join(from, message) : message
-        if (whole !== undefined) listener(whole)
+        if (isPart(message)) collect(from, message)
+        else listener(message)
       }),
       this.topic.on('gap', ({ from }) => {
-        this.parts.delete(from)
+        partsBySender.delete(from)
         missed()
       }),
     ]
@@ -66,27 +88,40 @@ export class Channel<Message extends object> {
     })
   }
 
-  private sendParts(message: Message, options: { readonly self?: boolean }): boolean {
+  private sendWhole(message: Message, self: boolean): void {
+    try {
+      this.topic.send(message, { self })
+    } catch (error) {
+      if (codeOf(error) !== 'ERR_TOO_LARGE') throw error
+      this.sendParts(message, self)
+    }
+  }
+
+  private sendParts(message: Message, self: boolean): void {
     const { form, data } = encodeOne(message)
     if (data.length > MAX_BYTES) {
-      internalsOf(this.cluster).warn(
-        `A message of ${data.length} bytes did not reach the other processes: ${this.topic.name} takes up to ${MAX_BYTES}.`,
-      )
-      return false
+      const text = `It has ${data.length} bytes, and the limit is ${MAX_BYTES}.`
+      throw new HearsayError('ERR_TOO_LARGE', text)
     }
     for (let at = 0; at < data.length; at += PART_BYTES) {
       const left = Math.ceil((data.length - at) / PART_BYTES) - 1
-      this.topic.send({ form, bytes: data.subarray(at, at + PART_BYTES), left }, options)
+      this.topic.send({ form, bytes: data.subarray(at, at + PART_BYTES), left }, { self })
     }
-    return true
   }
 
-  private join(from: string, { form, bytes, left }: Part): Message | undefined {
-    const parts = this.parts.get(from) ?? []
-    this.parts.set(from, parts)
-    parts.push(bytes)
-    if (left > 0 && parts.length * PART_BYTES < MAX_BYTES) return undefined
-    this.parts.delete(from)
-    return decodeOne({ form, data: Buffer.concat(parts) }) as Message | undefined
+  private warn(error: unknown): void {
+    const reason = error instanceof Error ? error.message : 'It cannot be encoded.'
+    internalsOf(this.cluster).warn(
+      `A message on ${JSON.stringify(this.topic.name)} did not reach the other processes. ${reason}`,
+    )
   }
+}
+
+/** mqemitter's users choose the fields of their messages, but each of those also has a `topic`. */
+function isPart(message: object): message is Part {
+  return 'left' in message && !('topic' in message)
+}
+
+function codeOf(error: unknown): string | undefined {
+  return error instanceof HearsayError ? error.code : undefined
 }

@@ -1,0 +1,35 @@
+/** The oldest and the newest supported release of each host. "8" includes every 8.x.y. */
+export const supportedHosts = {
+  '@fastify/rate-limit': ['9', '11'],
+  bentocache: ['1.6', '1'],
+  cacheable: ['2.5', '2'],
+  crossws: ['0.4.17', '0.4'],
+  'express-rate-limit': ['6', '8'],
+  'graphql-subscriptions': ['2', '3'],
+  mqemitter: ['6', '7'],
+  next: ['14.1', '16'],
+  'node-cron': ['4.4', '4'],
+  'rate-limiter-flexible': ['5', '11'],
+  'socket.io-adapter': ['2.5.5', '2'],
+} as const
+
+export type Host = keyof typeof supportedHosts
+
+export function isSupported(host: Host, version: string): boolean {
+  const [oldest, newest] = supportedHosts[host]
+  return compare(version, oldest) >= 0 && compare(version, newest) <= 0
+}
+
+export function describeSupport(host: Host): string {
+  const [oldest, newest] = supportedHosts[host]
+  return `${oldest} to ${newest}.x`
+}
+
+/** Compares only as many parts as the bound has. A prerelease counts as its release. */
+function compare(version: string, bound: string): number {
+  const parts = version.split('.')
+  const differences = bound
+    .split('.')
+    .map((part, index) => Number.parseInt(parts.at(index) ?? '', 10) - Number(part))
+  return differences.find((difference) => difference !== 0) ?? 0
+}
