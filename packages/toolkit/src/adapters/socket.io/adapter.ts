@@ -1,18 +1,56 @@
 import {
+  Adapter,
   type BroadcastOptions,
   type ClusterAdapter,
   ClusterAdapterWithHeartbeat,
   type ClusterMessage,
   type ClusterResponse,
   MessageType,
+  type PrivateSessionId,
+  type Room,
+  type Session,
 } from 'socket.io-adapter'
 import type { Cluster } from '../../cluster.ts'
-import type { Stop } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { Channel } from '../channel/channel.ts'
 import { withBuffers } from '../channel/with-buffers.ts'
+import { attempt } from '../support/attempt.ts'
+import { checkHost } from '../support/check-host.ts'
 import { internalsOf } from '../support/internals.ts'
+import { fitName } from '../support/names.ts'
+import {
+  type Broadcast,
+  EVENT,
+  isRecoverable,
+  type Message,
+  type Packet,
+  SESSION,
+  sendable,
+  toOptions,
+  toTarget,
+} from './messages.ts'
+import { Recovery, type SocketState } from './recovery.ts'
 
+checkHost('socket.io-adapter')
+
+/** What the adapter uses of Socket.IO's `Namespace`. */
+interface Namespace {
+  readonly name: string
+  readonly server: {
+    readonly encoder: { encode(packet: Packet): unknown }
+    readonly opts: {
+      readonly connectionStateRecovery?: false | { readonly maxDisconnectionDuration: number }
+    }
+  }
+}
+
+/** Clients can open dynamic namespaces, and each takes two of a process's 65,536 subscriptions. */
+const MAX_NAMESPACES = 30_000
+/** How many namespaces are shared through each cluster. */
+const namespaceCounts = new WeakMap<Cluster, number>()
+/** The calls that act on this server's sockets only. */
+const local = Adapter.prototype
+const DONE = Promise.resolve()
 /** The cluster knows which processes have the namespace, so no heartbeats are needed. */
 const NEVER = { heartbeatInterval: 2 ** 31 - 1, heartbeatTimeout: Number.POSITIVE_INFINITY }
 /** Socket.IO's own limit is 5 s, which is too short to notice that a server has crashed. */
@@ -23,27 +61,41 @@ const heartbeats: ReadonlySet<MessageType> = new Set([
   MessageType.ADAPTER_CLOSE,
 ])
 
-/** Connects one namespace of a Socket.IO server with the same namespace at other processes. */
+/**
+ * Connects one namespace of a Socket.IO server with the same namespace at other processes. The base
+ * class acts on local sockets only after an `await`, when rooms and data may have changed. So the
+ * calls that are synchronous in the built-in adapter are overridden.
+ */
 class HearsayAdapter extends ClusterAdapterWithHeartbeat {
   private readonly cluster: Cluster
-  private readonly namespace: string
-  private readonly all: Channel<ClusterMessage>
+  private readonly namespace: Namespace
+  private readonly all: Channel<Message>
   private readonly answers: Channel<ClusterResponse>
   private readonly others = new Set<string>()
-  private readonly stops: readonly Stop[]
+  private readonly stops: (() => void)[]
+  private readonly recovery: Recovery | undefined
+  /** The number of this server's last recoverable broadcast. */
+  private sequence = 0
 
-  constructor(namespace: { readonly name: string }, cluster: Cluster) {
+  constructor(namespace: Namespace, cluster: Cluster) {
     super(namespace, NEVER)
     this.cluster = cluster
-    this.namespace = namespace.name
-    const name = `socket.io:${namespace.name}`
+    this.namespace = namespace
+    const { connectionStateRecovery: recovery } = namespace.server.opts
+    if (typeof recovery === 'object') {
+      this.recovery = new Recovery(this.uid, recovery.maxDisconnectionDuration, () => Date.now())
+    }
+    const name = fitName(`socket.io:${namespace.name}`)
     this.all = new Channel(cluster, name)
     this.answers = new Channel(cluster, `socket.io:${this.uid}`)
     const servers = internalsOf(cluster).presence(name, { graceMs: 0 })
+    countNamespaces(cluster, 1)
     this.stops = [
-      this.all.hear((message) => {
-        this.heard(message)
-      }),
+      () => countNamespaces(cluster, -1),
+      this.all.hear(
+        (message) => this.heard(message),
+        () => this.recovery?.log.markGap(),
+      ),
       this.answers.hear((answer) => {
         this.onResponse(withBuffers(answer))
       }),
@@ -57,8 +109,50 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
   }
 
   override close(): void {
-    for (const stop of this.stops) stop()
+    for (const stop of this.stops.splice(0)) stop()
     super.close()
+  }
+
+  override broadcast(packet: Packet, options: BroadcastOptions): Promise<void> {
+    const isNumbered = options.flags?.local !== true && isRecoverable(packet, options)
+    const sequence = isNumbered ? ++this.sequence : undefined
+    this.forward(MessageType.BROADCAST, options, { packet, sequence })
+    this.deliver(packet, options, this.uid, sequence)
+    return DONE
+  }
+
+  override addSockets(options: BroadcastOptions, rooms: Room[]): Promise<void> {
+    this.forward(MessageType.SOCKETS_JOIN, options, { rooms })
+    local.addSockets.call(this, options, rooms)
+    return DONE
+  }
+
+  override delSockets(options: BroadcastOptions, rooms: Room[]): Promise<void> {
+    this.forward(MessageType.SOCKETS_LEAVE, options, { rooms })
+    local.delSockets.call(this, options, rooms)
+    return DONE
+  }
+
+  override disconnectSockets(options: BroadcastOptions, close: boolean): Promise<void> {
+    this.forward(MessageType.DISCONNECT_SOCKETS, options, { close })
+    local.disconnectSockets.call(this, options, close)
+    return DONE
+  }
+
+  override persistSession(state: SocketState): void {
+    const session = this.recovery?.persist(state)
+    if (session !== undefined) this.send(SESSION, { ...session, data: sendable(session.data) })
+  }
+
+  override restoreSession(pid: PrivateSessionId, offset: string): Promise<Session> {
+    const session = this.recovery?.restore(pid, offset)
+    const { encoder } = this.namespace.server
+    // A packet that made `emit` throw would now throw where nobody can catch it.
+    const missedPackets = session?.missedPackets.filter(
+      (data) => attempt(() => encoder.encode({ type: EVENT, data })) !== undefined,
+    )
+    // Socket.IO's types do not say that there may be no session.
+    return Promise.resolve((session && { ...session, missedPackets }) as Session)
   }
 
   override fetchSockets(options: BroadcastOptions): ReturnType<ClusterAdapter['fetchSockets']> {
@@ -74,28 +168,76 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
 
   protected override doPublishResponse(requester: string, answer: ClusterResponse): Promise<void> {
     const asking = new Channel<ClusterResponse>(this.cluster, `socket.io:${requester}`)
-    asking.send(answer, { self: true })
+    if (answer.type !== MessageType.FETCH_SOCKETS_RESPONSE) asking.send(answer, { self: true })
+    else if (!asking.send(answer, { self: true, exact: true })) {
+      const sockets = (answer.data.sockets as Record<string, unknown>[]).map((socket) => ({
+        ...socket,
+        handshake: sendable(socket['handshake']),
+        data: sendable(socket['data']),
+      }))
+      asking.send({ ...answer, data: { ...answer.data, sockets } }, { self: true })
+    }
     return Promise.resolve()
   }
 
-  private heard(message: ClusterMessage): void {
+  /** Has the other servers do the same, unless the call is marked as local. */
+  private forward(type: Message['type'], options: BroadcastOptions, data: object): void {
+    if (options.flags?.local !== true) this.send(type, { ...data, opts: toTarget(options) })
+  }
+
+  private send(type: Message['type'], data: object): void {
+    this.all.send({ type, data, uid: this.uid, nsp: this.namespace.name } as Message, {
+      self: true,
+    })
+  }
+
+  private deliver(
+    packet: Packet,
+    options: BroadcastOptions,
+    sender: string,
+    sequence: number | undefined,
+  ): void {
+    if (this.recovery === undefined || !isRecoverable(packet, options)) {
+      local.broadcast.call(this, packet, options)
+      return
+    }
+    const { offset, except } = this.recovery.record(packet.data, options, sender, sequence)
+    const data = [...packet.data, offset]
+    local.broadcast.call(this, { ...packet, data }, { ...options, except })
+  }
+
+  private heard(message: Message): void {
     if (message.uid === this.uid) return
-    // What goes to clients is encoded anew, so that it does not matter there.
-    this.onMessage(message.type === MessageType.BROADCAST ? message : withBuffers(message))
-    // Socket.IO counts every sender as a server from then on, but this one may just have ended.
-    if (!this.others.has(message.uid)) this.went(message.uid)
+    if (message.type === SESSION) this.recovery?.adopt(withBuffers(message.data))
+    else if (message.type === MessageType.BROADCAST && message.data.requestId === undefined) {
+      const { packet, opts, sequence } = message.data as Broadcast
+      this.deliver(packet, toOptions(opts), message.uid, sequence)
+    } else {
+      this.onMessage(withBuffers(message))
+      // Socket.IO counts every sender as a server from then on, but this one may just have ended.
+      if (!this.others.has(message.uid)) this.went(message.uid)
+    }
   }
 
   private came(uid: string): void {
     if (uid === this.uid) return
     this.others.add(uid)
-    this.onMessage({ type: MessageType.HEARTBEAT, uid, nsp: this.namespace })
+    this.onMessage({ type: MessageType.HEARTBEAT, uid, nsp: this.namespace.name })
   }
 
   private went(uid: string): void {
     this.others.delete(uid)
-    this.onMessage({ type: MessageType.ADAPTER_CLOSE, uid, nsp: this.namespace })
+    this.onMessage({ type: MessageType.ADAPTER_CLOSE, uid, nsp: this.namespace.name })
   }
+}
+
+function countNamespaces(cluster: Cluster, change: number): void {
+  const count = (namespaceCounts.get(cluster) ?? 0) + change
+  namespaceCounts.set(cluster, count)
+  if (count < MAX_NAMESPACES) return
+  internalsOf(cluster).warn(
+    `This process has ${count} Socket.IO namespaces, so further ones reach only their own server: set cleanupEmptyChildNamespaces, or use rooms.`,
+  )
 }
 
 /**
@@ -116,7 +258,10 @@ export function createAdapter(
   }
   // Socket.IO calls it with `new`, which an arrow function does not take.
   function adapterOf(namespace: { readonly name: string }): ClusterAdapter {
-    return new HearsayAdapter(namespace, cluster)
+    // A client can cause this call, so it must not throw.
+    const isFull = (namespaceCounts.get(cluster) ?? 0) >= MAX_NAMESPACES
+    if (isFull) return new Adapter(namespace) as ClusterAdapter
+    return new HearsayAdapter(namespace as Namespace, cluster)
   }
   return adapterOf
 }

@@ -1,0 +1,110 @@
+import type { BroadcastOptions, Room } from 'socket.io-adapter'
+import { formatOffset, type Position } from './offset.ts'
+
+export interface LoggedBroadcast {
+  readonly sender: string
+  readonly sequence: number
+  readonly data: readonly unknown[]
+  readonly options: BroadcastOptions
+}
+
+interface Entry extends LoggedBroadcast {
+  readonly index: number
+  readonly at: number
+  readonly offset: string
+}
+
+export const MAX_BROADCASTS = 100_000
+/** A broadcast reaches every server within this time, or that server is told of a gap. */
+export const MAX_DELAY_MS = 30_000
+const EVERYONE = Symbol('everyone')
+
+/** The recent broadcasts of one namespace, in the order in which this server delivered them. */
+export class BroadcastLog {
+  private readonly keepMs: number
+  private readonly now: () => number
+  private readonly startedAt: number
+  private readonly entries = new Map<number, Entry>()
+  private readonly lastByRoom = new Map<Room | symbol, Entry>()
+  private readonly lastBySender = new Map<string, Pick<Entry, 'at' | 'sequence'>>()
+  private firstIndex = 0
+  /** The log has every broadcast from this time on. */
+  private completeFrom: number
+
+  constructor(keepMs: number, now: () => number) {
+    this.keepMs = keepMs
+    this.now = now
+    this.startedAt = now()
+    this.completeFrom = this.startedAt
+  }
+
+  /** Returns the offset that clients get with this broadcast. */
+  append(broadcast: LoggedBroadcast): string {
+    const at = this.now()
+    this.lastBySender.set(broadcast.sender, { at, sequence: broadcast.sequence })
+    const index = this.firstIndex + this.entries.size
+    const entry = { ...broadcast, index, at, offset: formatOffset(this.position()) }
+    this.entries.set(index, entry)
+    for (const room of roomsOf(entry)) this.lastByRoom.set(room, entry)
+    this.trim(at)
+    return entry.offset
+  }
+
+  /** Broadcasts up to now may be missing. */
+  markGap(): void {
+    this.completeFrom = this.now() + 1
+  }
+
+  /** The position of a client that has everything. */
+  position(): Position {
+    const at = this.now()
+    const seen = new Map<string, number>()
+    for (const [sender, last] of this.lastBySender) {
+      if (last.at < at - 2 * MAX_DELAY_MS) this.lastBySender.delete(sender)
+      else seen.set(sender, last.sequence)
+    }
+    return { at, since: Math.max(this.startedAt, at - MAX_DELAY_MS), seen }
+  }
+
+  /** The offset of the last broadcast to everyone or to one of these rooms. */
+  lastOffset(rooms: readonly Room[]): string | undefined {
+    let last = this.lastByRoom.get(EVERYONE)
+    for (const room of rooms) {
+      const entry = this.lastByRoom.get(room)
+      if (entry !== undefined && entry.index > (last?.index ?? -1)) last = entry
+    }
+    return last?.offset
+  }
+
+  /** Every broadcast after the position, or undefined if some may be missing. */
+  after({ at, since, seen }: Position): LoggedBroadcast[] | undefined {
+    if (at < this.completeFrom) return undefined
+    const reached = new Map(seen)
+    const found: LoggedBroadcast[] = []
+    for (const entry of this.entries.values()) {
+      const last = reached.get(entry.sender)
+      if (last === undefined ? entry.at < since : entry.sequence <= last) continue
+      if (last !== undefined && entry.sequence !== last + 1) return undefined
+      reached.set(entry.sender, entry.sequence)
+      found.push(entry)
+    }
+    return found
+  }
+
+  private trim(now: number): void {
+    for (;;) {
+      const oldest = this.entries.get(this.firstIndex)
+      if (oldest === undefined) return
+      if (this.entries.size <= MAX_BROADCASTS && oldest.at >= now - this.keepMs) return
+      this.entries.delete(this.firstIndex++)
+      this.completeFrom = Math.max(this.completeFrom, oldest.at + 1)
+      for (const room of roomsOf(oldest)) {
+        if (this.lastByRoom.get(room) === oldest) this.lastByRoom.delete(room)
+      }
+    }
+  }
+}
+
+function roomsOf({ options }: Entry): Iterable<Room | symbol> {
+  return options.rooms.size === 0 ? [EVERYONE] : options.rooms
+}

@@ -1,0 +1,62 @@
+import type { BroadcastOptions, ClusterMessage, Room } from 'socket.io-adapter'
+import { snapshot } from '../channel/snapshot.ts'
+import { attempt } from '../support/attempt.ts'
+import type { SavedSession } from './recovery.ts'
+
+/** The type of a packet that `emit` makes. */
+export const EVENT = 2
+/** Our own type of message. Socket.IO, and so our earlier releases, ignore unknown types. */
+export const SESSION = 'session'
+
+export interface Packet {
+  readonly type: number
+  readonly data: readonly unknown[]
+  readonly id?: number
+}
+
+/** `BroadcastOptions` as they travel. */
+interface Target {
+  readonly rooms: readonly Room[]
+  readonly except: readonly Room[]
+  readonly flags: BroadcastOptions['flags']
+}
+
+export interface Broadcast {
+  readonly packet: Packet
+  readonly opts: Target
+  /** Counts the recoverable broadcasts of the sender. Release 0.1 does not send it. */
+  readonly sequence?: number
+}
+
+export type Message =
+  | ClusterMessage
+  | { readonly type: typeof SESSION; readonly uid: string; readonly data: SavedSession }
+
+export function toTarget({ rooms, except, flags }: BroadcastOptions): Target {
+  return { rooms: [...rooms], except: [...(except ?? [])], flags }
+}
+
+export function toOptions({ rooms, except, flags = {} }: Target): BroadcastOptions {
+  return { rooms: new Set(rooms), except: new Set(except), flags }
+}
+
+/** Socket.IO replays only events that are not volatile and expect no acknowledgement. */
+export function isRecoverable(packet: Packet, { flags }: BroadcastOptions): boolean {
+  return packet.type === EVENT && packet.id === undefined && flags?.volatile === undefined
+}
+
+/**
+ * Returns `socket.data` or a handshake without the properties that cannot be sent, such as a timer.
+ * One such socket must not hide all the others.
+ */
+export function sendable(value: unknown): unknown {
+  const whole = copyOf(value)
+  if (whole !== undefined || typeof value !== 'object' || value === null) return whole
+  const entries = attempt(() => Object.entries(value)) ?? []
+  return Object.fromEntries(entries.map(([key, each]) => [key, copyOf(each)]))
+}
+
+/** Nests the value as deeply as a response does, so that the limit of depth is the same. */
+function copyOf(value: unknown): unknown {
+  return snapshot({ data: { sockets: [{ data: { value } }] } })?.data.sockets[0].data.value
+}

@@ -1,0 +1,140 @@
+import type { BroadcastOptions, Room, Session, SocketId } from 'socket.io-adapter'
+import { Expiring } from '../../limiter/expiring.ts'
+import { BroadcastLog, MAX_DELAY_MS } from './broadcast-log.ts'
+import { formatOffset, type Position, parseOffset } from './offset.ts'
+
+export type SocketState = Omit<Session, 'missedPackets'>
+
+/** What a server tells the others when it loses a client. */
+export interface SavedSession extends SocketState {
+  /** The offset of the last broadcast to the client's rooms. */
+  readonly lastOffset: string | undefined
+  /** The server's own offset when it lost the client. */
+  readonly endOffset: string
+}
+
+interface Kept {
+  readonly session: SavedSession
+  /** Whether the client was connected to this server. */
+  readonly isOwn: boolean
+  readonly endsAt: number
+}
+
+/** Recovered clients that have broadcasts of one sender which are still on their way here. */
+interface Ahead {
+  readonly sequences: Map<SocketId, number>
+  readonly endsAt: number
+}
+
+const MAX_SESSIONS = 100_000
+/** With Socket.IO's defaults, a server takes up to 45 s to notice that a client is gone. */
+const NOTICE_MS = 60_000
+
+/**
+ * Connection state recovery for one namespace. Every server keeps the recent broadcasts and the
+ * sessions of all servers, so a client can recover after its own server has shut down. It gets each
+ * missed broadcast once, in the order of its sender. If this server cannot tell what the client
+ * missed, the client does not recover.
+ */
+export class Recovery {
+  readonly log: BroadcastLog
+  private readonly durationMs: number
+  private readonly now: () => number
+  private readonly sessions = new Expiring<Kept>(MAX_SESSIONS)
+  private readonly ahead = new Expiring<Ahead>(1_024)
+  private readonly localSender: string
+  private localSequence = 0
+
+  /** @param now whole milliseconds since the epoch, because servers compare these times */
+  constructor(uid: string, durationMs: number, now: () => number) {
+    this.localSender = shortened(`_${uid}`)
+    this.durationMs = durationMs
+    this.now = now
+    this.log = new BroadcastLog(durationMs + NOTICE_MS, now)
+  }
+
+  /**
+   * Logs a broadcast that is about to be delivered. Returns its offset, and the rooms to leave out.
+   * @param sequence undefined for a local broadcast, and for one of release 0.1
+   */
+  record(
+    data: readonly unknown[],
+    options: BroadcastOptions,
+    uid: string,
+    sequence: number | undefined,
+  ): { readonly offset: string; readonly except: Set<Room> } {
+    const except = new Set(options.except)
+    if (sequence === undefined) {
+      // Without a number, no other server can tell whether a client has it.
+      if (options.flags?.local !== true) this.log.markGap()
+      const origin = { sender: this.localSender, sequence: ++this.localSequence }
+      return { offset: this.log.append({ ...origin, data, options }), except }
+    }
+    const sender = shortened(uid)
+    const ahead = this.ahead.get(this.now(), sender)?.sequences
+    for (const [sid, seen] of ahead ?? []) {
+      if (sequence <= seen) except.add(sid)
+      else ahead?.delete(sid)
+    }
+    return { offset: this.log.append({ sender, sequence, data, options }), except }
+  }
+
+  /** Keeps the session of a client of this server, and returns it for the others to adopt. */
+  persist(state: SocketState): SavedSession {
+    const lastOffset = this.log.lastOffset(state.rooms)
+    const session = { ...state, lastOffset, endOffset: formatOffset(this.log.position()) }
+    this.keep(session, true)
+    return session
+  }
+
+  adopt(session: SavedSession): void {
+    this.keep(session, false)
+  }
+
+  restore(pid: string, offset: string): Session | undefined {
+    const kept = this.sessions.get(this.now(), pid)
+    if (kept === undefined) return undefined
+    const { sid, rooms, data, lastOffset, endOffset } = kept.session
+    // A client with the last broadcast missed nothing before it disconnected. That lets it recover
+    // at a server that is younger than its offset, as in a deploy.
+    const position = parseOffset(offset === lastOffset ? endOffset : offset)
+    const broadcasts = position && this.log.after(position)
+    if (position === undefined || broadcasts === undefined) return undefined
+    const missedPackets: unknown[][] = []
+    for (const broadcast of broadcasts) {
+      position.seen.set(broadcast.sender, broadcast.sequence)
+      const isForOthers = broadcast.sender === this.localSender && !kept.isOwn
+      if (isForOthers || !reaches(broadcast.options, rooms)) continue
+      missedPackets.push([...broadcast.data, formatOffset(position)])
+    }
+    this.skipSeen(sid, position)
+    return { sid, pid, rooms, data, missedPackets }
+  }
+
+  private keep(session: SavedSession, isOwn: boolean): void {
+    const now = this.now()
+    // Reading also forgets the sessions that have expired.
+    this.sessions.get(now, session.pid)
+    this.sessions.set(session.pid, { session, isOwn, endsAt: now + this.durationMs })
+  }
+
+  private skipSeen(sid: SocketId, { seen }: Position): void {
+    const here = this.log.position()
+    for (const [sender, sequence] of seen) {
+      if (sequence <= (here.seen.get(sender) ?? 0)) continue
+      const sequences = this.ahead.get(here.at, sender)?.sequences ?? new Map<SocketId, number>()
+      if (sequences.size < MAX_SESSIONS) sequences.set(sid, sequence)
+      this.ahead.set(sender, { sequences, endsAt: here.at + MAX_DELAY_MS })
+    }
+  }
+}
+
+/** Every packet carries these names, and 32 random bits are enough to tell servers apart. */
+function shortened(uid: string): string {
+  return uid.slice(0, 8)
+}
+
+function reaches({ rooms, except }: BroadcastOptions, joined: readonly Room[]): boolean {
+  const isIncluded = rooms.size === 0 || joined.some((room) => rooms.has(room))
+  return isIncluded && !joined.some((room) => except?.has(room) === true)
+}
