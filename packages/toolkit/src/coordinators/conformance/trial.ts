@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { HeldLease, LeaseStore } from '../../leases/lease-store.ts'
+
+export interface LeaseStoreFixture {
+  /** The stores of two or more processes of one application. */
+  readonly stores: readonly LeaseStore[]
+  /** Lets time pass for the stores. Default: real waiting. */
+  advance?(ms: number): Promise<unknown>
+  /** How long after its end a claim or lease may still be refused to others. Default 0. */
+  readonly slackMs?: number
+  close(): unknown
+}
+
+export type Checks = Readonly<Record<string, (trial: Trial) => Promise<void>>>
+
+/** Names that an engine could refuse, interpret, or confuse with each other. */
+export const awkwardNames: readonly string[] = [
+  ...['a', 'A', 'a ', 'a\0', 'a\\u0000', '\\', 'NULL', '\u00e9', 'e\u0301', '报告 🌍', 'a\nb'],
+  ...[`it's "{a,b}"; --`, '../a?b=c#d%2F', `${'x'.repeat(299)}1`, `${'x'.repeat(299)}2`],
+]
+
+export const contenders: readonly number[] = Array.from({ length: 16 }, (_, index) => index)
+
+/** Short forms of the calls of a store. Holders are numbers, and are spread over the processes. */
+export class Trial {
+  readonly leaseMs: number
+  readonly slackMs: number
+  private readonly fixture: LeaseStoreFixture
+
+  constructor(fixture: LeaseStoreFixture) {
+    assert.ok(fixture.stores.length >= 2, 'The checks need the stores of two or more processes.')
+    this.fixture = fixture
+    this.leaseMs = fixture.stores[0].leaseMs
+    this.slackMs = fixture.slackMs ?? 0
+  }
+
+  advance(ms: number): Promise<unknown> {
+    return this.fixture.advance?.(ms) ?? delay(ms)
+  }
+
+  claim(holder: number, name: string, ttlMs = 600_000, ageMs = 0): Promise<boolean> {
+    return this.storeOf(holder).claim({ name, holder: `holder-${holder}`, ttlMs, ageMs }, signal())
+  }
+
+  async acquire(holder: number, ...names: string[]): Promise<(HeldLease | undefined)[]> {
+    const requests = names.map((name) => ({ name, holder: `holder-${holder}` }))
+    const grants = await this.storeOf(holder).acquire(requests, signal())
+    assert.equal(grants.length, names.length, 'Each request must get one answer.')
+    return grants.map((grant, index) => grant && { ...requests[index], ...grant })
+  }
+
+  async granted(holder: number, name: string): Promise<HeldLease> {
+    const [lease] = await this.acquire(holder, name)
+    assert.ok(lease, `Holder ${holder} must get ${JSON.stringify(name)}.`)
+    return lease
+  }
+
+  async refused(holder: number, name: string): Promise<void> {
+    const [lease] = await this.acquire(holder, name)
+    assert.ok(!lease, `Holder ${holder} must not get ${JSON.stringify(name)}.`)
+  }
+
+  /** A store may count a lease from when a process first saw it, so all of them ask first. */
+  async letExpire(name: string): Promise<void> {
+    await Promise.all(this.fixture.stores.map((_, index) => this.refused(100 + index, name)))
+    await this.advance(this.leaseMs * 1.05 + this.slackMs)
+  }
+
+  renew(holder: number, ...leases: HeldLease[]): Promise<boolean[]> {
+    return this.storeOf(holder).renew(leases, signal())
+  }
+
+  release(holder: number, lease: HeldLease): Promise<void> {
+    return this.storeOf(holder).release(lease, signal())
+  }
+
+  private storeOf(holder: number): LeaseStore {
+    return this.fixture.stores[holder % this.fixture.stores.length]
+  }
+}
+
+function signal(): AbortSignal {
+  return new AbortController().signal
+}
+
+export function assertOneWinner(results: readonly unknown[]): void {
+  assert.equal(results.filter(Boolean).length, 1, 'Exactly one contender must win.')
+}

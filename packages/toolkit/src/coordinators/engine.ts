@@ -1,0 +1,92 @@
+import { systemClock } from '@hearsay/memberlist/internal'
+import { HearsayError } from '../common/errors.ts'
+import type { CoordinatorConnection, CoordinatorContext } from '../leases/coordinator.ts'
+
+const CONNECT_WAIT_MS = 1_900
+const CALL_TIMEOUT_MS = 10_000
+const SWEEP_INTERVAL_MS = 60_000
+
+/** A failure that waiting cannot fix, such as a wrong password. */
+export class SetupError extends HearsayError {
+  constructor(message: string) {
+    super('ERR_COORDINATOR', message)
+  }
+}
+
+/** What differs between the built-in coordinators. */
+export interface Engine extends CoordinatorConnection {
+  /** Checks the credentials and permissions. */
+  verify(signal: AbortSignal): Promise<unknown>
+  /** Deletes the records that no decision depends on any more. */
+  sweep(signal: AbortSignal): Promise<void>
+}
+
+/** Reports a wrong setup if the engine answers in time, and sweeps until the connection closes. */
+export async function startEngine(
+  engine: Engine,
+  context: CoordinatorContext,
+): Promise<CoordinatorConnection> {
+  const closing = new AbortController()
+  let cancelSweep = (): void => undefined
+  const close = (): Promise<void> => {
+    closing.abort()
+    cancelSweep()
+    return engine.close()
+  }
+  const sweep = async (): Promise<void> => {
+    await engine.sweep(closing.signal).catch((error: unknown) => {
+      // An outage is reported by the calls that need a decision.
+      if (error instanceof SetupError) context.warn(error.message)
+    })
+    if (!closing.signal.aborted) sweepAfter(SWEEP_INTERVAL_MS)
+  }
+  const sweepAfter = (delayMs: number): void => {
+    cancelSweep = systemClock.after(delayMs, () => void sweep())
+  }
+  try {
+    await withDeadline(closing.signal, (signal) => engine.verify(signal), CONNECT_WAIT_MS)
+    sweepAfter(0)
+  } catch (error) {
+    if (error instanceof SetupError) {
+      await close()
+      throw error
+    }
+    sweepAfter(SWEEP_INTERVAL_MS)
+  }
+  return { leases: engine.leases, discovery: engine.discovery, close }
+}
+
+/** Rejects as soon as the caller aborts or the time is up, and aborts the work's signal then. */
+export function withDeadline<Result>(
+  signal: AbortSignal,
+  work: (signal: AbortSignal) => Promise<Result>,
+  timeoutMs = CALL_TIMEOUT_MS,
+): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const controller = new AbortController()
+    const finish = (): void => {
+      cancelTimer()
+      signal.removeEventListener('abort', abort)
+    }
+    const abort = (): void => {
+      finish()
+      reject(new Error('there was no answer in time'))
+      controller.abort()
+    }
+    const cancelTimer = systemClock.after(timeoutMs, abort, true)
+    signal.addEventListener('abort', abort)
+    if (signal.aborted) abort()
+    else work(controller.signal).finally(finish).then(resolve, reject)
+  })
+}
+
+/** The code and text of an error from a socket or a driver. */
+export function failureOf(error: unknown): { code: string; text: string } {
+  const { code = '', message = '' } = Object(error) as { code?: string; message?: string }
+  // An error for several addresses of one host has no message.
+  return { code, text: (message || code || String(error)).replace(/\.$/, '') }
+}
+
+export function isCertificateError(code: string): boolean {
+  return /CERT|UNABLE_TO_VERIFY/.test(code)
+}

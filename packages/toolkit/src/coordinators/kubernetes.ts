@@ -1,0 +1,60 @@
+import { checkOptionsOf } from '../common/checks.ts'
+import { HearsayError } from '../common/errors.ts'
+import type { Coordinator } from '../leases/coordinator.ts'
+import { startEngine } from './engine.ts'
+import { type AccessOptions, findAccess } from './kubernetes/access.ts'
+import { Api } from './kubernetes/api.ts'
+import { KubernetesDiscovery } from './kubernetes/discovery.ts'
+import { LeaseObjects } from './kubernetes/lease-objects.ts'
+import { KubernetesLeases } from './kubernetes/leases.ts'
+import { checkPermissions } from './kubernetes/permissions.ts'
+import { checkLeaseMs } from './records.ts'
+
+export interface KubernetesOptions extends AccessOptions {
+  /**
+   * The Service whose pods form the cluster. Default: the Service that is named like the
+   * application, or else those that select this pod.
+   */
+  readonly service?: string | undefined
+  /** How long a crashed holder keeps a lock or singleton: 1,000 to 3,600,000. Default 15,000. */
+  readonly leaseMs?: number | undefined
+}
+
+/**
+ * Lets Kubernetes decide on claims, locks and singletons with Leases, and finds the other pods in
+ * EndpointSlices. In a pod it needs no options.
+ * @throws HearsayError ERR_CONFIG
+ */
+export function kubernetes(options: KubernetesOptions = {}): Coordinator {
+  const known = ['service', 'leaseMs', 'namespace', 'url', 'tokenFile', 'caFile']
+  checkOptionsOf('kubernetes()', options, ...known)
+  const { service, namespace, leaseMs = 15_000 } = options
+  checkLeaseMs(leaseMs)
+  checkObjectName('Service', service)
+  checkObjectName('namespace', namespace)
+  return {
+    name: 'Kubernetes',
+    connect: async (context) => {
+      const api = new Api(findAccess(options))
+      const objects = new LeaseObjects(api, context.app)
+      return startEngine(
+        {
+          leases: new KubernetesLeases(objects, api.clock, leaseMs),
+          discovery: new KubernetesDiscovery(api, context.app, service),
+          verify: (signal) => checkPermissions(api, signal),
+          sweep: (signal) => objects.sweep(signal),
+          close: () => Promise.resolve(api.close()),
+        },
+        context,
+      )
+    },
+  }
+}
+
+function checkObjectName(kind: string, name: string | undefined): void {
+  if (name === undefined || /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(name)) return
+  throw new HearsayError(
+    'ERR_CONFIG',
+    `The name of a ${kind} has up to 63 lower-case letters, digits and hyphens, not: ${JSON.stringify(name).slice(0, 100)}`,
+  )
+}

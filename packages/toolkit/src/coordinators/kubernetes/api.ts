@@ -1,0 +1,144 @@
+import type { IncomingMessage } from 'node:http'
+import { Agent, request } from 'node:https'
+import { text } from 'node:stream/consumers'
+import { systemClock } from '@hearsay/memberlist/internal'
+import { HearsayError } from '../../common/errors.ts'
+import { failureOf, isCertificateError, SetupError, withDeadline } from '../engine.ts'
+import type { Access } from './access.ts'
+import { ServerClock } from './server-clock.ts'
+
+export interface Caller {
+  readonly signal: AbortSignal
+  /** Renewals have connections of their own, so that they do not wait behind a burst of claims. */
+  readonly isRenewal?: boolean
+}
+
+interface Call extends Caller {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
+  readonly path: string
+  readonly body?: object
+  /** These statuses give undefined and no error. */
+  readonly tolerated?: readonly number[]
+}
+
+interface Page<Item> {
+  readonly items: readonly Item[] | null
+  readonly metadata: { readonly continue?: string }
+}
+
+export const NOT_FOUND = 404
+export const CONFLICT = 409
+const GONE = 410
+const TOO_MANY_REQUESTS = 429
+const PAGE_ITEMS = 250
+const MAX_ATTEMPTS = 3
+
+/** A client for the few calls of the Kubernetes API that hearsay makes. */
+export class Api {
+  readonly clock = new ServerClock()
+  readonly namespace: string
+  private readonly access: Access
+  private readonly general = new Agent({ keepAlive: true, maxSockets: 8, timeout: 30_000 })
+  private readonly renewals = new Agent({ keepAlive: true, maxSockets: 8, timeout: 30_000 })
+
+  constructor(access: Access) {
+    this.access = access
+    this.namespace = access.namespace
+  }
+
+  pathOf(group: string, resource: string): string {
+    return `/apis/${group}/v1/namespaces/${encodeURIComponent(this.namespace)}/${resource}`
+  }
+
+  async call<Answer>(call: Call): Promise<Answer | undefined> {
+    try {
+      return (await withDeadline(call.signal, (signal) => this.send({ ...call, signal }))) as Answer
+    } catch (error) {
+      if (error instanceof HearsayError) throw error
+      const failure = failureOf(error)
+      if (!isCertificateError(failure.code)) throw unavailable(failure.text)
+      throw new SetupError(`The Kubernetes API server is not trusted: ${failure.text}.`)
+    }
+  }
+
+  /** Reads all pages, and starts again if the server has dropped the snapshot meanwhile. */
+  async list<Item>(path: string, labelSelector: string, signal: AbortSignal): Promise<Item[]> {
+    let items: Item[] = []
+    const query = new URLSearchParams({ labelSelector, limit: String(PAGE_ITEMS) })
+    for (let attempt = 1; ; ) {
+      const page = await this.call<Page<Item>>({
+        method: 'GET',
+        path: `${path}?${query.toString()}`,
+        tolerated: attempt < MAX_ATTEMPTS ? [GONE] : [],
+        signal,
+      })
+      if (page === undefined) {
+        attempt++
+        items = []
+        query.delete('continue')
+        continue
+      }
+      items.push(...(page.items ?? []))
+      if (!page.metadata.continue) return items
+      query.set('continue', page.metadata.continue)
+    }
+  }
+
+  close(): void {
+    this.general.destroy()
+    this.renewals.destroy()
+  }
+
+  private async send(call: Call): Promise<unknown> {
+    for (let attempt = 1; ; attempt++) {
+      const sentAt = systemClock.now()
+      const response = await this.exchange(call)
+      const { statusCode: status = 0, headers } = response
+      const body = await text(response)
+      if (status < 300 || call.tolerated?.includes(status)) {
+        const date = Date.parse(headers.date ?? '')
+        if (Number.isNaN(date)) throw unavailable('its answer has no Date header')
+        this.clock.observe(date, sentAt, systemClock.now())
+        return status < 300 ? JSON.parse(body) : undefined
+      }
+      if (status !== TOO_MANY_REQUESTS || attempt === MAX_ATTEMPTS) throw refusal(status, body)
+      const seconds = /^\d+$/.exec(headers['retry-after'] ?? '')?.[0] ?? 1
+      await new Promise<void>((resolve) => systemClock.after(Number(seconds) * 1_000, resolve))
+      call.signal.throwIfAborted()
+    }
+  }
+
+  private exchange(call: Call): Promise<IncomingMessage> {
+    const { method, path, signal } = call
+    const { token, ca } = this.access.credentials()
+    const body = JSON.stringify(call.body) ?? ''
+    const headers = {
+      authorization: `Bearer ${token}`,
+      accept: 'application/json',
+      'content-type': 'application/json',
+      'content-length': Buffer.byteLength(body),
+      'user-agent': 'hearsay',
+    }
+    const agent = call.isRenewal ? this.renewals : this.general
+    return new Promise((resolve, reject) => {
+      request(this.access.url + path, { method, headers, agent, ca, signal }, resolve)
+        .on('error', reject)
+        .end(body)
+    })
+  }
+}
+
+export function unavailable(reason: string): HearsayError {
+  return new HearsayError('ERR_COORDINATOR', `Kubernetes is unavailable: ${reason}.`)
+}
+
+function refusal(status: number, body: string): HearsayError {
+  if (status === 401) return new SetupError("Kubernetes refuses the service account's token.")
+  let reason = `HTTP ${status}`
+  try {
+    reason += `, ${failureOf(JSON.parse(body)).text.slice(0, 300)}`
+  } catch {
+    // A proxy in front of the server does not answer in JSON.
+  }
+  return status === 403 ? new SetupError(`Kubernetes refuses: ${reason}.`) : unavailable(reason)
+}

@@ -1,0 +1,134 @@
+import { createHash, randomUUID } from 'node:crypto'
+import { systemClock } from '@hearsay/memberlist/internal'
+import { CLAIM_RETENTION_MS, type LeaseRequest } from '../../leases/lease-store.ts'
+import { storedName } from '../records.ts'
+import { type Api, type Caller, CONFLICT, NOT_FOUND } from './api.ts'
+
+/** One version of a Lease object. */
+export interface LeaseRecord {
+  readonly version: {
+    readonly name: string
+    readonly uid: string
+    readonly resourceVersion: string
+  }
+  /** As `storedName` gives it. */
+  readonly holder: string | undefined
+  readonly token: bigint
+  readonly durationMs: number
+  /** By the API server's clock. */
+  readonly expiresAt: number
+}
+
+interface Write extends LeaseRequest {
+  readonly durationMs: number
+  /** Without one, the resource version of this write becomes the token. */
+  readonly token?: bigint | undefined
+}
+
+interface LeaseObject {
+  readonly metadata: LeaseRecord['version'] & { annotations?: Record<string, string | undefined> }
+  readonly spec: { readonly holderIdentity?: string; readonly renewTime?: string }
+}
+
+const TOKEN = 'hearsay/token'
+const DURATION = 'hearsay/duration-ms'
+/** This label holds seconds since the epoch, so that the server can select what has expired. */
+const EXPIRES = 'hearsay/expires'
+
+/** Reads Lease objects, and changes them only if they are still as they were read. */
+export class LeaseObjects {
+  private readonly api: Api
+  private readonly app: string
+  private readonly path: string
+
+  constructor(api: Api, app: string) {
+    this.api = api
+    this.app = app
+    this.path = api.pathOf('coordination.k8s.io', 'leases')
+  }
+
+  async read(name: string, caller: Caller): Promise<LeaseRecord | undefined> {
+    const path = `${this.path}/${this.objectName(name)}`
+    const call = { ...caller, method: 'GET', path, tolerated: [NOT_FOUND] } as const
+    const object = await this.api.call<LeaseObject>(call)
+    return object && recordOf(object)
+  }
+
+  /** Gives undefined if somebody else wrote first. */
+  async write(
+    previous: LeaseRecord | undefined,
+    { name, holder, durationMs, token }: Write,
+    caller: Caller,
+  ): Promise<LeaseRecord | undefined> {
+    const now = this.api.clock.latest(systemClock.now())
+    const body = {
+      metadata: {
+        // Without the uid, a late PUT would create a deleted Lease again.
+        ...(previous?.version ?? { name: this.objectName(name) }),
+        labels: { [EXPIRES]: String(Math.ceil((now + durationMs) / 1_000)) },
+        annotations: {
+          'hearsay/app': storedName(this.app),
+          'hearsay/name': storedName(name),
+          // A write that changes nothing would keep its resource version, and look like no renewal.
+          'hearsay/write': randomUUID(),
+          [DURATION]: String(durationMs),
+          [TOKEN]: token?.toString(),
+        },
+      },
+      spec: {
+        holderIdentity: storedName(holder),
+        // Kubernetes takes only six decimals, and a positive 32-bit number.
+        renewTime: new Date(now).toISOString().replace('Z', '000Z'),
+        leaseDurationSeconds: Math.min(Math.ceil(durationMs / 1_000) || 1, 2 ** 31 - 1),
+      },
+    }
+    const object = await this.api.call<LeaseObject>({
+      ...caller,
+      body,
+      ...(previous === undefined
+        ? { method: 'POST', path: this.path, tolerated: [CONFLICT] }
+        : { method: 'PUT', ...this.targetOf(previous) }),
+    })
+    return object && recordOf(object)
+  }
+
+  /** Gives false if somebody else wrote first. */
+  async delete(record: LeaseRecord, signal: AbortSignal): Promise<boolean> {
+    const { uid, resourceVersion } = record.version
+    const body = { preconditions: { uid, resourceVersion } }
+    const answer = await this.api.call({ method: 'DELETE', ...this.targetOf(record), body, signal })
+    return answer !== undefined
+  }
+
+  /** Kubernetes never deletes a Lease by itself. */
+  async sweep(signal: AbortSignal): Promise<void> {
+    const before = this.api.clock.earliest(systemClock.now()) - CLAIM_RETENTION_MS
+    if (!Number.isFinite(before)) return
+    const selector = `${EXPIRES}<${Math.floor(before / 1_000)}`
+    for (const object of await this.api.list<LeaseObject>(this.path, selector, signal)) {
+      // Another process is working through the same list, and will finish it.
+      if (!(await this.delete(recordOf(object), signal))) return
+    }
+  }
+
+  private targetOf({ version }: LeaseRecord): { path: string; tolerated: number[] } {
+    return { path: `${this.path}/${version.name}`, tolerated: [CONFLICT, NOT_FOUND] }
+  }
+
+  private objectName(name: string): string {
+    const hash = createHash('sha256').update(JSON.stringify([this.app, name]))
+    return `hearsay-${hash.digest('hex').slice(0, 40)}`
+  }
+}
+
+function recordOf({ metadata, spec }: LeaseObject): LeaseRecord {
+  const { name, uid, resourceVersion, annotations = {} } = metadata
+  const durationMs = Number(annotations[DURATION] ?? 0)
+  return {
+    version: { name, uid, resourceVersion },
+    holder: spec.holderIdentity,
+    token: BigInt(annotations[TOKEN] ?? resourceVersion),
+    durationMs,
+    expiresAt: new Date(spec.renewTime ?? 0).getTime() + durationMs,
+  }
+}

@@ -1,0 +1,140 @@
+import { setMaxListeners } from 'node:events'
+import { systemClock } from '@hearsay/memberlist/internal'
+import type {
+  ClaimRequest,
+  Grant,
+  HeldLease,
+  LeaseRequest,
+  LeaseStore,
+} from '../../leases/lease-store.ts'
+import { LONGEST_CLAIM_MS, storedName } from '../records.ts'
+import { type Caller, unavailable } from './api.ts'
+import type { LeaseObjects, LeaseRecord } from './lease-objects.ts'
+import type { ServerClock } from './server-clock.ts'
+
+/** How far the clocks of several API servers may differ without harm to a lease. */
+const SERVER_SKEW_MS = 30_000
+/** Forgetting a record only costs a request, or delays a takeover. */
+const MAX_REMEMBERED = 10_000
+const MAX_ATTEMPTS = 8
+const CHANGED = Symbol('The Lease was changed since it was read.')
+
+type Decide<Result> = (record: LeaseRecord | undefined) => Promise<Result | typeof CHANGED>
+
+/** Keeps one Lease object for each name, and decides by compare-and-swap. */
+export class KubernetesLeases implements LeaseStore {
+  readonly leaseMs: number
+  private readonly objects: LeaseObjects
+  private readonly clock: ServerClock
+  /** The latest known version of each lease, and when this process first saw it. */
+  private readonly seen = new Map<string, { record: LeaseRecord; since: number }>()
+
+  constructor(objects: LeaseObjects, clock: ServerClock, leaseMs: number) {
+    this.objects = objects
+    this.clock = clock
+    this.leaseMs = leaseMs
+  }
+
+  claim({ name, holder, ttlMs, ageMs }: ClaimRequest, signal: AbortSignal): Promise<boolean> {
+    const calledAt = systemClock.now() - ageMs
+    const write = { name, holder, durationMs: Math.min(ttlMs, LONGEST_CLAIM_MS) }
+    return this.decide(name, { signal }, async (record) => {
+      if (record?.holder === storedName(holder)) return true
+      if (record !== undefined && record.expiresAt > this.clock.earliest(calledAt)) return false
+      return (await this.objects.write(record, write, { signal })) !== undefined || CHANGED
+    })
+  }
+
+  acquire(requests: readonly LeaseRequest[], signal: AbortSignal): Promise<(Grant | undefined)[]> {
+    return forAll(requests, signal, ({ name, holder }) =>
+      this.decide<Grant | undefined>(name, { signal }, async (record) => {
+        const isOwn = record?.holder === storedName(holder)
+        if (record !== undefined && !isOwn && !this.hasExpired(name, record)) return undefined
+        const token = isOwn ? record.token : undefined
+        const written = await this.extend(record, { name, holder, token }, { signal })
+        return written === undefined ? CHANGED : { token: written.token }
+      }),
+    )
+  }
+
+  renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {
+    const caller = { signal, isRenewal: true }
+    return forAll(leases, signal, (lease) =>
+      this.ifHeld(lease, caller, async (record) => {
+        return (await this.extend(record, lease, caller)) !== undefined
+      }),
+    )
+  }
+
+  async release(lease: HeldLease, signal: AbortSignal): Promise<void> {
+    const remove = (record: LeaseRecord): Promise<boolean> => this.objects.delete(record, signal)
+    if (await this.ifHeld(lease, { signal }, remove)) this.seen.delete(lease.name)
+  }
+
+  /**
+   * As in client-go, a lease is over when it has not changed for its whole duration, which needs no
+   * common clock. The server's clock serves those who ask only once, long after a crash.
+   */
+  private hasExpired(name: string, record: LeaseRecord): boolean {
+    const since = this.remember(name, record)
+    const now = systemClock.now()
+    if (now - since >= record.durationMs) return true
+    return this.clock.earliest(now) >= record.expiresAt + SERVER_SKEW_MS
+  }
+
+  private async extend(
+    record: LeaseRecord | undefined,
+    lease: LeaseRequest & { readonly token: bigint | undefined },
+    caller: Caller,
+  ): Promise<LeaseRecord | undefined> {
+    const { name, holder, token } = lease
+    const write = { name, holder, token, durationMs: this.leaseMs }
+    const written = await this.objects.write(record, write, caller)
+    if (written !== undefined) this.remember(name, written)
+    return written
+  }
+
+  /** Tries the version that this process wrote last, which usually saves reading. */
+  private async ifHeld(
+    { name, holder, token }: HeldLease,
+    caller: Caller,
+    change: (record: LeaseRecord) => Promise<boolean>,
+  ): Promise<boolean> {
+    const attempt: Decide<boolean> = async (record) => {
+      if (record?.holder !== storedName(holder) || record.token !== token) return false
+      return (await change(record)) || CHANGED
+    }
+    if ((await attempt(this.seen.get(name)?.record)) === true) return true
+    return this.decide(name, caller, attempt)
+  }
+
+  private async decide<Result>(name: string, caller: Caller, by: Decide<Result>): Promise<Result> {
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      const result = await by(await this.objects.read(name, caller))
+      if (result !== CHANGED) return result
+    }
+    throw unavailable(`${MAX_ATTEMPTS} writes in a row to one Lease met a conflict`)
+  }
+
+  /** Returns since when this version is known. */
+  private remember(name: string, record: LeaseRecord): number {
+    const known = this.seen.get(name)
+    if (known?.record.version.resourceVersion === record.version.resourceVersion) return known.since
+    const since = systemClock.now()
+    this.seen.delete(name)
+    this.seen.set(name, { record, since })
+    const [oldest] = this.seen.keys()
+    if (this.seen.size > MAX_REMEMBERED) this.seen.delete(oldest)
+    return since
+  }
+}
+
+function forAll<Item, Result>(
+  items: readonly Item[],
+  signal: AbortSignal,
+  call: (item: Item) => Promise<Result>,
+): Promise<Result[]> {
+  // Every request of the batch listens to the signal, and Node.js would warn of a leak.
+  setMaxListeners(Number.POSITIVE_INFINITY, signal)
+  return Promise.all(items.map(call))
+}

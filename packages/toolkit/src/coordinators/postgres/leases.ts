@@ -1,0 +1,125 @@
+import { systemClock } from '@hearsay/memberlist/internal'
+import type {
+  ClaimRequest,
+  Grant,
+  HeldLease,
+  LeaseRequest,
+  LeaseStore,
+} from '../../leases/lease-store.ts'
+import { LONGEST_CLAIM_MS, storedName } from '../records.ts'
+import type { Database, Statement } from './database.ts'
+import { resourceOf } from './fence.ts'
+import { TOKEN_FLOOR } from './sweep.ts'
+
+const claimSql = (schema: string): string => `
+  INSERT INTO ${schema}.hearsay_claims AS claim (app, name, holder, expires_at)
+  VALUES ($1, $2, $3, clock_timestamp() + $4 * interval '1 ms')
+  ON CONFLICT (app, name) DO UPDATE SET holder = $3, expires_at = excluded.expires_at
+  WHERE claim.holder = $3 OR claim.expires_at <= now() - $5 * interval '1 ms'
+  RETURNING 1`
+
+// Tokens follow the clock, so that they also grow after a failover that lost the last writes.
+const CLOCK_TOKEN = '(extract(epoch FROM clock_timestamp()) * 1e6)::bigint'
+
+// FOR UPDATE conflicts with the row lock of an open fence, which a plain upsert would pass.
+const acquireSql = (schema: string): string => `
+  WITH wanted AS (SELECT * FROM unnest($2::text[], $3::text[]) AS wanted (name, holder)),
+  free AS (
+    SELECT name, wanted.holder FROM ${schema}.hearsay_leases lease JOIN wanted USING (name)
+    WHERE app = $1 AND name = ANY ($2)
+      AND (lease.holder IS NULL OR lease.holder = wanted.holder OR expires_at <= clock_timestamp())
+    FOR UPDATE OF lease SKIP LOCKED),
+  taken AS (
+    UPDATE ${schema}.hearsay_leases lease
+    SET holder = free.holder, expires_at = clock_timestamp() + $4 * interval '1 ms',
+      token = CASE WHEN lease.holder = free.holder THEN token
+        ELSE greatest(token + 1, ${CLOCK_TOKEN}) END
+    FROM free WHERE app = $1 AND lease.name = ANY ($2) AND lease.name = free.name
+    RETURNING lease.name, token),
+  created AS (
+    INSERT INTO ${schema}.hearsay_leases (app, name, holder, expires_at, token)
+    SELECT $1, name, holder, clock_timestamp() + $4 * interval '1 ms', greatest(${CLOCK_TOKEN},
+      (SELECT token + 1 FROM ${schema}.hearsay_leases WHERE (app, name) = (${TOKEN_FLOOR})))
+    FROM wanted
+    WHERE name NOT IN (SELECT name FROM ${schema}.hearsay_leases WHERE app = $1 AND name = ANY ($2))
+    ORDER BY name ON CONFLICT DO NOTHING
+    RETURNING name, token)
+  SELECT * FROM taken UNION ALL SELECT * FROM created`
+
+const renewSql = (schema: string): string => `
+  UPDATE ${schema}.hearsay_leases lease SET expires_at = clock_timestamp() + $5 * interval '1 ms'
+  FROM unnest($2::text[], $3::text[], $4::bigint[]) WITH ORDINALITY held (name, holder, token, place)
+  WHERE app = $1 AND (lease.name, lease.holder, lease.token) = (held.name, held.holder, held.token)
+  RETURNING place`
+
+const releaseSql = (schema: string): string => `
+  UPDATE ${schema}.hearsay_leases SET holder = NULL, expires_at = clock_timestamp()
+  WHERE app = $1 AND name = $2 AND holder = $3 AND token = $4`
+
+/** Every call is one statement, and only the database's clock decides what has expired. */
+export class PostgresLeases implements LeaseStore {
+  readonly leaseMs: number
+  private readonly database: Database
+  private readonly app: string
+
+  constructor(database: Database, app: string, leaseMs: number) {
+    this.database = database
+    this.app = storedName(app)
+    this.leaseMs = leaseMs
+  }
+
+  async claim({ name, holder, ttlMs, ageMs }: ClaimRequest, signal: AbortSignal): Promise<boolean> {
+    const calledAt = systemClock.now() - ageMs
+    const key = [this.app, storedName(name), storedName(holder)]
+    const statement: Statement = (schema) => ({
+      name: 'hearsay_claim',
+      text: claimSql(schema),
+      values: [...key, Math.min(ttlMs, LONGEST_CLAIM_MS), systemClock.now() - calledAt],
+    })
+    return (await this.database.query(statement, signal)).length > 0
+  }
+
+  async acquire(
+    requests: readonly LeaseRequest[],
+    signal: AbortSignal,
+  ): Promise<(Grant | undefined)[]> {
+    const { app, leaseMs } = this
+    const [names, holders] = columnsOf(requests)
+    let schema = ''
+    const rows = await this.database.query<'name' | 'token'>((found) => {
+      schema = found
+      const values = [app, names, holders, leaseMs]
+      return { name: 'hearsay_acquire', text: acquireSql(schema), values }
+    }, signal)
+    const tokens = new Map(rows.map(({ name, token }) => [name, BigInt(token)]))
+    return names.map((name) => {
+      const token = tokens.get(name)
+      if (token === undefined) return undefined
+      return { token, resource: resourceOf({ schema, app, name, leaseMs }) }
+    })
+  }
+
+  async renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {
+    const tokens = leases.map(({ token }) => String(token))
+    const values = [this.app, ...columnsOf(leases), tokens, this.leaseMs]
+    const statement: Statement = (schema) => ({ text: renewSql(schema), values })
+    const rows = await this.database.query<'place'>(statement, signal, 'renewals')
+    const renewed = new Set(rows.map(({ place }) => Number(place) - 1))
+    return leases.map((_, index) => renewed.has(index))
+  }
+
+  async release({ name, holder, token }: HeldLease, signal: AbortSignal): Promise<void> {
+    const values = [this.app, storedName(name), storedName(holder), String(token)]
+    await this.database.query(
+      (schema) => ({ name: 'hearsay_release', text: releaseSql(schema), values }),
+      signal,
+    )
+  }
+}
+
+function columnsOf(requests: readonly LeaseRequest[]): [names: string[], holders: string[]] {
+  return [
+    requests.map(({ name }) => storedName(name)),
+    requests.map(({ holder }) => storedName(holder)),
+  ]
+}
