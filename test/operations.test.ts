@@ -19,6 +19,7 @@ const ownWarnings: Readonly<Record<Exclude<WarningCode, RejectionReason>, true>>
   'udp-blocked': true,
   'links-blocked': true,
   'links-crowded': true,
+  transport: true,
   'callback-failed': true,
   'exchange-failed': true,
   'name-taken': true,

@@ -161,7 +161,7 @@ export const settingDefinitions = {
   udpBufferSize: {
     default: 1_400,
     min: 512,
-    max: 65_507,
+    max: 10_485_760,
     meaning:
       'Largest packet to send. It must hold the longest alive message, which takes 852, and more with a label or a key.',
     go: 'UDPBufferSize',

@@ -1,5 +1,4 @@
-// The door for who brings a network of their own: what makes a transport, and the checks that it has
-// to pass.
+// The transports over TCP and TLS, the parts for writing another one, and the checks that it must pass.
 
 export type { OpenOptions, TransportLab } from './checks/bench.ts'
 export { type TransportCheck, transportChecks } from './checks/checks.ts'
@@ -13,6 +12,16 @@ export {
   unreachableError,
 } from './transport/errors.ts'
 export { type Connecting, type StreamSettings, Streams } from './transport/streams.ts'
+export type { TlsOptions } from './transport/tcp/certificates.ts'
+export type { TcpTransport } from './transport/tcp/framed-transport.ts'
+export { tcpLimits } from './transport/tcp/limits.ts'
+export {
+  dskitSettings,
+  openTcpTransport,
+  openTlsTransport,
+  type TcpTransportOptions,
+  type TlsTransportOptions,
+} from './transport/tcp/transports.ts'
 export type {
   DialOptions,
   Endpoint,
@@ -20,3 +29,4 @@ export type {
   Transport,
   TransportHandler,
 } from './transport/transport.ts'
+export { snappyDecompress } from './wire/snappy.ts'

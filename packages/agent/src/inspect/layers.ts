@@ -27,11 +27,9 @@ export function peelCompression(
 ): Uint8Array {
   const reader = new wire.Reader()
   reader.reset(bytes, start, end)
-  const { algorithm, buffer } = read(reader, new wire.CompressView(), wire.decodeCompress)
-  const content =
-    algorithm === wire.LZW
-      ? wire.lzwDecompress(buffer.bytes, maxBytes, buffer.start, buffer.end)
-      : 'compression'
+  const view = read(reader, new wire.CompressView(), wire.decodeCompress)
+  const { algorithm, buffer } = view
+  const content = wire.decompress(view, maxBytes)
   const failed = typeof content === 'string'
   layers.push({ type: 'compress', algo: algorithm, bytes: failed ? 0 : content.length })
   if (failed) throw new Undecodable(content, buffer.start)

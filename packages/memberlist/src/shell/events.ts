@@ -64,6 +64,8 @@ export type WarningCode =
   | 'links-crowded'
   /** A delegate or listener of the application threw an error. The member continues. */
   | 'callback-failed'
+  /** The transport reports a problem, such as a TLS certificate that was refused. */
+  | 'transport'
   /** A push/pull, join or reconnection failed. */
   | 'exchange-failed'
   /** Another process has our name and answers for it. */

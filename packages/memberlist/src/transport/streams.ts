@@ -19,6 +19,8 @@ export interface StreamSettings {
   readonly maxStreams: number
   /** The deadline that each stream starts with, in milliseconds. */
   readonly streamTimeoutMs: number
+  /** The event after which a dialled connection can be used. Default `connect`. */
+  readonly readyEvent?: string
 }
 
 /** A connection: over TCP, or in memory. It emits `connect` once there is one, or `error`. */
@@ -94,7 +96,7 @@ export class Streams {
       this.dialling.add(fail)
       // Stays, since a socket that was given up may still emit an error.
       socket.on('error', (cause) => fail(unreachableError(to, cause)))
-      socket.once('connect', () => {
+      socket.once(this.settings.readyEvent ?? 'connect', () => {
         if (isConnectedToItself(socket)) {
           socket.destroy(Object.assign(new Error('Connected to itself'), { code: 'ECONNREFUSED' }))
           return

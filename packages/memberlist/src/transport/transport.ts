@@ -1,3 +1,4 @@
+import type { RejectionReason } from '../wire/rejection.ts'
 import type { TransportCounters } from './counters.ts'
 
 /**
@@ -69,6 +70,12 @@ export interface TransportHandler {
   stream(stream: StreamConnection): void
   /** The transport cannot continue. It is closed already. */
   failed(error: Error): void
+  /** The transport has dropped input that does not fit its own framing. */
+  rejected?(reason: RejectionReason, host: string, port: number): void
+  /** Tells the operator of a problem, in whole sentences. The member suppresses repetitions. */
+  warn?(text: string, host?: string): void
+  /** The address at which others reach the member, for framings that name the sender. */
+  advertised?(): Endpoint
 }
 
 /**

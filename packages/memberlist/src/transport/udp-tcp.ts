@@ -3,7 +3,7 @@ import { MemberlistError } from '../errors.ts'
 import { unmappedHost } from './address.ts'
 import { type Bound, bindSamePort, checkBindAddress, listen } from './bind.ts'
 import { createCounters, type TransportCounters } from './counters.ts'
-import { Streams } from './streams.ts'
+import { type StreamSettings, Streams } from './streams.ts'
 import type {
   DialOptions,
   Endpoint,
@@ -62,11 +62,8 @@ export class UdpTcpTransport implements Transport {
    */
   static async open(options: UdpTcpOptions): Promise<UdpTcpTransport> {
     const { host, port } = checkBindAddress(options.host, options.port)
-    const { maxStreams = 1_280, streamTimeoutMs = 10_000 } = options
-    checkPositive('maxStreams', maxStreams)
-    checkPositive('streamTimeoutMs', streamTimeoutMs)
     const counters = createCounters()
-    const streams = new Streams({ maxStreams, streamTimeoutMs }, counters, (to) =>
+    const streams = new Streams(streamSettings(options), counters, (to) =>
       connect({ host: to.host, port: to.port, allowHalfOpen: true, noDelay: true }),
     )
     const [listener, packets] = await bindSamePort(
@@ -130,6 +127,14 @@ async function openListener(
   server.on('error', () => counters.acceptErrors++)
   const close = (): Promise<void> => new Promise((resolve) => server.close(() => resolve()))
   return { port: bound, close }
+}
+
+/** @throws MemberlistError ERR_CONFIG */
+export function streamSettings(options: UdpTcpOptions): StreamSettings {
+  const { maxStreams = 1_280, streamTimeoutMs = 10_000 } = options
+  checkPositive('maxStreams', maxStreams)
+  checkPositive('streamTimeoutMs', streamTimeoutMs)
+  return { maxStreams, streamTimeoutMs }
 }
 
 function checkPositive(name: string, value: number): void {

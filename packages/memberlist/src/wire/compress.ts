@@ -5,13 +5,14 @@ import { Span } from './span.ts'
 import { Writer } from './writer.ts'
 
 // compress = 09 map
-//   Algo  u8      0: LZW (`lzw-encoder.ts`); there is no other
+//   Algo  u8      0: LZW (`lzw-encoder.ts`); 1: snappy, in Grafana's fork, which we only read
 //   Buf   bytes   a message with its type byte, or a compound
 const ALGORITHM = 0
 const BUFFER = 1
 const fields = new Fields('Algo', 'Buf')
 
 export const LZW = 0
+export const SNAPPY = 1
 
 export class CompressView {
   algorithm = 0

@@ -16,14 +16,14 @@ const HEADROOM =
 /** Packets are cut from chunks of this size, so that few arrays are allocated. */
 const CHUNK_LENGTH = 64 * 1024
 
-/** The length of a part is a u16, and no datagram is longer. */
+/** The length of a part is a u16. A longer message needs a packet of its own. */
 const MAX_MESSAGE_BYTES = 0xffff
 
 // All builders of the process share this memory, since a packet is begun and finished in one go.
 
 /** headroom | the messages so far | what is being written. Bounded by twice the longest packet. */
 const body = new Writer(HEADROOM + 2048)
-const lengths = new Uint16Array(limits.compoundParts)
+const lengths = new Uint32Array(limits.compoundParts)
 /** The number of the packet that was begun last. */
 let begun = 0
 
@@ -63,11 +63,9 @@ export class PacketBuilder {
 
   /** How many bytes one more message may have. 0: none fits. */
   get room(): number {
-    if (this.parts >= limits.compoundParts) return 0
-    const taken =
-      this.parts === 0
-        ? 0
-        : COMPOUND_OVERHEAD + PART_OVERHEAD * (this.parts + 1) + this.bodyEnd - HEADROOM
+    if (this.parts === 0) return this.budget
+    if (this.parts >= limits.compoundParts || lengths[0] > MAX_MESSAGE_BYTES) return 0
+    const taken = COMPOUND_OVERHEAD + PART_OVERHEAD * (this.parts + 1) + this.bodyEnd - HEADROOM
     return Math.min(MAX_MESSAGE_BYTES, Math.max(0, this.budget - taken))
   }
 

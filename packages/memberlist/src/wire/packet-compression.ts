@@ -1,10 +1,16 @@
-import { CompressView, compress, decodeCompress } from './compress.ts'
+import { CompressView, compress, decodeCompress, LZW, SNAPPY } from './compress.ts'
 import { lzwDecompress } from './lzw.ts'
 import { Reader } from './reader.ts'
 import type { RejectionReason } from './rejection.ts'
+import { snappyDecompress } from './snappy.ts'
 
 /** Honest packets are built within 64 KiB. Go allows 40 MiB: most of a second for one packet. */
 export const PACKET_DECOMPRESSED_BYTES = 1024 * 1024
+
+/** The same bound for a packet of this size. It is higher only for those too large for UDP. */
+export function decompressedLimit(packetBytes: number): number {
+  return Math.min(11 * 1024 * 1024, Math.max(PACKET_DECOMPRESSED_BYTES, 16 * packetBytes))
+}
 
 const reader = new Reader()
 const view = new CompressView()
@@ -18,8 +24,15 @@ export function expand(
 ): Uint8Array | RejectionReason {
   reader.reset(bytes, start, end)
   if (!decodeCompress(reader, view)) return reader.failure ?? 'malformed'
-  if (view.algorithm !== 0) return 'compression'
-  const { buffer } = view
+  return decompress(view, maxBytes)
+}
+
+export function decompress(
+  { algorithm, buffer }: CompressView,
+  maxBytes: number,
+): Uint8Array | RejectionReason {
+  if (algorithm === SNAPPY) return snappyDecompress(buffer.view(), maxBytes)
+  if (algorithm !== LZW) return 'compression'
   return lzwDecompress(buffer.bytes, maxBytes, buffer.start, buffer.end)
 }
 
@@ -31,7 +44,8 @@ export function shrink(bytes: Uint8Array, start: number, end: number): Uint8Arra
   const isShort = end - start < LOOK_FIRST_BYTES
   if (isShort && smallestCompressed(bytes, start, end) >= end - start) return undefined
   const compressed = compress(bytes.subarray(start, end))
-  return compressed.length < end - start ? compressed : undefined
+  const isAccepted = end - start <= decompressedLimit(compressed.length)
+  return isAccepted && compressed.length < end - start ? compressed : undefined
 }
 
 /** Type byte, map header, "Algo" with its 0, "Buf". The header of the bytes follows. */

@@ -2,7 +2,7 @@ import { CHECKSUM_LENGTH, crc32 } from './checksum.ts'
 import { decrypt, looksEncrypted } from './encryption.ts'
 import { checkLabel } from './label.ts'
 import { COMPRESS, ERR, HAS_CRC, INDIRECT_PING } from './message-type.ts'
-import { expand, PACKET_DECOMPRESSED_BYTES } from './packet-compression.ts'
+import { decompressedLimit, expand } from './packet-compression.ts'
 import type { PacketSecurity } from './packet-security.ts'
 import type { RejectionReason } from './rejection.ts'
 import { EMPTY } from './span.ts'
@@ -101,7 +101,8 @@ export class PacketOpener {
   }
 
   private expand(): boolean {
-    const content = expand(this.bytes, this.start + 1, this.end, PACKET_DECOMPRESSED_BYTES)
+    const limit = decompressedLimit(this.end - this.start)
+    const content = expand(this.bytes, this.start + 1, this.end, limit)
     return typeof content === 'string' ? this.reject(content) : this.replace(content)
   }
 }

@@ -1,7 +1,7 @@
 import { limits } from '../limits.ts'
 import { AckView, decodeAck } from './ack.ts'
 import { AliveView, decodeAlive } from './alive.ts'
-import { CompressView, decodeCompress, LZW } from './compress.ts'
+import { CompressView, decodeCompress, LZW, SNAPPY } from './compress.ts'
 import { decrypt } from './encryption.ts'
 import { decodeErr, ErrView } from './err.ts'
 import { Keyring } from './keyring.ts'
@@ -13,6 +13,8 @@ import { decodePing, PingView } from './ping.ts'
 import { decodePushPullHeader, PushPullHeaderView } from './push-pull.ts'
 import { Reader } from './reader.ts'
 import type { RejectionReason } from './rejection.ts'
+import { SnappyDecoder } from './snappy.ts'
+import type { Span } from './span.ts'
 import {
   FRAME_LENGTH,
   frameLength,
@@ -71,7 +73,7 @@ export class StreamReader {
   private position = 0
   /** Of what is encrypted, as soon as its frame says it. */
   private sealedLength = 0
-  private decoder: LzwDecoder | undefined
+  private decoder: LzwDecoder | SnappyDecoder | undefined
   private budget = 0
   private hasEnded = false
 
@@ -173,7 +175,26 @@ export class StreamReader {
     const view = new CompressView()
     yield* this.struct(decodeCompress, view, refusals.malformedCompress)
     const { algorithm, buffer } = view
-    if (algorithm !== LZW) throw new Refused('compression', refusals.algorithm(algorithm))
+    if (algorithm === LZW) return yield* this.expandLzw(buffer)
+    if (algorithm === SNAPPY) return yield* this.expandSnappy(buffer)
+    throw new Refused('compression', refusals.algorithm(algorithm))
+  }
+
+  private *expandSnappy(buffer: Span): Steps<number> {
+    const decoder = new SnappyDecoder(buffer.view(), limits.decompressedBytes)
+    this.decoder = decoder
+    let content: Uint8Array | RejectionReason | undefined
+    while (content === undefined) {
+      // Pausing first lets the caller reserve the memory before it is allocated.
+      yield 'busy'
+      content = decoder.step(this.budget)
+    }
+    this.decoder = undefined
+    if (typeof content === 'string') throw new Refused(content)
+    return this.enter(content, refusals.expandedEmpty)
+  }
+
+  private *expandLzw(buffer: Span): Steps<number> {
     const decoder = new LzwDecoder(limits.decompressedBytes)
     this.decoder = decoder
     for (let at = buffer.start; !decoder.finished; ) {

@@ -253,9 +253,13 @@ describe('the packet budget', () => {
     expect(builder.finish(false)[1]).toBe(127)
   })
 
-  it('is not for a message that the length field cannot hold', () => {
+  it('keeps a message that the length field cannot hold out of compounds', () => {
     const builder = new PacketBuilder(security())
     builder.begin(200_000)
+    expect(builder.add(new Uint8Array(65_536))).toBe(true)
+    expect(builder.room).toBe(0)
+    builder.begin(200_000)
+    builder.add(Uint8Array.of(8))
     expect(builder.room).toBe(65_535)
     expect(builder.add(new Uint8Array(65_536))).toBe(false)
     expect(builder.add(new Uint8Array(65_535))).toBe(true)

@@ -1,0 +1,101 @@
+import { constants, createPrivateKey, X509Certificate } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import {
+  createSecureContext,
+  type SecureContext,
+  type SecureContextOptions,
+  type TLSSocket,
+} from 'node:tls'
+import { MemberlistError } from '../../errors.ts'
+import { systemCode } from '../errors.ts'
+
+/** Mutual TLS from PEM files. The files are read again every five seconds. */
+export interface TlsOptions {
+  /** Our certificate, followed by any intermediate ones. We present it as server and as client. */
+  readonly certFile: string
+  readonly keyFile: string
+  /** The authorities that may sign the certificates of peers. Those of the system do not count. */
+  readonly caFile: string
+  /** The name that the certificate of a peer we dial must have. Default: its IP address. */
+  readonly serverName?: string | undefined
+}
+
+export interface Credentials {
+  readonly options: SecureContextOptions
+  readonly context: SecureContext
+}
+
+/**
+ * Reads and checks the files. Returns `current` if they have not changed.
+ * @throws MemberlistError ERR_CONFIG
+ */
+export async function loadCredentials(
+  { certFile, keyFile, caFile }: TlsOptions,
+  current?: Credentials,
+): Promise<Credentials> {
+  const [cert, leaf] = await readPem('certificate', certFile, (pem) => new X509Certificate(pem))
+  const [key, privateKey] = await readPem('key', keyFile, createPrivateKey)
+  const [ca] = await readPem('CA certificate', caFile, (pem) => new X509Certificate(pem))
+  const refusal = (reason: string): MemberlistError =>
+    new MemberlistError('ERR_CONFIG', `The TLS certificate ${certFile} ${reason}.`, {
+      data: { file: certFile },
+    })
+  if (Date.parse(leaf.validTo) < Date.now()) throw refusal(`expired on ${leaf.validTo}`)
+  if (Date.parse(leaf.validFrom) > Date.now())
+    throw refusal(`is not valid before ${leaf.validFrom}`)
+  if (!leaf.checkPrivateKey(privateKey)) throw refusal(`does not belong to the key ${keyFile}`)
+  if (current?.options.cert === cert && current.options.ca === ca) return current
+  // A resumed session would skip the check of the peer's certificate.
+  const options = { cert, key, ca, secureOptions: constants.SSL_OP_NO_TICKET }
+  try {
+    return { options, context: createSecureContext(options) }
+  } catch (error) {
+    throw refusal(`cannot be used: ${systemCode(error)}`)
+  }
+}
+
+async function readPem<Parsed>(
+  what: string,
+  file: string,
+  parse: (pem: string) => Parsed,
+): Promise<[string, Parsed]> {
+  // The content in place of a path is an easy mistake, and a key must not end up in a message.
+  if (typeof file !== 'string' || file.includes('-----BEGIN')) {
+    throw new MemberlistError(
+      'ERR_CONFIG',
+      `The TLS ${what} must be given as the path of a PEM file.`,
+    )
+  }
+  try {
+    const pem = await readFile(file, 'utf8')
+    return [pem, parse(pem)]
+  } catch (cause) {
+    const text = `The TLS ${what} ${file} cannot be read as a PEM file: ${systemCode(cause)}.`
+    throw new MemberlistError('ERR_CONFIG', text, { data: { file }, cause })
+  }
+}
+
+/** Why a client must be refused after its handshake. Undefined if it is authenticated. */
+export function clientProblem(socket: TLSSocket): string | undefined {
+  if (socket.getPeerCertificate().raw === undefined) return 'it presented no certificate'
+  if (socket.authorized) return undefined
+  const code = String(socket.authorizationError)
+  return tlsProblem(code) ?? `its certificate is invalid (${code})`
+}
+
+const PROBLEMS: readonly (readonly [RegExp, string])[] = [
+  [/^CERT_HAS_EXPIRED/, 'its certificate has expired'],
+  [/^CERT_NOT_YET_VALID/, 'its certificate is not valid yet'],
+  [/^UNABLE_TO_|SELF_SIGNED|^CERT_SIGNATURE/, 'its certificate is not signed by our CA'],
+  [/ALTNAME/, 'its certificate does not have the expected address or server name'],
+  [/^INVALID_PURPOSE/, 'its certificate is not meant for both servers and clients'],
+  [/ALERT_.*(CERTIFICATE|UNKNOWN_CA)/, 'it does not accept our certificate'],
+  [/WRONG_VERSION_NUMBER/, 'it does not use TLS'],
+  [/^ERR_SSL_|^CERT_/, 'the handshake failed'],
+]
+
+/** Explains an error code of TLS. Undefined for other errors, such as those of the network. */
+export function tlsProblem(code: string): string | undefined {
+  const found = PROBLEMS.find(([pattern]) => pattern.test(code))
+  return found && `${found[1]} (${code})`
+}

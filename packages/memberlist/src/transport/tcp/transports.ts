@@ -1,0 +1,49 @@
+import { MemberlistError } from '../../errors.ts'
+import type { UdpTcpOptions } from '../udp-tcp.ts'
+import { alertmanagerFraming } from './alertmanager-framing.ts'
+import type { TlsOptions } from './certificates.ts'
+import { dskitFraming } from './dskit-framing.ts'
+import { FramedTransport, type TcpTransport } from './framed-transport.ts'
+import { plainSockets, TlsSockets } from './sockets.ts'
+
+export interface TcpTransportOptions extends UdpTcpOptions {
+  readonly tls?: TlsOptions | undefined
+}
+
+export interface TlsTransportOptions extends UdpTcpOptions {
+  readonly tls: TlsOptions
+}
+
+/** The settings that dskit changes, because each of its packets costs a connection. */
+export const dskitSettings = {
+  probeIntervalMs: 5_000,
+  probeTimeoutMs: 2_000,
+  disableTcpPings: true,
+  udpBufferSize: dskitFraming.maxPacketBytes,
+} as const
+
+/**
+ * TCP alone, in the framing of Grafana's dskit: one connection for each packet of up to 10 MiB.
+ * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_ADDRESS, ERR_CONFIG
+ */
+export async function openTcpTransport(options: TcpTransportOptions): Promise<TcpTransport> {
+  const sockets = options.tls ? await TlsSockets.open(options.tls) : plainSockets
+  return await FramedTransport.open(options, dskitFraming, sockets)
+}
+
+/**
+ * Mutual TLS, in the framing of Alertmanager's `--cluster.tls-config`: packets share a connection.
+ * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_ADDRESS, ERR_CONFIG
+ */
+export async function openTlsTransport(options: TlsTransportOptions): Promise<TcpTransport> {
+  if (!options.tls)
+    throw new MemberlistError(
+      'ERR_CONFIG',
+      'The TLS transport needs tls: { certFile, keyFile, caFile }.',
+    )
+  return await FramedTransport.open(
+    options,
+    alertmanagerFraming,
+    await TlsSockets.open(options.tls),
+  )
+}
