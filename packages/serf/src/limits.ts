@@ -24,8 +24,8 @@ export const serfLimits = {
   openQueries: 1_024,
   /** Replies to one query from names that are no members. Further ones are dropped. */
   unknownResponders: 256,
-  /** The length of all tag expressions of a query, each multiplied by its counted repetitions. */
-  expressionSize: 8_192,
+  /** All tag expressions of a query: about their length, with counted repetitions written out. */
+  expressionSize: 4_096,
   /** Keys in the keyring. Installing a further one is refused. */
   keys: 1_024,
 } as const

@@ -1,0 +1,75 @@
+import { type Memberlist, MemberlistError } from '@hearsay/memberlist'
+import { KEY_QUERIES } from './key-responder.ts'
+import type { QueryOptions } from './options.ts'
+import type { QueryReply } from './protocol/queries.ts'
+import { decodeKeyResponse, encodeKeyRequest, type KeyResponse } from './wire/payloads.ts'
+
+export type KeyOptions = Pick<QueryOptions, 'relayFactor' | 'timeoutMs' | 'signal'>
+
+/** The answer of each member, by its name. */
+export type KeyResponses = ReadonlyMap<string, KeyResponse>
+
+type Query = (name: string, payload: Uint8Array, options: KeyOptions) => AsyncIterable<QueryReply>
+
+/**
+ * The gossip keys of the whole cluster. To rotate: `install` the new key, `use` it, `remove` the old.
+ * A call fails with ERR_KEY unless every live member confirms; `data.failures` says who did not,
+ * and why. The others keep the change, and repeating a call is safe.
+ */
+export interface ClusterKeys {
+  install(key: Uint8Array, options?: KeyOptions): Promise<KeyResponses>
+  use(key: Uint8Array, options?: KeyOptions): Promise<KeyResponses>
+  remove(key: Uint8Array, options?: KeyOptions): Promise<KeyResponses>
+  list(options?: KeyOptions): Promise<KeyResponses>
+}
+
+export function clusterKeys(list: Memberlist, query: Query): ClusterKeys {
+  const run = async (
+    name: string,
+    key?: Uint8Array,
+    options: KeyOptions = {},
+  ): Promise<KeyResponses> => {
+    if (
+      name !== KEY_QUERIES.list &&
+      !(key instanceof Uint8Array && [16, 24, 32].includes(key.length))
+    ) {
+      throw new MemberlistError('ERR_KEY', 'A key must be a Uint8Array of 16, 24 or 32 bytes.')
+    }
+    if (!list.keyring?.size || !list.settings.gossipVerifyOutgoing) {
+      throw new MemberlistError(
+        'ERR_KEY',
+        'Key operations need encrypted gossip, and this member does not encrypt.',
+      )
+    }
+    return await collect(list, query(name, encodeKeyRequest(key), options))
+  }
+  return {
+    install: (key, options) => run(KEY_QUERIES.install, key, options),
+    use: (key, options) => run(KEY_QUERIES.use, key, options),
+    remove: (key, options) => run(KEY_QUERIES.remove, key, options),
+    list: (options) => run(KEY_QUERIES.list, undefined, options),
+  }
+}
+
+async function collect(
+  list: Memberlist,
+  replies: AsyncIterable<QueryReply>,
+): Promise<KeyResponses> {
+  const responses = new Map<string, KeyResponse>()
+  // The current members count, so that one that joins meanwhile is not left with the old key.
+  const silent = (): string[] =>
+    list.members.flatMap(({ name }) => (responses.has(name) ? [] : name))
+  for await (const { from, payload } of replies) {
+    const response = decodeKeyResponse(payload)
+    if (response !== undefined) responses.set(from, response)
+    if (responses.size >= list.members.length && silent().length === 0) break
+  }
+  const failures = new Map(silent().map((name) => [name, 'It sent no valid response in time.']))
+  for (const [name, { ok, message }] of responses) if (!ok) failures.set(name, message)
+  if (failures.size === 0) return responses
+  const [[name, reason]] = failures
+  const others = failures.size > 1 ? ` and ${failures.size - 1} more` : ''
+  throw new MemberlistError('ERR_KEY', `The key operation failed at ${name}${others}: ${reason}`, {
+    data: { failures: Object.fromEntries(failures) },
+  })
+}

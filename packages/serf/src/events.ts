@@ -1,0 +1,100 @@
+import { EventEmitter } from 'node:events'
+import { Readable } from 'node:stream'
+import { limits } from '@hearsay/memberlist'
+import type { MemberEventType, SerfMember } from './protocol/membership.ts'
+
+export type MemberEvent = {
+  [Type in MemberEventType]: { readonly type: Type; readonly member: SerfMember }
+}[MemberEventType]
+
+export interface UserEvent {
+  readonly type: 'user'
+  readonly name: string
+  readonly payload: Uint8Array
+  /** Its Lamport time. Events may arrive out of order. */
+  readonly time: number
+  /** Whether the sender allows handlers to skip it for a later event of the same name. */
+  readonly coalesce: boolean
+}
+
+export interface QueryEvent {
+  readonly type: 'query'
+  readonly name: string
+  readonly payload: Uint8Array
+  /** The name of the member that asks. Older releases of Serf leave it empty. */
+  readonly from: string
+  readonly timeoutMs: number
+  /**
+   * Sends the response. Returns false, and sends nothing, after the timeout or a first response.
+   * @throws MemberlistError ERR_TOO_LARGE
+   */
+  readonly respond: (payload: string | Uint8Array) => boolean
+}
+
+export interface SerfWarning {
+  readonly type: 'warning'
+  readonly code: 'callback-failed' | 'overload'
+  readonly text: string
+}
+
+export type SerfEvent = MemberEvent | UserEvent | QueryEvent | SerfWarning
+
+export type SerfListener<Type extends SerfEvent['type']> = (
+  event: Extract<SerfEvent, { readonly type: Type }>,
+) => unknown
+
+/** A queue that is read with `for await`. Leaving the loop or aborting the signal closes it. */
+export function openQueue(signal: AbortSignal | undefined): Readable {
+  const queue = new Readable({ objectMode: true, read: () => undefined, signal })
+  // An abort is thrown in the reader's loop. Without a reader it must not end the process.
+  return queue.on('error', () => undefined)
+}
+
+/** Delivers events after the protocol's call has ended. A listener that fails causes a warning. */
+export class Events {
+  readonly listeners = new EventEmitter().setMaxListeners(0)
+  private readonly queues = new Set<Readable>()
+  private isClosed = false
+
+  emit(event: SerfEvent): void {
+    queueMicrotask(() => {
+      for (const listener of this.listeners.rawListeners(event.type)) {
+        void this.call(listener as (event: SerfEvent) => unknown, event)
+      }
+      for (const queue of this.queues) offer(queue, event)
+    })
+  }
+
+  iterate(signal: AbortSignal | undefined): AsyncIterableIterator<SerfEvent> {
+    const queue = openQueue(signal).on('close', () => this.queues.delete(queue))
+    if (this.isClosed) queue.push(null)
+    else this.queues.add(queue)
+    return queue[Symbol.asyncIterator]() as AsyncIterableIterator<SerfEvent>
+  }
+
+  close(): void {
+    this.isClosed = true
+    for (const queue of this.queues) queue.push(null)
+    this.queues.clear()
+  }
+
+  private async call(listener: (event: SerfEvent) => unknown, event: SerfEvent): Promise<void> {
+    try {
+      await listener(event)
+    } catch (error) {
+      const text = `A listener for "${event.type}" failed: ${String(error)}`
+      if (event.type !== 'warning') this.emit({ type: 'warning', code: 'callback-failed', text })
+    }
+  }
+}
+
+const overload: SerfWarning = {
+  type: 'warning',
+  code: 'overload',
+  text: 'This iterator was too slow, and events were dropped here.',
+}
+
+function offer(queue: Readable, event: SerfEvent): void {
+  if (queue.readableLength < limits.bufferedEvents) queue.push(event)
+  else if (queue.readableLength === limits.bufferedEvents) queue.push(overload)
+}

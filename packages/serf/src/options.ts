@@ -1,0 +1,110 @@
+import {
+  bytesFromText,
+  type Delegate,
+  type Memberlist,
+  MemberlistError,
+  type MemberlistOptions,
+} from '@hearsay/memberlist'
+import type { QueryRequest } from './protocol/queries.ts'
+import type { Filter } from './wire/messages.ts'
+import type { Tags } from './wire/tags.ts'
+
+export const INTERNAL_PREFIX = '_serf_'
+const MAX_TIMEOUT_MS = 2 ** 31 - 1
+
+/** What Serf needs of memberlist. Serf's agent speaks version 5, Consul 4, and both accept both. */
+export const serfSettings = {
+  delegateProtocolMin: 2,
+  delegateProtocolMax: 5,
+  delegateProtocolVersion: 5,
+} as const
+
+export interface SerfOptions extends Omit<MemberlistOptions, 'meta' | 'delegate'> {
+  /** At most 512 bytes when encoded. */
+  readonly tags?: Tags
+  /** Whether joining delivers the cluster's recent user events. Default: false. */
+  readonly replayEvents?: boolean
+  /**
+   * Stores the keys, primary first, after a cluster-wide operation has changed them. Without it, a
+   * restarted process has only the keys of its configuration. If it fails, so does the operation.
+   */
+  readonly saveKeys?: (keys: readonly Uint8Array[]) => void | Promise<void>
+  /** The hooks of memberlist that Serf does not need for itself. */
+  readonly delegate?: Pick<Delegate, 'alive' | 'merge' | 'mergeWhen' | 'disableTcpPingsFor'>
+}
+
+export interface QueryOptions {
+  /** Asks only the members with these names. */
+  readonly members?: readonly string[]
+  /** Asks only members whose tags match all these expressions, in Go's syntax and not anchored. */
+  readonly tags?: Tags
+  /** Whether members also confirm that the query has arrived. Default: false. */
+  readonly ack?: boolean
+  /** Through how many other members each reply is sent as well, from 0 (default) to 255. */
+  readonly relayFactor?: number
+  /** Default: 16 gossip intervals for each digit of the number of members; 3.2 s for up to nine. */
+  readonly timeoutMs?: number
+  readonly signal?: AbortSignal
+}
+
+export function queryRequest(
+  list: Memberlist,
+  name: string,
+  payload: Uint8Array,
+  options: QueryOptions,
+): QueryRequest {
+  const usualMs = 16 * list.settings.gossipIntervalMs * String(list.members.length).length
+  const { members, tags = {}, ack = false, relayFactor = 0, timeoutMs = usualMs } = options
+  checkRange('relayFactor', relayFactor, 0, 255)
+  checkTimeout(timeoutMs)
+  const filters: Filter[] = Object.entries(checkedTags(tags)).map(([tag, expression]) => ({
+    tag,
+    expression,
+  }))
+  if (members !== undefined) {
+    check(Array.isArray(members) && members.every(isText), 'members', 'a list of names')
+    filters.push({ names: members })
+  }
+  return { name, payload, filters, ack, relayFactor, timeoutMs }
+}
+
+export function checkedTags(tags: Tags): Tags {
+  const isObject = Object.prototype.toString.call(tags) === '[object Object]'
+  check(isObject && Object.values(tags).every(isText), 'tags', 'an object whose values are strings')
+  return tags
+}
+
+export function checkedName(name: string): string {
+  check(isText(name) && name !== '', 'name', 'a string that is not empty')
+  return name
+}
+
+export function payloadBytes(payload: string | Uint8Array): Uint8Array {
+  if (typeof payload === 'string') return bytesFromText(payload)
+  check(payload instanceof Uint8Array, 'payload', 'a string or a Uint8Array')
+  return new Uint8Array(payload)
+}
+
+export function checkTimeout(timeoutMs: number): void {
+  checkRange('timeoutMs', timeoutMs, 0, MAX_TIMEOUT_MS)
+}
+
+/** @throws MemberlistError ERR_CONFIG */
+export function check(holds: boolean, name: string, expected: string): void {
+  if (holds) return
+  throw new MemberlistError('ERR_CONFIG', `${name} must be ${expected}.`, {
+    data: { name, expected },
+  })
+}
+
+function checkRange(name: string, value: number, min: number, max: number): void {
+  check(
+    Number.isInteger(value) && value >= min && value <= max,
+    name,
+    `a whole number from ${min} to ${max}`,
+  )
+}
+
+function isText(value: unknown): boolean {
+  return typeof value === 'string'
+}

@@ -1,0 +1,182 @@
+import { Buffer } from 'node:buffer'
+import { serfLimits } from '../limits.ts'
+import {
+  type Address,
+  decodeMessage,
+  type EventMessage,
+  encodeMessage,
+  type Intent,
+  type QueryMessage,
+} from '../wire/messages.ts'
+import { decodeCoordinate } from '../wire/payloads.ts'
+import { decodeState, encodeState, type State } from '../wire/state.ts'
+import { decodeTags } from '../wire/tags.ts'
+import { type Effects, encodeWithin } from './effects.ts'
+import { History, LamportClock } from './lamport.ts'
+import { Membership, type SerfMember } from './membership.ts'
+import { Queries } from './queries.ts'
+import { Vivaldi } from './vivaldi.ts'
+
+/** A member as memberlist knows it. */
+interface Node extends Address {
+  readonly meta: Uint8Array
+}
+
+/** Serf's protocol for one member. It has no sockets, timers or randomness of its own. */
+export class Engine {
+  readonly members: Membership
+  readonly queries: Queries
+  readonly vivaldi: Vivaldi
+  readonly memberClock = new LamportClock()
+  readonly events = new History<EventMessage>()
+  /** Whether it has merged any peer's state yet. */
+  hasSynced = false
+  private readonly name: string
+  private readonly effects: Effects
+
+  constructor(self: Node, effects: Effects) {
+    this.name = self.name
+    this.effects = effects
+    this.vivaldi = new Vivaldi(() => effects.random())
+    this.members = new Membership((type, member) => {
+      if (type === 'member-reap') this.vivaldi.peers.delete(member.name)
+      effects.memberChanged(type, member)
+    })
+    this.queries = new Queries(() => this.self, this.members, effects)
+    this.present(self)
+  }
+
+  get self(): SerfMember {
+    const self = this.members.get(this.name)
+    if (self === undefined) throw new Error('The local member was reaped.')
+    return self
+  }
+
+  present({ name, host, port, meta }: Node): void {
+    const tags = decodeTags(meta)
+    if (tags === undefined) this.effects.dropped('malformed')
+    this.members.present({ name, host, port, tags: Object.freeze(tags ?? {}) })
+  }
+
+  /** Applies a new intent here, and returns the message for the caller to broadcast. */
+  intend(now: number, type: Intent['type'], name = this.name, prune = false): Uint8Array {
+    const intent = { type, name, prune, time: this.memberClock.time++ }
+    this.members.apply(now, intent)
+    return encodeMessage(intent)
+  }
+
+  /** @throws MemberlistError ERR_TOO_LARGE */
+  sendEvent(name: string, payload: Uint8Array, coalesce: boolean): void {
+    const event: EventMessage = {
+      type: 'event',
+      time: this.events.clock.time,
+      name,
+      payload,
+      coalesce,
+    }
+    this.effects.broadcast(encodeWithin(event, serfLimits.eventBytes))
+    this.takeEvent(event)
+  }
+
+  receive(now: number, bytes: Uint8Array): void {
+    const isTooLarge = bytes.length > serfLimits.receivedBytes
+    const message = isTooLarge ? undefined : decodeMessage(bytes)
+    if (message === undefined) this.effects.dropped(isTooLarge ? 'too-large' : 'malformed')
+    else if (message.type === 'reply') this.queries.receiveReply(message)
+    else if (message.type === 'relay') this.queries.relay(message)
+    else this.receiveGossip(now, message, bytes)
+  }
+
+  probed(name: string, roundTripMs: number, payload: Uint8Array): void {
+    if (payload.length === 0 || this.members.get(name) === undefined) return
+    const coordinate = decodeCoordinate(payload)
+    if (coordinate === undefined) this.effects.dropped('malformed')
+    else this.vivaldi.observe(name, coordinate, roundTripMs / 1_000)
+  }
+
+  localState(): Uint8Array {
+    const state = this.members.state()
+    const intentTimes = new Map(state.intentTimes)
+    // Peers read these times as joins. At the time of our leave, they would ignore the leave itself.
+    if (this.self.status === 'leaving') intentTimes.delete(this.name)
+    return encodeState({
+      intentTimes,
+      left: state.left,
+      memberTime: this.memberClock.time,
+      eventTime: this.events.clock.time,
+      queryTime: this.queries.history.clock.time,
+      events: this.events.items(),
+    })
+  }
+
+  /** @param skipsEvents whether to ignore, for good, the events from before this moment */
+  mergeState(now: number, bytes: Uint8Array, skipsEvents: boolean): void {
+    const state = decodeState(bytes)
+    if (state === undefined) {
+      this.effects.dropped('malformed')
+      return
+    }
+    this.memberClock.witness(state.memberTime - 1)
+    this.events.clock.witness(state.eventTime - 1)
+    this.queries.history.clock.witness(state.queryTime - 1)
+    this.mergeIntents(now, state)
+    // Only now is our clock ahead of what an earlier process with our name has said.
+    // A later time than our own means that the peer has a leave intent which we never heard.
+    const isOutdated = (state.intentTimes.get(this.name) ?? 0) > this.members.timeOf(this.name)
+    if (!this.hasSynced || isOutdated) this.announce(now)
+    this.hasSynced = true
+    if (skipsEvents) this.events.forgetBefore(state.eventTime)
+    for (const event of state.events.toSorted((a, b) => a.time - b.time)) this.takeEvent(event)
+  }
+
+  private mergeIntents(now: number, { intentTimes, left }: State): void {
+    for (const [name, time] of intentTimes) {
+      if (!left.has(name)) this.takeIntent(now, { type: 'join', name, time, prune: false })
+      // Repeating a known leave would raise its time with every exchange, past a later join.
+      else if (this.members.get(name)?.status !== 'left') {
+        this.takeIntent(now, { type: 'leave', name, time: time + 1, prune: false })
+      }
+    }
+  }
+
+  private receiveGossip(
+    now: number,
+    message: Intent | EventMessage | QueryMessage,
+    bytes: Uint8Array,
+  ): void {
+    const { memberClock, events, queries, effects } = this
+    const clocks = {
+      join: memberClock,
+      leave: memberClock,
+      event: events.clock,
+      query: queries.history.clock,
+    }
+    if (!clocks[message.type].isPlausible(message.time)) effects.dropped('clock-jump')
+    else if (message.type === 'query') queries.receive(message, bytes)
+    else {
+      const isNew =
+        message.type === 'event' ? this.takeEvent(message) : this.takeIntent(now, message)
+      if (isNew) effects.broadcast(bytes)
+    }
+  }
+
+  private takeIntent(now: number, intent: Intent): boolean {
+    this.memberClock.witness(intent.time)
+    if (intent.name !== this.name) return this.members.apply(now, intent)
+    // At the time of our own join, a leave has won wherever it arrived first.
+    if (intent.type === 'leave' && intent.time >= this.members.timeOf(this.name)) this.announce(now)
+    return false
+  }
+
+  private announce(now: number): void {
+    if (this.self.status === 'alive') this.effects.broadcast(this.intend(now, 'join'))
+  }
+
+  private takeEvent(event: EventMessage): boolean {
+    const key = `${Buffer.from(event.payload).toString('base64')} ${event.name}`
+    const isNew = this.events.add(event.time, key, event)
+    // The application gets a copy, since the original goes into push/pulls.
+    if (isNew) this.effects.userEvent({ ...event, payload: event.payload.slice() })
+    return isNew
+  }
+}

@@ -1,0 +1,129 @@
+import { serfLimits } from '../limits.ts'
+import type { Address, Intent } from '../wire/messages.ts'
+import type { State } from '../wire/state.ts'
+import type { Tags } from '../wire/tags.ts'
+
+const EARLY_INTENT_MS = 5 * 60_000
+
+/** A member as it was at one moment. */
+export interface SerfMember extends Address {
+  readonly tags: Tags
+  readonly status: 'alive' | 'leaving' | 'left' | 'failed'
+}
+
+export type MemberEventType = `member-${'join' | 'update' | 'leave' | 'failed' | 'reap'}`
+
+interface Entry {
+  member: SerfMember
+  /** The Lamport time of its latest intent. */
+  time: number
+  /** Whether to forget it as soon as it has left. */
+  prune: boolean
+}
+
+/**
+ * Combines what memberlist detects with the intents of members:
+ *
+ *     alive ── leave intent ──▶ leaving ── gone ──────────▶ left
+ *           ◀── join intent ───
+ *     alive ── gone ──────────▶ failed ─── leave intent ──▶ left
+ */
+export class Membership {
+  private readonly entries = new Map<string, Entry>()
+  /** When each failed or left member went, oldest first. */
+  private readonly departed = new Map<string, number>()
+  /** Intents that arrived before their member, oldest first. */
+  private readonly early = new Map<string, { readonly intent: Intent; readonly at: number }>()
+  private readonly changed: (type: MemberEventType, member: SerfMember) => void
+
+  constructor(changed: (type: MemberEventType, member: SerfMember) => void) {
+    this.changed = changed
+  }
+
+  get all(): SerfMember[] {
+    return Array.from(this.entries.values(), ({ member }) => member)
+  }
+
+  get(name: string): SerfMember | undefined {
+    return this.entries.get(name)?.member
+  }
+
+  timeOf(name: string): number {
+    return this.entries.get(name)?.time ?? this.early.get(name)?.intent.time ?? 0
+  }
+
+  state(): Pick<State, 'intentTimes' | 'left'> {
+    return {
+      intentTimes: new Map(Array.from(this.entries, ([name, { time }]) => [name, time])),
+      left: new Set(this.all.flatMap(({ name, status }) => (status === 'left' ? name : []))),
+    }
+  }
+
+  /** Memberlist reports a member as new, back, or changed. */
+  present(node: Omit<SerfMember, 'status'>): void {
+    const { name } = node
+    const known = this.entries.get(name)
+    if (known !== undefined && !this.departed.delete(name)) {
+      const before = known.member
+      known.member = { ...node, status: before.status }
+      if (JSON.stringify(before) !== JSON.stringify(known.member))
+        this.changed('member-update', known.member)
+      return
+    }
+    const status = this.early.get(name)?.intent.type === 'leave' ? 'leaving' : 'alive'
+    const member: SerfMember = { ...node, status }
+    this.entries.set(name, { member, time: this.timeOf(name), prune: false })
+    this.early.delete(name)
+    this.changed('member-join', member)
+  }
+
+  /** Unlike Serf, we believe memberlist's own leave even if the intent was lost. */
+  gone(now: number, name: string, hasLeft: boolean): void {
+    const entry = this.entries.get(name)
+    if (entry === undefined) return
+    const before = entry.member.status
+    const status = hasLeft || before === 'leaving' ? 'left' : 'failed'
+    if (before === 'left' || before === status) return
+    entry.member = { ...entry.member, status }
+    if (!this.departed.has(name)) this.departed.set(name, now)
+    this.changed(status === 'left' ? 'member-leave' : 'member-failed', entry.member)
+    if (entry.prune) this.reap(name)
+    const [oldest] = this.departed.keys()
+    if (this.departed.size > serfLimits.departedMembers) this.reap(oldest)
+  }
+
+  /** Returns whether the intent was news. */
+  apply(now: number, intent: Intent): boolean {
+    const { type, name, time } = intent
+    if (time <= this.timeOf(name)) return false
+    const entry = this.entries.get(name)
+    if (entry === undefined) {
+      this.early.delete(name)
+      const [oldest] = this.early.set(name, { intent, at: now }).keys()
+      if (this.early.size > serfLimits.earlyIntents) this.early.delete(oldest)
+      return true
+    }
+    entry.time = time
+    entry.prune = type === 'leave' && intent.prune
+    if (!this.departed.has(name)) {
+      entry.member = { ...entry.member, status: type === 'join' ? 'alive' : 'leaving' }
+    } else if (type === 'leave') {
+      this.gone(now, name, true)
+      if (entry.prune) this.reap(name)
+    }
+    return true
+  }
+
+  expire(now: number, reapAfterMs: number): void {
+    for (const [name, at] of this.departed) if (now - at >= reapAfterMs) this.reap(name)
+    for (const [name, { at }] of this.early)
+      if (now - at >= EARLY_INTENT_MS) this.early.delete(name)
+  }
+
+  private reap(name: string): void {
+    const member = this.get(name)
+    this.entries.delete(name)
+    this.departed.delete(name)
+    if (member !== undefined) this.changed('member-reap', member)
+  }
+}

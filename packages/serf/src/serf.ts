@@ -1,0 +1,364 @@
+import { Buffer } from 'node:buffer'
+import {
+  type JoinOptions,
+  type JoinResult,
+  limits,
+  Memberlist,
+  MemberlistError,
+  type MemberlistEvent,
+} from '@hearsay/memberlist'
+import { type ClusterKeys, clusterKeys } from './cluster-keys.ts'
+import { Events, openQueue, type QueryEvent, type SerfEvent, type SerfListener } from './events.ts'
+import { KeyResponder } from './key-responder.ts'
+import {
+  check,
+  checkedName,
+  checkedTags,
+  checkTimeout,
+  INTERNAL_PREFIX,
+  payloadBytes,
+  type QueryOptions,
+  queryRequest,
+  type SerfOptions,
+  serfSettings,
+} from './options.ts'
+import type { DropReason } from './protocol/effects.ts'
+import { Engine } from './protocol/engine.ts'
+import type { SerfMember } from './protocol/membership.ts'
+import type { QueryReply } from './protocol/queries.ts'
+import { estimateSeconds } from './protocol/vivaldi.ts'
+import type { Address, QueryMessage } from './wire/messages.ts'
+import { type Coordinate, encodeCoordinate } from './wire/payloads.ts'
+import { encodeTags, type Tags } from './wire/tags.ts'
+
+const REAP_INTERVAL_MS = 15_000
+const BROADCAST_TIMEOUT_MS = 5_000
+/** For how many gossip intervals a member that has left still answers, while the news spreads. */
+const LINGER_INTERVALS = 5
+
+export interface SerfStats {
+  readonly clocks: Readonly<Record<'member' | 'event' | 'query', number>>
+  /** Input from the network that was dropped, by reason. */
+  readonly dropped: Readonly<Partial<Record<DropReason, number>>>
+}
+
+/** A member of a Serf cluster. It runs Serf's protocol on a `Memberlist` of its own. */
+export class Serf implements AsyncDisposable {
+  /** The layer below, for its statistics, warnings and links. */
+  readonly memberlist: Memberlist
+  readonly keys: ClusterKeys
+  private readonly engine: Engine
+  private readonly keyResponder: KeyResponder
+  private readonly output = new Events()
+  private readonly dropped: Partial<Record<DropReason, number>> = {}
+  private readonly reaper: NodeJS.Timeout
+  /** Ends each wait that is under way, for shutdown. */
+  private readonly waits = new Set<() => void>()
+  private joins = 0
+  private left: Promise<void> | undefined
+  private isShutDown = false
+
+  /** @throws MemberlistError as `Memberlist.create` */
+  static async create(options: SerfOptions = {}): Promise<Serf> {
+    const { tags = {}, replayEvents = false, saveKeys, ...below } = options
+    let meta: Uint8Array
+    try {
+      meta = encodeTags(checkedTags(tags))
+    } catch (error) {
+      await options.transport?.[Symbol.asyncDispose]()
+      throw error
+    }
+    // Only input from the network calls these hooks, and none is read before `serf` is set.
+    const list = await Memberlist.create({
+      ...serfSettings,
+      ...below,
+      meta,
+      delegate: {
+        ...options.delegate,
+        localState: () => serf.engine.localState(),
+        mergeRemoteState: (state, join) => {
+          const isJoining = !serf.engine.hasSynced || (join && serf.joins > 0)
+          serf.engine.mergeState(performance.now(), state, isJoining && !replayEvents)
+        },
+        ackPayload: () => encodeCoordinate(serf.engine.vivaldi.own),
+        pingComplete: ({ name }, rttMs, payload) => serf.engine.probed(name, rttMs, payload),
+      },
+    })
+    const serf: Serf = new Serf(list, saveKeys)
+    return serf.on('warning', ({ code, text }) => options.logger?.warn({ code }, text))
+  }
+
+  private constructor(list: Memberlist, saveKeys: SerfOptions['saveKeys']) {
+    this.memberlist = list
+    this.keys = clusterKeys(list, (name, payload, options) =>
+      this.startQuery(name, payload, options),
+    )
+    this.keyResponder = new KeyResponder(list, saveKeys)
+    this.engine = new Engine(list.local, {
+      random: Math.random,
+      broadcast: (bytes) => this.broadcast(bytes),
+      send: (to, bytes) => this.send(to, bytes),
+      memberChanged: (type, member) => this.output.emit({ type, member }),
+      userEvent: (event) => this.output.emit({ ...event, type: 'user' }),
+      query: (query) => this.asked(query),
+      dropped: (reason) => this.count(reason),
+    })
+    list.on('event', (event) => this.follow(event))
+    this.reaper = setInterval(() => {
+      this.engine.members.expire(performance.now(), list.settings.reconnectTimeoutMs)
+    }, REAP_INTERVAL_MS).unref()
+  }
+
+  get local(): SerfMember {
+    return this.engine.self
+  }
+
+  /** All members, with those that failed or left within `reconnectTimeoutMs` (24 hours). */
+  get members(): readonly SerfMember[] {
+    return this.engine.members.all
+  }
+
+  member(name: string): SerfMember | undefined {
+    return this.engine.members.get(name)
+  }
+
+  /** @throws MemberlistError as `Memberlist.join` */
+  async join(addresses: readonly string[], options?: JoinOptions): Promise<JoinResult> {
+    this.checkPresent()
+    this.joins++
+    return await this.memberlist.join(addresses, options).finally(() => this.joins--)
+  }
+
+  /**
+   * Replaces all tags, and resolves when the change was gossiped.
+   * @throws MemberlistError ERR_CONFIG, and as `Memberlist.updateMeta`
+   */
+  async setTags(tags: Tags, options?: Pick<QueryOptions, 'timeoutMs' | 'signal'>): Promise<void> {
+    this.checkPresent()
+    await this.memberlist.updateMeta(encodeTags(checkedTags(tags)), options)
+  }
+
+  /**
+   * Gossips an event to all members, this one included.
+   * @throws MemberlistError ERR_CONFIG, ERR_TOO_LARGE, ERR_CLOSED
+   */
+  userEvent(
+    name: string,
+    payload: string | Uint8Array = '',
+    options: { readonly coalesce?: boolean } = {},
+  ): void {
+    this.checkPresent()
+    this.engine.sendEvent(checkedName(name), payloadBytes(payload), options.coalesce === true)
+  }
+
+  /**
+   * Asks all members that pass the filters, this one included. Yields at most one ack and one
+   * response of each, and ends at the timeout.
+   * @throws MemberlistError ERR_CONFIG, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
+   */
+  query(
+    name: string,
+    payload: string | Uint8Array = '',
+    options: QueryOptions = {},
+  ): AsyncIterableIterator<QueryReply> {
+    return this.startQuery(checkedName(name), payloadBytes(payload), options)
+  }
+
+  /** A member's coordinate, by default our own. Undefined until we have probed that member. */
+  coordinate(name: string = this.local.name): Coordinate | undefined {
+    const { own, peers } = this.engine.vivaldi
+    return name === this.local.name ? own : peers.get(name)?.coordinate
+  }
+
+  /** The estimated round-trip time between two members, in milliseconds, if both have coordinates. */
+  rtt(a: string, b: string = this.local.name): number | undefined {
+    const [from, to] = [this.coordinate(a), this.coordinate(b)]
+    if (from === undefined || to === undefined) return undefined
+    return a === b ? 0 : estimateSeconds(from, to) * 1_000
+  }
+
+  /**
+   * Marks a failed member as left everywhere; with `prune`, removes it. A live member refutes this.
+   * @throws MemberlistError ERR_CONFIG, ERR_CLOSED
+   */
+  async forceLeave(name: string, options: { readonly prune?: boolean } = {}): Promise<void> {
+    this.checkPresent()
+    const fits = Buffer.byteLength(checkedName(name)) <= limits.nameBytes
+    check(fits && name !== this.local.name, 'name', 'the name of another member')
+    const intent = this.engine.intend(performance.now(), 'leave', name, options.prune === true)
+    await this.spread(intent, BROADCAST_TIMEOUT_MS)
+  }
+
+  /**
+   * Tells the cluster that this member leaves. It keeps running until `shutdown`. Idempotent.
+   * @throws MemberlistError ERR_TIMEOUT if the news did not get out in time; it has left anyway
+   */
+  async leave({
+    timeoutMs = BROADCAST_TIMEOUT_MS,
+  }: {
+    readonly timeoutMs?: number
+  } = {}): Promise<void> {
+    checkTimeout(timeoutMs)
+    this.left ??= this.depart(timeoutMs)
+    await this.left
+  }
+
+  /** Stops and releases everything. Without `leave`, the others see a failure. Idempotent. */
+  async shutdown(): Promise<void> {
+    this.isShutDown = true
+    clearInterval(this.reaper)
+    for (const end of this.waits) end()
+    await this.memberlist.shutdown()
+    this.output.close()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.leave().catch(() => undefined)
+    await this.shutdown()
+  }
+
+  stats(): SerfStats {
+    const { memberClock, events, queries } = this.engine
+    const clocks = {
+      member: memberClock.time,
+      event: events.clock.time,
+      query: queries.history.clock.time,
+    }
+    return { clocks, dropped: { ...this.dropped } }
+  }
+
+  on<Type extends SerfEvent['type']>(type: Type, listener: SerfListener<Type>): this {
+    this.output.listeners.on(type, listener)
+    return this
+  }
+
+  once<Type extends SerfEvent['type']>(type: Type, listener: SerfListener<Type>): this {
+    this.output.listeners.once(type, listener)
+    return this
+  }
+
+  off<Type extends SerfEvent['type']>(type: Type, listener: SerfListener<Type>): this {
+    this.output.listeners.off(type, listener)
+    return this
+  }
+
+  /** All events from now until shutdown. A reader that is 4,096 behind gets a warning in place of more. */
+  events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<SerfEvent> {
+    return this.output.iterate(options.signal)
+  }
+
+  private follow(event: MemberlistEvent): void {
+    const { type } = event
+    if (type === 'message') this.engine.receive(performance.now(), event.bytes)
+    else if (type === 'join' || type === 'update' || type === 'alive')
+      this.engine.present(event.member)
+    else if ((type === 'leave' || type === 'fail') && !event.member.local) {
+      this.engine.members.gone(performance.now(), event.member.name, type === 'leave')
+    }
+  }
+
+  private startQuery(
+    name: string,
+    payload: Uint8Array,
+    options: QueryOptions,
+  ): AsyncIterableIterator<QueryReply> {
+    this.checkPresent()
+    options.signal?.throwIfAborted()
+    const request = queryRequest(this.memberlist, name, payload, options)
+    const replies = openQueue(options.signal)
+    try {
+      const stop = this.engine.queries.start(request, this.memberlist.packetBudget, (reply) =>
+        replies.push(reply),
+      )
+      const closed = new Promise((resolve) => replies.once('close', resolve))
+      void this.wait(request.timeoutMs, closed).then(() => {
+        stop()
+        replies.push(null)
+      })
+    } catch (error) {
+      replies.destroy()
+      throw error
+    }
+    return replies[Symbol.asyncIterator]() as AsyncIterableIterator<QueryReply>
+  }
+
+  private asked(query: QueryMessage): void {
+    const { name, payload, source, timeoutMs } = query
+    const deadline = performance.now() + timeoutMs
+    let isAnswered = false
+    const respond: QueryEvent['respond'] = (response) => {
+      if (isAnswered || this.isShutDown || performance.now() > deadline) return false
+      this.engine.queries.respond(query, payloadBytes(response))
+      isAnswered = true
+      return true
+    }
+    const event: QueryEvent = {
+      type: 'query',
+      name,
+      payload,
+      from: source.name,
+      timeoutMs,
+      respond,
+    }
+    if (name.startsWith(INTERNAL_PREFIX)) void this.keyResponder.answer(event)
+    else this.output.emit(event)
+  }
+
+  private async depart(timeoutMs: number): Promise<void> {
+    const { memberlist: list, engine } = this
+    const deadline = performance.now() + timeoutMs
+    const remainingMs = (): number => Math.max(1, Math.round(deadline - performance.now()))
+    const intent = engine.intend(performance.now(), 'leave')
+    // If another process holds our name, the intent would be about that process.
+    if (list.nameTakenBy === undefined) await this.spread(intent, timeoutMs / 2)
+    clearInterval(this.reaper)
+    engine.members.gone(performance.now(), this.local.name, true)
+    await list.leave({ timeoutMs: remainingMs() })
+    const lingerMs = LINGER_INTERVALS * list.settings.gossipIntervalMs
+    if (this.hasPeers) await this.wait(Math.min(lingerMs, remainingMs()))
+  }
+
+  private async spread(intent: Uint8Array, timeoutMs: number): Promise<void> {
+    const { finished } = this.memberlist.broadcast(intent)
+    if (this.hasPeers) await this.wait(timeoutMs, finished)
+  }
+
+  /** Resolves after the time, at shutdown, or with `sooner`. */
+  private wait(timeoutMs: number, sooner?: Promise<unknown>): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        clearTimeout(timer)
+        this.waits.delete(end)
+        resolve()
+      }
+      const timer = setTimeout(end, timeoutMs)
+      this.waits.add(end)
+      void sooner?.then(end)
+    })
+  }
+
+  private broadcast(bytes: Uint8Array): void {
+    if (bytes.length > this.memberlist.packetBudget) this.count('too-large')
+    else if (!this.isShutDown) this.memberlist.broadcast(bytes)
+  }
+
+  private send({ name, host, port }: Address, bytes: Uint8Array): void {
+    const member = this.memberlist.member(name)
+    const to = member?.host === host && member.port === port ? member : { host, port }
+    // A reply may be lost like any packet, and the transport counts what it cannot send.
+    this.memberlist.send(to, bytes).catch(() => undefined)
+  }
+
+  private count(reason: DropReason): void {
+    this.dropped[reason] = (this.dropped[reason] ?? 0) + 1
+  }
+
+  private get hasPeers(): boolean {
+    return this.memberlist.members.some(({ local }) => !local)
+  }
+
+  private checkPresent(): void {
+    if (this.left === undefined && !this.isShutDown) return
+    throw new MemberlistError('ERR_CLOSED', 'This member has left or was shut down.')
+  }
+}
