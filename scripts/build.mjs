@@ -1,7 +1,7 @@
 // Builds all that a package is published with: its JavaScript, its types, the page, the licence.
 //   node scripts/build.mjs
 // `npm pack` and `npm publish` run it by themselves.
-import { spawnSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { copyFileSync, cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -12,12 +12,16 @@ import { buildTypes } from './types.mjs'
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 console.error('Building the packages …')
+const writeManifest = ['--import', './scripts/typescript.mjs', 'scripts/root-manifest.ts']
+execFileSync(process.execPath, writeManifest, { cwd: root })
 await buildJavaScript()
 await buildDashboard()
 // Without the files of earlier pages, whose names differ: they would be published, too.
 const page = join(root, 'packages/agent/dist/page')
 rmSync(page, { recursive: true, force: true })
 cpSync(join(root, 'packages/dashboard/dist'), page, { recursive: true })
+const schemaIn = (name) => join(root, 'packages', name, 'scenario.schema.json')
+copyFileSync(schemaIn('simulator'), schemaIn('agent'))
 for (const name of published) {
   for (const file of ['LICENSE', 'NOTICE']) {
     copyFileSync(join(root, file), join(root, 'packages', name, file))

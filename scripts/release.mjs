@@ -52,6 +52,17 @@ function manifestsAt(version) {
   })
 }
 
+/** The other files that name the version: the command, the root package, and install steps. */
+function mentionsAt(current, version) {
+  const before = `(hearsay[a-z-]*[-:]|const version = '|^  "version": ")`
+  const mention = new RegExp(before + current.replaceAll('.', '\\.'), 'gm')
+  const places = ['*.md', 'deploy/*.yaml', 'package.json', 'packages/agent/src/version.ts']
+  return git('ls-files', ...places, ':!CHANGELOG.md', ':!*upgrading.md')
+    .split('\n')
+    .map((path) => [path, read(path).replace(mention, (_, start) => start + version)])
+    .filter(([path, text]) => text !== read(path))
+}
+
 /** What waited under "Unreleased" is what this release brings. */
 function changelogAt(version) {
   const news = read('CHANGELOG.md')
@@ -90,13 +101,11 @@ function runScript(...command) {
   )
 }
 
-const version = nextVersion(
-  JSON.parse(read('packages/toolkit/package.json')).version,
-  positionals[0],
-)
+const current = JSON.parse(read('packages/toolkit/package.json')).version
+const version = nextVersion(current, positionals[0])
 const tag = `v${version}`
 checkRepository(tag)
-const changes = [...manifestsAt(version), changelogAt(version)]
+const changes = [...manifestsAt(version), ...mentionsAt(current, version), changelogAt(version)]
 console.log(`${tag} changes ${changes.map(([path]) => path).join(', ')}`)
 if (!isDryRun) {
   for (const [path, text] of changes) writeFileSync(join(root, path), text)
@@ -111,6 +120,7 @@ runScript('scripts/build.mjs')
 runScript('scripts/packages.mjs', '--short')
 if (isDryRun) console.log(`Dry run: ${tag} could be released. Nothing was changed.`)
 else {
+  runScript('--import', './scripts/typescript.mjs', 'scripts/surface/main.ts', '--write')
   git('commit', '--all', '--message', `Release ${version}`)
   git('tag', '--annotate', tag, '--message', `Release ${version}`)
   console.log(`${tag} is committed and tagged here. CI publishes it after this:`)
