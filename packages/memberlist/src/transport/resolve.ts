@@ -51,7 +51,16 @@ async function resolveParsed(
   const found = new Map<string, Endpoint>()
   try {
     if (kind === 'service') await resolveService(found, host, resolver, signal)
-    else collect(found, await resolver.addresses(host, signal), port)
+    else {
+      const addresses = await resolver.addresses(host, signal).catch(async (error: unknown) => {
+        // ECS puts SRV records at a plain name, which then has no addresses of its own.
+        const mayBeService = host.includes('.') && text.endsWith(host) && isUnknownName(error)
+        if (mayBeService) await resolveService(found, host, resolver, signal).catch(() => undefined)
+        if (found.size === 0) throw error
+        return []
+      })
+      collect(found, addresses, port)
+    }
   } catch (cause) {
     const reason = systemCode(cause)
     throw new MemberlistError('ERR_ADDRESS', `"${host}" does not resolve: ${reason}.`, {
@@ -63,6 +72,10 @@ async function resolveParsed(
   throw new MemberlistError('ERR_ADDRESS', `"${host}" resolves to no address.`, {
     data: { address: text, host, reason: 'ENODATA' },
   })
+}
+
+function isUnknownName(error: unknown): boolean {
+  return ['ENOTFOUND', 'ENODATA'].includes(systemCode(error))
 }
 
 /** Adds addresses in their order, each once. */

@@ -1,4 +1,5 @@
 import { lookup as dnsLookup, Resolver as NameServers } from 'node:dns/promises'
+import { readFile } from 'node:fs/promises'
 import { setTimeout as wait } from 'node:timers/promises'
 
 /** Turns names into addresses. Nothing is cached: every call asks again. */
@@ -23,6 +24,8 @@ export interface ServiceRecord {
 export interface SystemResolverOptions {
   /** Name servers to ask (`10.0.0.53`, `[::1]:5353`). Default: those of the system. */
   readonly servers?: readonly string[]
+  /** Search domains for SRV names. Default: those of the system, unless `servers` is given. */
+  readonly search?: readonly string[]
   /** How long one attempt at a name server may take, in milliseconds. Default 2,000. */
   readonly timeoutMs?: number
   /** Attempts at each name server. Default 2. */
@@ -60,8 +63,39 @@ export function systemResolver(options: SystemResolverOptions = {}): Resolver {
       }
     },
     services: (name, signal) =>
-      withNameServers(options, signal, (servers) => servers.resolveSrv(name)),
+      withNameServers(options, signal, async (servers) => {
+        const direct = servers.resolveSrv(name)
+        if (name.endsWith('.')) return await direct
+        const patience = wait(patienceMs, undefined, { ref: false })
+        const early = await Promise.race([direct.catch(() => undefined), patience])
+        if (early !== undefined) return early
+        const domains = options.search ?? (options.servers ? [] : await searchDomains())
+        const searched = searchServices(servers, name, domains, signal)
+        return await Promise.any([direct, searched]).catch(() => direct)
+      }),
   }
+}
+
+/** Node.js applies search domains only to addresses. The first domain that has the name wins. */
+async function searchServices(
+  servers: NameServers,
+  name: string,
+  domains: readonly string[],
+  signal: AbortSignal | undefined,
+): Promise<ServiceRecord[]> {
+  for (const domain of domains) {
+    signal?.throwIfAborted()
+    const records = await servers.resolveSrv(`${name}.${domain}`).catch(() => [])
+    if (records.length > 0) return records
+  }
+  throw new Error('No search domain has the name')
+}
+
+/** As in resolv.conf(5), the last `search` or `domain` line counts. */
+async function searchDomains(): Promise<string[]> {
+  const text = await readFile('/etc/resolv.conf', 'utf8').catch(() => '')
+  const line = [...text.matchAll(/^(?:search|domain)[ \t]+([^#;\n]*)/gm)].at(-1)?.[1]
+  return line?.match(/\S+/g) ?? []
 }
 
 /** Rejects if nothing was found. */

@@ -18,6 +18,7 @@ async function create(zone: Zone, lookup?: (name: string) => Promise<string[]>) 
     servers: [server.address],
     timeoutMs: 1_000,
     tries: 1,
+    search: ['other.test', 'ns.test'],
     ...(lookup === undefined ? {} : { lookup }),
   })
   const resolve = (text: string, signal?: AbortSignal) =>
@@ -26,6 +27,14 @@ async function create(zone: Zone, lookup?: (name: string) => Promise<string[]>) 
 }
 
 describe('the resolver of this machine', () => {
+  it.each(['shop.ecs.test', '_gossip._tcp.shop'])('finds the SRV records of %s', async (name) => {
+    const records = [[1, 1, 32768, 'task.test']] as const
+    const services = { 'shop.ecs.test': records, '_gossip._tcp.shop.ns.test': records }
+    const unknown = () => Promise.reject(Object.assign(new Error(name), { code: 'ENOTFOUND' }))
+    const { resolve } = await create({ hosts: { 'task.test': ['10.0.0.7'] }, services }, unknown)
+    expect((await resolve(name)).endpoints).toEqual([{ host: '10.0.0.7', port: 32768 }])
+  })
+
   it('has the IPv4 and the IPv6 addresses of a name', async () => {
     const { resolve } = await create({
       hosts: { 'db.example': ['10.0.0.1', '10.0.0.2', 'fd00::1'] },
