@@ -54,6 +54,8 @@ export const limits = {
   pingsUnderWay: 4_096,
   /** Messages of the application that go by stream at a time; a further one: ERR_OVERLOAD. */
   userStreams: 1_024,
+  /** Packets on their way over TCP because UDP is blocked; a further one goes as a datagram. */
+  tunnelledPackets: 256,
   /** Addresses that `join` tries at a time; the others wait. */
   joinConcurrency: 16,
   /** Events that an iterator may be behind; the oldest go, and it is told how many. */

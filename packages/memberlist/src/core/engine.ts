@@ -6,6 +6,7 @@ import { exceededBounds } from './bounds.ts'
 import { Core, type CoreOptions } from './core.ts'
 import { declareDead } from './dead.ts'
 import { Digest } from './digest.ts'
+import { Echo } from './echo.ts'
 import type { KnownMember, Probed, Timer } from './effects.ts'
 import { Gossip } from './gossip.ts'
 import { DirectPing } from './ping.ts'
@@ -228,6 +229,12 @@ export class Engine {
   ping(now: number, record: NodeRecord): DirectPing {
     this.core.now = now
     return new DirectPing(this.core, record)
+  }
+
+  /** Pings whichever member is at this address. `ended` must not call the engine. */
+  echo(now: number, to: Address, ended: (isAnswered: boolean) => void): void {
+    this.core.now = now
+    new Echo(this.core, to, ended)
   }
 
   /** Changes our metadata and gossips it with the next incarnation. */

@@ -11,6 +11,7 @@ import { copyBytes } from '../wire/span.ts'
 import type { StreamMessage } from '../wire/stream.ts'
 import { refusals } from '../wire/stream-refusal.ts'
 import { bytesFromText } from '../wire/text.ts'
+import { decodeTunnelled, encodeReceipt, encodeTunnelled, isReceipt } from '../wire/tunnel.ts'
 import { writeUserStreamHeader } from '../wire/user.ts'
 import { Writer } from '../wire/writer.ts'
 import {
@@ -21,15 +22,19 @@ import {
   StreamRejection,
   writeMessage,
 } from './framing.ts'
+import type { OwnAddress } from './own-address.ts'
 import type { Parts } from './parts.ts'
 import { StateTransfer } from './state-transfer.ts'
 import { StreamCounters } from './statistics.ts'
 import { type LimitedStream, type Shortage, StreamLimiter, shortageText } from './stream-limiter.ts'
+import type { Tunnel } from './tunnel.ts'
 
 /** How often a stream that waits for memory looks again. */
 const ROOM_POLL_MS = 20
 /** How long we try to tell a peer why its stream is being closed. */
 const FAREWELL_MS = 1_000
+/** A tunnelled packet that takes longer counts as lost. It allows for one repeated SYN. */
+const PACKET_TIMEOUT_MS = 2_000
 
 type PingRequest = Extract<StreamRequest, { readonly kind: 'ping' }>
 
@@ -41,13 +46,17 @@ export class Exchanges {
   readonly counters = new StreamCounters()
   private readonly parts: Parts
   private readonly stateTransfer: StateTransfer
+  private readonly tunnel: Tunnel
+  private readonly ownAddress: OwnAddress
   private readonly limiter: StreamLimiter
   /** Push/pulls that peers have begun. Bound: `limits.concurrentPushPulls`. */
   private serving = 0
   /** Messages of the application that are being sent. Bound: `limits.userStreams`. */
   private sending = 0
 
-  constructor(parts: Parts) {
+  constructor(parts: Parts, tunnel: Tunnel, ownAddress: OwnAddress) {
+    this.tunnel = tunnel
+    this.ownAddress = ownAddress
     this.parts = parts
     this.stateTransfer = new StateTransfer(parts, this.counters)
     this.limiter = new StreamLimiter(
@@ -105,6 +114,7 @@ export class Exchanges {
     })
     this.counters.pushPulls++
     this.counters.pushPullMs += this.parts.clock.now() - startedAt
+    if (join && !isFromSelf) this.ownAddress.verify(to)
     return !isFromSelf
   }
 
@@ -119,8 +129,23 @@ export class Exchanges {
     const answered = await this.traced('ping', record, () =>
       this.overStream(record, undefined, ping, timeoutMs),
     ).catch(() => false)
-    if (!this.parts.isClosed)
-      this.parts.engine.streamPingAnswered(this.parts.clock.now(), probe, answered)
+    if (this.parts.isClosed) return
+    this.parts.engine.streamPingAnswered(this.parts.clock.now(), probe, answered)
+    if (!answered) return
+    this.tunnel.open(record)
+    this.ownAddress.verify(record)
+  }
+
+  /** Sends a packet on a stream. Resolves with false if the peer answers, but ignores the packet. */
+  sendPacket(to: Endpoint, packet: Uint8Array): Promise<boolean> {
+    const { name, port } = this.parts.engine.self.record
+    const message = encodeTunnelled({ packet, sourceNode: name.bytes, sourcePort: port })
+    const talk = async (limited: LimitedStream): Promise<boolean> => {
+      const answer = await this.ask(limited, message)
+      checkReply(answer, ACK, to.host)
+      return isReceipt(answer)
+    }
+    return this.overStream(to, undefined, talk, PACKET_TIMEOUT_MS)
   }
 
   /** Sends one message of the application. Resolves when everything was handed over. */
@@ -240,12 +265,20 @@ export class Exchanges {
       return
     }
     if (message.type === PING) {
-      const ack = this.parts.engine.answerStreamPing(message, remote)
+      const ack = this.answerPing(message, remote)
       if (ack !== undefined) await this.write(stream, ack, 'reply')
       return
     }
     if (message.type !== PUSH_PULL) throw new StreamRejection('unknown-type', undefined)
     await this.answerPushPull(limited, message)
+  }
+
+  private answerPing(ping: StreamMessage, remote: Endpoint): Uint8Array | undefined {
+    const { engine, transport, isClosed } = this.parts
+    if (isClosed) return undefined
+    const tunnelled = decodeTunnelled(ping, transport.maxPacketBytes)
+    const isTaken = tunnelled !== undefined && this.tunnel.tunnelledArrived(tunnelled, remote.host)
+    return isTaken ? encodeReceipt() : engine.answerStreamPing(ping, remote)
   }
 
   /** As in Go, the reply is sent before the peer's state is merged. */
@@ -256,6 +289,7 @@ export class Exchanges {
     }
     this.serving++
     try {
+      await this.ownAddress.choose([remote.host])
       const { engine } = this.parts
       const { bytes, start, end } = message
       const merge = engine.beginMerge(bytes, start, end, remote.host)

@@ -67,7 +67,9 @@ export class Joiner {
   ): Promise<JoinOutcome[]> {
     // One listener for each address under way, whose number is bounded.
     setMaxListeners(0, signal, this.closing.signal)
-    return await resolveAll(addresses, this.reading, signal)
+    const found = await resolveAll(addresses, this.reading, signal)
+    await this.node.ownAddress.choose(found.flatMap(({ resolved }) => resolved?.host ?? []))
+    return found
   }
 
   /** Gives running attempts this time: who may know us already should hear that we leave. */

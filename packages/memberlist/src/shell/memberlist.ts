@@ -2,8 +2,7 @@ import type { Settings } from '../config.ts'
 import type { BroadcastOutcome, NodeRecord } from '../core/index.ts'
 import { MemberlistError } from '../errors.ts'
 import type { LinkSecurity } from '../links/sockets/secrets.ts'
-import { endpointText } from '../transport/address.ts'
-import { advertiseHost } from '../transport/advertise.ts'
+import { endpointText, isWildcardHost } from '../transport/address.ts'
 import { abortedError, untilAborted } from '../transport/errors.ts'
 import type { Endpoint, Transport } from '../transport/transport.ts'
 import type { Keyring } from '../wire/keyring.ts'
@@ -96,16 +95,15 @@ export class Memberlist implements AsyncDisposable {
       checkMeta(meta, undefined, metaRoom(prepared))
       const advertise = advertised(options, transport.local)
       const { delegate = {}, logger } = options
-      const { local } = transport
-      const hostNow = (told: string): string =>
-        options.advertise?.host === undefined ? (advertiseHost(local.host, told) ?? told) : told
+      const isAddressAutomatic =
+        options.advertise?.host === undefined && isWildcardHost(transport.local.host)
       return new Memberlist(
         new MemberlistNode({
           environment,
           prepared,
           transport,
           advertise,
-          hostNow,
+          isAddressAutomatic,
           meta,
           delegate,
           logger,
@@ -151,6 +149,11 @@ export class Memberlist implements AsyncDisposable {
    */
   get nameTakenBy(): Endpoint | undefined {
     return this.node.nameTakenBy
+  }
+
+  /** @internal Set while others cannot reach the address that this member advertises. */
+  get addressProblem(): string | undefined {
+    return this.node.ownAddress.problem
   }
 
   /** Local health: 0 is healthy, each point more makes our own verdicts slower. Go: `GetHealthScore`. */

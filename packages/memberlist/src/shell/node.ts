@@ -23,10 +23,12 @@ import { Exchanges } from './exchanges.ts'
 import { engineHooks } from './hooks.ts'
 import type { JoinOutcome } from './join.ts'
 import type { Delegate, Logger } from './options.ts'
+import { OwnAddress } from './own-address.ts'
 import type { Parts } from './parts.ts'
 import type { Prepared } from './preparation.ts'
 import { Snapshots } from './snapshot.ts'
 import { Timers } from './timers.ts'
+import { Tunnel } from './tunnel.ts'
 import { Warnings } from './warnings.ts'
 
 export interface NodeOptions {
@@ -34,8 +36,8 @@ export interface NodeOptions {
   readonly prepared: Prepared
   readonly transport: Transport
   readonly advertise: Endpoint
-  /** The address to tell now, given the one that was told. The same unless the machine has moved. */
-  readonly hostNow: (told: string) => string
+  /** Whether the member may advertise another address of this machine instead. */
+  readonly isAddressAutomatic: boolean
   readonly meta: Uint8Array
   readonly delegate: Delegate
   readonly logger: Logger | undefined
@@ -64,7 +66,8 @@ export class MemberlistNode implements Effects, Parts {
   /** Joins that wait until the engine knows whether another process has our name. */
   private readonly nameChecks = new Set<() => void>()
   private readonly timers: Timers
-  private readonly hostNow: NodeOptions['hostNow']
+  readonly tunnel: Tunnel
+  readonly ownAddress: OwnAddress
   readonly warnings: Warnings
   /** Bound: `limits.pingsUnderWay`. */
   private readonly pings = new Map<DirectPing, (result: PingResult | undefined) => void>()
@@ -78,7 +81,6 @@ export class MemberlistNode implements Effects, Parts {
     this.transport = transport
     this.delegate = delegate
     this.prepared = prepared
-    this.hostNow = options.hostNow
     this.events = new Events(prepared.name, (listener, error) =>
       this.warnings.callbackFailed(listener, error),
     )
@@ -105,7 +107,13 @@ export class MemberlistNode implements Effects, Parts {
       hooks: engineHooks(this),
     })
     this.snapshots = new Snapshots(this.engine, clock)
-    this.exchanges = new Exchanges(this)
+    this.tunnel = new Tunnel(this, {
+      carry: (to, packet) => this.exchanges.sendPacket(to, packet),
+      deliver: this.packet,
+      blocked: (record, failedChecks) => this.tunnelInUse(record, failedChecks),
+    })
+    this.ownAddress = new OwnAddress(this, this.tunnel, options.isAddressAutomatic)
+    this.exchanges = new Exchanges(this, this.tunnel, this.ownAddress)
     this.start(prepared, options)
   }
 
@@ -120,7 +128,7 @@ export class MemberlistNode implements Effects, Parts {
       const kind = packetKind(type)
       channels.packetOut.publish({ member: this.prepared.name, bytes, host, port, kind, messages })
     }
-    return this.transport.sendPacket(bytes, host, port)
+    return this.tunnel.send(bytes, host, port, type)
   }
 
   setTimer(timer: Timer, delayMs: number): void {
@@ -148,15 +156,20 @@ export class MemberlistNode implements Effects, Parts {
         this.pings.delete(event.ping)
         return
       case 'ping-complete':
+        this.ownAddress.reachedFrom(event.record.host)
         this.pingComplete(event.record, event.roundTripMs, event.payload)
         return
       case 'udp-blocked':
-        this.udpBlocked(event.record)
+        this.udpBlocked(
+          event.record,
+          `Open UDP port ${event.record.port} in both directions, and check \`advertise\`.`,
+        )
         return
       case 'name':
         this.nameChecked(event.holder)
         return
       default:
+        if (event.type === 'forget') this.tunnel.close(event.member.record)
         if (this.events.wants(event.type)) this.events.emit(this.snapshots.event(event))
     }
   }
@@ -211,6 +224,7 @@ export class MemberlistNode implements Effects, Parts {
     if (this.isClosed) return
     this.isClosed = true
     this.timers.close()
+    this.ownAddress.close()
     for (const finished of this.pings.values()) finished(undefined)
     this.pings.clear()
     for (const resolve of this.nameChecks) resolve()
@@ -233,7 +247,7 @@ export class MemberlistNode implements Effects, Parts {
     })
     try {
       this.transport.start({
-        packet: this.packet,
+        packet: (bytes, host, port) => this.tunnel.datagramArrived(bytes, host, port),
         stream: (stream) => this.stream(stream),
         failed: (error) => this.transportFailed(error),
       })
@@ -280,21 +294,22 @@ export class MemberlistNode implements Effects, Parts {
     this.nameChecks.clear()
   }
 
-  private udpBlocked({ name, host, port }: NodeRecord): void {
-    if (this.hasMoved()) return
-    const peer = `${name.text} (${endpointText(host, port)})`
-    const text = `${peer} answers over TCP but not over UDP. Open UDP port ${port} in both directions.`
+  private udpBlocked({ name, host, port }: NodeRecord, advice: string): void {
+    // Acks go where we told others to reach us, and this machine may have another address by now.
+    if (this.ownAddress.refresh() || this.ownAddress.problem !== undefined) return
+    const text = `${name.text} (${endpointText(host, port)}) answers over TCP but not over UDP. ${advice}`
     this.warnings.warn('udp-blocked', text, host, port)
   }
 
-  /** Acks go where we told others to reach us, and this machine may have another address by now. */
-  private hasMoved(): boolean {
-    const told = this.engine.self.record.host
-    const host = this.hostNow(told)
-    const address = bytesFromHost(host)
-    if (host === told || address === undefined) return false
-    this.engine.move(this.clock.now(), address, host)
-    return true
+  private tunnelInUse(record: NodeRecord, failedChecks: number): void {
+    if (this.isClosed) return
+    // Gossip was lost until the tunnel opened. One failed check may be mere packet loss.
+    if (failedChecks === 1) void this.pushPullInBackground(record)
+    else
+      this.udpBlocked(
+        record,
+        `Gossip uses TCP instead; opening UDP port ${record.port} saves connections.`,
+      )
   }
 
   private stalled(pausedMs: number): void {

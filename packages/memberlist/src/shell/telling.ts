@@ -60,7 +60,8 @@ export async function tellLeaving(
   if (joiner.isUnderWay && !node.engine.hasCompany) await joiner.finish(graceMs)
   joiner.close()
   node.checkOpen()
-  const { engine, events } = node
+  const { engine, events, tunnel } = node
+  tunnel.leaving()
   const told = new Promise<unknown>((resolve) => {
     engine.leave(node.clock.now(), resolve)
     // If all members leave at once, the last ones have nobody left to tell.
@@ -72,6 +73,7 @@ export async function tellLeaving(
   })
   const otherwise = `Leaving was not told to all within ${timeoutMs} ms; some may take this member for failed.`
   await inTime(node, told, timeoutMs, otherwise)
+  await tunnel.flush()
 }
 
 async function inTime(

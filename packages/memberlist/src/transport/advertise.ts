@@ -1,3 +1,4 @@
+import { createSocket } from 'node:dgram'
 import { networkInterfaces } from 'node:os'
 import { isIPv6Host, isWildcardHost } from './address.ts'
 import { Networks } from './networks.ts'
@@ -38,15 +39,65 @@ export function advertiseHost(
   interfaces: Interfaces = networkInterfaces(),
 ): string | undefined {
   if (!isWildcardHost(boundHost)) return boundHost
-  const ranked = Object.entries(interfaces).flatMap(([name, addresses = []]) =>
-    addresses
-      .filter(({ internal, address }) => !internal && !linkLocalNetworks.has(address))
-      .filter(({ address }) => boundHost === '::' || !isIPv6Host(address))
-      .map(({ address: host }) => {
-        const rank = (siteNetworks.has(host) ? 0 : 2) + (isIPv6Host(host) ? 1 : 0)
-        return { host, rank: innerBridge.test(name) ? rank + 4 : rank }
-      }),
+  const ranked = candidates(boundHost, interfaces)
+  return ranked.some(({ host }) => host === told) ? told : ranked.at(0)?.host
+}
+
+/** How many peers' routes are looked up. */
+const MAX_ROUTES = 16
+
+/**
+ * The address of this machine that leads to the peers: the one under which it is listed among them,
+ * or else the one that the routing table uses for them. Undefined if the peers give no hint.
+ *
+ * @param current is kept if it is as good as another
+ */
+export async function hostTowards(
+  peers: readonly string[],
+  boundHost: string,
+  current: string,
+  interfaces: Interfaces = networkInterfaces(),
+  sourceFor: (peer: string) => Promise<string | undefined> = sourceAddress,
+): Promise<string | undefined> {
+  // Containers on a bridge reach the machine's other addresses too, and other machines only those.
+  const own = candidates(boundHost, interfaces).flatMap(({ host, isBridge }) =>
+    isBridge ? [] : host,
   )
-  if (ranked.some(({ host }) => host === told)) return told
-  return ranked.sort((one, other) => one.rank - other.rank).at(0)?.host
+  const listed = own.filter((host) => peers.includes(host))
+  if (listed.length > 0 && !listed.includes(current)) return listed[0]
+  const others = peers.filter((host) => !own.includes(host)).slice(0, MAX_ROUTES)
+  const sources = await Promise.all(others.map((peer) => sourceFor(peer)))
+  return [current, ...own].find((host) => sources.includes(host))
+}
+
+/** Connecting a UDP socket asks the routing table, and sends nothing. */
+function sourceAddress(peer: string): Promise<string | undefined> {
+  const socket = createSocket(isIPv6Host(peer) ? 'udp6' : 'udp4')
+  return new Promise<string | undefined>((resolve) => {
+    socket.on('error', () => resolve(undefined))
+    socket.on('connect', () => resolve(socket.address().address))
+    // Workers of node:cluster, and so of PM2, would otherwise share one socket.
+    socket.bind({ port: 0, exclusive: true }, () => socket.connect(DISCARD_PORT, peer))
+  }).finally(() => socket.close())
+}
+
+const DISCARD_PORT = 9
+
+interface Candidate {
+  readonly host: string
+  readonly isBridge: boolean
+}
+
+/** The best one first. */
+function candidates(boundHost: string, interfaces: Interfaces): Candidate[] {
+  const rank = ({ host, isBridge }: Candidate): number =>
+    (isBridge ? 4 : 0) + (siteNetworks.has(host) ? 0 : 2) + (isIPv6Host(host) ? 1 : 0)
+  return Object.entries(interfaces)
+    .flatMap(([name, addresses = []]) =>
+      addresses
+        .filter(({ internal, address }) => !internal && !linkLocalNetworks.has(address))
+        .filter(({ address }) => boundHost === '::' || !isIPv6Host(address))
+        .map(({ address }) => ({ host: address, isBridge: innerBridge.test(name) })),
+    )
+    .sort((one, other) => rank(one) - rank(other))
 }

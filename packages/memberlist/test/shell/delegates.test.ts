@@ -332,7 +332,9 @@ describe('the ping delegate', () => {
     }
     const off = { pushPullIntervalMs: 0, reconnectIntervalMs: 0 }
     const a = await cluster.start('a', { delegate: { disableTcpPingsFor }, ...off })
-    for (const name of ['b', 'c']) await cluster.join(await cluster.start(name, off), a)
+    await cluster.join(await cluster.start('b', off), a)
+    // Otherwise c would relay probes to b over TCP.
+    await cluster.join(await cluster.start('c', { delegate: { disableTcpPingsFor }, ...off }), a)
     cluster.network.packetFate = () => 'lost'
     await cluster.until(() => asked.includes('b') && asked.includes('c'))
     await cluster.elapse(1_000)

@@ -1,6 +1,6 @@
 import type { NetworkInterfaceInfo } from 'node:os'
 import { describe, expect, it } from 'vitest'
-import { advertiseHost } from '../../src/transport/advertise.ts'
+import { advertiseHost, hostTowards } from '../../src/transport/advertise.ts'
 
 const address = (host: string, internal: boolean): NetworkInterfaceInfo => {
   const rest = { address: host, internal, netmask: '', mac: '', cidr: null }
@@ -36,5 +36,32 @@ describe('the address to advertise', () => {
     const docker0 = [address('172.17.0.1', false)]
     expect(advertiseHost('0.0.0.0', undefined, { docker0, ...machine('8.8.8.8') })).toBe('8.8.8.8')
     expect(advertiseHost('0.0.0.0', undefined, { docker0, ...machine() })).toBe('172.17.0.1')
+  })
+})
+
+describe('the address that leads to the peers', () => {
+  const first = '172.19.0.2'
+  const interfaces = {
+    ...machine(first, '10.9.0.1', 'fdaa::2'),
+    docker0: [address('172.17.0.1', false)],
+  }
+  const routes = {
+    '10.9.0.2': '10.9.0.1',
+    'fdaa::3': 'fdaa::2',
+    '172.17.0.2': '172.17.0.1',
+    '127.0.0.1': '127.0.0.1',
+  }
+
+  it.each([
+    ['follows the route', ['10.9.0.2'], '10.9.0.1'],
+    ['may be IPv6', ['fdaa::3'], 'fdaa::2'],
+    ['is the listed one for the first process', ['fdaa::2'], 'fdaa::2'],
+    ['is the listed one despite a stray address', ['192.0.2.1', '10.9.0.1'], '10.9.0.1'],
+    ['stays if it leads to some of them', ['fdaa::3', '172.19.0.3'], first],
+    ['does not follow our own registration', [first, '10.9.0.2'], '10.9.0.1'],
+    ['is never loopback or a bridge', ['127.0.0.1', '172.17.0.2'], undefined],
+  ])('%s', async (_what, peers, expected) => {
+    const route = (peer) => Promise.resolve(routes[peer] ?? first)
+    expect(await hostTowards(peers, '::', first, interfaces, route)).toBe(expected)
   })
 })
