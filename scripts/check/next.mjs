@@ -1,30 +1,60 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { outcome, root, run, skip } from './commands.mjs'
+import { add, outcome, root, run } from './commands.mjs'
 
 const suite = join(root, 'packages/toolkit/test/next')
-/** Kept, since Next.js is large. */
-const folder = join(root, '.cache/next')
-/** But not these, by which npm would take the last build of `hearsay` for this one. */
+/** The folders stay, since Next.js is large. By these, npm would take an old `hearsay` for this one. */
 const outdated = ['node_modules/hearsay', 'node_modules/.package-lock.json', 'package-lock.json']
 const hearsay = `file:${join(root, 'packages/toolkit')}`
 
-/** `hearsay/next` in a real application: installed, built, and run as several processes. */
-export async function next() {
+/** For each major: the applications to build, each with the flags that choose its bundler. */
+const builds = {
+  14: [['edge', '--no-lint']],
+  15: [
+    ['edge', '--no-lint'],
+    ['edge', '--no-lint', '--turbopack'],
+  ],
+  16: [['app'], ['edge'], ['edge', '--webpack']],
+}
+
+/** `hearsay/next` in real applications: installed, built, and run as several processes. */
+export async function next(majors = Object.keys(builds)) {
+  return add(...(await Promise.all(majors.map(checkMajor))))
+}
+
+async function checkMajor(major) {
+  const folder = join(root, `.cache/next-${major}`)
   mkdirSync(folder, { recursive: true })
-  for (const path of ['app', ...outdated]) {
-    rmSync(join(folder, path), { recursive: true, force: true })
-  }
-  cpSync(join(suite, 'app'), folder, { recursive: true })
+  remove(folder, outdated)
+  cpSync(join(suite, 'app/package.json'), join(folder, 'package.json'))
   const flags = ['--install-links', '--no-audit', '--no-fund', '--loglevel=error']
-  const hosts = ['next@16', 'react@19', 'react-dom@19']
+  const react = major === '14' ? 18 : 19
+  const hosts = [`next@${major}`, `react@${react}`, `react-dom@${react}`]
   const installed = await run('npm', ['install', ...flags, ...hosts, hearsay], { cwd: folder })
-  if (installed.code !== 0) return skip('Next.js cannot be installed on this machine')
+  if (installed.code !== 0) return outcome(false)
+  const results = []
+  for (const build of builds[major]) {
+    const isGood = await buildAndRun(folder, ...build)
+    console.log(`Next.js ${major}, ${build.join(' ')}: ${isGood ? 'passed' : 'FAILED'}`)
+    results.push(outcome(isGood))
+  }
+  return add(...results)
+}
+
+async function buildAndRun(folder, application, ...flags) {
+  remove(folder, ['app', '.next', 'proxy.js', 'middleware.js'])
+  // `edge` has only the routes in which it differs from `app`.
+  cpSync(join(suite, 'app/app'), join(folder, 'app'), { recursive: true })
+  cpSync(join(suite, application), folder, { recursive: true })
   const price = join(folder, 'price')
   writeFileSync(price, 'built')
-  const environment = { ...process.env, PRICE_FILE: price, NEXT_TELEMETRY_DISABLED: '1' }
-  const built = await run('npx', ['next', 'build'], { cwd: folder, env: environment })
-  if (built.code !== 0) return outcome(false)
-  const { code } = await run(process.execPath, [join(suite, 'run.mjs'), folder])
-  return outcome(code === 0)
+  const env = { ...process.env, PRICE_FILE: price, NEXT_TELEMETRY_DISABLED: '1' }
+  const built = await run('npx', ['next', 'build', ...flags], { cwd: folder, env })
+  if (built.code !== 0) return false
+  const { code } = await run(process.execPath, [join(suite, 'run.mjs'), folder, application])
+  return code === 0
+}
+
+function remove(folder, paths) {
+  for (const path of paths) rmSync(join(folder, path), { recursive: true, force: true })
 }

@@ -8,7 +8,7 @@ const next = `${__dirname}/node_modules/next`
 mkdirSync(next)
 writeFileSync(`${next}/package.json`, '{ "name": "next", "version": "99.0.0" }')
 try {
-  const stack = /^hearsay\/next does not work with Next\.js 99\.0\.0 yet: .*\.$/
+  const stack = /^hearsay\/next does not work with Next\.js 99\.0\.0: .*\.$/
   assert.throws(() => require('hearsay/next'), { stack })
 } finally {
   rmSync(next, { recursive: true })

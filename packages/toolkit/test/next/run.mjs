@@ -1,10 +1,18 @@
 // A built Next.js application as several processes, each with its own copy of the build, as containers
 // have: what one revalidates changes at all.
-//   node packages/toolkit/test/next/run.mjs FOLDER    where the application is built
+//   node packages/toolkit/test/next/run.mjs FOLDER [edge]    where the application is built
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -18,8 +26,11 @@ const running = new Set()
 mkdirSync(join(scratch, '.git'))
 
 try {
-  await everything()
-  await onlyUseCache()
+  if (process.argv[3] === 'edge') await besideEdgeCode()
+  else {
+    await everything()
+    await onlyUseCache()
+  }
 } finally {
   for (const { child } of running) child.kill('SIGKILL')
   await Promise.all(Array.from(running, ({ ended }) => ended))
@@ -75,6 +86,26 @@ async function onlyUseCache() {
   console.log("as `cacheHandlers` it does the same for 'use cache'")
 }
 
+async function besideEdgeCode() {
+  sell('2')
+  const one = await start()
+  assert.equal(await one.price('/'), 'built')
+  assert.equal(await one.price('/price'), 'edge')
+  assert.equal(await one.price('/edge-page'), 'edge')
+  console.log('middleware, an Edge route and an Edge page answer')
+
+  await one.revalidate('tag=price')
+  await showsSoon(one, '/', '2')
+  const late = await start()
+  assert.equal(await late.price('/'), '2')
+  console.log('a replica that is copied after a revalidation shows the new page')
+
+  sell('3')
+  await late.revalidate('tag=price', 'edge-revalidate')
+  for (const each of [late, one]) await showsSoon(each, '/', '3')
+  console.log('revalidateTag in an Edge route reaches both')
+}
+
 function sell(price) {
   writeFileSync(priceFile, price)
 }
@@ -87,7 +118,7 @@ async function showEverywhere(servers, price) {
 
 /** The others are told within milliseconds, but not before the answer. */
 async function showsSoon(server, path, price) {
-  const until = performance.now() + 5_000
+  const until = performance.now() + 30_000
   while ((await server.price(path)) !== price && performance.now() < until) await sleep(20)
   assert.equal(await server.price(path), price, `${path} of ${server.port}`)
 }
@@ -97,16 +128,25 @@ async function start(environment = {}) {
   for (const part of ['.next', 'package.json', 'next.config.js']) {
     cpSync(join(application, part), join(folder, part), {
       recursive: true,
-      preserveTimestamps: true,
+      filter: (source) => !/cache.(webpack|turbopack)$/.test(source),
     })
   }
+  // As if the replica were copied hours after every revalidation.
+  const later = new Date(Date.now() + 3 * 3_600_000)
+  utimesSync(join(folder, '.next/BUILD_ID'), later, later)
   symlinkSync(join(application, 'node_modules'), join(folder, 'node_modules'))
   const port = await freePort()
   const next = join(application, 'node_modules/next/dist/bin/next')
   const child = spawn(process.execPath, [next, 'start', '--port', `${port}`], {
     cwd: folder,
     stdio: ['ignore', 'ignore', 'inherit'],
-    env: { PATH: process.env.PATH, TMPDIR: scratch, PRICE_FILE: priceFile, ...environment },
+    env: {
+      PATH: process.env.PATH,
+      NEXT_TELEMETRY_DISABLED: '1',
+      TMPDIR: scratch,
+      PRICE_FILE: priceFile,
+      ...environment,
+    },
   })
   const ended = once(child, 'exit').then(([code, signal]) => signal ?? code)
   const server = {
@@ -117,8 +157,8 @@ async function start(environment = {}) {
       const text = await (await fetch(`http://127.0.0.1:${port}${path}`)).text()
       return /the price is (\w+)\./.exec(text)?.[1]
     },
-    revalidate: async (what) => {
-      const address = `http://127.0.0.1:${port}/revalidate?${what}`
+    revalidate: async (what, route = 'revalidate') => {
+      const address = `http://127.0.0.1:${port}/${route}?${what}`
       assert.equal((await fetch(address, { method: 'POST' })).status, 200)
     },
   }

@@ -23,6 +23,11 @@ declare module 'next/dist/server/lib/cache-handlers/default.js' {
 
 declare module 'next/dist/server/lib/incremental-cache/tags-manifest.external.js' {
   /** When each tag was revalidated. Next.js 14 does not have it. */
-  const module: { readonly tagsManifest: Map<string, unknown> }
-  export default module
+  export const tagsManifest: Map<string, unknown>
+}
+
+declare namespace NodeJS {
+  interface ProcessEnv {
+    readonly NEXT_RUNTIME?: string
+  }
 }

@@ -1,24 +1,19 @@
+import { attempt } from '../support/attempt.ts'
+import { describeSupport, isSupported } from '../support/supported-hosts.ts'
+
 /**
  * Gives a part of Next.js that has no public name. A release may move it: then Next.js prints this
  * error with its stack, so the stack says no more than the message.
  */
 export function fromNext<Part>(find: () => Part | undefined): Part {
-  const part = attempt(find)
-  if (part !== undefined) return part
   const version = attempt(() => (require('next/package.json') as { version: string }).version)
+  const part = version === undefined || isSupported('next', version) ? attempt(find) : undefined
+  if (part !== undefined) return part
   const error = new Error(
     version === undefined
       ? 'hearsay/next finds no Next.js: install both in one project, and hearsay as a copy, not as a link.'
-      : `hearsay/next does not work with Next.js ${version} yet: use an older one, or take hearsay out of next.config.js.`,
+      : `hearsay/next does not work with Next.js ${version}: use ${describeSupport('next')}, or take hearsay out of next.config.js.`,
   )
   error.stack = error.message
   throw error
-}
-
-function attempt<Found>(find: () => Found): Found | undefined {
-  try {
-    return find()
-  } catch {
-    return undefined
-  }
 }

@@ -1,42 +1,57 @@
-import { stat } from 'node:fs/promises'
-import { join } from 'node:path'
 import type * as Host from 'next/dist/server/lib/incremental-cache/file-system-cache.js'
+import type * as Tags from 'next/dist/server/lib/incremental-cache/tags-manifest.external.js'
+import { attempt } from '../support/attempt.ts'
 import { fromNext } from './from-next.ts'
-import { type Durations, Revalidations } from './revalidations.ts'
+import { NoCache } from './no-cache.ts'
+import type { Durations, Revalidations } from './revalidations.ts'
 
 interface Context {
   readonly serverDistDir?: string
 }
 
-const FileSystemCache = fromNext(
-  () =>
-    // Written out, so that Next.js finds the file for `output: 'standalone'`.
-    (require('next/dist/server/lib/incremental-cache/file-system-cache.js') as typeof Host).default,
-)
+// Next.js also bundles this module into middleware and Edge routes, which have no files and no
+// sockets. Its bundlers drop a branch only if the test of NEXT_RUNTIME is written out in place. The
+// paths are written out, too, so that Next.js finds the files for `output: 'standalone'`.
+
+const FileSystemCache: typeof Host.default =
+  process.env.NEXT_RUNTIME === 'edge'
+    ? NoCache
+    : fromNext(
+        () =>
+          (require('next/dist/server/lib/incremental-cache/file-system-cache.js') as typeof Host)
+            .default,
+      )
 let context: Context = {}
+let shared: Promise<Revalidations> | undefined
 
 /** Next.js has one list of tags in each process: for pages, fetched data and `'use cache'`. */
-export const revalidations = new Revalidations(
-  async (tag, durations) => {
-    await forgetTime(tag)
-    await new FileSystemCache(context).revalidateTag(tag, durations)
-  },
-  async () => {
-    // Written just before the pages are.
-    const file = join(context.serverDistDir ?? '', '../BUILD_ID')
-    return (await stat(file).catch(() => undefined))?.mtimeMs ?? 0
-  },
-)
+export async function revalidations(): Promise<Revalidations | undefined> {
+  if (process.env.NEXT_RUNTIME !== 'edge') {
+    shared ??= import('./revalidations.ts').then(({ Revalidations }) => new Revalidations(apply))
+  }
+  return await shared
+}
+
+/** Resolves when this process knows what the others revalidated. */
+export async function refreshTags(): Promise<void> {
+  await (await revalidations())?.known()
+}
+
+async function apply(tag: string, durations: Durations | undefined): Promise<void> {
+  forgetTime(tag)
+  await new FileSystemCache(context).revalidateTag(tag, durations)
+}
 
 /** Next.js 15 lists only the time, and here the first one stays. Others list more, and replace it. */
-async function forgetTime(tag: string): Promise<void> {
-  const list = await import(
-    'next/dist/server/lib/incremental-cache/tags-manifest.external.js'
-  ).then(
-    ({ default: { tagsManifest } }) => tagsManifest,
-    () => undefined,
-  )
-  if (typeof list?.get(tag) === 'number') list.delete(tag)
+function forgetTime(tag: string): void {
+  if (process.env.NEXT_RUNTIME !== 'edge') {
+    const list = attempt(
+      () =>
+        (require('next/dist/server/lib/incremental-cache/tags-manifest.external.js') as typeof Tags)
+          .tagsManifest,
+    )
+    if (typeof list?.get(tag) === 'number') list.delete(tag)
+  }
 }
 
 /** For `cacheHandler`: pages and fetched data, kept as Next.js does. It makes one for each request. */
@@ -45,16 +60,16 @@ export class Pages extends FileSystemCache {
     super(given)
     context = given
     // A process may show nothing but what `'use cache'` keeps, and this is not asked for that.
-    void revalidations.known()
+    void refreshTags()
   }
 
   override async get(...request: unknown[]): Promise<unknown> {
-    await revalidations.known()
+    await refreshTags()
     return await super.get(...request)
   }
 
   override async revalidateTag(tags: string | string[], durations?: Durations): Promise<void> {
     await super.revalidateTag(tags, durations)
-    await revalidations.tell(tags, durations)
+    await (await revalidations())?.tell(tags, durations)
   }
 }

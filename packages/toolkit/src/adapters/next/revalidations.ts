@@ -17,23 +17,15 @@ interface Revalidation {
   readonly by: string
 }
 
-/** Clocks differ, and a build takes a while. */
-const MARGIN_MS = 3_600_000
-
 /** The tags that were revalidated at any process. They stay known for as long as any process runs. */
 export class Revalidations {
   private readonly by = randomUUID()
   private readonly apply: (tag: string, durations: Durations | undefined) => Promise<void>
-  private readonly builtAt: () => Promise<number>
   private joined: Promise<ReplicatedMap<Revalidation>> | undefined
 
-  /**
-   * @param apply told what others revalidate
-   * @param builtAt what was revalidated long before is in the pages of the build
-   */
-  constructor(apply: Revalidations['apply'], builtAt: Revalidations['builtAt']) {
+  /** @param apply told what others revalidate */
+  constructor(apply: Revalidations['apply']) {
     this.apply = apply
-    this.builtAt = builtAt
   }
 
   /**
@@ -66,11 +58,9 @@ export class Revalidations {
     map.on('change', async ({ value }) => {
       if (value !== undefined && value.by !== this.by) await this.apply(value.tag, left(value))
     })
-    const since = (await this.builtAt()) - MARGIN_MS
-    const missed = Array.from(map, ([, revalidation]) => revalidation).filter(
-      ({ at }) => at > since,
-    )
-    await Promise.all(missed.map((each) => this.apply(each.tag, left(each))))
+    // All of them apply, because nothing says how old the content of this build is: copying changes
+    // the times of its files, and a new build may reuse fetched data.
+    await Promise.all(Array.from(map, ([, each]) => this.apply(each.tag, left(each))))
     return map
   }
 }

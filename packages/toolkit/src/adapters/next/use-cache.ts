@@ -1,6 +1,7 @@
 import type * as Host from 'next/dist/server/lib/cache-handlers/default.js'
 import { fromNext } from './from-next.ts'
-import { revalidations } from './pages.ts'
+import { NoCache } from './no-cache.ts'
+import { refreshTags, revalidations } from './pages.ts'
 
 /** As much as Next.js takes by default. */
 const MAX_BYTES = 50 * 1_024 * 1_024
@@ -9,11 +10,14 @@ let memory: Host.CacheHandler | undefined
 
 /** Kept as Next.js does. Loaded when it is needed, since only Next.js 16 has it. */
 function kept(): Host.CacheHandler {
-  memory ??= fromNext(
-    () =>
-      (require('next/dist/server/lib/cache-handlers/default.js') as typeof Host)
-        .createDefaultCacheHandler,
-  )(MAX_BYTES)
+  memory ??=
+    process.env.NEXT_RUNTIME === 'edge'
+      ? new NoCache()
+      : fromNext(
+          () =>
+            (require('next/dist/server/lib/cache-handlers/default.js') as typeof Host)
+              .createDefaultCacheHandler,
+        )(MAX_BYTES)
   return memory
 }
 
@@ -23,10 +27,10 @@ export const useCache: Host.CacheHandler = {
   set: async (...given) => {
     await kept().set(...given)
   },
-  refreshTags: () => revalidations.known(),
+  refreshTags,
   getExpiration: async (...given) => await kept().getExpiration(...given),
   async updateTags(tags, durations) {
     await kept().updateTags(tags, durations)
-    await revalidations.tell(tags, durations)
+    await (await revalidations())?.tell(tags, durations)
   },
 }

@@ -1,0 +1,3 @@
+export { POST } from '../revalidate/route'
+
+export const runtime = 'edge'

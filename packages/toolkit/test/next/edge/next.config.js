@@ -1,0 +1,5 @@
+module.exports = {
+  cacheHandler: require.resolve('hearsay/next'),
+  outputFileTracingRoot: __dirname,
+  experimental: { cpus: 1 },
+}
