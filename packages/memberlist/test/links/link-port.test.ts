@@ -299,7 +299,11 @@ describe('an outsider', () => {
     const path = (name: string): string => fileURLToPath(new URL(name, import.meta.url))
     const { stdout } = await promisify(execFile)(
       process.execPath,
-      ['--import', path('../../../../scripts/typescript.mjs'), path('impostor.mjs')],
+      [
+        '--import',
+        new URL('../../../../scripts/typescript.mjs', import.meta.url).href,
+        path('impostor.mjs'),
+      ],
       { env: { ...process.env, NODE_EXTRA_CA_CERTS: path('fixtures/trusted-certificate.pem') } },
     )
     expect(stdout).toBe('an ordinary client: trusted\nwe: no link\n')

@@ -9,15 +9,24 @@ import { HearsayError } from '../common/errors.ts'
 //   2  JSON text | count uint | so many bytes, each with its length. What JSON lacks stands in the text
 //      as a string: "\0" and a number for these bytes, "\0d" and the milliseconds for a Date, "\0n" and
 //      the digits for a bigint. A string of the application that begins with \0 gets one more.
+//   3  `count` Uint8Arrays, each with its length
+//   4  a JSON array of `count` values, marked as in form 2, but without bytes
+//
+// Forms 3 and 4 go only to peers that speak version 2 of the links.
 
 export const JSON_VALUES = 0
 export const BYTES = 1
 export const MARKED_JSON = 2
+export const BYTES_LIST = 3
+const MARKED_VALUES = 4
 
 /** A value, ready to be sent. */
 export type Encoded =
   | { readonly form: typeof JSON_VALUES; readonly text: string }
   | { readonly form: typeof BYTES | typeof MARKED_JSON; readonly data: Uint8Array }
+
+/** A value, ready to become part of a run. With the form `BYTES`, `data` is the value, not a copy. */
+export type Piece = Encoded | { readonly form: typeof MARKED_VALUES; readonly text: string }
 
 /** The deepest nesting. A deeper value probably contains itself. */
 const MAX_DEPTH = 1_000
@@ -27,10 +36,21 @@ const emptied = [Map, Set, WeakMap, WeakSet, Promise, RegExp, Error, ArrayBuffer
 
 /** @throws HearsayError ERR_DATA: the value cannot be sent. The message says what, and where. */
 export function encodeValue(value: unknown): Encoded {
-  if (value instanceof Uint8Array) return { form: BYTES, data: Uint8Array.from(value) }
+  const piece = encodePiece(value)
+  if (piece.form === BYTES) return { form: BYTES, data: copyOf(piece.data) }
+  return piece.form === MARKED_VALUES ? withAttachments(piece.text, []) : piece
+}
+
+/** @throws HearsayError ERR_DATA */
+export function encodePiece(value: unknown): Piece {
+  if (value instanceof Uint8Array) return { form: BYTES, data: value }
   if (isPlain(value)) return { form: JSON_VALUES, text: textOf(value) }
   const attached: Uint8Array[] = []
   const text = textOf(mark(value, attached))
+  return attached.length === 0 ? { form: MARKED_VALUES, text } : withAttachments(text, attached)
+}
+
+function withAttachments(text: string, attached: readonly Uint8Array[]): Encoded {
   const writer = new ByteWriter(text.length + 64)
   writer.text(text)
   writer.uint(attached.length)
@@ -44,10 +64,12 @@ export function decodeValues({
   count,
   data,
 }: Pick<Run, 'form' | 'count' | 'data'>): unknown[] | undefined {
-  if (form === BYTES) return count === 1 ? [Uint8Array.from(data)] : undefined
+  if (form === BYTES) return count === 1 ? [copyOf(data)] : undefined
   if (form === MARKED_JSON) return count === 1 ? decodeMarked(data) : undefined
-  if (form !== JSON_VALUES) return undefined
-  const values = parse((Buffer.isBuffer(data) ? data : Buffer.from(data)).toString())
+  if (form === BYTES_LIST) return readByteArrays(new ByteReader(data), count)
+  if (form !== JSON_VALUES && form !== MARKED_VALUES) return undefined
+  const text = (Buffer.isBuffer(data) ? data : Buffer.from(data)).toString()
+  const values = parse(text, form === MARKED_VALUES ? [] : undefined)
   return Array.isArray(values) && values.length === count ? values : undefined
 }
 
@@ -66,15 +88,20 @@ export function decodeOne({ form, data }: Pick<Run, 'form' | 'data'>): unknown {
 function decodeMarked(data: Uint8Array): unknown[] | undefined {
   const reader = new ByteReader(data)
   const text = reader.text(data.length)
-  const attached: Uint8Array[] = []
-  for (let left = reader.count(1); left > 0 && !reader.failed; left--) {
-    attached.push(Uint8Array.from(reader.bytes(data.length)))
-  }
-  if (reader.failed) return undefined
-  const value = parse(text, (_key, each: unknown) =>
-    typeof each === 'string' && each.startsWith(MARK) ? unmark(each, attached) : each,
-  )
+  const attached = readByteArrays(reader, reader.count(1))
+  const value = attached && parse(text, attached)
   return value === undefined ? undefined : [value]
+}
+
+function readByteArrays(reader: ByteReader, count: number): Uint8Array[] | undefined {
+  const all: Uint8Array[] = []
+  while (all.length < count && !reader.failed) all.push(copyOf(reader.bytes(reader.left)))
+  return reader.failed ? undefined : all
+}
+
+/** The copy has an ArrayBuffer of its own, so that the application may use or transfer `buffer`. */
+function copyOf(bytes: Uint8Array): Uint8Array {
+  return new Uint8Array(bytes)
 }
 
 /** Freezes values that several listeners share, so that a write to one shows up in development. */
@@ -88,12 +115,32 @@ export function frozen(value: unknown): unknown {
   return Object.freeze(value)
 }
 
-function parse(text: string, reviver?: (key: string, value: unknown) => unknown): unknown {
+/** @param attached given if the text has marks */
+function parse(text: string, attached: readonly Uint8Array[] | undefined): unknown {
   try {
-    return JSON.parse(text, reviver)
+    const value: unknown = JSON.parse(text)
+    return attached === undefined ? value : revive(value, attached)
   } catch {
     return undefined
   }
+}
+
+/** Replaces the marks in place. A reviver would make `JSON.parse` several times slower. */
+function revive(value: unknown, attached: readonly Uint8Array[]): unknown {
+  if (typeof value === 'string') return isMarked(value) ? unmark(value, attached) : value
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map((each) => revive(each, attached))
+  const fields = value as Record<string, unknown>
+  for (const key in fields) {
+    const each = fields[key]
+    const revived = revive(each, attached)
+    if (revived !== each) fields[key] = revived
+  }
+  return value
+}
+
+function isMarked(text: string): boolean {
+  return text.length > 0 && text.charCodeAt(0) === 0
 }
 
 function unmark(text: string, attached: readonly Uint8Array[]): unknown {
@@ -116,7 +163,7 @@ function isPlain(value: unknown): boolean {
 
 /** @param path the keys that lead to the value; undefined: nobody needs them yet */
 function isPlainAt(value: unknown, depth: number, path: string[] | undefined): boolean {
-  if (typeof value === 'string') return !value.startsWith(MARK)
+  if (typeof value === 'string') return !isMarked(value)
   if (typeof value === 'bigint') return false
   if (typeof value === 'function' || typeof value === 'symbol') throw notData(value, path)
   // JSON would turn these into null.
@@ -152,7 +199,7 @@ function isOrdinary(value: object): boolean {
 
 /** A copy in which JSON can hold everything. */
 function mark(value: unknown, attached: Uint8Array[]): unknown {
-  if (typeof value === 'string') return value.startsWith(MARK) ? MARK + value : value
+  if (typeof value === 'string') return isMarked(value) ? MARK + value : value
   if (typeof value === 'bigint') return `${MARK}n${value}`
   if (typeof value !== 'object' || value === null) return value
   if (value instanceof Date) {
@@ -162,7 +209,13 @@ function mark(value: unknown, attached: Uint8Array[]): unknown {
   if (value instanceof Uint8Array) return `${MARK}${attached.push(value) - 1}`
   if (hasToJson(value)) return value
   if (Array.isArray(value)) return value.map((each) => mark(each, attached))
-  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, mark(each, attached)]))
+  const copy: Record<string, unknown> = { ...value }
+  for (const key in copy) {
+    const each = copy[key]
+    const marked = mark(each, attached)
+    if (marked !== each) copy[key] = marked
+  }
+  return copy
 }
 
 function hasToJson(value: object): boolean {

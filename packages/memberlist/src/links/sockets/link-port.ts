@@ -190,7 +190,7 @@ const PATH_LENGTH = 108
  * keeps these names apart from files. Who is in another network namespace does not see them, just as
  * it does not reach our loopback address.
  */
-function nearPath(host: string, port: number): string | undefined {
+export function nearPath(host: string, port: number): string | undefined {
   if (process.platform !== 'linux') return undefined
   return `\0hearsay ${endpointText(host, port)}`.padEnd(PATH_LENGTH, '\0')
 }
