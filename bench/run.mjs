@@ -3,16 +3,17 @@
 //   npm run bench -- ping memory                only these
 //   npm run bench -- cluster --rest 600         only this, with flags of its own
 import { spawnSync } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const results = `${root}.cache/bench`
+const loader = new URL('../scripts/typescript.mjs', import.meta.url).href
 const all = [
-  'toolkit',
-  'map',
-  'presence',
+  'throughput',
   'growth',
+  'calls',
+  'fan-out',
   'large-value',
   'socket.io',
   'run-once',
@@ -40,7 +41,9 @@ mkdirSync(results, { recursive: true })
 const failed = (wanted.length > 0 ? wanted : all).filter((name) => {
   console.log(`\n${'='.repeat(100)}\n`)
   const flags = ['--json', `${results}/${name}.json`, ...forwarded]
-  const { status } = spawnSync(process.execPath, [`${root}bench/${name}.mjs`, ...flags], {
+  const path = `${root}bench/${name}`
+  const program = existsSync(`${path}.ts`) ? ['--import', loader, `${path}.ts`] : [`${path}.mjs`]
+  const { status } = spawnSync(process.execPath, [...program, ...flags], {
     stdio: 'inherit',
   })
   return status !== 0

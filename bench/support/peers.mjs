@@ -1,17 +1,55 @@
-// The clients of what we are measured against, which come from npm.
-import { execFileSync } from 'node:child_process'
-import { copyFileSync, mkdirSync } from 'node:fs'
+// What we are measured against: clients from npm, Redis from Debian, and NATS built with Go.
+import { execFileSync, spawn } from 'node:child_process'
+import { copyFileSync, existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { freePort } from '../../interop/suite/harness/program.mjs'
+import { find, install } from '../../scripts/debian.mjs'
+import { cpuMs } from './agents.mjs'
 
+const NATS = 'github.com/nats-io/nats-server/v2@v2.10.29'
 const root = fileURLToPath(new URL('../..', import.meta.url))
+const folder = join(root, '.cache/bench/peers')
 
 /** Installs them where no other package is, and gives that folder. */
 export function installPeers() {
-  const folder = join(root, '.cache/bench/peers')
   mkdirSync(folder, { recursive: true })
   copyFileSync(join(root, 'bench/peers/package.json'), join(folder, 'package.json'))
   const npm = ['install', '--prefix', folder, '--no-audit', '--no-fund', '--loglevel=error']
   execFileSync('npm', npm, { stdio: 'inherit' })
   return folder
 }
+
+export async function startRedis(withTls = false) {
+  const told = await install('redis-server')
+  if (told !== undefined) console.log(told)
+  const fixture = (name) =>
+    join(root, `packages/memberlist/test/links/fixtures/trusted-${name}.pem`)
+  const files = ['--tls-cert-file', fixture('certificate'), '--tls-key-file', fixture('key')]
+  return startServer(find('redis-server'), [
+    ...['--bind', '127.0.0.1', '--save', '', '--dir', folder],
+    ...['--client-output-buffer-limit', 'pubsub 0 0 0'],
+    ...(withTls ? [...files, '--tls-auth-clients', 'no', '--port', '0', '--tls-port'] : ['--port']),
+  ])
+}
+
+export function startNats() {
+  const path = join(folder, 'nats-server')
+  const env = { ...process.env, GOBIN: folder }
+  if (!existsSync(path)) execFileSync('go', ['install', NATS], { env, stdio: 'inherit' })
+  return startServer(path, ['--addr', '127.0.0.1', '--port'])
+}
+
+/** The last of the flags takes the port. */
+async function startServer(path, flags) {
+  const port = await freePort()
+  const child = spawn(path, [...flags, `${port}`], { stdio: 'ignore' })
+  const stop = () => child.kill()
+  process.once('exit', stop)
+  await sleep(500)
+  if (child.exitCode !== null) throw new Error(`${path} ended at its start (${child.exitCode})`)
+  return { port, stop, cpu: () => cpuMs(child.pid) / 1_000 }
+}
+
+export { freePort }

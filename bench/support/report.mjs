@@ -62,7 +62,7 @@ export class Report {
     console.log(line)
   }
 
-  /** Rows of text in aligned columns: the first to the left, the others to the right. */
+  /** A Markdown table with aligned columns: the first to the left, the others to the right. */
   table(head, rows) {
     const widths = head.map((_, column) =>
       Math.max(...[head, ...rows].map((row) => `${row[column]}`.length)),
@@ -71,9 +71,8 @@ export class Report {
       row.map((cell, column) =>
         column === 0 ? `${cell}`.padEnd(widths[0]) : `${cell}`.padStart(widths[column]),
       )
-    this.say(`  ${line(head).join('  ').trimEnd()}`)
-    this.say(`  ${widths.map((width) => '-'.repeat(width)).join('  ')}`)
-    for (const row of rows) this.say(`  ${line(row).join('  ').trimEnd()}`)
+    const rule = widths.map((width, column) => (column === 0 ? '' : '-:').padStart(width, '-'))
+    for (const row of [head, rule, ...rows]) this.say(`| ${line(row).join(' | ')} |`)
     this.say()
   }
 

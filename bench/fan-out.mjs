@@ -1,7 +1,7 @@
 // How topics grow with the number of subscribers: time until all have a message, bytes, memory and
 // connections of the publisher. One process publishes, another one plays all subscribers: their links
 // are real, the members around them are not.
-//   node bench/growth.mjs
+//   node bench/fan-out.mjs
 
 import { fork } from 'node:child_process'
 import { subscribe } from 'node:diagnostics_channel'

@@ -1,21 +1,13 @@
-// The toolkit beside what teams use for it today: Redis with ioredis, and NATS with its client. One
+// Single calls beside what teams use for them today: Redis with ioredis, and NATS with its client. One
 // publisher and three subscribers as processes of their own; then questions, and a limiter.
-//   node bench/toolkit.mjs
+//   node bench/calls.mjs
 // Installs Debian's redis-server if it may, builds nats-server with Go, and gets the clients from npm.
-import { execFileSync, spawn } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { freePort } from '../interop/suite/harness/program.mjs'
-import { find, install } from '../scripts/debian.mjs'
-import { cpuMs } from './support/agents.mjs'
 import { cpuOf, startChild } from './support/child.mjs'
-import { installPeers } from './support/peers.mjs'
+import { installPeers, startNats, startRedis } from './support/peers.mjs'
 import { median, Report, ratio, readFlags, summary, whole } from './support/report.mjs'
 
-const NATS = 'github.com/nats-io/nats-server/v2@v2.10.29'
 const SUBSCRIBERS = 3
 /** Requests that a busy web server handles at a time, each with its take. */
 const AT_ONCE = 50
@@ -23,42 +15,34 @@ const AT_ONCE = 50
 const SLICES = 10
 const KEY = Buffer.alloc(32, 7).toString('base64')
 
-const flags = readFlags('The toolkit beside Redis and NATS', {
-  messages: [200_000, 'messages of the burst'],
-  bytes: [100, 'bytes of each'],
-  window: [1_000, 'messages under way'],
+const flags = readFlags('Single calls beside Redis and NATS', {
+  bytes: [100, 'bytes of a message'],
   trickle: [3_000, 'messages one by one, some 900 a second'],
   asks: [5_000, 'questions, one at a time'],
   later: [50_000, 'single messages, questions and takes before they are measured again'],
   turns: [5, 'turns'],
 })
 const root = fileURLToPath(new URL('..', import.meta.url))
-const cache = join(root, '.cache/bench/peers')
-const told = await install('redis-server')
-if (told !== undefined) console.log(told)
-const folder = mkdtempSync(join(tmpdir(), 'hearsay-bench-'))
-prepare()
+const cache = installPeers()
 
 const redis = async (env) => ({
   kind: 'redis',
   env,
-  server: await startServer(find('redis-server'), redisFlags),
+  server: await startRedis(),
 })
 const contenders = {
   hearsay: { kind: 'hearsay' },
   'hearsay with a key': { kind: 'hearsay', env: { HEARSAY_KEY: KEY } },
   Redis: await redis(),
   'Redis, pipelining': await redis({ PIPELINING: 'true' }),
-  NATS: { kind: 'nats', server: await startServer(join(cache, 'nats-server'), natsFlags) },
-  'hearsay, no thread': { kind: 'hearsay', env: { HEARSAY_THREAD: 'false' } },
+  NATS: { kind: 'nats', server: await startNats() },
 }
 const REDIS = ['Redis', 'Redis, pipelining']
 const LATER = ['hearsay', 'hearsay with a key', ...REDIS]
-const report = new Report('The toolkit beside Redis and NATS', flags, {
+const report = new Report('Single calls beside Redis and NATS', flags, {
   processes: `one publisher and ${SUBSCRIBERS} subscribers in plain Node, on 127.0.0.1`,
   servers: 'Redis 7 without persistence; NATS without JetStream; one process each',
   ioredis: 'as it comes, and with enableAutoPipelining; each ratio is to the better of the two',
-  burst: `${whole(flags.messages)} messages of ${flags.bytes} bytes, ${whole(flags.window)} under way`,
   later: `the same processes after ${whole(flags.later)} more single messages, questions and takes`,
   figures: `medians of ${flags.turns} turns, each contender once in each turn`,
 })
@@ -66,8 +50,7 @@ const results = Object.fromEntries(Object.keys(contenders).map((name) => [name, 
 try {
   for (let turn = 0; turn < flags.turns; turn++) await takeTurn()
 } finally {
-  for (const { server } of Object.values(contenders)) server?.child.kill()
-  rmSync(folder, { recursive: true, force: true })
+  for (const { server } of Object.values(contenders)) server?.stop()
 }
 tell()
 report.finish()
@@ -82,7 +65,8 @@ async function takeTurn() {
   try {
     for (const group of groups) {
       await start(group)
-      await measureBurst(group)
+      // Connections are made and the code is compiled before anything counts.
+      await burst(group.clients, 20_000, 1_000)
       await measureSingles(group)
       results[group.name].push(group.result)
     }
@@ -100,16 +84,6 @@ async function start({ kind, env, server, clients }) {
     clients.push(client)
   }
   for (const each of clients.slice(1)) await each.call('subscribe')
-}
-
-async function measureBurst({ clients, server, result }) {
-  // Connections are made and the code is compiled before anything counts.
-  await burst(clients, 20_000)
-  const serverCpu = server?.cpu() ?? 0
-  const cpu = await cpuOf(clients)
-  result.perSecond = flags.messages / (await burst(clients, flags.messages))
-  result.cpu = (await cpuOf(clients)) - cpu
-  result.serverCpu = (server?.cpu() ?? 0) - serverCpu
 }
 
 async function measureSingles(group) {
@@ -175,7 +149,7 @@ async function trickle({ clients: [publisher, ...subscribers] }, count) {
 }
 
 /** Seconds from the first message until the last subscriber has the last one. */
-async function burst([publisher, ...subscribers], count, window = flags.window) {
+async function burst([publisher, ...subscribers], count, window) {
   const arrived = await expectAll(subscribers, count)
   const text = 'x'.repeat(flags.bytes)
   const from = await publisher.call('publish', { count, window, text })
@@ -192,15 +166,10 @@ async function expectAll(subscribers, count) {
 function tell() {
   const column = (key) =>
     Object.values(results).map((turns) => median(turns.map((each) => each[key])))
-  const [ours, withKey, plain, pipelining, nats, noThread] = column('perSecond')
-  const best = Math.max(plain, pipelining)
   report.table(
-    ['', 'messages/s to each', 'CPU-s of four', 'and of the server', 'p50 ms', 'p99 ms'],
+    ['', 'p50 ms', 'p99 ms'],
     Object.keys(results).map((name, index) => [
       name,
-      whole(column('perSecond')[index]),
-      column('cpu')[index].toFixed(2),
-      column('serverCpu')[index].toFixed(2),
       (column('delayUs')[index] / 1_000).toFixed(2),
       (column('delayUs99')[index] / 1_000).toFixed(2),
     ]),
@@ -234,10 +203,6 @@ function tell() {
     median(results[name].map((turn, index) => turn[key] / results.hearsay[index][key]))
   const besideRedis = (key) => Math.min(...REDIS.map((name) => beside(name, key)))
   const verdicts = [
-    ['a burst beside Redis (3x)', ours / best, 3],
-    ['a burst beside NATS (1.5x)', ours / nats, 1.5],
-    ['a burst with a key beside Redis without (2x)', withKey / best, 2],
-    ['a burst beside one without the thread (0.8x)', ours / noThread, 0.8],
     ['p50 of Redis beside ours (2x)', besideRedis('delayUs'), 2],
     ['  later (2x)', besideRedis('laterDelayUs'), 2],
     ['GET at Redis beside a question (1x)', besideRedis('askUs'), 1],
@@ -263,26 +228,4 @@ function tell() {
 
 function percentile(values, part) {
   return values.sort((one, other) => one - other)[Math.floor(values.length * part)]
-}
-
-function prepare() {
-  installPeers()
-  if (existsSync(join(cache, 'nats-server'))) return
-  execFileSync('go', ['install', NATS], { env: { ...process.env, GOBIN: cache }, stdio: 'inherit' })
-}
-
-function redisFlags(port) {
-  return ['--port', `${port}`, '--bind', '127.0.0.1', '--save', '', '--dir', folder]
-}
-
-function natsFlags(port) {
-  return ['--port', `${port}`, '--addr', '127.0.0.1']
-}
-
-async function startServer(path, flagsOf) {
-  const port = await freePort()
-  const child = spawn(path, flagsOf(port), { stdio: 'ignore' })
-  await sleep(500)
-  if (child.exitCode !== null) throw new Error(`${path} ended at its start (${child.exitCode})`)
-  return { child, port, cpu: () => cpuMs(child.pid) / 1_000 }
 }

@@ -1,0 +1,52 @@
+// Each feature at its usual size and at ten times that: CPU, memory and the longest stall.
+//   npm run bench -- growth
+//   npm run bench -- growth --row 1
+import { features } from './growth/features.ts'
+import type { Usage } from './growth/process.ts'
+import { startChild } from './support/child.mjs'
+import { Report, ratio, readFlags, whole } from './support/report.mjs'
+
+const TITLE = 'Each feature at 1x and 10x'
+const flags = readFlags(TITLE, { row: [0, 'only this row of the table, from 1'] })
+const report = new Report(TITLE, flags, {
+  processes: 'one of two fills the feature, then a third joins and uses it; with a key, by TCP',
+  figures: 'CPU of all three; peak resident memory and longest event loop delay of the worst one',
+  'CPU ratio': 'without the CPU of a run of size 1, which is that of starting and joining',
+})
+const rows: string[][] = []
+const base = await measure(0, 1)
+for (const [row, { name, size }] of features.entries()) {
+  if (flags.row !== 0 && flags.row !== row + 1) continue
+  const [small, large] = [await measure(row, size), await measure(row, 10 * size)]
+  const both = (key: keyof Usage): string => `${whole(small[key])} → ${whole(large[key])}`
+  const isAboveNoise = small.cpuMs > 1.3 * base.cpuMs
+  const growth = isAboveNoise ? ratio((large.cpuMs - base.cpuMs) / (small.cpuMs - base.cpuMs)) : ''
+  const label = `${whole(size)} → ${whole(10 * size)} ${name}`
+  rows.push([label, both('cpuMs'), growth, both('memoryMb'), both('stallMs')])
+}
+rows.push(['size 1', whole(base.cpuMs), '', whole(base.memoryMb), whole(base.stallMs)])
+report.table(['', 'CPU, ms', 'CPU ratio', 'memory, MiB', 'longest stall, ms'], rows)
+report.finish()
+
+async function measure(row: number, size: number): Promise<Usage> {
+  const program = new URL('./growth/process.ts', import.meta.url)
+  const all = await Promise.all(
+    [1, 2, 3].map(() => startChild(program, [`${row}`, `${size}`], { NODE_ENV: 'production' })),
+  )
+  const [first, second, newcomer] = all
+  try {
+    const port = await first.call<number>('join', { port: 0 })
+    await second.call('join', { port })
+    await first.call('fill')
+    await newcomer.call('join', { port })
+    await newcomer.call('check')
+    const usages = await Promise.all(all.map((each) => each.call<Usage>('usage')))
+    return {
+      cpuMs: usages.reduce((sum, { cpuMs }) => sum + cpuMs, 0),
+      memoryMb: Math.max(...usages.map(({ memoryMb }) => memoryMb)),
+      stallMs: Math.max(...usages.map(({ stallMs }) => stallMs)),
+    }
+  } finally {
+    await Promise.all(all.map((each) => each.end()))
+  }
+}

@@ -1,0 +1,10 @@
+export interface Server {
+  readonly port: number
+  /** Seconds of CPU so far. */
+  cpu(): number
+  stop(): void
+}
+export function installPeers(): string
+export function startRedis(withTls?: boolean): Promise<Server>
+export function startNats(): Promise<Server>
+export function freePort(): Promise<number>

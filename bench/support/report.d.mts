@@ -1,0 +1,12 @@
+export function readFlags<Name extends string>(
+  title: string,
+  numbers: Record<Name, [value: number, meaning: string]>,
+): Record<Name, number>
+export class Report {
+  constructor(title: string, flags: object, settings: Record<string, string>)
+  table(head: readonly string[], rows: readonly (readonly string[])[]): void
+  finish(): void
+}
+export function median(values: readonly number[]): number
+export function whole(value: number): string
+export function ratio(value: number): string

@@ -1,0 +1,46 @@
+import { Buffer } from 'node:buffer'
+
+export interface Load {
+  readonly name: string
+  readonly calls: number
+  readonly atOnce: number
+  /** 0: the calls are requests. */
+  readonly topics: number
+  readonly value: object
+}
+
+const json = { calls: 40_000, atOnce: 200, topics: 1, value: { id: 7, text: 'x'.repeat(80) } }
+
+export const loads: readonly Load[] = [
+  { ...json, name: 'JSON of 100 bytes, one topic' },
+  { ...json, name: '100 bytes as a Buffer', value: Buffer.alloc(100) },
+  {
+    ...json,
+    name: 'an object with a Date',
+    value: { id: 7, at: new Date(), text: 'x'.repeat(50) },
+  },
+  { ...json, name: 'JSON over 1,000 topics in turn', topics: 1_000 },
+  { name: '64 KiB as a Buffer', calls: 1_000, atOnce: 20, topics: 1, value: Buffer.alloc(65_536) },
+  { ...json, name: 'requests, 50 at once', calls: 20_000, atOnce: 50, topics: 0 },
+]
+
+export const TOPICS = Array.from({ length: 1_000 }, (_, index) => `t${index}`)
+export const ANSWER = { left: 3 }
+
+/** What each contender offers. The first process publishes and asks, and the second one answers. */
+export interface Driver {
+  /** Where the other processes find this one, if there is no server. */
+  readonly port?: number
+  subscribe(listener: (value: unknown) => void, isAnswering: boolean): unknown
+  publish(topic: string, value: object): unknown
+  /** For clients whose `publish` returns nothing to wait for. */
+  flush?(): Promise<unknown>
+  ask(): Promise<unknown>
+}
+
+/** What an application has to do by itself where the transport knows no dates. */
+export function withDate(parsed: unknown): unknown {
+  const value = parsed as { at?: string | Date }
+  if (value.at !== undefined) value.at = new Date(value.at)
+  return value
+}
