@@ -7,8 +7,8 @@ export const kvLimits = {
   keyBytes: 512,
   /** A value. A larger one is refused with ERR_KV_TOO_LARGE; from a peer, as `malformed`. */
   valueBytes: 16 * MiB,
-  /** What an entry counts against `maxBytes` besides key and value: about its memory. */
-  entryOverheadBytes: 512,
+  /** What an entry counts against `maxBytes` besides key and value: about half of its memory. */
+  entryOverheadBytes: 112,
   /** Time to live: a hundred years. More is refused with ERR_KV_OPTION. */
   ttlMs: 100 * 365 * 86_400_000,
   /** Local writes that are not stored yet. Further ones are refused with ERR_KV_OVERLOAD. */

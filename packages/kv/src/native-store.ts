@@ -128,9 +128,14 @@ export class NativeStore extends BaseStore implements KeyValueStore {
   }
 
   protected page(prefix: string, after: string | undefined, most: number): EntryPage {
-    const { keys, isListed } = this.replica.state
+    const { keys } = this.replica.state
     const { time } = this
-    return keys.page({ prefix, after, most }, isListed, (key) => this.entryOf(key, time))
+    return (
+      keys?.page({ prefix, after, most }, (key) => this.entryOf(key, time)) ?? {
+        entries: [],
+        next: undefined,
+      }
+    )
   }
 
   protected async write(
@@ -224,6 +229,8 @@ export class NativeStore extends BaseStore implements KeyValueStore {
       case 'spread':
         this.listeners.tell('spread', event.spread)
         return
+      case 'handover':
+        return
     }
   }
 
@@ -260,7 +267,7 @@ export class NativeStore extends BaseStore implements KeyValueStore {
 const nothing = new Uint8Array(0)
 
 function entryOf(write: Write): Entry {
-  const { key, stamp, origin, expiresAt, value = nothing } = write
+  const { key, stamp, origin, expiresAt, plainValue: value = nothing } = write
   return {
     key,
     value,

@@ -62,6 +62,8 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
   ): Promise<ReplicaDriver> {
     const driver = new ReplicaDriver(settings, storage, storage && readMeta(storage), runtime)
     if (storage !== undefined) await driver.load(storage)
+    // The stored history names writes that the damage may have taken, so it must be replaced.
+    if (storage?.damage !== undefined) driver.replica.state.markUnsaved()
     await driver.saver.probe()
     return driver
   }

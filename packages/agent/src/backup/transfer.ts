@@ -57,7 +57,8 @@ async function* batches<Item>(
 async function readEntry(client: ApiClient, head: KvEntryJson): Promise<ExportEntry | undefined> {
   const { key } = head
   try {
-    if (!fitsPath(key)) {
+    // The first release also finds no route for a path with a line break.
+    if (!fitsPath(key) || /[\n\r\u2028\u2029]/.test(key)) {
       const { value } = await exchange(client, { path: `/get${queryText({ key })}` })
       // This call answers with no bytes if the key has been deleted.
       return value.length === 0 && head.bytes > 0

@@ -34,19 +34,17 @@ export class Items {
     const bytes = this.bytesOf(key)
     if (!this.entries.delete(key)) return false
     this.bytes -= bytes
-    this.keys.remove(this.isHeld)
+    this.keys.remove(key)
     return true
   }
 
   page(prefix: string, after: string | undefined, most: number): EntryPage {
-    return this.keys.page({ prefix, after, most }, this.isHeld, (key) => this.entries.get(key))
+    return this.keys.page({ prefix, after, most }, (key) => this.entries.get(key))
   }
 
   *values(): Generator<readonly [string, Uint8Array]> {
     for (const [key, { value }] of this.entries) yield [key, value]
   }
-
-  private readonly isHeld = (key: string): boolean => this.entries.has(key)
 
   private bytesOf(key: string): number {
     const entry = this.entries.get(key)

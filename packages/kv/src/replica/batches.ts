@@ -142,6 +142,6 @@ export class Batches {
 
 function bytesOf(entries: ReplicaBatch['entries']): number {
   let bytes = 0
-  for (const [key, write] of entries) bytes += key.length + (write?.value?.length ?? 0)
+  for (const [key, write] of entries) bytes += key.length + (write?.valueBytes ?? 0)
   return bytes
 }

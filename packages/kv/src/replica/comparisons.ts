@@ -1,7 +1,6 @@
 import { kvLimits } from '../limits.ts'
 import type { MessageOf } from '../wire/message.ts'
 import type { ReplicaCore } from './core.ts'
-import { LEAVES_OF_GROUP } from './hash-tree.ts'
 import type { OriginHistory } from './history.ts'
 import type { Inbox } from './inbox.ts'
 import type { Peer } from './peers.ts'
@@ -68,7 +67,7 @@ export class Comparisons {
       type: 'compare',
       request: ++this.requests,
       wantsHistory: this.wantsHistory || !peer.isCaughtUpWith,
-      sums: core.state.tree.groupSums(),
+      sums: core.state.entries.groupSums(),
     }
     this.current = {
       peer,
@@ -106,15 +105,7 @@ export class Comparisons {
     const { current } = this
     if (current?.peer !== peer || current.question.request !== request) return
     if (current.question.type !== 'compare') return
-    const { tree } = this.core.state
-    const leaves = new Set<number>()
-    for (const { group, sums } of groups) {
-      const own = tree.leafSums(group)
-      for (const [place, sum] of sums.entries()) {
-        if (sum !== own[place]) leaves.add(group * LEAVES_OF_GROUP + place)
-      }
-    }
-    current.leaves = [...leaves]
+    current.leaves = [...this.core.state.entries.differingLeaves(groups)]
     if (current.question.wantsHistory) current.history = history
     this.askOrEnd(current)
   }
@@ -135,7 +126,8 @@ export class Comparisons {
     const isStuck = answer.doneLeaves === 0 && taken === 0
     if (isStuck) current.isWhole = false
     current.leaves.splice(0, Math.min(asked, isStuck ? 1 : answer.doneLeaves))
-    this.askOrEnd(current)
+    // Naming thousands of leaves is wasted while an answer has room for only a few.
+    this.askOrEnd(current, 64 + 2 * answer.doneLeaves)
   }
 
   /** The peer does not answer, or its answers do not help. */
@@ -144,16 +136,16 @@ export class Comparisons {
     this.end(current, false)
   }
 
-  private askOrEnd(current: Comparison): void {
+  private askOrEnd(current: Comparison, maxLeaves = current.leaves.length): void {
     if (current.leaves.length === 0) {
       this.end(current, current.isWhole)
       return
     }
-    const { tree, room } = this.core.state
+    const { entries, room } = this.core.state
     const leaves: { leaf: number; digests: number[] }[] = []
     let count = 0
-    for (const leaf of current.leaves) {
-      const digests = Array.from(tree.writesIn(leaf), ({ digest }) => digest)
+    for (const leaf of current.leaves.slice(0, maxLeaves)) {
+      const digests = Array.from(entries.writesIn(leaf), ({ digest }) => digest)
       count += digests.length
       if (leaves.length > 0 && count > kvLimits.questionDigests) break
       leaves.push({ leaf, digests })

@@ -23,8 +23,8 @@ export class ReplicaCore {
   /** Our member's name. Empty until it is known. */
   name = ''
   at: Instant = { now: 0, wallMs: 0 }
-  /** Members that an answer is on its way to, and the last request that each has sent since. */
-  readonly answering = new Map<string, ReplicaRequest | undefined>()
+  /** Members that an answer is on its way to, and the requests that each has sent since. */
+  readonly answering = new Map<string, ReplicaRequest[]>()
 
   constructor(
     settings: KvSettings,

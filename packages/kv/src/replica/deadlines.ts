@@ -1,72 +1,61 @@
 import type { Write } from './write.ts'
 
-interface Deadline {
-  readonly at: number
-  readonly write: Write
-}
-
 /**
- * Writes that expire or are forgotten, the earliest first: a binary heap. Writes that were replaced
- * meanwhile are skipped when their time comes.
- *
- * Bound: twice the number of writes that we hold. Then the replaced ones are removed.
+ * Writes in the order of their deadlines: a binary heap. A write is in one heap at most and knows
+ * its place there, so removing it needs no search.
  */
 export class Deadlines {
-  private heap: Deadline[] = []
+  private readonly times: number[] = []
+  private readonly writes: Write[] = []
+
+  get size(): number {
+    return this.writes.length
+  }
 
   get next(): number {
-    return this.heap.length === 0 ? Number.POSITIVE_INFINITY : this.heap[0].at
+    return this.size === 0 ? Number.POSITIVE_INFINITY : this.times[0]
   }
 
-  add(at: number, write: Write, heldCount: number): void {
-    if (this.heap.length > 1_024 && this.heap.length > 2 * heldCount) this.sweep()
-    this.heap.push({ at, write })
-    this.up(this.heap.length - 1)
+  get first(): Write | undefined {
+    return this.writes[0]
   }
 
-  /** Removes and returns what is due and still held, each write once. */
-  take(time: number, maxEntries: number): Write[] {
-    const due = new Set<Write>()
-    while (this.heap.length > 0 && this.heap[0].at <= time && due.size < maxEntries) {
-      const [{ write }] = this.heap
-      const last = this.heap.pop()
-      if (last !== undefined && this.heap.length > 0) {
-        this.heap[0] = last
-        this.down(0)
-      }
-      if (write.isHeld) due.add(write)
-    }
-    return [...due]
+  add(at: number, write: Write): void {
+    this.put(this.size, at, write)
+    this.settle(this.size - 1, at, write)
   }
 
-  private sweep(): void {
-    this.heap = this.heap.filter(({ write }) => write.isHeld)
-    for (let place = (this.heap.length >>> 1) - 1; place >= 0; place--) this.down(place)
+  /** Does nothing if the write is not in this heap. */
+  remove(write: Write): void {
+    const place = write.deadlinePlace
+    if (this.writes[place] !== write) return
+    const at = this.times.pop() ?? 0
+    const last = this.writes.pop() ?? write
+    if (last !== write) this.settle(place, at, last)
   }
 
-  private up(place: number): void {
-    const { heap } = this
-    const moved = heap[place]
+  /** Moves the free place up or down until the write fits there. */
+  private settle(free: number, at: number, write: Write): void {
+    const { times, writes } = this
+    let place = free
     while (place > 0) {
       const parent = (place - 1) >>> 1
-      if (heap[parent].at <= moved.at) break
-      heap[place] = heap[parent]
+      if (times[parent] <= at) break
+      this.put(place, times[parent], writes[parent])
       place = parent
     }
-    heap[place] = moved
-  }
-
-  private down(place: number): void {
-    const { heap } = this
-    const moved = heap[place]
-    for (;;) {
-      let child = 2 * place + 1
-      if (child >= heap.length) break
-      if (child + 1 < heap.length && heap[child + 1].at < heap[child].at) child++
-      if (heap[child].at >= moved.at) break
-      heap[place] = heap[child]
+    for (let child = 2 * place + 1; child < times.length; child = 2 * place + 1) {
+      if (child + 1 < times.length && times[child + 1] < times[child]) child++
+      if (times[child] >= at) break
+      this.put(place, times[child], writes[child])
       place = child
     }
-    heap[place] = moved
+    this.put(place, at, write)
+  }
+
+  private put(place: number, at: number, write: Write): void {
+    this.times[place] = at
+    this.writes[place] = write
+    write.deadlinePlace = place
   }
 }

@@ -42,6 +42,7 @@ export type ReplicaEvent =
   | { readonly type: 'warning'; readonly warning: KvWarning }
   /** A member has stored a write of ours, or a later one of its key. */
   | { readonly type: 'confirmed'; readonly write: Write; readonly member: string }
+  | { readonly type: 'handover'; readonly member: string; readonly isComplete: boolean }
   | { readonly type: 'spread'; readonly spread: Spread }
 
 export type ReplicaRandom = (below: number) => number

@@ -1,4 +1,4 @@
-import type { Write } from './write.ts'
+import { leafOf, type Write } from './write.ts'
 
 export const GROUPS = 64
 export const LEAVES_OF_GROUP = 64
@@ -8,26 +8,40 @@ const MODULUS = 2 ** 48
  * Sums over the digests of all writes that we hold, in 64 groups of 64 leaves, by the hash of the
  * key. If two replicas have the same sum, they hold the same writes (an error has a chance of 1 in
  * 10^14). If not, the sums of groups and leaves lead to the keys that differ.
+ *
+ * The leaves also serve to look keys up. A single large Map would block the event loop as it grows.
  */
 export class HashTree {
+  size = 0
   private sum = 0
   private readonly groups = new Float64Array(GROUPS)
   private readonly leaves = new Float64Array(GROUPS * LEAVES_OF_GROUP)
-  private readonly writes: (Set<Write> | undefined)[] = []
+  private readonly writes: (Map<string, Write> | undefined)[] = []
 
   get total(): number {
     return this.sum
   }
 
+  get(key: string): Write | undefined {
+    return this.writes[leafOf(key)]?.get(key)
+  }
+
+  *values(): Generator<Write> {
+    for (const writes of this.writes) yield* writes?.values() ?? []
+  }
+
+  /** The previous write of its key must have been removed. */
   add(write: Write): void {
     const { leaf } = write
-    const writes = this.writes[leaf] ?? new Set()
-    this.writes[leaf] = writes.add(write)
+    const writes = this.writes[leaf] ?? new Map<string, Write>()
+    this.writes[leaf] = writes.set(write.key, write)
+    this.size++
     this.count(leaf, write.digest)
   }
 
   remove(write: Write): void {
-    this.writes[write.leaf]?.delete(write)
+    this.writes[write.leaf]?.delete(write.key)
+    this.size--
     this.count(write.leaf, MODULUS - write.digest)
   }
 
@@ -40,8 +54,20 @@ export class HashTree {
     return [...this.leaves.subarray(first, first + LEAVES_OF_GROUP)]
   }
 
+  /** Compares with the sums of another replica's leaves. */
+  differingLeaves(groups: readonly { group: number; sums: readonly number[] }[]): Set<number> {
+    const differing = new Set<number>()
+    for (const { group, sums } of groups) {
+      for (const [place, sum] of sums.entries()) {
+        const leaf = group * LEAVES_OF_GROUP + place
+        if (sum !== this.leaves[leaf]) differing.add(leaf)
+      }
+    }
+    return differing
+  }
+
   writesIn(leaf: number): Iterable<Write> {
-    return this.writes[leaf] ?? []
+    return this.writes[leaf]?.values() ?? []
   }
 
   private count(leaf: number, digest: number): void {

@@ -98,8 +98,8 @@ export class Inbox {
 
   private noteFetched(writes: readonly Write[]): boolean {
     let isFetched = false
-    for (const { key, value } of writes) {
-      const fetch = value === undefined ? undefined : this.fetches.get(key)
+    for (const { key, hasValue } of writes) {
+      const fetch = hasValue ? this.fetches.get(key) : undefined
       if (fetch === undefined) continue
       fetch.member = undefined
       isFetched = true
@@ -116,6 +116,8 @@ export class Inbox {
       keys.push(key)
     }
     if (keys.length > 0) this.core.send(peer.name, { type: 'fetch', keys })
+    // The last comparison seemed to bring nothing, but it did, and there may be more to fetch.
+    else if (!this.core.state.isFull) peer.nextComparisonAt = 0
   }
 
   private forgetFetches(): void {

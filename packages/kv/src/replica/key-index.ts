@@ -1,49 +1,49 @@
-/**
- * The keys in order, for listing. New keys are only collected, and sorted in when somebody lists.
- * Removed keys are skipped, and dropped at the next merge.
- *
- * Bound: the keys that exist, and as many that were removed since the last merge.
- */
-export class KeyIndex {
-  private sorted: string[] = []
-  private added: string[] = []
-  private removed = 0
+const MAX_CHUNK_KEYS = 512
 
+/** The keys in order, for listing. They are kept in chunks, so that a change moves few of them. */
+export class KeyIndex {
+  /** No chunk is empty. */
+  private readonly chunks: string[][] = []
+
+  /** The key must not be in the index yet. */
   add(key: string): void {
-    this.added.push(key)
+    if (this.chunks.length === 0) this.chunks.push([])
+    const index = this.chunkOf(key)
+    const chunk = this.chunks[index]
+    chunk.splice(placeOf(chunk, key), 0, key)
+    if (chunk.length > MAX_CHUNK_KEYS)
+      this.chunks.splice(index + 1, 0, chunk.splice(MAX_CHUNK_KEYS / 2))
   }
 
-  remove(isHeld: (key: string) => boolean): void {
-    this.removed++
-    const most = 1_024 + (this.sorted.length + this.added.length) / 2
-    if (this.removed > most) this.merge(isHeld)
+  /** The key must be in the index. */
+  remove(key: string): void {
+    const index = this.chunkOf(key)
+    const chunk = this.chunks[index]
+    chunk.splice(placeOf(chunk, key), 1)
+    if (chunk.length === 0) this.chunks.splice(index, 1)
   }
 
   /** Visits the keys in order, beginning with `from`, or with the key after it. */
-  visit(
-    from: string,
-    after: boolean,
-    isHeld: (key: string) => boolean,
-    visitor: (key: string) => boolean,
-  ): void {
-    if (this.added.length > 0) this.merge(isHeld)
-    const { sorted } = this
-    for (let place = this.placeOf(from, after); place < sorted.length; place++) {
-      if (isHeld(sorted[place]) && !visitor(sorted[place])) return
+  visit(from: string, after: boolean, visitor: (key: string) => boolean): void {
+    for (let index = this.chunkOf(from); index < this.chunks.length; index++) {
+      const chunk = this.chunks[index]
+      for (let place = placeOf(chunk, from); place < chunk.length; place++) {
+        if (after && chunk[place] === from) continue
+        if (!visitor(chunk[place])) return
+      }
     }
   }
 
   /** At most `most` items whose keys begin with the prefix, and where to go on if there are more. */
   page<Item>(
     { prefix, after, most }: { prefix: string; after: string | undefined; most: number },
-    isHeld: (key: string) => boolean,
     itemOf: (key: string) => Item | undefined,
   ): { entries: Item[]; next: string | undefined } {
     const entries: Item[] = []
     let last: string | undefined
     let next: string | undefined
-    const isAfter = after !== undefined && after >= prefix
-    this.visit(isAfter ? after : prefix, isAfter, isHeld, (key) => {
+    const isAfter = after !== undefined && compareKeys(after, prefix) >= 0
+    this.visit(isAfter ? after : prefix, isAfter, (key) => {
       if (!key.startsWith(prefix)) return false
       const item = itemOf(key)
       if (item === undefined) return true
@@ -58,33 +58,26 @@ export class KeyIndex {
     return { entries, next }
   }
 
-  private placeOf(from: string, after: boolean): number {
-    let low = 0
-    let high = this.sorted.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      const order = compareKeys(this.sorted[middle], from)
-      if (order < 0 || (after && order === 0)) low = middle + 1
-      else high = middle
-    }
-    return low
+  private chunkOf(key: string): number {
+    const { chunks } = this
+    return firstWhere(chunks.length - 1, (index) => compareKeys(chunks[index + 1][0], key) > 0)
   }
+}
 
-  private merge(isHeld: (key: string) => boolean): void {
-    const added = this.added.filter(isHeld).sort(compareKeys)
-    const older = this.removed > 0 ? this.sorted.filter(isHeld) : this.sorted
-    const merged: string[] = []
-    let place = 0
-    for (const key of added) {
-      while (place < older.length && compareKeys(older[place], key) < 0) merged.push(older[place++])
-      const isTwice = older[place] === key || merged[merged.length - 1] === key
-      if (!isTwice) merged.push(key)
-    }
-    while (place < older.length) merged.push(older[place++])
-    this.sorted = merged
-    this.added = []
-    this.removed = 0
+function placeOf(chunk: readonly string[], key: string): number {
+  return firstWhere(chunk.length, (place) => compareKeys(chunk[place], key) >= 0)
+}
+
+/** A binary search. It returns `length` if the condition holds nowhere. */
+function firstWhere(length: number, holds: (index: number) => boolean): number {
+  let low = 0
+  let high = length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (holds(middle)) high = middle
+    else low = middle + 1
   }
+  return low
 }
 
 /**

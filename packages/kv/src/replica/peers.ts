@@ -17,6 +17,8 @@ export class Peer {
   lastPushAt = Number.NEGATIVE_INFINITY
   /** How many keys we dropped because it said that they were deleted long ago. */
   dropped = 0
+  /** The sum in its last status. */
+  sum: number | undefined
 
   constructor(name: string, pushed: number) {
     this.name = name

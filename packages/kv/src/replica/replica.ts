@@ -6,6 +6,7 @@ import { Comparisons } from './comparisons.ts'
 import { Confirmations } from './confirmations.ts'
 import { type Counters, ReplicaCore, ROUND_MS, randomId } from './core.ts'
 import type { Instant, ReplicaEffects, ReplicaRandom, ReplicaTimer, SendToken } from './effects.ts'
+import { Handover } from './handover.ts'
 import { Inbox } from './inbox.ts'
 import { LongAbsence } from './long-absence.ts'
 import type { ReplicaMeta } from './meta.ts'
@@ -16,7 +17,9 @@ import { ReplicaState } from './state.ts'
 import { Statuses } from './statuses.ts'
 import type { Write } from './write.ts'
 
-const ENDS_AT_ONCE = 4_096
+const ENDS_AT_ONCE = 2_048
+/** A key ends twice, as a value and as a tombstone. With this many, expiry outruns any writer. */
+const ENDS_PER_WRITE = 4
 /** How often we look for expired entries, at most. Reads check the time themselves. */
 const LEAST_DEADLINE_MS = 20
 const MOST_DEADLINE_MS = 60_000
@@ -50,6 +53,7 @@ export class Replica {
   private readonly responder: Responder
   private readonly statuses: Statuses
   private readonly longAbsence: LongAbsence
+  private readonly handovers = new Map<Peer, Handover>()
   /**
    * When the timers for deadlines fire, the next one first. One is only set to be the next, so all are
    * over within `MOST_DEADLINE_MS`.
@@ -113,6 +117,19 @@ export class Replica {
     if (peer === undefined) return
     this.peers.remove(name)
     this.comparisons.abandon(peer)
+    this.handovers.get(peer)?.end(false)
+  }
+
+  /** Brings everything that is here now to that member. An event of the type `handover` follows. */
+  handOver(at: Instant, member: string): void {
+    this.enter(at)
+    const peer = this.peers.get(member)
+    if (peer === undefined) this.core.effects.emit({ type: 'handover', member, isComplete: false })
+    else {
+      const handover = new Handover(this.core, peer, () => this.handovers.delete(peer))
+      this.handovers.set(peer, handover)
+      handover.round()
+    }
   }
 
   /**
@@ -136,6 +153,7 @@ export class Replica {
     const { time } = this.core
     const end = ttlMs > 0 ? time + ttlMs : (options.expiresAt ?? 0)
     const expiresAt = value === undefined ? 0 : Math.ceil(end)
+    if (this.isSteady) this.state.endDue(time, ENDS_PER_WRITE)
     const write = this.state.write(key, value, expiresAt, time)
     if (acks > 0 || isTraced) this.confirmations.add(write, acks, isTraced)
     this.armDeadline(LEAST_DEADLINE_MS)
@@ -169,6 +187,7 @@ export class Replica {
         this.comparisons.round()
         this.statuses.round()
         this.confirmations.round()
+        for (const handover of this.handovers.values()) handover.round()
         return
       case 'push':
         this.pushes.timerFired()
@@ -222,6 +241,7 @@ export class Replica {
         return
       case 'confirm':
         this.confirmations.confirmed(peer, message.digests)
+        this.handovers.get(peer)?.confirmed(message.digests)
         return
       case 'compare':
       case 'lack':
@@ -230,6 +250,7 @@ export class Replica {
         return
       case 'differences':
         this.comparisons.differences(peer, message)
+        this.handovers.get(peer)?.differences(message)
         return
       case 'missing':
         this.comparisons.missing(peer, message)
@@ -250,9 +271,13 @@ export class Replica {
   }
 
   /** After a jump of our time nothing expires for a while, since the jump may be a mistake. */
+  private get isSteady(): boolean {
+    const { at, clock, settings } = this.core
+    return clock.isSteady(at, settings.tombstoneLifeMs / 1_440)
+  }
+
   private endDue(): void {
-    const { core, state } = this
-    const isSteady = core.clock.isSteady(core.at, core.settings.tombstoneLifeMs / 1_440)
+    const { core, state, isSteady } = this
     if (isSteady) state.endDue(core.time, ENDS_AT_ONCE)
     this.armDeadline(isSteady ? LEAST_DEADLINE_MS : ROUND_MS)
   }

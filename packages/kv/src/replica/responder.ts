@@ -12,7 +12,7 @@ import type { Write } from './write.ts'
  * remembers how far it has got.
  *
  * Bound: one answer to each peer, and `limits.answers` in total, are on their way. If a peer asks
- * again meanwhile, only its last request is answered next.
+ * again meanwhile, only its last request of each type is answered.
  */
 export class Responder {
   private readonly core: ReplicaCore
@@ -27,15 +27,16 @@ export class Responder {
 
   answer(peer: Peer, question: ReplicaRequest): void {
     const { answering } = this.core
-    if (answering.has(peer.name)) {
-      answering.set(peer.name, question)
+    const waiting = answering.get(peer.name)
+    if (waiting !== undefined) {
+      answering.set(peer.name, [...waiting.filter(({ type }) => type !== question.type), question])
       return
     }
     if (answering.size >= kvLimits.answers) {
       this.core.refuse('overload', peer.name)
       return
     }
-    answering.set(peer.name, undefined)
+    answering.set(peer.name, [])
     const token = { kind: 'answer' as const, member: peer.name }
     this.batches.send(peer.name, this.answerTo(question), token)
   }
@@ -43,10 +44,10 @@ export class Responder {
   /** An answer was delivered. The peer may have sent its next request before we noticed. */
   finished(member: string): void {
     const { answering, peers } = this.core
-    const next = answering.get(member)
+    const waiting = answering.get(member) ?? []
     const peer = peers.get(member)
     answering.delete(member)
-    if (next !== undefined && peer !== undefined) this.answer(peer, next)
+    if (peer !== undefined) for (const next of waiting) this.answer(peer, next)
   }
 
   private answerTo(question: ReplicaRequest): KvMessage {
@@ -61,24 +62,26 @@ export class Responder {
   }
 
   private differences({ request, sums, wantsHistory }: MessageOf<'compare'>): KvMessage {
-    const { tree, history } = this.core.state
-    const groups = tree
+    const { entries, history } = this.core.state
+    const groups = entries
       .groupSums()
-      .flatMap((sum, group) => (sum === sums[group] ? [] : { group, sums: tree.leafSums(group) }))
+      .flatMap((sum, group) =>
+        sum === sums[group] ? [] : { group, sums: entries.leafSums(group) },
+      )
     return { type: 'differences', request, groups, history: wantsHistory ? history.list() : [] }
   }
 
   private missing({ request, room, leaves }: MessageOf<'lack'>): MessageOf<'missing'> {
-    const { tree } = this.core.state
+    const { entries } = this.core.state
     const writes: Write[] = []
     let bytes = 0
     let roomLeft = room
     let isWhole = true
     for (const [doneLeaves, { leaf, digests }] of leaves.entries()) {
       const known = new Set(digests)
-      for (const write of tree.writesIn(leaf)) {
+      for (const write of entries.writesIn(leaf)) {
         if (known.has(write.digest)) continue
-        const valueBytes = write.value?.length ?? 0
+        const { valueBytes } = write
         if (valueBytes > roomLeft) {
           isWhole = false
           continue
@@ -101,7 +104,7 @@ export class Responder {
     for (const key of keys) {
       const write = this.core.state.entries.get(key)
       if (write === undefined) continue
-      bytes += WRITE_HEADER_BYTES + key.length + (write.value?.length ?? 0)
+      bytes += WRITE_HEADER_BYTES + key.length + write.valueBytes
       if (writes.length > 0 && bytes > kvLimits.messageBytes) break
       writes.push(write)
     }

@@ -1,11 +1,12 @@
+import { Buffer } from 'node:buffer'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
 import type { KvSettings } from '../settings.ts'
-import { Deadlines } from './deadlines.ts'
 import { HashTree } from './hash-tree.ts'
 import { History } from './history.ts'
 import { KeyIndex } from './key-index.ts'
-import { MAX_COUNTER, type Origin, type Stamp, Write } from './write.ts'
+import { HORIZON_KEY, isHorizon, Retention } from './retention.ts'
+import { MAX_COUNTER, type Origin, type Stamp, Write, type WriteFields } from './write.ts'
 
 /** Ten years. We refuse stamps further ahead, so that a later write can have a higher one. */
 const FURTHEST_AHEAD_MS = 10 * 365 * 86_400_000
@@ -33,25 +34,18 @@ export interface StateListener {
   full(isFull: boolean): void
 }
 
-/** Entries to look at in one go for what can be forgotten early. */
-const LOOKS_AT_ONCE = 4_096
-
 /** The entries of a replica, and how writes and time (that of `clock.ts`) change them. */
 export class ReplicaState {
   readonly settings: KvSettings
   /** The latest write of each key, including deleted and expired ones. Bound: `maxBytes`. */
-  readonly entries = new Map<string, Write>()
-  readonly keys = new KeyIndex()
-  readonly tree = new HashTree()
+  readonly entries = new HashTree()
+  /** The keys with a value. A store that never lists them does without. */
+  keys: KeyIndex | undefined = new KeyIndex()
   readonly history = new History()
   self: Origin
   number = 0
   /** The latest time at which an entry expired or was forgotten. */
   letGoAt = 0
-  /** For want of room, what ended by then was forgotten before its time. */
-  private forgottenUntil = 0
-  /** The entries that were not looked at for that yet. */
-  private unseen: Iterator<Write, undefined> | undefined
   bytes = 0
   tombstones = 0
   expired = 0
@@ -61,7 +55,7 @@ export class ReplicaState {
   written: OwnWrite[] = []
   /** What is to be stored. A key with undefined is gone. */
   unsaved = new Map<string, Write | undefined>()
-  private readonly deadlines = new Deadlines()
+  private readonly retention: Retention
   /** Most writes have few origins; sharing them saves memory. Bound: `limits.origins`. */
   private readonly origins = new Map<string, Origin>()
   private readonly listener: StateListener
@@ -70,6 +64,7 @@ export class ReplicaState {
   constructor(settings: KvSettings, self: Origin, listener: StateListener) {
     this.settings = settings
     this.self = self
+    this.retention = new Retention(settings)
     this.listener = listener
   }
 
@@ -77,21 +72,20 @@ export class ReplicaState {
     return this.entries.size - this.tombstones
   }
 
+  /** Includes what expired keys would give up. */
   get room(): number {
-    return Math.max(0, this.settings.maxBytes - this.bytes)
+    const evictable = this.retention.expiredCount * kvLimits.entryOverheadBytes
+    return Math.max(0, this.settings.maxBytes - this.bytes + evictable)
   }
 
   get nextDeadline(): number {
-    return this.unseen === undefined ? this.deadlines.next : 0
+    return this.retention.nextDeadline
   }
 
   live(key: string, time: number): Write | undefined {
     const write = this.entries.get(key)
-    return write?.value === undefined || write.isOver(time) ? undefined : write
+    return write?.hasValue !== true || write.isOver(time) ? undefined : write
   }
-
-  /** Whether to list a key. Does not check the time. */
-  readonly isListed = (key: string): boolean => this.entries.get(key)?.value !== undefined
 
   /**
    * A write of our own. An undefined `value` deletes the key.
@@ -100,41 +94,33 @@ export class ReplicaState {
   write(key: string, value: Uint8Array | undefined, expiresAt: number, time: number): Write {
     const current = this.entries.get(key)
     // No other member took what is stamped too far ahead, so it need not be outdone.
-    const floor = current !== undefined && !isTooFarAhead(current.stamp, time) ? current : undefined
-    const write = new Write({
-      key,
-      stamp: stampAfter(floor?.stamp, time),
-      origin: this.self,
-      number: this.number + 1,
-      isDelete: value === undefined,
-      expiresAt,
-      value,
-    })
-    if (!this.fits(write, current, time)) throw fullError(this.settings.maxBytes)
-    this.own(write)
-    this.number++
-    this.written.push({ write, before: current })
-    this.replace(current, write, time)
-    return write
+    const floor = current !== undefined && !isTooFarAhead(current, time) ? current : undefined
+    const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key) + (value?.length ?? 0)
+    if (!this.makeRoom(bytes, current, time)) throw fullError(this.settings.maxBytes)
+    const stamp = stampAfter(floor, time)
+    return this.commit({ key, stamp, isDelete: value === undefined, expiresAt, value }, time)
   }
 
   take(write: Write, time: number): TakeOutcome {
     const current = this.entries.get(write.key)
     const isNews =
-      current === undefined || isTooFarAhead(current.stamp, time) || write.isLaterThan(current)
+      current === undefined || isTooFarAhead(current, time) || write.isLaterThan(current)
     if (!isNews) return this.note(write)
-    if (isTooFarAhead(write.stamp, time)) return 'clock'
+    if (isTooFarAhead(write, time)) return 'clock'
     const isOver = write.isOver(time)
-    if (isOver) write.value = undefined
-    else if (write.value === undefined) return 'value-missing'
+    if (isOver) write.dropValue()
+    else if (!write.hasValue) return 'value-missing'
     if (current === undefined) {
       if (isOver && this.isForgotten(write, time)) return this.note(write)
-      if (!isOver && this.isDeletedLongAgo(write, time)) return 'deleted'
+      if (!isOver && this.history.has(write.origin.id, write.number)) {
+        if (this.retention.isBehindHorizon(write, time)) return this.expireAgain(write, time)
+        if (this.isForgotten(write, time)) return 'deleted'
+      }
     }
-    if (!this.fits(write, current, time)) return 'full'
+    if (!this.makeRoom(cost(write), current, time)) return 'full'
     this.own(write)
-    this.replace(current, write, time)
-    if (current !== undefined) current.value = undefined
+    this.replace(current?.isHeld === true ? current : undefined, write, time)
+    if (current !== undefined) current.dropValue()
     return 'taken'
   }
 
@@ -142,21 +128,16 @@ export class ReplicaState {
     this.own(write)
     this.history.add(write.origin.id, write.number)
     this.hold(write, time)
+    if (write.hasValue) this.keys?.add(write.key)
   }
 
-  /** Expires and forgets what is due. Returns whether there is more. */
-  endDue(time: number, most: number): boolean {
-    this.forgetSome()
-    const due = this.deadlines.take(time, most)
-    if (due.length > 0) this.letGoAt = Math.max(this.letGoAt, time)
-    for (const write of due) {
-      if (write.value !== undefined) this.expire(write, time)
-      else {
-        this.purged++
-        this.remove(write)
-      }
+  /** Expires and forgets what is due, but at most so many entries. */
+  endDue(time: number, most: number): void {
+    for (let count = 0; count < most; count++) {
+      const write = this.retention.due(time)
+      if (write === undefined) return
+      this.letGo(write, time)
     }
-    return this.deadlines.next <= time
   }
 
   /**
@@ -167,19 +148,19 @@ export class ReplicaState {
    */
   undoEarlyEnds(self: Origin, time: number): void {
     this.letGoAt = 0
-    this.forgottenUntil = 0
-    this.unseen = undefined
+    this.retention.reset()
     this.self = self
     this.history.clear()
     for (const write of [...this.entries.values()]) {
-      const isVoid = isTooFarAhead(write.stamp, time)
-      if (write.value === undefined && (isVoid || !write.isOver(time))) this.remove(write)
+      if (!write.isHeld) continue
+      const isVoid = isTooFarAhead(write, time)
+      if (!write.hasValue && (isVoid || !write.isOver(time))) this.remove(write)
       else if (isVoid) this.writeAnew(write, time)
     }
   }
 
   writeAnew(write: Write, time: number): void {
-    if (write.value !== undefined) this.write(write.key, write.value, write.expiresAt, time)
+    if (write.hasValue) this.write(write.key, write.value, write.expiresAt, time)
   }
 
   drop(write: Write): void {
@@ -190,7 +171,7 @@ export class ReplicaState {
 
   /** These writes are stored, so the ones that they replaced are not needed any more. */
   confirmOwn(written: readonly OwnWrite[]): void {
-    for (const { before } of written) if (before !== undefined) before.value = undefined
+    for (const { before } of written) if (before !== undefined) before.dropValue()
   }
 
   /** These writes could not be stored, and their callers are told so. Undo them. */
@@ -200,7 +181,7 @@ export class ReplicaState {
       if (before !== undefined) this.replace(write, before, time)
       else {
         this.remove(write)
-        if (write.value !== undefined) this.listener.changed('delete', write)
+        if (write.hasValue) this.listener.changed('delete', write)
       }
     }
   }
@@ -209,22 +190,44 @@ export class ReplicaState {
     this.listener.unsaved()
   }
 
-  private isDeletedLongAgo(write: Write, time: number): boolean {
-    return this.isForgotten(write, time) && this.history.has(write.origin.id, write.number)
+  isForgotten(write: Write, time: number): boolean {
+    return this.retention.isForgotten(write, time)
   }
 
-  isForgotten(write: Write, time: number): boolean {
-    const endedAt = endOf(write)
-    return endedAt + this.settings.tombstoneLifeMs <= time || endedAt <= this.forgottenUntil
+  private commit(
+    { key, stamp, isDelete, expiresAt, value }: Omit<WriteFields, 'origin' | 'number'>,
+    time: number,
+  ): Write {
+    const number = ++this.number
+    const write = new Write({ key, stamp, origin: this.self, number, isDelete, expiresAt, value })
+    const before = this.entries.get(key)
+    write.keepValue()
+    this.written.push({ write, before })
+    this.replace(before, write, time)
+    return write
+  }
+
+  /**
+   * A member offers a value that we once had. What replaced it has expired, and was forgotten to make
+   * room. A new tombstone with the very next stamp removes that value everywhere, and no later one.
+   */
+  private expireAgain({ key, keyBytes, stamp }: Write, time: number): TakeOutcome {
+    if (!this.makeRoom(kvLimits.entryOverheadBytes + keyBytes, undefined, time)) return 'full'
+    const expiresAt = Math.floor(time)
+    this.commit(
+      { key, stamp: stampAfter(stamp, 0), isDelete: false, expiresAt, value: undefined },
+      time,
+    )
+    return 'known'
   }
 
   /** Copies the value, which is a view of a message, and shares the origin. */
   private own(write: Write): void {
-    if (write.value !== undefined) write.value = new Uint8Array(write.value)
+    write.keepValue()
     const { origin } = write
-    const known = this.origins.get(origin.id + origin.name)
-    if (known !== undefined) write.origin = known
-    else if (this.origins.size < kvLimits.origins) this.origins.set(origin.id + origin.name, origin)
+    const known = this.origins.get(origin.id)
+    if (known?.name === origin.name) write.origin = known
+    else if (this.origins.size < kvLimits.origins) this.origins.set(origin.id, origin)
   }
 
   private note(write: Write): 'known' {
@@ -232,13 +235,23 @@ export class ReplicaState {
     return 'known'
   }
 
+  private letGo(write: Write, time: number): void {
+    this.letGoAt = Math.max(this.letGoAt, time)
+    if (write.hasValue) this.expire(write, time)
+    else {
+      this.purged++
+      this.remove(write)
+    }
+  }
+
   private expire(write: Write, time: number): void {
-    this.bytes -= write.value?.length ?? 0
-    write.value = undefined
+    this.retention.remove(write)
+    this.bytes -= write.valueBytes
+    write.dropValue()
     this.tombstones++
     this.expired++
-    this.keys.remove(this.isListed)
-    this.deadlines.add(this.forgetAt(write, time), write, this.entries.size)
+    this.keys?.remove(write.key)
+    this.retention.add(write, time)
     this.save(write.key, write)
     this.roomCame()
     this.listener.changed('expire', write)
@@ -246,57 +259,38 @@ export class ReplicaState {
 
   private remove(write: Write): void {
     this.release(write)
-    this.entries.delete(write.key)
-    if (write.value !== undefined) this.keys.remove(this.isListed)
+    if (write.hasValue) this.keys?.remove(write.key)
     this.save(write.key, undefined)
     this.roomCame()
   }
 
   private replace(current: Write | undefined, write: Write, time: number): void {
-    const wasListed = current?.value !== undefined
+    const wasListed = current?.hasValue === true
     if (current !== undefined) this.release(current)
     this.history.add(write.origin.id, write.number)
     this.hold(write, time)
-    if (wasListed && write.value === undefined) this.keys.remove(this.isListed)
+    if (wasListed && !write.hasValue) this.keys?.remove(write.key)
+    if (!wasListed && write.hasValue) this.keys?.add(write.key)
     this.save(write.key, write)
     this.roomCame()
-    if (write.value !== undefined) this.listener.changed('put', write)
+    if (write.hasValue) this.listener.changed('put', write)
     else if (wasListed) this.listener.changed('delete', write)
   }
 
   private hold(write: Write, time: number): void {
-    const wasListed = this.isListed(write.key)
-    this.entries.set(write.key, write)
-    this.tree.add(write)
+    this.entries.add(write)
+    this.retention.add(write, time)
     write.isHeld = true
     this.bytes += cost(write)
-    const { size } = this.entries
-    if (write.value === undefined) {
-      this.tombstones++
-      this.deadlines.add(this.forgetAt(write, time), write, size)
-      return
-    }
-    if (!wasListed) this.keys.add(write.key)
-    if (write.expiresAt > 0) this.deadlines.add(write.expiresAt, write, size)
+    if (!write.hasValue) this.tombstones++
   }
 
   private release(write: Write): void {
-    this.tree.remove(write)
+    this.entries.remove(write)
+    this.retention.remove(write)
     write.isHeld = false
     this.bytes -= cost(write)
-    if (write.value === undefined) this.tombstones--
-  }
-
-  /**
-   * When to forget a tombstone. All members forget it at the same time, so that replicas do not
-   * differ for long. A tombstone that is old when it arrives stays for some hours anyway, to reach
-   * the others.
-   */
-  private forgetAt(write: Write, time: number): number {
-    const { tombstoneLifeMs } = this.settings
-    const at = Math.max(endOf(write) + tombstoneLifeMs, time + tombstoneLifeMs / 8)
-    const step = tombstoneLifeMs / 8_640
-    return Math.ceil(at / step) * step
+    if (!write.hasValue) this.tombstones--
   }
 
   private save(key: string, write: Write | undefined): void {
@@ -305,14 +299,31 @@ export class ReplicaState {
   }
 
   /** What needs no more room than before always fits, so a full store can be emptied. */
-  private fits(write: Write, current: Write | undefined, time: number): boolean {
-    const added = cost(write) - (current === undefined ? 0 : cost(current))
-    const hasRoom = (): boolean => added <= 0 || this.bytes + added <= this.settings.maxBytes
-    if (hasRoom()) return true
-    this.forgetEarly(time)
-    while (this.unseen !== undefined && !hasRoom()) this.forgetSome(current)
-    if (hasRoom()) return true
-    this.missingRoom = added
+  private makeRoom(bytes: number, current: Write | undefined, time: number): boolean {
+    let added = bytes - (current === undefined ? 0 : cost(current))
+    while (added > 0 && this.bytes + added > this.settings.maxBytes) {
+      if (!this.evict(time)) return this.refuse(added)
+      if (current?.isHeld === false) added = bytes
+    }
+    return true
+  }
+
+  /** Forgets one tombstone before its time. Returns false if none may go. */
+  private evict(time: number): boolean {
+    this.letGoAt = Math.max(this.letGoAt, time)
+    const tombstone = this.retention.evictable(time)
+    if (tombstone === undefined) return false
+    this.letGo(tombstone, time)
+    const { horizon } = this.retention
+    if (horizon > (this.entries.get(HORIZON_KEY)?.ms ?? 0)) {
+      const stamp = { ms: horizon, counter: 0 }
+      this.commit({ key: HORIZON_KEY, stamp, isDelete: true, expiresAt: 0, value: undefined }, time)
+    }
+    return true
+  }
+
+  private refuse(missingRoom: number): false {
+    this.missingRoom = missingRoom
     if (!this.isFull) {
       this.isFull = true
       this.listener.full(true)
@@ -320,50 +331,17 @@ export class ReplicaState {
     return false
   }
 
-  /**
-   * Tombstones must not keep new keys out for a day, so those of more than an hour ago make room. They
-   * go by whole hours: replicas that are full at about the same time forget the same ones.
-   */
-  private forgetEarly(time: number): void {
-    const hourMs = this.settings.tombstoneLifeMs / 24
-    const until = (Math.floor(time / hourMs) - 1) * hourMs
-    if (until <= this.forgottenUntil) return
-    this.forgottenUntil = until
-    this.letGoAt = Math.max(this.letGoAt, time)
-    this.unseen = this.entries.values()
-  }
-
-  /** There may be hundreds of thousands, which would take a second. */
-  private forgetSome(except?: Write): void {
-    for (let looks = 0; looks < LOOKS_AT_ONCE && this.unseen !== undefined; looks++) {
-      const { value: write, done } = this.unseen.next()
-      if (done === true) this.unseen = undefined
-      else if (
-        write !== except &&
-        write.value === undefined &&
-        endOf(write) <= this.forgottenUntil
-      ) {
-        this.purged++
-        this.remove(write)
-      }
-    }
-  }
-
   private roomCame(): void {
-    if (!this.isFull || this.bytes + this.missingRoom > this.settings.maxBytes) return
+    if (!this.isFull || this.missingRoom > this.room) return
     this.isFull = false
     this.listener.full(false)
   }
 }
 
+/** The horizon costs nothing, since it has to fit into a full store. */
 function cost(write: Write): number {
-  return kvLimits.entryOverheadBytes + write.keyBytes + (write.value?.length ?? 0)
-}
-
-/** When the key was deleted or expired, or may have been: the life of its tombstone begins then. */
-function endOf(write: Write): number {
-  const isEnded = write.value === undefined && !write.isDelete
-  return isEnded ? write.expiresAt : write.stamp.ms
+  if (isHorizon(write)) return 0
+  return kvLimits.entryOverheadBytes + write.keyBytes + write.valueBytes
 }
 
 function fullError(maxBytes: number): KvError {

@@ -36,8 +36,8 @@ export class Statuses {
     for (const peer of peers.speakers) {
       if (this.isInDoubt(peer) && asked++ < ASKED_AT_ONCE) this.ask(peer)
     }
-    if (state.tree.total !== this.lastSum) this.roundsToTell = ROUNDS_AFTER_CHANGE
-    this.lastSum = state.tree.total
+    if (state.entries.total !== this.lastSum) this.roundsToTell = ROUNDS_AFTER_CHANGE
+    this.lastSum = state.entries.total
     if (at.now - this.toldAt >= ANNOUNCE_MS) {
       this.toldAt = at.now
       for (const peer of this.some(TOLD_AT_ONCE)) this.ask(peer)
@@ -55,7 +55,8 @@ export class Statuses {
 
   heard(peer: Peer, status: MessageOf<'status'>): void {
     const { at, peers, clock, state } = this.core
-    const isSame = status.sum === state.tree.total
+    peer.sum = status.sum
+    const isSame = status.sum === state.entries.total
     // Only an answer is sure to be recent. Others may have waited for a process that had our name.
     const isUnsure = isSame && !peer.isCaughtUpWith && status.answerTo === 0
     if (status.question > 0 || isUnsure) this.tell(peer, isUnsure, status.question)
@@ -86,7 +87,7 @@ export class Statuses {
     const { at, state } = this.core
     this.core.send(peer.name, {
       type: 'status',
-      sum: state.tree.total,
+      sum: state.entries.total,
       historySum: state.history.sum,
       clockMs: Math.max(0, Math.floor(at.wallMs)),
       question: wantsAnswer ? 1 + Math.floor(at.now) : 0,

@@ -30,49 +30,87 @@ export interface WriteFields {
   readonly value: Uint8Array | undefined
 }
 
+/** A typed array costs about 200 bytes besides its content, and a string 16. */
+const MAX_PACKED_BYTES = 512
+
 /** A write of a key. It is the same on every replica, except that its value may be missing. */
-export class Write implements WriteFields {
+export class Write implements WriteFields, Stamp {
   readonly key: string
-  readonly keyBytes: number
-  readonly stamp: Stamp
+  readonly ms: number
+  readonly counter: number
   origin: Origin
   readonly number: number
   readonly isDelete: boolean
   readonly expiresAt: number
-  value: Uint8Array | undefined
+  /** The value. A small one that the replica holds is packed into a Latin-1 string. */
+  private content: Uint8Array | string | undefined
   /** Identifies this write: 48 bits of its key, stamp and origin. */
   readonly digest: number
   /** Its place in the hash tree: 12 bits of its key. */
   readonly leaf: number
   isHeld = false
+  deadlinePlace = 0
 
   constructor(fields: WriteFields) {
     const { key, stamp, origin } = fields
     this.key = key
-    this.keyBytes = Buffer.byteLength(key)
-    this.stamp = stamp
+    this.ms = stamp.ms
+    this.counter = stamp.counter
     this.origin = origin
     this.number = fields.number
     this.isDelete = fields.isDelete
     this.expiresAt = fields.expiresAt
-    this.value = fields.value
+    this.content = fields.value
+    this.leaf = leafOf(key)
+    // The digest continues the hash of the key.
+    mix(stamp.ms | 0)
+    mix(Math.floor(stamp.ms / 2 ** 32))
+    mix(stamp.counter)
+    mix(Number.parseInt(origin.id.slice(0, 8), 16))
+    mix(Number.parseInt(origin.id.slice(8), 16))
+    this.digest = (hash[1] & 0xffff) * 2 ** 32 + (hash[0] >>> 0)
+  }
 
-    let low = 0x811c9dc5
-    let high = 0x9e3779b9
-    const add = (part: number): void => {
-      low = Math.imul(low ^ part, 0x01000193)
-      low ^= low >>> 15
-      high = Math.imul(high ^ part, 0x85ebca6b)
-      high ^= high >>> 13
-    }
-    for (let index = 0; index < key.length; index++) add(key.charCodeAt(index))
-    this.leaf = Math.imul(low ^ high, 0xc2b2ae35) >>> 20
-    add(stamp.ms | 0)
-    add(Math.floor(stamp.ms / 2 ** 32))
-    add(stamp.counter)
-    add(Number.parseInt(origin.id.slice(0, 8), 16))
-    add(Number.parseInt(origin.id.slice(8), 16))
-    this.digest = (high & 0xffff) * 2 ** 32 + (low >>> 0)
+  get stamp(): Stamp {
+    return { ms: this.ms, counter: this.counter }
+  }
+
+  get keyBytes(): number {
+    return Buffer.byteLength(this.key)
+  }
+
+  get hasValue(): boolean {
+    return this.content !== undefined
+  }
+
+  get valueBytes(): number {
+    return this.content?.length ?? 0
+  }
+
+  /** Unpacks a small value into Node's shared pool of buffers, each time that it is read. */
+  get value(): Uint8Array | undefined {
+    return typeof this.content === 'string' ? Buffer.from(this.content, 'latin1') : this.content
+  }
+
+  /** The value as users get it: a plain array that shares its memory with no other value. */
+  get plainValue(): Uint8Array | undefined {
+    const { content } = this
+    return typeof content === 'string' ? new Uint8Array(Buffer.from(content, 'latin1')) : content
+  }
+
+  /** Copies the value, which is a view of a message or belongs to the caller. */
+  keepValue(): void {
+    const { content } = this
+    if (typeof content !== 'object') return
+    const { buffer, byteOffset, length } = content
+    this.content =
+      length > MAX_PACKED_BYTES
+        ? new Uint8Array(content)
+        : Buffer.from(buffer, byteOffset, length).toString('latin1')
+  }
+
+  dropValue(): void {
+    this.content = undefined
   }
 
   isOver(time: number): boolean {
@@ -81,13 +119,31 @@ export class Write implements WriteFields {
 
   /** The later write of a key wins. If the stamps are equal, the greater origin wins. */
   isLaterThan(other: Write): boolean {
-    const order = this.stamp.ms - other.stamp.ms || this.stamp.counter - other.stamp.counter
+    const order = this.ms - other.ms || this.counter - other.counter
     return order === 0 ? this.origin.id > other.origin.id : order > 0
   }
 
   withoutValue(): Write {
-    return new Write({ ...this, value: undefined })
+    const { key, stamp, origin, number, isDelete, expiresAt } = this
+    return new Write({ key, stamp, origin, number, isDelete, expiresAt, value: undefined })
   }
+}
+
+/** The two halves of the hash that is being computed. */
+const hash = new Int32Array(2)
+
+function mix(part: number): void {
+  const low = Math.imul(hash[0] ^ part, 0x01000193)
+  const high = Math.imul(hash[1] ^ part, 0x85ebca6b)
+  hash[0] = low ^ (low >>> 15)
+  hash[1] = high ^ (high >>> 13)
+}
+
+export function leafOf(key: string): number {
+  hash[0] = 0x811c9dc5
+  hash[1] = 0x9e3779b9
+  for (let index = 0; index < key.length; index++) mix(key.charCodeAt(index))
+  return Math.imul(hash[0] ^ hash[1], 0xc2b2ae35) >>> 20
 }
 
 /** The version that users see. Sorted as text, versions have the same order as the writes. */

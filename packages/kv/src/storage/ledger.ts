@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer'
+import { crc32 } from 'node:zlib'
 
 const VERSION = 1
 const SUM_MODULUS = 2 ** 40
@@ -22,27 +23,37 @@ export interface LedgerLine {
 export class Ledger {
   private sequence = 0
   private sum = 0
-  private readonly checksums = new Map<string, number>()
+  private count = 0
+  /** A single large Map would block the event loop as it grows. */
+  private readonly shards = Array.from({ length: 256 }, () => new Map<string, number>())
 
   get line(): LedgerLine {
-    return { sequence: this.sequence, count: this.checksums.size, sum: this.sum }
+    return { sequence: this.sequence, count: this.count, sum: this.sum }
   }
 
   set(key: Buffer, checksum: number): void {
     const name = key.toString('latin1')
-    const before = this.checksums.get(name) ?? 0
-    this.checksums.set(name, checksum)
-    this.add(checksum - before)
+    const checksums = this.shardOf(key)
+    const before = checksums.get(name)
+    if (before === undefined) this.count++
+    checksums.set(name, checksum)
+    this.add(checksum - (before ?? 0))
   }
 
   /** Returns false if there is no such record, so that nothing needs to be done. */
   delete(key: Buffer): boolean {
     const name = key.toString('latin1')
-    const before = this.checksums.get(name)
+    const checksums = this.shardOf(key)
+    const before = checksums.get(name)
     if (before === undefined) return false
-    this.checksums.delete(name)
+    checksums.delete(name)
+    this.count--
     this.add(-before)
     return true
+  }
+
+  private shardOf(key: Buffer): Map<string, number> {
+    return this.shards[crc32(key) % this.shards.length]
   }
 
   private add(difference: number): void {
@@ -57,7 +68,7 @@ export class Ledger {
   /** Whether these are the records of the last batch. Goes on with its sequence number. */
   agreesWith(line: LedgerLine): boolean {
     this.sequence = line.sequence
-    return line.count === this.checksums.size && line.sum === this.sum
+    return line.count === this.count && line.sum === this.sum
   }
 
   /** Continues with a sequence number above all that were used. */

@@ -83,7 +83,7 @@ export function encodeMessage(message: KvMessage): Uint8Array {
 function sizeHint(message: KvMessage): number {
   let bytes = 512
   if (!('writes' in message)) return bytes
-  for (const { key, value } of message.writes) bytes += 64 + key.length + (value?.length ?? 0)
+  for (const { key, valueBytes } of message.writes) bytes += 64 + key.length + valueBytes
   return bytes
 }
 

@@ -16,11 +16,16 @@ export const VALUE = 0x04
  */
 export class OriginTable {
   private readonly places = new Map<string, number>()
+  private last: Origin | undefined
+  private lastPlace = 0
   private readonly read: Origin[] = []
 
-  write(writer: ByteWriter, { id, name }: Origin): void {
-    const place = this.places.get(id + name)
-    writer.uint(place ?? this.places.size)
+  write(writer: ByteWriter, origin: Origin): void {
+    const { id, name } = origin
+    const place = origin === this.last ? this.lastPlace : this.places.get(id + name)
+    this.last = origin
+    this.lastPlace = place ?? this.places.size
+    writer.uint(this.lastPlace)
     if (place !== undefined) return
     this.places.set(id + name, this.places.size)
     originId.write(writer, id)
@@ -113,12 +118,12 @@ export function withoutLargeValue(write: Write): Write {
 }
 
 export function bytesWithoutLargeValue(write: Write): number {
-  const valueBytes = isLarge(write) ? 0 : (write.value?.length ?? 0)
+  const valueBytes = isLarge(write) ? 0 : write.valueBytes
   return WRITE_HEADER_BYTES + write.keyBytes + valueBytes
 }
 
-function isLarge({ value }: Write): boolean {
-  return value !== undefined && value.length > kvLimits.pushValueBytes
+function isLarge({ valueBytes }: Write): boolean {
+  return valueBytes > kvLimits.pushValueBytes
 }
 
 /**
@@ -127,7 +132,7 @@ function isLarge({ value }: Write): boolean {
  *     record   version u8 = 1 | write, as in a message
  */
 export function encodeRecord(write: Write): Uint8Array {
-  const writer = new ByteWriter(64 + write.key.length + (write.value?.length ?? 0))
+  const writer = new ByteWriter(64 + write.key.length + write.valueBytes)
   writer.byte(RECORD_VERSION)
   writeWrite(writer, new OriginTable(), write)
   return writer.take()

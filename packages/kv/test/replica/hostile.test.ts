@@ -25,7 +25,7 @@ it('a member that sends anything that the grammar allows breaks nothing', () => 
       world.run(2_000)
       const written = one.write('another', text('w'))
       world.run(2_000)
-      if (written !== undefined) expect(other.replica.state.entries.has('another')).toBe(true)
+      if (written !== undefined) expect(other.replica.state.entries.get('another')).toBeDefined()
     }),
     { numRuns: 100 },
   )

@@ -269,24 +269,26 @@ describe('a full store', () => {
   }
 
   it('forgets what expired hours ago before it refuses what is new', () => {
-    const { world, nodes } = cluster(3, { maxBytes, tombstoneLifeMs: 24_000 })
+    const { world, nodes } = cluster(3, { maxBytes: 22_000, tombstoneLifeMs: 24_000 })
     nodes[1].write('stays', text('v'))
     expect(churn(world, nodes[0])).not.toContain(undefined)
     world.run(1_000)
     expect(nodes.map((node) => node.read('stays'))).toEqual(['v', 'v', 'v'])
-    const [keys, ...others] = nodes.map(({ replica }) => [...replica.state.entries.keys()].sort())
+    const [keys, ...others] = nodes.map(({ replica }) =>
+      Array.from(replica.state.entries.values(), ({ key }) => key).sort(),
+    )
     expect(keys.length).toBeLessThan(200)
     expect(others).toEqual([keys, keys])
   })
 
   it('that forgot a deletion early does not take the key back from who was away', () => {
-    const { world, nodes } = cluster(3, { maxBytes, tombstoneLifeMs: 24_000 })
+    const { world, nodes } = cluster(3, { maxBytes: 22_000, tombstoneLifeMs: 24_000 })
     nodes[0].write('gone', text('v'))
     world.run(500)
     world.partition((index) => (index === 2 ? 1 : 0))
     nodes[0].write('gone', undefined)
     churn(world, nodes[0])
-    expect(nodes[0].replica.state.entries.has('gone')).toBe(false)
+    expect(nodes[0].replica.state.entries.get('gone')).toBeUndefined()
     world.heal()
     world.run(2_000)
     expect(nodes.map((node) => node.read('gone'))).toEqual([undefined, undefined, undefined])

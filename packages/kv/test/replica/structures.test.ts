@@ -72,21 +72,28 @@ describe('the order of keys', () => {
       fc.property(fc.array(step, { maxLength: 60 }), key, fc.boolean(), (steps, from, after) => {
         const index = new KeyIndex()
         const model = new Set<string>()
-        const isHeld = (name: string): boolean => model.has(name)
-        for (const [place, { key: name, add }] of steps.entries()) {
+        for (const { key: name, add } of steps) {
           if (add && !model.has(name)) {
             model.add(name)
             index.add(name)
-          } else if (!add && model.delete(name)) index.remove(isHeld)
-          if (place % 7 === 0) index.visit('', false, isHeld, () => false)
+          } else if (!add && model.delete(name)) index.remove(name)
         }
         const found: string[] = []
-        index.visit(from, after, isHeld, (name) => found.push(name) > 0)
+        index.visit(from, after, (name) => found.push(name) > 0)
         const wanted = [...model].filter((name) => compareKeys(name, from) >= (after ? 1 : 0))
         expect(found).toEqual(wanted.sort(compareKeys))
       }),
     )
   })
+})
+
+it('The index of keys stays in order as its chunks split and empty', () => {
+  const index = new KeyIndex()
+  const keys = Array.from({ length: 5_000 }, (_, n) => String((n * 7_919) % 5_000))
+  for (const name of keys) index.add(name)
+  for (const name of keys) if (/^[23]/.test(name)) index.remove(name)
+  const { entries } = index.page({ prefix: '', after: '15', most: 5_000 }, (name) => name)
+  expect(entries).toEqual(keys.filter((name) => name > '15' && !/^[23]/.test(name)).sort())
 })
 
 describe('the hash tree', () => {
@@ -145,30 +152,16 @@ describe('deadlines', () => {
     fc.assert(
       fc.property(fc.array(fc.record({ at: fc.nat(50), gone: fc.boolean() })), (all) => {
         const deadlines = new Deadlines()
-        for (const [place, { at, gone }] of all.entries()) {
-          const entry = write('a', place + 1)
-          entry.isHeld = !gone
-          deadlines.add(at, entry, all.length)
+        const writes = all.map((_, place) => write('a', place))
+        for (const each of writes) deadlines.add(all[each.number].at, each)
+        for (const each of [...writes, ...writes]) if (all[each.number].gone) deadlines.remove(each)
+        const taken = []
+        for (; deadlines.first !== undefined; deadlines.remove(deadlines.first)) {
+          taken.push([deadlines.next, all[deadlines.first.number]])
         }
-        const taken: number[] = []
-        for (let time = 0; time <= 50; time++) {
-          for (const { number } of deadlines.take(time, 1_000)) {
-            taken.push(number)
-            expect(all[number - 1].at).toBe(time)
-          }
-        }
-        const wanted = all.flatMap(({ gone }, place) => (gone ? [] : [place + 1]))
-        expect(taken.sort((one, other) => one - other)).toEqual(wanted)
+        const wanted = all.filter(({ gone }) => !gone).sort((one, other) => one.at - other.at)
+        expect(taken).toEqual(wanted.map((each) => [each.at, each]))
       }),
     )
-  })
-
-  it('come once, also for a write that was replaced and is held again', () => {
-    const deadlines = new Deadlines()
-    const entry = write('a')
-    entry.isHeld = true
-    deadlines.add(5, entry, 1)
-    deadlines.add(5, entry, 1)
-    expect(deadlines.take(5, 1_000)).toEqual([entry])
   })
 })

@@ -110,7 +110,7 @@ test('a write that was passed over for one that a kill undid arrives all the sam
     round()
     one.save(at())
   }
-  const held = (member: Member) => member.replica.state.live('key', at().wallMs)?.value
+  const held = (member: Member) => member.replica.state.live('key', at().wallMs)?.plainValue
   expect(held(one)).toEqual(text('acknowledged'))
   expect(held(two)).toEqual(text('acknowledged'))
 })

@@ -1,10 +1,9 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { temporaryDirectory } from './contents.ts'
 
-const fromSources = fileURLToPath(new URL('../../../../scripts/typescript.mjs', import.meta.url))
+const fromSources = new URL('../../../../scripts/typescript.mjs', import.meta.url).href
 const program = join(import.meta.dirname, 'small-disk.ts')
 
 /** Runs a command where a small file system is mounted at the directory, for it alone. */

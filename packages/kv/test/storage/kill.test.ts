@@ -2,12 +2,11 @@ import { Buffer } from 'node:buffer'
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
 import { openStorage } from '../../src/storage/open-storage.ts'
 import { contents, temporaryDirectory } from './contents.ts'
 
-const fromSources = fileURLToPath(new URL('../../../../scripts/typescript.mjs', import.meta.url))
+const fromSources = new URL('../../../../scripts/typescript.mjs', import.meta.url).href
 const program = join(import.meta.dirname, 'writer-process.ts')
 
 /** Lets a process write until it has said `stored` so often, and kills it in the middle of things. */

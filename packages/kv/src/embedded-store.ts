@@ -1,0 +1,152 @@
+import { AckWaiters } from './ack-waiters.ts'
+import { Warnings } from './listeners.ts'
+import type { ReplicaEvent } from './replica/effects.ts'
+import { ReplicaDriver, type Send } from './replica-driver.ts'
+import type { KvRuntime } from './runtime.ts'
+import { defaultKvSettings } from './settings.ts'
+import type { KvStats, KvWarning } from './store.ts'
+
+/** A burst of writes is sent in parts of this size, and its writer yields after each. */
+const BURST_WRITES = 1_024
+
+export interface StoreHost extends KvRuntime {
+  /** Is called in the middle of a change, so it must not write. An undefined value is a removal. */
+  changed(key: string, value: Uint8Array | undefined): void
+  warn(warning: KvWarning): void
+}
+
+export interface EmbeddedWriteOptions {
+  /** With 0, the key never expires. */
+  readonly ttlMs: number
+  readonly acks: number
+  readonly timeoutMs: number
+}
+
+export type EmbeddedStats = Pick<
+  KvStats,
+  'keys' | 'bytes' | 'maxBytes' | 'tombstones' | 'expired' | 'full'
+>
+
+/**
+ * A store in memory, for a host that has its own membership and transport and checks its own input.
+ * It replicates with native stores, but spends nothing on listing, versions or a log of changes.
+ */
+export class EmbeddedStore {
+  private readonly driver: ReplicaDriver
+  private readonly host: StoreHost
+  private readonly ackWaiters: AckWaiters
+  private readonly warnings: Warnings
+  private readonly handovers = new Map<string, (isComplete: boolean) => void>()
+
+  private constructor(driver: ReplicaDriver, host: StoreHost) {
+    this.driver = driver
+    this.host = host
+    this.ackWaiters = new AckWaiters(host.clock)
+    this.warnings = new Warnings(
+      () => host.clock.now(),
+      (warning) => host.warn(warning),
+    )
+    driver.replica.state.keys = undefined
+    driver.listen({ happened: (event) => this.onEvent(event), refusalChanged: () => undefined })
+  }
+
+  static async open(host: StoreHost): Promise<EmbeddedStore> {
+    return new EmbeddedStore(await ReplicaDriver.open(defaultKvSettings, undefined, host), host)
+  }
+
+  /** The other members with a store, and whether this one has had everything that they had. */
+  get peers(): readonly { readonly name: string; readonly isCaughtUpWith: boolean }[] {
+    return this.driver.replica.peers.speakers
+  }
+
+  /** Whether `kvLimits.askedWrites` writes already wait for acknowledgements. */
+  get isBusy(): boolean {
+    return this.driver.replica.confirmations.isFull
+  }
+
+  /** Starts to replicate. The host reports members and their messages to what this returns. */
+  connect(name: string, send: Send): Pick<ReplicaDriver, 'present' | 'absent' | 'heard'> {
+    this.driver.start(name, send)
+    return this.driver
+  }
+
+  /** Returns the value that was last reported to `changed`. */
+  get(key: string): Uint8Array | undefined {
+    return this.driver.replica.state.entries.get(key)?.value
+  }
+
+  /**
+   * Takes effect at once, and resolves with the number of members that acknowledged it in time.
+   * @throws KvError ERR_KV_FULL
+   */
+  async write(
+    key: string,
+    value: Uint8Array | undefined,
+    { ttlMs, acks, timeoutMs }: EmbeddedWriteOptions,
+  ): Promise<number> {
+    const { replica } = this.driver
+    const write = replica.write(this.driver.instant(), key, value, { ttlMs, acks, isTraced: false })
+    const isBurst = replica.state.written.length >= BURST_WRITES
+    if (isBurst) this.flush()
+    if (acks === 0) {
+      if (isBurst) await new Promise<void>((resolve) => this.host.clock.defer(resolve))
+      return 0
+    }
+    const { holders } = await this.ackWaiters.wait(write, acks, timeoutMs, undefined)
+    replica.confirmations.settled(write)
+    return holders.length
+  }
+
+  /** Sends the writes of this turn of the event loop now. */
+  flush(): void {
+    this.driver.saver.save()
+  }
+
+  /**
+   * Resolves with true when the member has everything that is here now, and with false when the
+   * transfer stalls, the member goes, or another handover to it begins.
+   */
+  handOver(member: string): Promise<boolean> {
+    this.flush()
+    return new Promise((resolve) => {
+      this.handovers.get(member)?.(false)
+      this.handovers.set(member, resolve)
+      this.driver.replica.handOver(this.driver.instant(), member)
+    })
+  }
+
+  stats(): EmbeddedStats {
+    const { keyCount, bytes, settings, tombstones, expired, isFull } = this.driver.replica.state
+    return { keys: keyCount, bytes, maxBytes: settings.maxBytes, tombstones, expired, full: isFull }
+  }
+
+  async close(): Promise<void> {
+    await this.driver.close()
+    this.ackWaiters.close()
+    for (const resolve of this.handovers.values()) resolve(false)
+  }
+
+  private onEvent(event: ReplicaEvent): void {
+    switch (event.type) {
+      case 'put':
+        this.host.changed(event.write.key, event.write.value)
+        return
+      case 'delete':
+      case 'expire':
+        this.host.changed(event.write.key, undefined)
+        return
+      case 'confirmed':
+        this.ackWaiters.confirmed(event.write, event.member)
+        return
+      case 'handover':
+        this.handovers.get(event.member)?.(event.isComplete)
+        this.handovers.delete(event.member)
+        return
+      case 'warning':
+        this.warnings.warn(event.warning.code, event.warning.text)
+        return
+      default:
+        return
+    }
+  }
+}

@@ -1,0 +1,115 @@
+import { kvLimits } from '../limits.ts'
+import type { MessageOf } from '../wire/message.ts'
+import type { ReplicaCore } from './core.ts'
+import { GROUPS, LEAVES_OF_GROUP } from './hash-tree.ts'
+import type { Peer } from './peers.ts'
+import type { Write } from './write.ts'
+
+/** A transfer has stalled after this time, plus the time that its largest value may take. */
+const STALL_MS = 5_000
+const SLOWEST_BYTES_PER_MS = 1_000
+/** If a peer is silent for this long, its last status counts. */
+const SILENCE_MS = 400
+
+/**
+ * Makes sure that a peer has everything that this replica held when the handover began.
+ *
+ * Equal totals would prove that, but under load they are never equal. So a leaf is done as soon as
+ * its sum was the same once. The writes of the other leaves are announced, a window at a time; the
+ * peer fetches what it lacks and confirms the rest. These are all messages that any peer answers.
+ */
+export class Handover {
+  private readonly core: ReplicaCore
+  private readonly peer: Peer
+  private readonly request: number
+  private readonly onEnd: () => void
+  private leaves: number[]
+  /** The announced writes that the peer has not confirmed, by digest. */
+  private readonly window = new Map<number, Write>()
+  private largestBytes = 0
+  private progressAt: number
+  private nextPollAt = 0
+
+  constructor(core: ReplicaCore, peer: Peer, onEnd: () => void) {
+    this.onEnd = onEnd
+    this.core = core
+    this.peer = peer
+    // The requests of comparisons have lower numbers.
+    this.request = 2 ** 40 + core.random(2 ** 32)
+    this.progressAt = core.at.now
+    this.leaves = Array.from({ length: GROUPS * LEAVES_OF_GROUP }, (_, leaf) => leaf)
+  }
+
+  round(): void {
+    const { at, settings, state } = this.core
+    const idleMs = at.now - this.progressAt
+    if (idleMs > SILENCE_MS && this.peer.sum === state.entries.total) this.end(true)
+    else if (idleMs > STALL_MS + this.largestBytes / SLOWEST_BYTES_PER_MS) {
+      this.end(false)
+    } else if (at.now >= this.nextPollAt) {
+      this.nextPollAt = at.now + settings.answerMs
+      const sums = state.entries.groupSums()
+      this.core.send(this.peer.name, {
+        type: 'compare',
+        request: this.request,
+        wantsHistory: false,
+        sums,
+      })
+    }
+  }
+
+  differences({ request, groups }: MessageOf<'differences'>): void {
+    if (request !== this.request) return
+    this.peer.sum = undefined
+    const differing = this.core.state.entries.differingLeaves(groups)
+    const leaves = this.leaves.filter((leaf) => differing.has(leaf))
+    if (leaves.length < this.leaves.length) this.progressAt = this.core.at.now
+    this.leaves = leaves
+    this.nextPollAt = 0
+    this.announce()
+  }
+
+  confirmed(digests: readonly number[]): void {
+    const before = this.window.size
+    for (const digest of digests) this.window.delete(digest)
+    if (this.window.size === before) return
+    this.progressAt = this.core.at.now
+    if (this.window.size === 0) this.announce()
+  }
+
+  end(isComplete: boolean): void {
+    this.onEnd()
+    this.core.effects.emit({ type: 'handover', member: this.peer.name, isComplete })
+  }
+
+  private announce(): void {
+    const { window } = this
+    for (const write of window.values()) if (!this.isNeeded(write)) window.delete(write.digest)
+    this.fillWindow()
+    if (window.size === 0) {
+      this.end(true)
+      return
+    }
+    const writes = Array.from(window.values(), (write) => write.withoutValue())
+    this.core.send(this.peer.name, { type: 'push', toConfirm: [...writes.keys()], writes })
+  }
+
+  private fillWindow(): void {
+    while (this.window.size < kvLimits.fetches / 2) {
+      // A newcomer fetches the leaves from the first one on, so this begins at the other end.
+      const leaf = this.leaves.pop()
+      if (leaf === undefined) return
+      for (const write of this.core.state.entries.writesIn(leaf)) {
+        if (this.isNeeded(write)) this.window.set(write.digest, write)
+        this.largestBytes = Math.max(this.largestBytes, write.valueBytes)
+      }
+    }
+  }
+
+  /** A peer does not take, and so never confirms, a tombstone that is about to be forgotten. */
+  private isNeeded({ key }: Write): boolean {
+    const { state, time } = this.core
+    const held = state.entries.get(key)
+    return held !== undefined && (held.hasValue || !state.isForgotten(held, time))
+  }
+}

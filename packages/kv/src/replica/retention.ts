@@ -1,0 +1,131 @@
+import type { KvSettings } from '../settings.ts'
+import { Deadlines } from './deadlines.ts'
+import type { Write } from './write.ts'
+
+/**
+ * The stamp of a delete of this key is the expiry horizon: keys that expired by then were forgotten
+ * to make room. As an ordinary tombstone it is stored and replicated, by earlier releases too, and
+ * it lasts as long as the tombstones that it stands for would have.
+ */
+export const HORIZON_KEY = '\0hearsay:expiry-horizon'
+
+/** The horizon moves in steps, so that it is seldom written. */
+const HORIZON_STEP_MS = 1_000
+
+/** Decides when values expire, and how long deleted and expired keys are remembered. */
+export class Retention {
+  /** The expiry horizon, or 0 if there is none. */
+  horizon = 0
+  /** Tombstones from before this time were forgotten here to make room. */
+  private forgottenUntil = 0
+  private readonly settings: KvSettings
+  /** Entries that never go before their deadline: values, and the horizon. */
+  private readonly fixed = new Deadlines()
+  private readonly deleted = new Deadlines()
+  private readonly expired = new Deadlines()
+
+  constructor(settings: KvSettings) {
+    this.settings = settings
+  }
+
+  get expiredCount(): number {
+    return this.expired.size
+  }
+
+  get nextDeadline(): number {
+    if (this.dispensable() !== undefined) return 0
+    return Math.min(this.fixed.next, this.forgetAt(this.deleted), this.forgetAt(this.expired))
+  }
+
+  add(write: Write, time: number): void {
+    if (write.hasValue) {
+      if (write.expiresAt > 0) this.fixed.add(write.expiresAt, write)
+      return
+    }
+    const { tombstoneLifeMs, maxSkewMs } = this.settings
+    // A tombstone that is old when it arrives stays for some hours anyway, to reach the others.
+    const at = Math.max(endOf(write) + tombstoneLifeMs, time + tombstoneLifeMs / 8)
+    if (isHorizon(write)) {
+      this.fixed.add(at, write)
+      // A horizon in the future comes from a wrong clock.
+      if (write.ms <= time + maxSkewMs) this.horizon = Math.max(this.horizon, write.ms)
+    } else if (write.isDelete) this.deleted.add(at, write)
+    else this.expired.add(at, write)
+  }
+
+  remove(write: Write): void {
+    this.fixed.remove(write)
+    this.deleted.remove(write)
+    this.expired.remove(write)
+  }
+
+  /** Returns a value that has to expire, or a tombstone that has to be forgotten. */
+  due(time: number): Write | undefined {
+    if (this.fixed.next <= time) return this.fixed.first
+    if (this.forgetAt(this.deleted) <= time) return this.deleted.first
+    if (this.forgetAt(this.expired) <= time) return this.expired.first
+    return this.dispensable()
+  }
+
+  /**
+   * Returns a tombstone to forget for want of room, and moves the horizon if it has to. Deletes stay
+   * for at least an hour, and go by whole hours, so that full replicas forget the same ones.
+   */
+  evictable(time: number): Write | undefined {
+    const hourMs = this.settings.tombstoneLifeMs / 24
+    this.forgottenUntil = Math.max(this.forgottenUntil, (Math.floor(time / hourMs) - 1) * hourMs)
+    const oldest = this.expired.first
+    if (oldest !== undefined && this.dispensable() === undefined) {
+      const step = Math.ceil(oldest.expiresAt / HORIZON_STEP_MS) * HORIZON_STEP_MS
+      this.horizon = Math.max(this.horizon, Math.min(step, Math.floor(time)))
+    }
+    return this.dispensable()
+  }
+
+  /** Whether this tombstone, or one that was as old as this value, would be gone by now. */
+  isForgotten(write: Write, time: number): boolean {
+    return endOf(write) + this.settings.tombstoneLifeMs <= time || this.isForgottenEarly(write)
+  }
+
+  /** Whether a later write of the key may have expired and been forgotten to make room. */
+  isBehindHorizon(write: Write, time: number): boolean {
+    return write.ms <= this.horizon && time < this.horizon + this.settings.tombstoneLifeMs
+  }
+
+  /** Takes back the decisions to forget early, after the clock turned out to be ahead. */
+  reset(): void {
+    this.horizon = 0
+    this.forgottenUntil = 0
+  }
+
+  private dispensable(): Write | undefined {
+    const { first: deleted } = this.deleted
+    if (deleted !== undefined && this.isForgottenEarly(deleted)) return deleted
+    const { first: expired } = this.expired
+    return expired !== undefined && this.isForgottenEarly(expired) ? expired : undefined
+  }
+
+  private isForgottenEarly(write: Write): boolean {
+    if (isExpired(write) && write.expiresAt <= this.horizon) return true
+    return endOf(write) <= this.forgottenUntil && !isHorizon(write)
+  }
+
+  /** All members forget a tombstone at the same step, so that replicas do not differ for long. */
+  private forgetAt({ next }: Deadlines): number {
+    const step = this.settings.tombstoneLifeMs / 8_640
+    return Math.ceil(next / step) * step
+  }
+}
+
+export function isHorizon(write: Write): boolean {
+  return write.isDelete && write.key === HORIZON_KEY
+}
+
+function isExpired(write: Write): boolean {
+  return !write.hasValue && !write.isDelete
+}
+
+/** When the key was deleted or expired, or may have been: the life of its tombstone begins then. */
+function endOf(write: Write): number {
+  return isExpired(write) ? write.expiresAt : write.ms
+}

@@ -1,0 +1,54 @@
+import { describe, expect, test } from 'vitest'
+import { World } from '../world.ts'
+
+/** Two members, of which only the first has the keys. */
+function onlyCopy(keys, bytes) {
+  const world = new World(5, { maxBytes: 2 ** 28 })
+  const [from, to] = world.cluster(2, () => false)
+  world.partition((index) => index)
+  for (let key = 0; key < keys; key++) from.write(`k${key}`, new Uint8Array(bytes))
+  world.run(1_000)
+  const handOver = (eachMs = () => {}) => {
+    const startedAt = world.now
+    from.replica.handOver(from.instant, to.name)
+    while (world.now - startedAt < 60_000) {
+      const event = from.events.splice(0).find(({ type }) => type === 'handover')
+      if (event !== undefined) return { isComplete: event.isComplete, ms: world.now - startedAt }
+      eachMs()
+      world.run(1)
+    }
+    throw new Error('The handover never ended.')
+  }
+  return { world, from, to, handOver }
+}
+
+describe('A handover', () => {
+  test.each([
+    [3_000, 100],
+    [60, 70_000],
+  ])(
+    'of %i values of %i bytes ends only when all have arrived, also under writes and loss',
+    (keys, bytes) => {
+      const { world, from, to, handOver } = onlyCopy(keys, bytes)
+      world.heal()
+      world.network.change({ loss: 0.05, delayMs: [20, 30] })
+      expect(handOver(() => from.write('k0', new Uint8Array(1))).isComplete).toBe(true)
+      expect(to.replica.state.keyCount).toBe(keys)
+    },
+  )
+
+  test('takes one round trip if the peer has everything, and under a second if it then hangs', () => {
+    const { world, handOver } = onlyCopy(100, 1)
+    world.heal()
+    world.run(10_000)
+    expect(handOver()).toSatisfy(({ isComplete, ms }) => isComplete && ms <= 11)
+    world.run(10_000)
+    world.partition((index) => index)
+    expect(handOver()).toSatisfy(({ isComplete, ms }) => isComplete && ms < 1_000)
+  })
+
+  test('gives up after five seconds without progress', () => {
+    const { isComplete, ms } = onlyCopy(1, 1).handOver()
+    expect([isComplete, Math.floor(ms / 1_000)]).toEqual([false, 5])
+  })
+})
