@@ -21,6 +21,8 @@ export const kvErrorCodes = [
   'ERR_KV_CLOSED',
   /** This store's wire format cannot do that. Nothing changed. */
   'ERR_KV_UNSUPPORTED',
+  /** @deprecated It is never thrown: a wrong clock no longer refuses a write. */
+  'ERR_KV_CLOCK',
 ] as const
 
 export type KvErrorCode = (typeof kvErrorCodes)[number]

@@ -1,3 +1,5 @@
+import { deprecatedLimits } from './deprecated.ts'
+
 const KiB = 1_024
 const MiB = 1_024 * KiB
 
@@ -47,4 +49,5 @@ export const kvLimits = {
   /** Ranges of write numbers to remember of each origin. Writes beyond are still accepted. */
   ranges: 1_024,
   nameBytes: 255,
+  ...deprecatedLimits,
 } as const

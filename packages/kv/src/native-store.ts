@@ -5,6 +5,7 @@ import { attach } from './attachment.ts'
 import { BaseStore, type EntryPage } from './base-store.ts'
 import { putOf } from './change-log.ts'
 import { checkCondition, checkKey, checkWriteOptions } from './checks.ts'
+import { deprecatedStats } from './deprecated.ts'
 import { KvError } from './errors.ts'
 import { kvLimits } from './limits.ts'
 import { Listeners } from './listeners.ts'
@@ -98,6 +99,7 @@ export class NativeStore extends BaseStore implements KeyValueStore {
     return {
       ...this.ownStats,
       ...counted,
+      ...deprecatedStats(counters, state.dropped),
       refused: { ...refused },
       keys: state.keyCount,
       bytes: state.bytes,

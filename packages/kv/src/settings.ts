@@ -1,7 +1,8 @@
 import { checkRange } from './checks.ts'
+import { type DeprecatedSettings, deprecatedDefaults, fromDeprecated } from './deprecated.ts'
 
 /** Settings of the store. All members of a cluster should have the same, except for `maxBytes`. */
-export interface KvSettings {
+export interface KvSettings extends DeprecatedSettings {
   /** How much keys, values and their overhead may take. Default 256 MiB; at least 64 KiB. */
   readonly maxBytes: number
   /** How long a deleted or expired key is remembered. Default 24 h; at least 1 s. */
@@ -14,7 +15,8 @@ export interface KvSettings {
   readonly compareMs: number
 }
 
-export const defaultKvSettings: KvSettings = {
+export const defaultKvSettings: Required<KvSettings> = {
+  ...deprecatedDefaults,
   maxBytes: 256 * 1_024 * 1_024,
   tombstoneLifeMs: 86_400_000,
   maxSkewMs: 5_000,
@@ -22,7 +24,9 @@ export const defaultKvSettings: KvSettings = {
   compareMs: 1_000,
 }
 
-const ranges: Readonly<Record<keyof KvSettings, readonly [number, number]>> = {
+type Name = Exclude<keyof KvSettings, keyof DeprecatedSettings>
+
+const ranges: Readonly<Record<Name, readonly [number, number]>> = {
   maxBytes: [65_536, Number.MAX_SAFE_INTEGER],
   tombstoneLifeMs: [1_000, 10 * 365 * 86_400_000],
   maxSkewMs: [100, 86_400_000],
@@ -31,7 +35,7 @@ const ranges: Readonly<Record<keyof KvSettings, readonly [number, number]>> = {
 }
 
 export function checkSettings(given: Partial<KvSettings>): KvSettings {
-  const settings = { ...defaultKvSettings, ...given }
+  const settings = { ...defaultKvSettings, ...given, ...fromDeprecated(given) }
   for (const [name, [least, most]] of Object.entries(ranges)) {
     checkRange(name, settings[name as keyof KvSettings], least, most)
   }

@@ -1,4 +1,5 @@
 import type { Delegate, MemberLinks, Memberlist } from '@hearsay/memberlist'
+import type { DeprecatedStats } from './deprecated.ts'
 import type { KvError } from './errors.ts'
 
 /** A key with its value, as this replica has it. */
@@ -146,12 +147,14 @@ export const refusalReasons = [
   'overload',
   /** Its key was deleted so long ago that the tombstone is gone. We tell the sender. */
   'deleted',
+  /** @deprecated Its count is always 0. */
+  'stale',
 ] as const
 
 export type RefusalReason = (typeof refusalReasons)[number]
 
 /** Statistics of a store. Numbers that are not marked as a gauge only grow. */
-export interface KvStats {
+export interface KvStats extends DeprecatedStats {
   /** Gauge: keys with a value. */
   readonly keys: number
   /** Gauge: bytes that count against `maxBytes`, including overhead. */

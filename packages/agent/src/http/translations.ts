@@ -69,8 +69,8 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
     ERR_OVERLOAD: [503, 'Try again later.'],
     ERR_PROTOCOL: [502, 'Check that the peer has the same label and keys.'],
     ERR_SINGLETON: [409, 'Stop the other one first.'],
-  ERR_LEASE_LOST: [409, 'Stop the other one first.'],
-  ERR_COORDINATOR: [409, 'Stop the other one first.'],
+    ERR_LEASE_LOST: [409, 'Stop the other one first.'],
+    ERR_COORDINATOR: [409, 'Stop the other one first.'],
     ERR_START: [500, "See the agent's log."],
     ERR_TIMEOUT: [
       504,
@@ -85,6 +85,7 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
       504,
       'It is written and still spreads; read it elsewhere, or write with fewer acks.',
     ],
+    ERR_KV_CLOCK: [409, 'Check the clocks of all members.'],
     ERR_KV_CLOSED: [503, 'The agent is ending; ask another one.'],
     ERR_KV_CONDITION: [412, 'Read the key again, and decide anew.'],
     ERR_KV_FULL: [

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer'
 import type { Delegate, Memberlist, MemberlistEvent } from '@hearsay/memberlist'
 import { BaseStore, type EntryPage } from '../base-store.ts'
 import { checkCondition } from '../checks.ts'
+import { deprecatedStats } from '../deprecated.ts'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
 import { newCounters } from '../replica/core.ts'
@@ -85,6 +86,7 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
     return {
       ...this.ownStats,
       ...this.counters,
+      ...deprecatedStats(this.counters, 0),
       refused: { ...this.counters.refused },
       keys: items.size,
       bytes,
