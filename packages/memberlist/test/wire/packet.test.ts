@@ -265,7 +265,7 @@ describe('the packet budget', () => {
     expect(builder.add(new Uint8Array(65_535))).toBe(true)
     expect(builder.add(new Uint8Array(65_535))).toBe(true)
     const packet = builder.finish(true)
-    expect(open(security(), packet)).toEqual(['00'.repeat(65_535), '00'.repeat(65_535)])
+    expect(open(security(), packet)).toEqual(['08', '00'.repeat(65_535), '00'.repeat(65_535)])
   })
 
   it('starts anew with each packet', () => {
