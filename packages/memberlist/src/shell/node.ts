@@ -250,6 +250,9 @@ export class MemberlistNode implements Effects, Parts {
         packet: (bytes, host, port) => this.tunnel.datagramArrived(bytes, host, port),
         stream: (stream) => this.stream(stream),
         failed: (error) => this.transportFailed(error),
+        rejected: (reason, host, port) => this.rejected(reason, host, port),
+        warn: (text, host) => this.warnings.warn('transport', text, host),
+        advertised: () => this.engine.self.record,
       })
     } catch (error) {
       this.timers.close()
