@@ -16,7 +16,7 @@ import { image } from './check/image.mjs'
 import { interop, migration } from './check/interop.mjs'
 import { next } from './check/next.mjs'
 import { NODE_RELEASES, nodeRelease } from './check/node-release.mjs'
-import { packages } from './check/packages.mjs'
+import { packages, windows } from './check/packages.mjs'
 import { runbook } from './check/runbook.mjs'
 import { evidence, simulatorOutputs, simulatorReport } from './check/simulator.mjs'
 import { site } from './check/site.mjs'
@@ -27,12 +27,11 @@ import { unitTests } from './check/test-report.mjs'
 const suites = [
   ['unit tests', unitTests],
   ['types', () => tool('node_modules/typescript/bin/tsc', '-b')],
-  ['biome', () => tool('node_modules/@biomejs/biome/bin/biome', 'check', '.')],
-  ['eslint', () => tool('node_modules/eslint/bin/eslint.js', '--max-warnings', '0', '.')],
   ['build', () => npmScript('build')],
   ['built packages', builtPackages],
   ['packages and a release, dry run', packages],
-  ['public surface', () => typeScriptTool('scripts/surface/main.ts')],
+  ['installing', () => typeScriptTool('test/install/main.ts')],
+  ["Windows' Node under Wine", windows],
   ['rolling deploy from the last release', () => typeScriptTool('test/upgrade/main.ts')],
   ['topics over real processes', () => tool('scripts/check/topics.mjs')],
   ['plugs over real processes', () => tool('scripts/check/plugs.mjs')],
@@ -41,45 +40,57 @@ const suites = [
   ['examples', runExamples],
   ['dashboard in a browser', browser],
   ['web site', site],
-  ['migration table', migration],
-  ['deployment', deployment],
   ['image', image],
-  ['simulator: a thousand seeds', swarm],
   ['interop', interop],
   ['kills under writes, short form', crash],
   ['chaos, short form', chaos],
   ['runbook and alerts', runbook],
   ['report of the simulator in a browser', simulatorReport],
-  ['outputs of the simulator in its page', simulatorOutputs],
-  ['evidence, short form', evidence],
   ...NODE_RELEASES.map((major) => [`a short program on Node ${major}`, () => nodeRelease(major)]),
 ]
 
+/** A busy machine cannot fail these, so they come last and run two at a time. */
+const untimed = [
+  ['eslint', () => tool('node_modules/eslint/bin/eslint.js', '--max-warnings', '0', '.')],
+  ['biome', () => tool('node_modules/@biomejs/biome/bin/biome', 'check', '.')],
+  ['public surface', () => typeScriptTool('scripts/surface/main.ts')],
+  ['migration table', migration],
+  ['deployment', deployment],
+  ['outputs of the simulator in its page', simulatorOutputs],
+  ['evidence, short form', evidence],
+  ['simulator: a thousand seeds', swarm],
+]
+
+const names = [...suites, ...untimed].map(([name]) => name)
 const words = process.argv.slice(2)
 const isNamed = (name, word) => name.toLowerCase().includes(word.toLowerCase())
-const unknown = words.find((word) => !suites.some(([name]) => isNamed(name, word)))
+const unknown = words.find((word) => !names.some((name) => isNamed(name, word)))
 if (unknown !== undefined) {
   if (unknown !== '--list') console.error(`No suite has "${unknown}" in its name. The suites are:`)
-  for (const [name] of suites) console.log(name)
+  for (const name of names) console.log(name)
   process.exit(unknown === '--list' ? 0 : 2)
 }
-const chosen = suites.filter(
-  ([name]) => words.length === 0 || words.some((word) => isNamed(name, word)),
-)
+const isChosen = ([name]) => words.length === 0 || words.some((word) => isNamed(name, word))
 
 const rows = []
-for (const [name, check] of chosen) {
-  console.log(`\n=== ${name}`)
-  const startedAt = performance.now()
-  let result
-  try {
-    result = await check()
-  } catch (error) {
-    console.error(error.message)
-    result = { passed: 0, failed: 1, skipped: 0 }
+async function runAll(queue) {
+  for (const [name, check] of queue) {
+    console.log(`\n=== ${name}`)
+    const startedAt = performance.now()
+    let result
+    try {
+      result = await check()
+    } catch (error) {
+      console.error(error.message)
+      result = { passed: 0, failed: 1, skipped: 0 }
+    }
+    rows.push({ name, ...result, seconds: Math.round((performance.now() - startedAt) / 1_000) })
   }
-  rows.push({ name, ...result, seconds: Math.round((performance.now() - startedAt) / 1_000) })
 }
+
+await runAll(suites.filter(isChosen))
+const queue = untimed.filter(isChosen).values()
+await Promise.all([runAll(queue), runAll(queue)])
 
 console.log('')
 console.table(rows)

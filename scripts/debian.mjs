@@ -19,6 +19,7 @@ const PACKAGES = {
   'redis-server': 'redis-server',
   serf: 'serf',
   unshare: 'util-linux',
+  wine: 'wine',
 }
 
 /** Asked by the packages' scripts whether their services may start: not while this is there. */

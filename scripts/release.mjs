@@ -1,6 +1,7 @@
 // Makes a release: one version for all packages, the changelog, the tarballs with all checks, a tag.
-//   npm run release -- major|minor|patch|1.2.3 [--dry-run]
+//   npm run release -- major|minor|patch|1.2.3 [--dry-run [--built]]
 // With --dry-run it checks the same and changes nothing. It never publishes: CI does, once the tag is there.
+// With --built, a dry run uses the last build.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,7 +13,7 @@ const steps = ['major', 'minor', 'patch']
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { 'dry-run': { type: 'boolean', default: false } },
+  options: { 'dry-run': { type: 'boolean', default: false }, built: { type: 'boolean' } },
 })
 const isDryRun = values['dry-run']
 const read = (path) => readFileSync(join(root, path), 'utf8')
@@ -116,7 +117,7 @@ if (!isDryRun) {
   })
 }
 
-runScript('scripts/build.mjs')
+if (!(isDryRun && values.built)) runScript('scripts/build.mjs')
 runScript('scripts/packages.mjs', '--short')
 if (isDryRun) console.log(`Dry run: ${tag} could be released. Nothing was changed.`)
 else {

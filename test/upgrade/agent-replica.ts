@@ -1,8 +1,9 @@
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { untilNone } from '../until-none.ts'
 import { type Event, nameOf } from './history.ts'
-import { Replica, untilNone } from './replica.ts'
+import { Replica } from './replica.ts'
 
 /** An agent, and a client that uses it while it is ready. */
 export class AgentReplica extends Replica {

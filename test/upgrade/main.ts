@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { untilNone } from '../until-none.ts'
 import { AgentReplica } from './agent-replica.ts'
 import { ApplicationReplica } from './application-replica.ts'
 import {
@@ -15,7 +16,7 @@ import {
   wrongKeys,
 } from './history.ts'
 import { buildRelease, LAST_RELEASE } from './release.ts'
-import { type Replica, untilNone } from './replica.ts'
+import type { Replica } from './replica.ts'
 
 interface Deployment {
   create(slot: string, label: string, ...rest: [Event[], string, string[]]): Replica

@@ -1,20 +1,10 @@
 import { fork } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { createInterface } from 'node:readline'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { untilNone } from '../until-none.ts'
 import type { Event, Report } from './history.ts'
 
-const DEADLINE_MS = 90_000
 const key = randomBytes(32).toString('base64')
-
-/** Waits until `problems` finds none, and throws the last ones at the deadline. */
-export async function untilNone(problems: () => string[] | Promise<string[]>): Promise<void> {
-  const deadline = performance.now() + DEADLINE_MS
-  for (let found = await problems(); found.length > 0; found = await problems()) {
-    if (performance.now() > deadline) throw new Error(found.slice(0, 10).join('\n'))
-    await sleep(100)
-  }
-}
 
 /** One process of a deploy, under work from `start` until `stop`. */
 export abstract class Replica {

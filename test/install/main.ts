@@ -1,0 +1,88 @@
+// Installs every built package by the steps in its README, and the last commit from a git URL.
+//   npm run check -- build installing
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
+import { manifest, published } from '../../scripts/javascript.mjs'
+import { emptyProject, npmInstall } from '../../scripts/packages/project.mjs'
+import { pack, root } from '../../scripts/packages/tarballs.mjs'
+import { agentKeepsKeys, readmeProgramWorks } from './processes.ts'
+
+const node = process.execPath
+const run = (cwd: string, [program, ...args]: string[]) =>
+  promisify(execFile)(program, args, { cwd, timeout: 900_000 })
+
+pack()
+const tools = emptyProject()
+npmInstall(tools, ['pnpm@10'])
+const installers = {
+  npm: ['npm', 'install', '--prefer-offline', '--no-audit', '--no-fund'],
+  pnpm: [join(tools, 'node_modules/.bin/pnpm'), 'add', '--prefer-offline'],
+}
+
+// An empty registry stands for our scope, so an install that needs one fails whatever is published.
+const registry = createServer((_, response) => response.writeHead(404).end()).unref()
+await once(registry.listen(0, '127.0.0.1'), 'listening')
+
+function newProject(): string {
+  const project = emptyProject()
+  const setting = `@hearsay:registry=http://127.0.0.1:${registry.address().port}\n`
+  writeFileSync(join(project, '.npmrc'), setting)
+  return project
+}
+
+function tarballsInReadme(folder: string): string[] {
+  const readme = readFileSync(join(root, 'packages', folder, 'README.md'), 'utf8')
+  const files = /^npm install .*\.tgz$/m.exec(readme)?.[0].match(/dist\/\S+/g)
+  assert.ok(files, `packages/${folder}/README.md has no line "npm install ….tgz"`)
+  return files.map((file) => join(root, file))
+}
+
+for (const [installer, install] of Object.entries(installers)) {
+  for (const folder of published) {
+    const { name, bin } = manifest(folder)
+    await test(`${name} installs with ${installer}`, async (context) => {
+      const project = newProject()
+      await run(project, [...install, ...tarballsInReadme(folder)])
+      if (name === 'hearsay') await readmeProgramWorks(context, project, [node])
+      if (bin === undefined) {
+        await run(project, [node, '--input-type=module', '--eval', `import '${name}'`])
+        return
+      }
+      assert.ok(existsSync(join(project, 'node_modules', name, 'scenario.schema.json')))
+      await agentKeepsKeys(context, project, ['node_modules/.bin/hearsay'])
+    })
+  }
+}
+
+await test('hearsay installs beside old hosts of adapters that are not used', async () => {
+  const project = newProject()
+  const hosts = ['rate-limiter-flexible@5', 'graphql-subscriptions@2', 'cacheable@1', 'crossws@0.3']
+  for (const names of [hosts, tarballsInReadme('toolkit')]) {
+    await run(project, [...installers.npm, '--package-lock-only', ...names])
+  }
+})
+
+await test('a git URL gives the toolkit, its subpaths and types, and the command', async (context) => {
+  const project = newProject()
+  await run(project, [...installers.npm, `git+${pathToFileURL(root).href}`, '@types/node@20'])
+  const { resolve } = createRequire(join(project, 'package.json'))
+  for (const subpath of Object.keys(manifest('toolkit').exports)) {
+    assert.ok(existsSync(resolve(`hearsay${subpath.slice(1)}`).replace(/cjs$/, 'd.cts')), subpath)
+  }
+  const program =
+    "export { joinCluster } from 'hearsay'\nexport { ExpressStore } from 'hearsay/rate-limit'"
+  writeFileSync(join(project, 'typed.mts'), program)
+  const compiler = join(root, 'node_modules/typescript/bin/tsc')
+  await run(project, [node, compiler, '--strict', '--module', 'nodenext', 'typed.mts'])
+  await run(project, [node, 'typed.mjs'])
+  await readmeProgramWorks(context, project, [node])
+  await agentKeepsKeys(context, project, ['node_modules/.bin/hearsay'])
+})
