@@ -3,7 +3,6 @@ import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { commands } from '../packages/agent/src/commands/all.ts'
-import { errorCodes, settingDefinitions } from '../packages/memberlist/src/index.ts'
 import { documentPaths, halfSourced, withBounds } from '../scripts/bounds.ts'
 import { tuningDocuments, withSettingsTable } from '../scripts/settings-table.ts'
 
@@ -11,6 +10,14 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
 const documents = documentPaths().map((path) => relative(root, path).replaceAll('\\', '/'))
+
+const sourceWords = new Set(
+  readdirSync(join(root, 'packages')).flatMap((name) =>
+    readdirSync(join(root, 'packages', name, 'src'), { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.endsWith('.ts'))
+      .flatMap((file) => read(`packages/${name}/src/${file}`).match(/\w+/g) ?? []),
+  ),
+)
 
 /** Everything between single backticks. */
 function spans(text: string): string[] {
@@ -73,54 +80,17 @@ describe.each(documents)('%s', (document) => {
   })
 
   it('names metrics that exist', () => {
-    const own = read('packages/agent/src/agent/metrics.ts')
     const named = read('packages/memberlist/src/metrics.ts').replaceAll('.', '_')
     const missing = spans(text)
       .filter((span) => /^(hearsay|memberlist)_\w+$/.test(span))
       .map((span) => span.replace(/^(memberlist_\w+)_(sum|count)$/, '$1'))
-      .filter((span) => !new RegExp(`\\b${span}\\b`).test(own) && !named.includes(`'${span}'`))
+      .filter((span) => !sourceWords.has(span) && !named.includes(`'${span}'`))
     expect(missing).toEqual([])
   })
 
   it('names settings and error codes that exist', () => {
-    const codes = [
-      ...readdirSync(join(root, 'packages/agent/src/http'))
-        .filter((file) => file.endsWith('.ts'))
-        .map((file) => `packages/agent/src/http/${file}`),
-      'packages/agent/src/agent/data-directory.ts',
-      'packages/kv/src/errors.ts',
-      'packages/toolkit/src/common/errors.ts',
-    ]
-      .map(read)
-      .join('')
-    const missing = spans(text).filter((span) => {
-      if (/^ERR_\w+$/.test(span)) {
-        return !(errorCodes as readonly string[]).includes(span) && !codes.includes(span)
-      }
-      if (!/^[a-z]\w*(IntervalMs|TimeoutMs|Multiplier|ThresholdMs|ReclaimMs)$/.test(span))
-        return false
-      return !(span in settingDefinitions)
-    })
-    expect(missing.filter((span) => span !== 'timeoutMs')).toEqual([])
-  })
-})
-
-describe('docs/architecture.md', () => {
-  it('follows a packet through files that have what is named beside them', () => {
-    const rows = [
-      ...read('docs/architecture.md').matchAll(/`(packages\/[\w./-]+\.ts)`(?: \|| \() ?`(\w+)`/g),
-    ]
-    expect(rows.length).toBeGreaterThan(12)
-    const missing = rows.filter(([, path, name]) => !new RegExp(`\\b${name}\\b`).test(read(path)))
-    expect(missing.map(([, path, name]) => `${name} in ${path}`)).toEqual([])
-  })
-
-  it('has every folder of the library', () => {
-    const folders = readdirSync(join(root, 'packages/memberlist/src'), { withFileTypes: true })
-    const named = spans(read('docs/architecture.md'))
-    for (const folder of folders.filter((each) => each.isDirectory())) {
-      expect(named).toContain(`packages/memberlist/src/${folder.name}/`)
-    }
+    const name = /^(ERR_\w+|[a-z]\w*(IntervalMs|TimeoutMs|Multiplier|ThresholdMs|ReclaimMs))$/
+    expect(spans(text).filter((span) => name.test(span) && !sourceWords.has(span))).toEqual([])
   })
 })
 

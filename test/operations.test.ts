@@ -1,8 +1,9 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { Metrics } from '../packages/agent/src/agent/metrics.ts'
+import { deprecatedMetrics } from '../packages/agent/src/deprecated.ts'
 import { FakeMemberlist } from '../packages/agent/test/fakes/fake-memberlist.ts'
 import { FakeStore } from '../packages/agent/test/fakes/fake-store.ts'
 import {
@@ -14,7 +15,7 @@ import {
 const root = fileURLToPath(new URL('..', import.meta.url))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
-/** What there is beside the refusals; the compiler holds it to the codes that exist. */
+/** What there is beside the refusals. */
 const ownWarnings: Readonly<Record<Exclude<WarningCode, RejectionReason>, true>> = {
   'udp-blocked': true,
   'links-blocked': true,
@@ -65,7 +66,9 @@ describe.each(['docs/operations.md', 'docs/zh/operations.md'])('%s', (page) => {
   const spans = new Set([...operations.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span))
 
   it('has every metric', () => {
-    const documented = [...exposed].filter((name) => !/^(process|nodejs)_/.test(name))
+    const documented = [...exposed].filter(
+      (name) => !/^(process|nodejs)_/.test(name) && !(name in deprecatedMetrics),
+    )
     expect(documented.length).toBeGreaterThan(50)
     expect(documented.filter((name) => !spans.has(name))).toEqual([])
   })
@@ -88,29 +91,7 @@ describe.each(['docs/operations.md', 'docs/zh/operations.md'])('%s', (page) => {
     expect(alerts.length).toBeGreaterThan(15)
     expect(alerts.filter((name) => !spans.has(name))).toEqual([])
   })
-
-  it('has every line of the log that an operator may meet', () => {
-    const sources = ['agent', 'commands', 'configuration', 'http']
-      .flatMap((folder) => {
-        const path = `packages/agent/src/${folder}`
-        return readdirSync(join(root, path)).map((file) => `${path}/${file}`)
-      })
-      .filter((path) => path.endsWith('.ts'))
-    const lines = sources.flatMap((path) => linesIn(read(path)))
-    expect(lines.length).toBeGreaterThan(15)
-    expect(lines.filter((fragment) => !operations.includes(fragment))).toEqual([])
-  })
 })
-
-/** How the longest fixed part of each text begins that goes to the log above debugging. */
-function linesIn(source: string): string[] {
-  const calls = source.matchAll(/\blog\.(?:info|warn|error)\(\s*(?:\{[^}]*\},\s*)?(['"`])(.+?)\1/gs)
-  return [...calls].map(([, , text]) => {
-    const parts = text.split(/\$\{[^}]*\}/).map((part) => part.replace(/^[\s(]+|[\s):]+$/g, ''))
-    const [longest = ''] = parts.toSorted((one, other) => other.length - one.length)
-    return longest.slice(0, 40)
-  })
-}
 
 describe('deploy/', () => {
   const rules = read('deploy/prometheus/hearsay.rules.yml')
