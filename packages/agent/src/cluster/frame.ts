@@ -17,6 +17,7 @@ export interface FrameInput {
   readonly program: string
   readonly flags: readonly string[]
   readonly isStopping: boolean
+  readonly platform: NodeJS.Platform
 }
 
 export interface FrameSize {
@@ -95,13 +96,18 @@ function hintLines(input: FrameInput, width: number, paint: Paint): string[] {
     return [paint('dim', isStarting ? 'Starting the agents …' : 'No agent runs.')]
   }
   const other = children.findLast(({ isRunning }) => isRunning)?.ready?.http ?? ready.http
+  // The forms for Windows work in both cmd and PowerShell, which treat nested quotes differently.
+  const [kill, curl, quote, data] =
+    input.platform === 'win32'
+      ? ['taskkill /F /PID', 'curl.exe', '"', '42']
+      : ['kill -9', 'curl', "'", `'"hi"'`]
   const hints: readonly (readonly [string, string])[] = [
-    ['Kill one', `kill -9 ${victim?.pid ?? ''}`],
+    ['Kill one', `${kill} ${victim?.pid ?? ''}`],
     ['Add one', [program, 'agent', ...flags, '--join', ready.gossip].join(' ')],
     ['Dashboard', `http://${ready.http}/`],
-    ['Publish', `curl http://${other}${demoPath} -d '"hi"'`],
-    ['Write', `curl 'http://${ready.http}/add?key=foo&val=bar'`],
-    ['Read', `curl 'http://${other}/get?key=foo'`],
+    ['Publish', `${curl} http://${other}${demoPath} -d ${data}`],
+    ['Write', `${curl} ${quote}http://${ready.http}/add?key=foo&val=bar${quote}`],
+    ['Read', `${curl} ${quote}http://${other}/get?key=foo${quote}`],
     ['Stop all', 'Ctrl-C'],
   ]
   return hints.map(([what, how]) => {

@@ -67,7 +67,7 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
   const supervisor = new Supervisor({ environment, nodes, flags, onEvent, onExit })
   const frame = (size: FrameSize, paint: Paint) => {
     const { children, reporter } = supervisor
-    const told = { latest, shared, isStopping, now: Date.now() }
+    const told = { latest, shared, isStopping, now: Date.now(), platform: process.platform }
     return frameLines({ children, reporter, ...told, ...hints }, size, paint)
   }
   const draw = () => screen?.draw(frame(screen.size, output.paint))

@@ -40,6 +40,7 @@ function input(children: readonly ChildAgent[], more: Partial<FrameInput> = {}):
     program: 'npx hearsay',
     flags: ['--profile', 'local'],
     isStopping: false,
+    platform: 'linux',
     ...more,
   }
 }
@@ -64,6 +65,13 @@ describe('The live table', () => {
       " Read       curl 'http://127.0.0.1:4003/get?key=foo'",
       ' Stop all   Ctrl-C',
     ])
+  })
+
+  test('suggests commands that Windows has', () => {
+    const text = frameLines(input([child(1, all)], { platform: 'win32' }), size, plain).join('\n')
+    expect(text).toContain('taskkill /F /PID 1001')
+    expect(text).toContain('curl.exe "http://127.0.0.1:4001/add?key=foo&val=bar"')
+    expect(text).not.toContain("'")
   })
 
   test('shows one that was killed, and how far the news has come', () => {
