@@ -2,13 +2,22 @@
 // modules and taking off their types: so the programs are put together first, once for all tests.
 import { createHash, randomUUID } from 'node:crypto'
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, parse } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { sources } from './typescript-hooks.mjs'
 
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url))
 const cache = path('../node_modules/.cache/programs')
+const filesIn = (folder, ending) =>
+  readdirSync(path(folder))
+    .filter((file) => file.endsWith(ending))
+    .map((file) => path(`${folder}/${file}`))
+const small = [
+  ...filesIn('../examples', '.mjs'),
+  ...filesIn('../packages/memberlist/test/shell/programs', '.ts'),
+]
 const input = {
+  ...Object.fromEntries(small.map((file) => [parse(file).name, file])),
   hearsay: path('../packages/agent/src/main.ts'),
   member: path('../packages/toolkit/test/programs/member.ts'),
   workers: path('../packages/toolkit/test/programs/workers.ts'),
@@ -53,7 +62,7 @@ function stateOfSources() {
   const isSource = ({ name, parentPath }) =>
     /\.ts$/.test(name) && /[\\/](src|programs)\b/.test(parentPath)
   const all = files.filter(isSource).map(({ name, parentPath }) => join(parentPath, name))
-  for (const file of [...all.sort(), path('../package-lock.json')]) {
+  for (const file of [...all.sort(), ...small, path('../package-lock.json')]) {
     const { mtimeMs, size } = statSync(file)
     hash.update(`${file} ${mtimeMs} ${size}\n`)
   }

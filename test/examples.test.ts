@@ -1,10 +1,5 @@
-import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { type Program, runOnSources } from '../packages/memberlist/test/shell/programs.ts'
-
-function example(name: string, ...args: string[]): Program {
-  return runOnSources(fileURLToPath(new URL(`../examples/${name}.mjs`, import.meta.url)), ...args)
-}
+import { runProgram as example } from '../packages/memberlist/test/shell/programs.ts'
 
 describe('the examples', () => {
   it('registry finds services that are alive, by what they say of themselves', async () => {

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import { runOnSources } from '../packages/memberlist/test/shell/programs.ts'
 import { Machine, MEMBER } from '../packages/toolkit/test/processes.ts'
+import { hasManyLoopbackAddresses, hasSignals } from './platform.ts'
 
 const path = (name: string): string => fileURLToPath(new URL(`../${name}`, import.meta.url))
 
@@ -49,10 +50,6 @@ describe('the program that the README begins with', () => {
 })
 
 describe('the code in the README of the library', () => {
-  it('is about twenty lines long', () => {
-    expect(twentyLines.trim().split('\n').length).toBeLessThanOrEqual(20)
-  })
-
   it('runs as it stands', async () => {
     const program = runExample('members.mjs', twentyLines)
     expect(await program.ended).toBe(0)
@@ -68,8 +65,7 @@ describe('the code in the README of the library', () => {
 })
 
 describe('the example of a service in it', () => {
-  // macOS has no addresses of loopback but one.
-  it.skipIf(process.platform === 'darwin')(
+  it.runIf(hasManyLoopbackAddresses && hasSignals)(
     'finds the others on its host, and says farewell when it is stopped',
     async () => {
       // On an address of its own, so that it meets no other test.

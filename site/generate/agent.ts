@@ -16,7 +16,7 @@ export async function agentPages(): Promise<{ metrics: string[]; http: string[] 
   const addresses = ['--bind', '127.0.0.1:0', '--http', '127.0.0.1:0']
   const child = spawn(
     process.execPath,
-    ['--import', path('scripts/typescript.mjs'), ...agent, ...addresses],
+    ['--import', './scripts/typescript.mjs', ...agent, ...addresses],
     { cwd: path(''), stdio: ['ignore', 'pipe', 'inherit'] },
   )
   try {

@@ -42,7 +42,8 @@ export class Agent {
   /** Runs one until it is ready. Its ports are free ones unless flags say otherwise. */
   static async start(name: string, ...flags: string[]): Promise<Agent> {
     const ports = ['--bind', '127.0.0.1:0', '--http', '127.0.0.1:0']
-    const words = ['--import', path('scripts/typescript.mjs'), path('packages/agent/src/main.ts')]
+    const hooks = new URL('../../../scripts/typescript.mjs', import.meta.url).href
+    const words = ['--import', hooks, path('packages/agent/src/main.ts')]
     const child = spawn(
       process.execPath,
       [...words, 'agent', '--name', name, ...ports, ...quick, ...flags],

@@ -41,17 +41,6 @@ describe('hearsay agent', patience, () => {
     for (const event of [...first.events, ...second.events]) eventSchema.parse(event)
   })
 
-  test('notices that another one was killed', async () => {
-    const first = agent('--name', 'first')
-    const { gossip } = await first.event('ready')
-    const second = agent('--name', 'second', '--join', gossip)
-    await first.event('join', ({ member }) => member.name === 'second')
-    second.signal('SIGKILL')
-    const { member } = await first.event('suspect')
-    expect(member).toMatchObject({ name: 'second', state: 'suspect' })
-    expect(await first.event('fail')).toMatchObject({ member: { name: 'second', state: 'failed' } })
-  })
-
   test('says with the others that one was killed, until somebody dismisses it', async () => {
     const first = agent('--name', 'first')
     const { gossip, http } = await first.event('ready')
@@ -66,7 +55,13 @@ describe('hearsay agent', patience, () => {
     await third.event('join', ({ member }) => member.name === 'second')
     second.signal('SIGKILL')
     const hasFailed = ({ member }: { member: { name: string } }) => member.name === 'second'
-    await Promise.all([first.event('fail', hasFailed), third.event('fail', hasFailed)])
+    const suspected = await Promise.any(
+      [first, third].map((each) => each.event('suspect', hasFailed)),
+    )
+    expect(suspected.member.state).toBe('suspect')
+    for (const each of [first, third]) {
+      expect((await each.event('fail', hasFailed)).member.state).toBe('failed')
+    }
     // It asks at the port before it says so.
     const look = () => hearsay('doctor', '-o', 'ndjson', '--http', http)
     let found = await look()

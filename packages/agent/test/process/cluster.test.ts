@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { needsSignals } from '../../../../test/platform.ts'
 import type { SharedKey } from '../../src/cluster/shared-keys.ts'
 import { Hearsay, isRunning } from './hearsay.ts'
 
@@ -37,6 +38,7 @@ describe('hearsay cluster', { timeout: 60_000 }, () => {
         timeout: 10_000,
       })
       .toMatchObject(agents.map(() => ({ from: 'node-1', data: 'hello, everyone' })))
+    needsSignals()
     await cluster.narrated(`kill -9 ${agents[2]?.pid ?? ''}`)
     await cluster.narrated('agent --profile local')
 

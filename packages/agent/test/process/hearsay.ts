@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { onTestFinished } from 'vitest'
 import { programs } from '../../../../scripts/programs.mjs'
+import { needsSignals } from '../../../../test/platform.ts'
 import type { AgentEvent } from '../../src/http/schemas.ts'
 
 const main = join(await programs(), 'hearsay.js')
@@ -57,6 +58,7 @@ export class Hearsay {
   }
 
   signal(signal: NodeJS.Signals): void {
+    if (signal !== 'SIGKILL') needsSignals()
     this.process.kill(signal)
   }
 

@@ -1,5 +1,6 @@
 import { networkInterfaces } from 'node:os'
 import { afterEach, describe, expect, it } from 'vitest'
+import { hasManyLoopbackAddresses } from '../../../../test/platform.ts'
 import {
   Memberlist,
   type MemberlistEvent,
@@ -125,19 +126,22 @@ describe('on real sockets', () => {
     },
   )
 
-  it('names with several addresses are joined at all of them', async () => {
-    const a = await start('a')
-    const resolver = {
-      addresses: async () => ['127.0.0.2', '127.0.0.1'],
-      services: async () => [],
-    }
-    const b = await start('b', { resolver })
-    const { outcomes } = await b.join([`seeds.example:${a.bound.port}`])
-    expect(outcomes.map(({ resolved, error }) => [resolved?.host, error?.code])).toEqual([
-      ['127.0.0.2', 'ERR_UNREACHABLE'],
-      ['127.0.0.1', undefined],
-    ])
-  })
+  it.runIf(hasManyLoopbackAddresses)(
+    'names with several addresses are joined at all of them',
+    async () => {
+      const a = await start('a')
+      const resolver = {
+        addresses: async () => ['127.0.0.2', '127.0.0.1'],
+        services: async () => [],
+      }
+      const b = await start('b', { resolver })
+      const { outcomes } = await b.join([`seeds.example:${a.bound.port}`])
+      expect(outcomes.map(({ resolved, error }) => [resolved?.host, error?.code])).toEqual([
+        ['127.0.0.2', 'ERR_UNREACHABLE'],
+        ['127.0.0.1', undefined],
+      ])
+    },
+  )
 
   it('localhost resolves by the system', async () => {
     const a = await start('a')

@@ -1,4 +1,5 @@
 import { describe, it } from 'vitest'
+import { hasSignals } from '../../../../test/platform.ts'
 import { Memberlist } from '../../src/index.ts'
 import { type Program, runProgram } from './programs.ts'
 import { quick } from './quick.ts'
@@ -44,7 +45,11 @@ describe.concurrent.each([
   ['whose loop was blocked', 'block'],
   ['that was stopped by SIGSTOP and woken by SIGCONT', 'stop'],
 ] as const)('a process %s for three seconds', (_what, how) => {
-  it('gives no verdict on others when it wakes, and lowers its own health', async ({ expect }) => {
+  it('gives no verdict on others when it wakes, and lowers its own health', async ({
+    expect,
+    skip,
+  }) => {
+    skip(how === 'stop' && !hasSignals)
     const lines = await livedThrough(how)
     const pause = lines.findIndex(({ type }) => type === 'pause')
     expect(lines[pause].pausedMs).toBeGreaterThan(PAUSE_MS / 2)

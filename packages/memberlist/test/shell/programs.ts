@@ -1,8 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process'
+import { join, parse } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
+import { programs } from '../../../../scripts/programs.mjs'
 
-const path = (file: string): string => fileURLToPath(new URL(file, import.meta.url))
+const bundled = await programs()
 
 export interface Program {
   readonly child: ChildProcess
@@ -14,15 +15,19 @@ export interface Program {
   line(holds: (line: string) => boolean): Promise<string>
 }
 
-/** Runs a program of `programs/`. */
+/** Runs one of the programs that scripts/programs.mjs bundles, which start much faster. */
 export function runProgram(file: string, ...args: string[]): Program {
-  return runOnSources(path(`programs/${file}`), ...args)
+  return run([], join(bundled, `${parse(file).name}.js`), args)
 }
 
 /** Runs a program on the sources, in a process of its own. */
 export function runOnSources(file: string, ...args: string[]): Program {
-  const hooks = path('../../../../scripts/typescript.mjs')
-  const child = spawn(process.execPath, ['--import', hooks, file, ...args], {
+  const hooks = new URL('../../../../scripts/typescript.mjs', import.meta.url).href
+  return run(['--import', hooks], file, args)
+}
+
+function run(flags: string[], file: string, args: string[]): Program {
+  const child = spawn(process.execPath, [...flags, file, ...args], {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   const lines: string[] = []

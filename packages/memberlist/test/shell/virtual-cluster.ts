@@ -1,11 +1,13 @@
 import { setImmediate } from 'node:timers'
 import { vi } from 'vitest'
+import { Generator } from '../../../simulator/src/virtual/generator.ts'
 import {
   type Endpoint,
   Memberlist,
   type MemberlistOptions,
   MemoryNetwork,
 } from '../../src/index.ts'
+import { defaultMemberEnvironment } from '../../src/shell/environment.ts'
 import { quick } from './quick.ts'
 
 /** One step of the clock; also the longest that a packet is under way. */
@@ -22,9 +24,13 @@ export class VirtualCluster implements AsyncDisposable {
   readonly network = new MemoryNetwork()
   readonly members: Memberlist[] = []
   private hosts = 0
+  private readonly random = new Generator(1, 'members')
 
   constructor() {
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] })
+    vi.useFakeTimers({
+      now: Date.UTC(2026, 0, 1),
+      toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'],
+    })
   }
 
   /** Starts a member with an address of its own, unless it is given one. */
@@ -34,7 +40,9 @@ export class VirtualCluster implements AsyncDisposable {
   ): Promise<Memberlist> {
     const { at = { host: `10.0.0.${++this.hosts}`, port: 7946 }, ...rest } = options
     const transport = await this.network.transport(at)
-    const list = await Memberlist.create({ ...quick, ...rest, name, transport })
+    const randomInt = (below: number): number => this.random.below(below)
+    const environment = { ...defaultMemberEnvironment, randomInt }
+    const list = await Memberlist.createIn(environment, { ...quick, ...rest, name, transport })
     this.members.push(list)
     return list
   }
