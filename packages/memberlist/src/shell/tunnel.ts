@@ -146,7 +146,9 @@ export class Tunnel {
    * checking our name cannot wait for the first probe to find that out.
    */
   private isUdpInDoubt(): boolean {
-    const { clock, engine } = this.parts
+    const { clock, engine, delegate } = this.parts
+    // That hook decides by name, and an address without a route has none.
+    if (delegate.disableTcpPingsFor !== undefined) return false
     if (this.routes.size === 0 && !this.isLeaving && !engine.isCheckingName) return false
     return clock.now() - this.datagramAt > SILENT_AFTER * this.settings.probeIntervalMs
   }

@@ -337,7 +337,7 @@ describe('the ping delegate', () => {
     await cluster.join(await cluster.start('c', { delegate: { disableTcpPingsFor }, ...off }), a)
     cluster.network.packetFate = () => 'lost'
     await cluster.until(() => asked.includes('b') && asked.includes('c'))
-    await cluster.elapse(1_000)
+    await cluster.until(() => view(a).b === 'failed')
     expect(a.stats().protocol.streamPings).toBeGreaterThan(0)
     expect(view(a)).not.toMatchObject({ b: 'alive' })
     expect(view(a)).toMatchObject({ c: 'alive' })

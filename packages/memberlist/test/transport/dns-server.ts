@@ -21,8 +21,8 @@ const TYPE_SRV = 33
 const TRUNCATED = 0x0200
 const NAME_ERROR = 3
 
-/** A name server on a free loopback port, with as much of RFC 1035 as the tests need. */
-export async function startNameServer(zone: Zone) {
+/** A name server (by default on a free loopback port), with as much of RFC 1035 as the tests need. */
+export async function startNameServer(zone: Zone, host = '127.0.0.1', wantedPort = 0) {
   const asked: string[] = []
   const respond = (query: Buffer, protocol: 'udp' | 'tcp'): Buffer => {
     const { name, type, end } = readQuestion(query)
@@ -55,21 +55,21 @@ export async function startNameServer(zone: Zone) {
     })
   })
   const [first] = await bindSamePort(
-    0,
+    wantedPort,
     async () => {
-      await once(tcp.listen(0, '127.0.0.1'), 'listening')
+      await once(tcp.listen(wantedPort, host), 'listening')
       const address = tcp.address()
       const port = typeof address === 'object' && address !== null ? address.port : 0
       return { port, close: async () => void tcp.close() }
     },
     async (port) => {
-      udp.bind(port, '127.0.0.1')
+      udp.bind(port, host)
       await once(udp, 'listening')
       return { port, close: async () => void udp.close() }
     },
   )
   return {
-    address: `127.0.0.1:${first.port}`,
+    address: `${host}:${first.port}`,
     asked,
     close: () => {
       udp.close()
