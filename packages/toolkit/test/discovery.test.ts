@@ -1,0 +1,136 @@
+import { Memberlist, MemoryNetwork } from '@hearsay/memberlist'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { globalClock } from '../../memberlist/src/clock.ts'
+import { clusterSettings } from '../src/config/settings.ts'
+import { Search } from '../src/discovery/search.ts'
+import { sourcesOf } from '../src/discovery/sources.ts'
+import { AddressJoiner } from '../src/runtime/member/address-joiner.ts'
+
+const key = Buffer.alloc(32, 1).toString('base64')
+const settings = (options, environment = {}) =>
+  clusterSettings({ app: 'shop', ...options }, environment)
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
+afterEach(() => vi.useRealTimers())
+
+/** Each address ends in its outcome, as in `10.0.0.2 refused`. `slow` fails after 10 s. */
+function searching(options, environment = {}) {
+  const self = { name: 'a', host: '10.0.0.1', port: 7946 }
+  const host = {
+    clock: globalClock,
+    logger: { info: vi.fn(), warn: vi.fn() },
+    self: () => self,
+    members: () => [self],
+    isJoining: () => true,
+    changed: vi.fn(),
+    join: async (addresses) => {
+      if (addresses.includes('slow')) await new Promise((resolve) => setTimeout(resolve, 10_000))
+      return {
+        outcomes: addresses.map((address) => ({
+          address,
+          result: address.split(' ')[1] ?? 'failed',
+        })),
+      }
+    },
+  }
+  const search = new Search(host, sourcesOf(settings({ key, ...options }, environment)))
+  onTestFinished(() => search.stop())
+  return { search, host, started: search.start() }
+}
+
+describe('a search', () => {
+  it.each([
+    [['a self', 'b refused'], []],
+    [['b joined', 'c refused'], []],
+    [['127.0.0.1 refused'], []],
+    [['a self', 'b failed'], ['seeds-unreachable']],
+    [['a self', 'b unresolved'], ['seeds-unreachable']],
+    [['b unresolved'], ['discovery-failed']],
+    [['b refused'], ['not-listed']],
+    [[], ['not-listed']],
+    ['no list', ['discovery-failed']],
+  ])('that finds %j has the doubts %j, and warns once', async (answer, codes) => {
+    const { search, host } = searching({ join: () => answer })
+    expect(search.isExhaustive).toBe(false)
+    await vi.advanceTimersByTimeAsync(3_000)
+    expect(search.reasons().map(({ code }) => code)).toEqual(codes)
+    expect(search.isExhaustive).toBe(codes.length === 0)
+    expect(host.logger.warn).toHaveBeenCalledTimes(codes.length)
+  })
+
+  it('drops a dead address as soon as it is withdrawn, and for good', async () => {
+    const join = vi.fn(() => ['a self']).mockReturnValueOnce(['a self', 'slow'])
+    const { search, host } = searching({ join })
+    await vi.advanceTimersByTimeAsync(1_000)
+    expect(search.isExhaustive).toBe(true)
+    await vi.advanceTimersByTimeAsync(15_000)
+    expect(host.changed).toHaveBeenCalledTimes(1)
+  })
+
+  it('aborts a lookup that hangs, asks again, and leaves no timer when it stops', async () => {
+    const join = vi.fn(() => new Promise(() => undefined))
+    const { search } = searching({ join })
+    await vi.advanceTimersByTimeAsync(11_000)
+    expect(join.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([true, false])
+    await search.stop()
+    await vi.advanceTimersByTimeAsync(0)
+    expect(vi.getTimerCount()).toBe(0)
+  })
+
+  it('does not let a function lead it onto the network without a key', async () => {
+    const { search, started } = searching({ key: undefined, join: () => ['10.0.0.2 joined'] })
+    await started
+    expect(search.reasons()[0].message).toContain('there is no gossip key')
+  })
+})
+
+describe('a host whose process is on a fallback port', () => {
+  it.each([
+    ['10.0.0.2', 'joined'],
+    ['10.0.0.2:7946', 'refused'],
+  ])('listed as %s is %s', async (address, result) => {
+    const network = new MemoryNetwork()
+    const start = async (host, port) =>
+      Memberlist.create({ name: host, transport: await network.transport({ host, port }) })
+    await using a = await start('10.0.0.1', 7946)
+    await using b = await start('10.0.0.2', 7948)
+    const { outcomes } = await new AddressJoiner(a, globalClock, false).join([address])
+    await Promise.all([a.shutdown(), b.shutdown()])
+    expect(outcomes).toMatchObject([{ result }])
+  })
+})
+
+describe('the settings', () => {
+  it.each([
+    { RAILWAY_REPLICA_ID: '1', RAILWAY_PRIVATE_DOMAIN: 'peers' },
+    { RENDER: 'true', RENDER_DISCOVERY_SERVICE: 'peers' },
+  ])("use the platform's name with a key, and warn without one: %j", (environment) => {
+    expect(settings({ key }, environment).discovery.addresses).toEqual(['peers'])
+    expect(sourcesOf(settings({}, environment))[0].warning).toContain('HEARSAY_KEY')
+  })
+
+  it('warn on Azure Container Apps, which has no such name', () => {
+    const [source] = sourcesOf(settings({ key }, { CONTAINER_APP_REPLICA_NAME: 'shop-1' }))
+    expect(source.warning).toContain('HEARSAY_COORDINATOR')
+  })
+
+  it('need no addresses with a coordinator', () => {
+    const environment = { KUBERNETES_SERVICE_HOST: '1', HEARSAY_COORDINATOR: 'kubernetes' }
+    expect(sourcesOf(settings({ key }, environment))).toEqual([])
+  })
+
+  it('listen on the network with `insecure` alone, unless all peers are on this machine', () => {
+    expect(settings({ insecure: true, join: ['10.0.0.5'] }).hosts).toEqual(['::', '0.0.0.0'])
+    expect(settings({ insecure: true }).hosts).toEqual(['127.0.0.1'])
+  })
+
+  it.each([
+    ['HEARSAY_BOOTSTRAP_TIMEOUT_MS', 'bootstrapTimeoutMs'],
+    ['HEARSAY_DRAIN_TIMEOUT_MS', 'drainTimeoutMs'],
+    ['HEARSAY_ADVERTISE_LINK_PORT', 'advertiseLinkPort'],
+  ])('read and check %s', (variable, option) => {
+    expect(settings({}, { [variable]: '500' })[option]).toBe(500)
+    expect(() => settings({}, { [variable]: '5s' })).toThrow(variable)
+    expect(() => settings({ [option]: -1 })).toThrow(option)
+  })
+})
