@@ -5,7 +5,8 @@
 #   docker run -e HEARSAY_KEY -e HEARSAY_TOKEN -p 7946:7946/tcp -p 7946:7946/udp -p 8946:8946 -p 127.0.0.1:4001:4001 \
 #     -v hearsay:/data hearsay
 #
-# It binds to all addresses of the container, so that it wants a gossip key and a token.
+# It binds to all addresses of the container, so that it wants a gossip key and a token. In a
+# container that has only IPv6, the agent takes 0.0.0.0 for ::.
 
 ARG NODE_VERSION=24
 

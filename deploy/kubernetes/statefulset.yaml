@@ -17,9 +17,8 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: hearsay
-      annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "4001"
+      # /metrics needs the token, which a prometheus.io/scrape annotation cannot supply. Use the job
+      # in ../prometheus/prometheus.yml, or podmonitor.yaml beside it.
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -43,7 +42,7 @@ spec:
       containers:
         - name: agent
           # Built from the Dockerfile of this repository and put where your cluster takes images from.
-          image: hearsay:0.1.0
+          image: hearsay:0.2.0
           imagePullPolicy: IfNotPresent
           env:
             # A pod that comes back has the name of before, and another address.

@@ -25,6 +25,7 @@ export { defaultMemberEnvironment, type MemberEnvironment } from './shell/enviro
 export { DEFAULT_PORT } from './shell/preparation.ts'
 export { within } from './shell/timeout.ts'
 export { endpointText } from './transport/address.ts'
+export { advertiseHost } from './transport/advertise.ts'
 export { listen } from './transport/bind.ts'
 export { parseJoinAddress } from './transport/join-address.ts'
 export { mapBounded } from './transport/resolve.ts'

@@ -1,6 +1,7 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import type { Settings } from '@hearsay/memberlist'
+import { advertiseHost } from '@hearsay/memberlist/internal'
 import { usageFailure } from '../failure.ts'
 import { type GivenAddress, isLoopback } from './address.ts'
 import type { agentFlags } from './agent-flags.ts'
@@ -32,11 +33,15 @@ export async function agentConfiguration(resolved: ResolvedFlags): Promise<Agent
       'Keep the file: keys that are added, used or removed are written back to it.',
     )
   }
-  const [bind, advertise, http] = await Promise.all([
+  const [givenBind, advertise, givenHttp] = await Promise.all([
     resolveHost(values.bind ?? loopback, origins.bind.label),
     values.advertise && resolveHost(values.advertise, origins.advertise.label),
     resolveHost(httpAddress(resolved), origins.http.label),
   ])
+  const isWidened = givenBind.host === '0.0.0.0' && needsIPv6(advertise)
+  const [bind, http] = [givenBind, givenHttp].map((address) =>
+    isWidened && address.host === '0.0.0.0' ? { ...address, host: '::' } : address,
+  )
   checkAdvertise(advertise, bind, origins.advertise.label)
   checkExposure(resolved, bind, http)
   return {
@@ -67,6 +72,14 @@ async function resolveHost(address: GivenAddress, label: string): Promise<GivenA
     const text = `${label} is the name "${address.host}", which does not resolve; expected an IP address or a name of this machine.`
     throw usageFailure(text, undefined, 'ERR_ADDRESS')
   }
+}
+
+/**
+ * The image binds 0.0.0.0, because `::` fails on kernels without IPv6. In an IPv6-only pod that has
+ * to mean all addresses too.
+ */
+function needsIPv6(advertise: GivenAddress | undefined): boolean {
+  return isIP(advertise?.host ?? advertiseHost('0.0.0.0') ?? advertiseHost('::') ?? '') === 6
 }
 
 function isWildcard(host: string): boolean {

@@ -29,6 +29,17 @@ describe('An agent', () => {
     })
   })
 
+  test.each([
+    ['fd00::5', '::'],
+    ['10.0.0.5', '0.0.0.0'],
+  ])('with the settings of the image and the pod address %s binds to %s', async (pod, host) => {
+    const image = { bind: ['0.0.0.0:7946'], http: ['0.0.0.0:4001'], key: [key], token: [key] }
+    expect(await configure({ ...image, advertise: [pod] })).toMatchObject({
+      bind: { host, port: 7946 },
+      http: { host, port: 4001 },
+    })
+  })
+
   test('takes the HTTP port from either flag', async () => {
     expect((await configure({ port: ['5000'] })).http).toEqual({ host: '127.0.0.1', port: 5_000 })
     expect((await configure({ http: ['[::1]'], port: ['0'] })).http).toEqual({
