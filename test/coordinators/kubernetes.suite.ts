@@ -1,0 +1,138 @@
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import type { IncomingMessage } from 'node:http'
+import { createServer, request } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { rootCertificates } from 'node:tls'
+import { type KubernetesOptions, kubernetes } from 'hearsay/kubernetes'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ACCOUNTS, startKubernetes } from './local-kubernetes.ts'
+import { conforms, connect, firstClaim, job, never, patiently, unique } from './support.ts'
+
+const LEASES = '/apis/coordination.k8s.io/v1/namespaces/shop/leases'
+let server: Awaited<ReturnType<typeof startKubernetes>>
+const coordinator = (options?: KubernetesOptions) => kubernetes({ ...server.access, ...options })
+const pod = (host: string) => ({ name: 'web', host, port: 7946, signal: never() })
+const lock = (holder: string) => [{ name: 'lock', holder }]
+
+beforeAll(async () => {
+  server = await startKubernetes()
+  // A new Role takes effect a moment later.
+  const open = () => coordinator().connect({ app: 'shop', warn: console.warn })
+  await (await vi.waitFor(open, patiently)).close()
+})
+
+afterAll(() => server.remove())
+
+function addSlice(service: string, hosts: string[], more: object = {}) {
+  return server.admin('POST', '/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices', {
+    metadata: { name: unique(), labels: { 'kubernetes.io/service-name': service } },
+    addressType: 'IPv4',
+    endpoints: hosts.map((host) => ({ addresses: [host], conditions: { ready: false } })),
+    ...more,
+  })
+}
+
+/** Passes requests on to the real server, unless `statusFor` answers them. It can shift the date. */
+async function proxy(statusFor: (request: IncomingMessage) => number | false, shiftMs = 0) {
+  const cert = readFileSync(server.access.caFile)
+  const key = readFileSync(join(server.folder, 'apiserver.key'))
+  const front = createServer({ cert, key }, (incoming, outgoing) => {
+    const status = statusFor(incoming)
+    if (status) return void outgoing.writeHead(status, { 'retry-after': '1' }).end()
+    const { method, headers, url = '' } = incoming
+    const passed = request(server.access.url + url, { method, headers, ca: cert }, (answer) => {
+      const date = new Date(Date.now() + shiftMs).toUTCString()
+      answer.pipe(outgoing.writeHead(Number(answer.statusCode), { date }))
+    })
+    incoming.pipe(passed.on('error', () => outgoing.destroy()))
+  })
+  await once(front.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => front.close().closeAllConnections())
+  return `https://127.0.0.1:${(front.address() as AddressInfo).port}`
+}
+
+describe('Kubernetes', () => conforms(() => coordinator({ leaseMs: 5_000 }), 4_000))
+
+it('names the permissions that are missing', async () => {
+  await server.admin('POST', ACCOUNTS, { metadata: { name: 'plain' } })
+  const tokenFile = server.write('plain', await server.tokenOf('plain'))
+  await expect
+    .poll(() => connect(coordinator({ tokenFile })).catch(String))
+    .toMatch(/needs a Role in the namespace shop that lets it get leases, .* list endpointslices/)
+})
+
+it('does not talk to a server with another certificate', async () => {
+  const caFile = server.write('other.crt', rootCertificates[0])
+  await expect(firstClaim(coordinator({ caFile }))).rejects.toThrow('is not trusted')
+})
+
+it('uses a rotated token', async () => {
+  const rotate = async () => server.write('rotated', await server.tokenOf('hearsay-coordinator'))
+  const { leases } = await connect(coordinator({ tokenFile: await rotate() }), unique(), vi.fn())
+  server.write('rotated', 'expired')
+  await expect(leases.claim(job, never())).rejects.toThrow("refuses the service account's token")
+  await rotate()
+  expect(await leases.claim({ ...job, ttlMs: Number.POSITIVE_INFINITY }, never())).toBe(true)
+})
+
+it('waits as long as a 429 asks it to', async () => {
+  const times: number[] = []
+  const url = await proxy(({ url }) => url === LEASES && times.push(performance.now()) === 1 && 429)
+  expect(await firstClaim(coordinator({ url }))).toBe(true)
+  expect(times[1] - times[0]).toBeGreaterThan(900)
+})
+
+it('finds the Service of a pod, its gossip port, and pods that are not ready', async () => {
+  const { discovery } = await connect(coordinator())
+  await addSlice('other', ['192.0.2.9'])
+  await expect(discovery.lookup(pod('192.0.2.1'))).rejects.toThrow('selects this pod (192.0.2.1)')
+  await addSlice('web', ['192.0.2.1'], { ports: [{ name: 'http', port: 80 }] })
+  await addSlice('web', ['192.0.2.2'], { ports: [{ name: 'gossip', port: 7000 }] })
+  await addSlice('web', ['2001:db8::1'], { addressType: 'IPv6' })
+  await addSlice('web', [])
+  const pods = ['192.0.2.1:7946', '192.0.2.2:7000']
+  expect((await discovery.lookup(pod('192.0.2.1'))).toSorted()).toEqual(pods)
+  expect(await discovery.lookup(pod('2001:db8::1'))).toEqual(['[2001:db8::1]:7946'])
+  const named = await connect(coordinator(), 'web')
+  expect((await named.discovery.lookup(pod('192.0.2.9'))).toSorted()).toEqual(pods)
+})
+
+it('reads all pages, and starts again after a 410', async () => {
+  for (let host = 1; host <= 254; host++) await addSlice('large', [`198.51.100.${host}`])
+  let continued = 0
+  const url = await proxy(({ url = '' }) => url.includes('continue=') && ++continued === 1 && 410)
+  const { discovery } = await connect(coordinator({ url, service: 'large' }))
+  expect(await discovery.lookup(pod('192.0.2.1'))).toHaveLength(254)
+  expect(continued).toBe(2)
+})
+
+it.each([
+  ['keeps a lease although API servers differ by 12 s', -12_000, false],
+  ['takes a lease that ended a minute ago at the first attempt', -60_000, true],
+])('%s', async (_, shiftMs, isTaken) => {
+  const app = unique()
+  const url = await proxy(() => false, shiftMs)
+  const behind = await connect(coordinator({ url, leaseMs: 5_000 }), app)
+  const { leases } = await connect(coordinator(), app)
+  expect(await behind.leases.acquire(lock('one'), never())).not.toEqual([undefined])
+  expect((await leases.acquire(lock('two'), never()))[0] !== undefined).toBe(isTaken)
+})
+
+it('does not bring back a Lease that was deleted', async () => {
+  const { leases } = await connect(coordinator())
+  const [grant] = await leases.acquire(lock('one'), never())
+  await server.admin('DELETE', LEASES)
+  expect(await leases.renew([{ ...lock('one')[0], token: 0n, ...grant }], never())).toEqual([false])
+})
+
+it("sweeps old claims, and leaves recent ones and other programs' Leases", async () => {
+  await server.admin('POST', LEASES, { metadata: { name: 'foreign' } })
+  const past = await connect(coordinator({ url: await proxy(() => false, -3_600_000) }))
+  await past.leases.claim({ ...job, name: 'old claim' }, never())
+  await past.leases.claim({ ...job, name: 'recent claim', ttlMs: 3_599_000 }, never())
+  await connect(coordinator())
+  await expect.poll(() => server.admin('GET', LEASES)).not.toContain('old claim')
+  expect(await server.admin('GET', LEASES)).toMatch(/"foreign".*recent claim/s)
+})

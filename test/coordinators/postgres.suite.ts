@@ -1,0 +1,220 @@
+import type { ChildProcess } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { inspect } from 'node:util'
+import { fence, postgres } from 'hearsay/postgres'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { freePort, LocalPostgres } from '../../scripts/local-postgres.ts'
+import {
+  conforms,
+  connect,
+  firstClaim,
+  job,
+  kill,
+  never,
+  openClient,
+  patiently,
+  sql,
+  startServer,
+  unique,
+} from './support.ts'
+
+const PASSWORD = 'made-up-password'
+let server: LocalPostgres
+let pgbouncer: ChildProcess
+const ports = { directly: 0, 'behind pgbouncer': 0 }
+
+beforeAll(async () => {
+  server = await LocalPostgres.create('fsync=off', 'max_connections=300')
+  ports.directly = server.port
+  ports['behind pgbouncer'] = await freePort()
+  const write = (name: string, ...lines: string[]) =>
+    writeFileSync(join(server.folder, name), `${lines.join('\n')}\n`)
+  write('pg_hba.conf', 'host all postgres all trust', 'host all all all scram-sha-256')
+  await sql(server.url, `CREATE ROLE limited LOGIN PASSWORD '${PASSWORD}'; SELECT pg_reload_conf()`)
+  write('users', `"postgres" "${PASSWORD}"`, `"limited" "${PASSWORD}"`)
+  write(
+    'pgbouncer.ini',
+    ...['[databases]', `* = host=127.0.0.1 port=${server.port}`, '[pgbouncer]'],
+    ...['listen_addr=127.0.0.1', `listen_port=${ports['behind pgbouncer']}`, 'unix_socket_dir='],
+    ...['pool_mode=transaction', 'default_pool_size=5', 'server_round_robin=1'],
+    ...['max_client_conn=300', 'auth_type=md5', 'auth_file=users'],
+  )
+  const options = { ...server.user, cwd: server.folder }
+  pgbouncer = startServer('/usr/sbin/pgbouncer', ['pgbouncer.ini'], options)
+  await vi.waitFor(() => sql(urlAt(ports['behind pgbouncer']), 'SELECT'), patiently)
+})
+
+afterAll(async () => {
+  await kill(pgbouncer)
+  await server.remove()
+})
+
+function urlAt(port: number, database = 'postgres', login = `postgres:${PASSWORD}`) {
+  return `postgres://${login}@127.0.0.1:${port}/${database}`
+}
+
+async function newDatabase(setting?: string) {
+  const name = unique()
+  await sql(server.url, `CREATE DATABASE ${name}`)
+  if (setting !== undefined) await sql(server.url, `ALTER DATABASE ${name} SET ${setting}`)
+  return name
+}
+
+async function holding(url: string) {
+  const app = unique()
+  const { leases } = await connect(postgres(url, { leaseMs: 600_000 }), app)
+  const acquire = async (holder: string) =>
+    (await leases.acquire([{ name: 'lock', holder }], never()))[0]
+  const lease = { name: 'lock', holder: 'one', token: 0n, ...(await acquire('one')) }
+  const client = await openClient(url)
+  onTestFinished(() => client.end())
+  const expire = () => sql(url, 'UPDATE hearsay_leases SET expires_at = now() WHERE app = $1', app)
+  return { leases, lease, acquire, client, expire }
+}
+
+describe.each(['directly', 'behind pgbouncer'] as const)('PostgreSQL %s', (way) => {
+  const url = (database?: string, login?: string) => urlAt(ports[way], database, login)
+
+  conforms(() => postgres(url(), { leaseMs: 5_000 }))
+
+  it.each(['read committed', 'serializable'])(
+    'lets 16 start at once on an empty database, under %s',
+    async (level) => {
+      const database = await newDatabase(`default_transaction_isolation = '${level}'`)
+      const results = await Promise.all(
+        Array.from({ length: 16 }, async (_, index) => {
+          const { leases } = await connect(postgres(url(database)), 'shop')
+          return leases.claim({ ...job, holder: String(index) }, never())
+        }),
+      )
+      expect(results.filter(Boolean)).toHaveLength(1)
+    },
+  )
+
+  it('prints the SQL that a role needs which may not create tables', async () => {
+    const database = await newDatabase()
+    await sql(url(database), 'REVOKE CREATE ON SCHEMA public FROM PUBLIC')
+    const limited = postgres(url(database, `limited:${PASSWORD}`))
+    const [sentence, ...statements] = String(await firstClaim(limited).catch(String)).split('\n')
+    expect(sentence).toContain("role limited may not create hearsay's tables")
+    await sql(url(database), statements.join('\n'))
+    expect(await firstClaim(limited)).toBe(true)
+    await sql(url(database), 'REVOKE DELETE ON hearsay_claims FROM limited')
+    await expect(firstClaim(limited)).rejects.toThrow(/may not use .* GRANT .* TO limited;$/)
+  })
+
+  it('names a wrong password in one sentence, and does not show it', async () => {
+    const coordinator = postgres(url('postgres', 'limited:mistyped'))
+    const error = await firstClaim(coordinator).catch((thrown: unknown) => thrown)
+    expect(String(error)).toMatch(/with these settings: password authentication failed[^.\n]*\.$/)
+    expect(inspect([error, coordinator], { depth: 9, showHidden: true })).not.toContain('mistyped')
+  })
+
+  it('keeps a new holder out while a fenced transaction is open, but not a renewal', async () => {
+    const { leases, lease, acquire, client, expire } = await holding(url())
+    await client.query('BEGIN')
+    await fence(client, lease)
+    expect(await leases.renew([lease], never())).toEqual([true])
+    await expire()
+    expect(await acquire('two')).toBeUndefined()
+    await client.query('COMMIT')
+    expect(await acquire('two')).toBeDefined()
+  })
+
+  it.each(['READ COMMITTED', 'REPEATABLE READ'])('fences off an old holder: %s', async (level) => {
+    const { lease, acquire, client, expire } = await holding(url())
+    await client.query(`BEGIN ISOLATION LEVEL ${level}; SELECT 1`)
+    await expire()
+    await acquire('two')
+    await expect(fence(client, lease)).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
+  })
+
+  it('ends the fenced transaction of a frozen holder', async () => {
+    const { lease, acquire, client, expire } = await holding(url())
+    await client.query('BEGIN')
+    await fence(client, lease, { idleTimeoutMs: 200 })
+    await expire()
+    await expect.poll(() => acquire('two')).toBeDefined()
+    await expect(client.query('COMMIT')).rejects.toThrow()
+  })
+
+  it('refuses to fence outside a transaction', async () => {
+    const { lease, client } = await holding(url())
+    await expect(fence(client, lease)).rejects.toThrow('needs an open transaction')
+  })
+
+  it("leaves the settings of the application's sessions alone", async () => {
+    const database = await newDatabase()
+    await firstClaim(postgres(url(database)))
+    expect(await sql(url(database), 'SHOW statement_timeout')).toEqual([{ statement_timeout: '0' }])
+  })
+})
+
+it('names a database that does not exist', async () => {
+  await expect(firstClaim(postgres(urlAt(server.port, 'shpo')))).rejects.toThrow(
+    'PostgreSQL cannot be used with these settings: database "shpo" does not exist.',
+  )
+})
+
+it('warns if commits are not durable', async () => {
+  const warn = vi.fn()
+  const url = urlAt(server.port, await newDatabase('synchronous_commit = off'))
+  await (await connect(postgres(url), 'shop', warn)).leases.claim(job, never())
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('synchronous_commit off'))
+})
+
+it('lists the processes of one application until they withdraw or expire', async () => {
+  const open = async (app: string) => (await connect(postgres(server.url), app)).discovery
+  const [one, two, stranger] = await Promise.all(['shop', 'shop', 'blog'].map(open))
+  const at = (host: string, port: number) => ({ name: 'web', host, port, signal: never() })
+  const list = async () => (await one.lookup(at('127.0.0.1', 1))).toSorted()
+  await stranger.lookup(at('127.0.0.1', 9))
+  await two.lookup(at('127.0.0.1', 2))
+  await two.lookup(at('::1', 3))
+  expect(await list()).toEqual(['127.0.0.1:1', '[::1]:3'])
+  await two.withdraw?.()
+  expect(await list()).toEqual(['127.0.0.1:1'])
+  await two.lookup(at('::1', 3))
+  await sql(server.url, 'UPDATE hearsay_members SET expires_at = now()')
+  expect(await list()).toEqual(['127.0.0.1:1'])
+})
+
+it('sweeps old rows, and tokens still grow if the clock was set back', async () => {
+  const url = urlAt(server.port, await newDatabase())
+  await firstClaim(postgres(url))
+  const future = 2n ** 60n
+  await sql(
+    url,
+    `INSERT INTO hearsay_claims SELECT 'shop', n, 'x', '2000-01-01' FROM generate_series(1, 12000) n;
+    INSERT INTO hearsay_claims VALUES ('shop', 'recent', 'x', now());
+    INSERT INTO hearsay_members VALUES ('shop', 'x', 'x', '2000-01-01');
+    INSERT INTO hearsay_leases VALUES ('shop', 'lock', 'x', ${future}, '2000-01-01')`,
+  )
+  const { leases } = await connect(postgres(url), 'shop')
+  const left = `SELECT name FROM hearsay_claims UNION SELECT instance FROM hearsay_members
+    UNION SELECT name FROM hearsay_leases WHERE app = 'shop' ORDER BY 1 LIMIT 3`
+  await expect.poll(() => sql(url, left)).toEqual([{ name: 'job' }, { name: 'recent' }])
+  const [grant] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
+  expect(grant?.token).toBeGreaterThan(future)
+})
+
+it('gives up a blocked statement when the caller does, and renews meanwhile', async () => {
+  const { leases, lease, client } = await holding(server.url)
+  await client.query('BEGIN; LOCK TABLE hearsay_claims')
+  const callers = Array.from({ length: 8 }, () => new AbortController())
+  const claims = callers.map(({ signal }) => leases.claim(job, signal).catch(String))
+  expect(await leases.renew([lease], never())).toEqual([true])
+  for (const caller of callers) caller.abort()
+  for (const claim of claims) expect(await claim).toContain('no answer in time')
+  await client.query('ROLLBACK')
+  expect(await leases.claim({ ...job, ttlMs: Number.POSITIVE_INFINITY }, never())).toBe(true)
+})
+
+it('connects while the database is away, and decides once it is back', async () => {
+  await server.crash()
+  const { leases } = await connect(postgres(server.url))
+  await expect(leases.claim(job, never())).rejects.toThrow('unavailable: connect ECONNREFUSED')
+  await server.start()
+  expect(await leases.claim(job, never())).toBe(true)
+})

@@ -1,0 +1,62 @@
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { leaseStoreChecks } from 'hearsay/conformance'
+import pg from 'pg'
+import { it, onTestFinished } from 'vitest'
+import type { Coordinator } from '../../packages/toolkit/src/leases/coordinator.ts'
+
+export const never = () => new AbortController().signal
+export const unique = () => `a${randomUUID().slice(0, 8)}`
+export const patiently = { timeout: 240_000, interval: 200 }
+export const job = { name: 'job', holder: 'one', ttlMs: 600_000, ageMs: 0 }
+
+/** A connection that is closed when the test ends. */
+export async function connect(coordinator: Coordinator, app = unique(), warn = console.warn) {
+  const connection = await coordinator.connect({ app, warn })
+  onTestFinished(() => connection.close())
+  return connection
+}
+
+/** On a slow machine `connect` stops waiting, and the first call meets the mistake. */
+export async function firstClaim(coordinator: Coordinator) {
+  return (await connect(coordinator)).leases.claim(job, never())
+}
+
+export function conforms(coordinator: () => Coordinator, slackMs = 0) {
+  const checks = leaseStoreChecks(async () => {
+    const context = { app: unique(), warn: console.warn }
+    const connections = await Promise.all([1, 2, 3].map(() => coordinator().connect(context)))
+    return {
+      stores: connections.map(({ leases }) => leases),
+      slackMs,
+      close: () => Promise.all(connections.map((each) => each.close())),
+    }
+  })
+  for (const { name, run } of checks) it.concurrent(name, run)
+}
+
+export async function openClient(url: string) {
+  const client = new pg.Client(url).on('error', () => undefined)
+  await client.connect()
+  return client
+}
+
+export async function sql(url: string, text: string, ...values: unknown[]) {
+  const client = await openClient(url)
+  try {
+    return (await client.query<Record<string, unknown>>(text, values)).rows
+  } finally {
+    await client.end()
+  }
+}
+
+export function startServer(command: string, args: string[], options: SpawnOptions = {}) {
+  const server = spawn(command, args, { stdio: 'ignore', ...options })
+  process.once('exit', () => server.kill('SIGKILL'))
+  return server
+}
+
+export async function kill(child: ChildProcess, signal: NodeJS.Signals = 'SIGKILL') {
+  if (child.kill(signal)) await once(child, 'exit')
+}
