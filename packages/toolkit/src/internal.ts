@@ -1,52 +1,52 @@
-// Exports for our own packages: the agent uses topics and questions as every process does.
+// Exports for our own packages: the agent uses topics and requests as every process does.
 import type { Memberlist } from '@hearsay/memberlist'
-import { Cluster } from './cluster.ts'
+import { type Cluster, createCluster } from './cluster.ts'
 import { type Logger, silent } from './config/settings.ts'
+import { ClusterNode } from './node/node.ts'
+import { onThisThread } from './runtime/member/member-thread.ts'
+import { nodeRuntime } from './runtime/node-runtime.ts'
 
 export { Cluster } from './cluster.ts'
 export { clusterSettings } from './config/settings.ts'
-export { HANDLES } from './roster.ts'
+export { STATISTICS, TOPICS_TOLD } from './diagnostics/statistics.ts'
+export { HEALTH } from './node/health.ts'
+export type { ClusterNode } from './node/node.ts'
+export { HANDLES } from './node/view.ts'
 export { ENTRY as SINGLETON } from './singleton/singletons.ts'
-export { STATISTICS, TOPICS_TOLD } from './statistics.ts'
 
 export interface ConnectOptions {
   /** TCP port for links. Default: gossip port + 1000, else a free one. */
   readonly linkPort?: number | undefined
+  /** The link port that others use, if it is mapped. */
+  readonly advertiseLinkPort?: number | undefined
   readonly logger?: Logger
 }
 
 /**
- * A cluster on top of a member that the caller runs, which also joins and leaves. It owns no keys
- * and has no maps.
+ * Opens a node on a member that the caller runs, joins and leaves. Its features are not started, so
+ * it publishes and sends requests, but owns no keys, has no maps and takes no part in claims.
  * @throws HearsayError ERR_START, with nothing left open
  */
 export async function connectCluster(
   member: Memberlist,
-  { linkPort, logger = silent }: ConnectOptions = {},
-): Promise<Cluster> {
-  const settings = {
-    app: '',
-    checkout: '',
-    name: member.local.name,
-    discovery: { by: 'nobody', why: 'its member is given' },
-    keys: [],
-    meta: {},
-    minimum: 1,
-    hosts: [member.bound.host],
-    port: undefined,
-    advertise: undefined,
-    linkPort,
-    thread: false,
-    settings: {},
-    logger,
-    member,
-  } as const
-  const cluster = new Cluster(settings, () => undefined)
+  { linkPort, advertiseLinkPort, logger = silent }: ConnectOptions = {},
+): Promise<{ readonly cluster: Cluster; readonly node: ClusterNode }> {
+  const node = new ClusterNode(
+    nodeRuntime((hear) => onThisThread(hear, member)),
+    { logger },
+  )
+  const cluster = createCluster(node)
   try {
-    await cluster.connect()
-    return cluster
+    await node.open(undefined, {
+      hosts: [member.bound.host],
+      port: linkPort,
+      advertisePort: advertiseLinkPort,
+      security: member.linkSecurity,
+      messages: member.messages,
+    })
+    return { cluster, node }
   } catch (error) {
-    await cluster.leave()
+    await node.stop()
     throw error
   }
 }

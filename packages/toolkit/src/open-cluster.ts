@@ -1,26 +1,30 @@
-import { Cluster } from './cluster.ts'
-import { HearsayError } from './common/errors.ts'
+import type { Cluster } from './cluster.ts'
 import { checkOptions } from './config/options.ts'
 import { clusterSettings, type JoinClusterOptions } from './config/settings.ts'
-import { forgetTheEnd, watchTheEnd } from './runtime/process-end.ts'
+import { onThisThread, onWorker } from './runtime/member/member-thread.ts'
+import { nodeRuntime } from './runtime/node-runtime.ts'
+import { unwatchProcessEnd, watchProcessEnd } from './runtime/process-end.ts'
+import { startCluster } from './start-cluster.ts'
 
 /**
- * @param left told when it leaves
+ * Starts a cluster on Node's own runtime.
+ * @param leaving is called when it begins to leave
  * @throws HearsayError as `joinCluster`
  */
-export async function openCluster(options: JoinClusterOptions, left: () => void): Promise<Cluster> {
+export async function openCluster(
+  options: JoinClusterOptions,
+  leaving: () => void,
+): Promise<Cluster> {
   checkOptions(options)
-  const cluster = new Cluster(clusterSettings(options), () => {
-    left()
-    forgetTheEnd(cluster)
+  const settings = clusterSettings(options)
+  const runtime = nodeRuntime(settings.thread ? onWorker : onThisThread)
+  const { cluster, node, started } = startCluster(settings, runtime)
+  // The process may be asked to end while it joins, when others know it already.
+  watchProcessEnd(node)
+  node.stopping.add(() => {
+    leaving()
+    unwatchProcessEnd(node)
   })
-  // It may be asked to end while it joins, when others know it already.
-  watchTheEnd(cluster)
-  try {
-    await cluster.open()
-  } catch (error) {
-    if (error instanceof HearsayError) throw error
-    throw new HearsayError('ERR_START', `This process could not join: ${String(error)}`, error)
-  }
+  await started
   return cluster
 }

@@ -27,7 +27,9 @@ function loadedWith(file: string, found = new Set<string>()): Set<string> {
 it('loads next to nothing when it is imported, and the member when it is first used', () => {
   const source = (name: string) => join(packages, 'toolkit/src', name)
   const loaded = loadedWith(source('index.ts'))
-  expect([...loaded].sort()).toEqual(['errors.ts', 'index.ts', 'join-cluster.ts'].map(source))
+  expect([...loaded].sort()).toEqual(
+    ['common/errors.ts', 'index.ts', 'join-cluster.ts'].map(source),
+  )
 })
 
 it('neither loads LevelDB nor has it installed', () => {

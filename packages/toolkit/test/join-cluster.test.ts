@@ -41,7 +41,7 @@ describe('joinCluster', () => {
       label: 'test',
       bind: { host: HOST, port: 0 },
     })
-    const agent = await connectCluster(list)
+    const { cluster: agent } = await connectCluster(list)
     open.push(() => agent.leave().then(() => list.shutdown()))
     const one = await join({ ...here, name: 'one', minimum: 2, join: [agent.self] })
     const acts = async () => [one.owner('key') !== undefined, await one.claim('key', { ttlMs: 1 })]

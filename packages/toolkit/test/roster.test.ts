@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { Lag } from '../src/node/lag.ts'
 import type { Membership } from '../src/node/membership.ts'
-import { Roster } from '../src/roster.ts'
+import { Roster } from '../src/node/view.ts'
 
 describe('who may own something', () => {
   let lag: { isStuck: boolean; changed: () => void }

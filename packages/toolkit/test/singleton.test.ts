@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import type { Said } from '../src/roster.ts'
+import type { Said } from '../src/node/view.ts'
 import { type Part, Singleton } from '../src/singleton/singleton.ts'
 
 /** Processes that see at once what the others say; those that came first come first. */

@@ -1,13 +1,14 @@
 import type { StoreLinks } from '@hearsay/kv'
 import { type Memberlist, MemberlistError } from '@hearsay/memberlist'
-import { type Cluster, connectCluster } from 'hearsay/internal'
+import { type Cluster, type ClusterNode, connectCluster } from 'hearsay/internal'
 import type { Log } from './log.ts'
 
 /** The part of the toolkit that the agent goes through; tests put a small one in its place. */
-export type AgentCluster = Pick<
-  Cluster,
-  'ask' | 'ending' | 'members' | 'owner' | 'requests' | 'said' | 'self' | 'stats' | 'topic'
->
+export interface AgentCluster
+  extends Pick<Cluster, 'ask' | 'members' | 'owner' | 'self' | 'stats' | 'topic'> {
+  readonly ending: ClusterNode['drain']
+  readonly said: ClusterNode['state']['list']
+}
 
 export interface Peers {
   /** Members that can be asked: they are present and speak links. */
@@ -37,25 +38,25 @@ export async function openCluster(
   list: Memberlist,
   linkPort: number | undefined,
   log: Log,
-): Promise<Cluster> {
+): Promise<Cluster & AgentCluster & Pick<ClusterNode, 'requests'>> {
   try {
-    return await connectCluster(list, { linkPort, logger: log })
+    const { cluster, node } = await connectCluster(list, { linkPort, logger: log })
+    const ofNode = { ending: node.drain.bind(node), said: node.state.list.bind(node.state) }
+    return Object.assign(cluster, ofNode, { requests: node.requests })
   } catch (error) {
     const isOfPort = error instanceof Error && error.cause instanceof MemberlistError
     throw isOfPort ? error.cause : error
   }
 }
 
-export function peersOf(list: Memberlist, { requests }: Pick<Cluster, 'requests'>): Peers {
+export function peersOf(list: Memberlist, { requests }: Pick<ClusterNode, 'requests'>): Peers {
   return {
     get names() {
       const others = list.members.filter(({ local, speaks }) => !local && speaks?.links)
       return others.map(({ name }) => name)
     },
-    ask: (member, name, data, timeoutMs) => {
-      const question = { target: () => member, key: undefined, name, data: data ?? null }
-      return requests.ask(question, { timeoutMs }).catch(() => undefined)
-    },
+    ask: (member, name, data, timeoutMs) =>
+      requests.request(member, name, data ?? null, { timeoutMs }).catch(() => undefined),
     answer: (question, answer) => {
       requests.handle(question, (data: unknown, { from }) => answer(data, from) ?? null)
     },

@@ -7,8 +7,8 @@ async function agentOf(name: string, key?: Uint8Array) {
   const keyring = key === undefined ? {} : { keyring: new Keyring([key]) }
   const bind = { host: '127.0.0.1', port: 0 }
   const list = await Memberlist.create({ ...local(), ...keyring, name, bind, label: 'shop' })
-  const cluster = await connectCluster(list)
-  const links = peersOf(list, cluster)
+  const { cluster, node } = await connectCluster(list)
+  const links = peersOf(list, node)
   onTestFinished(async () => {
     await cluster.leave()
     await list.shutdown()

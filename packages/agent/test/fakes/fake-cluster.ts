@@ -4,7 +4,7 @@ import type { AgentCluster, Peers } from '../../src/agent/links.ts'
 
 const self = { name: 'self', host: '127.0.0.1', port: 7_946, meta: {} }
 /** Topics and questions without a network: it remembers what it was given. */
-export class FakeCluster implements Omit<AgentCluster, 'requests'> {
+export class FakeCluster implements AgentCluster {
   readonly self = self
   readonly members = [self]
   readonly published: (readonly [topic: string, data: unknown])[] = []
@@ -12,7 +12,6 @@ export class FakeCluster implements Omit<AgentCluster, 'requests'> {
   /** Thrown by the next question. */
   failure: HearsayError | undefined
   answer: unknown = { left: 3 }
-  readonly requests = undefined as unknown as AgentCluster['requests']
   /** Nobody else is there. */
   readonly peers: Peers = { names: [], ask: async () => undefined, answer: () => undefined }
 

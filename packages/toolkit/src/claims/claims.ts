@@ -1,10 +1,7 @@
-import { randomBytes } from 'node:crypto'
-import { setTimeout as wait } from 'node:timers/promises'
 import { checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
-import type { Logger } from '../config/settings.ts'
-import type { Requests } from '../node/requests.ts'
-import type { Roster } from '../roster.ts'
+import { sleep, within } from '../common/timing.ts'
+import type { ClusterNode } from '../node/node.ts'
 import { type ClaimingEffects, claiming, keepersIn, type Outcome, type Step } from './claiming.ts'
 import { type Answer, Keeper, MAX_NOTES, type Taken, type Wish } from './keeper.ts'
 
@@ -30,14 +27,6 @@ export interface ClaimOptions {
   readonly ttlMs: number
 }
 
-export interface ClaimsCluster {
-  readonly requests: Requests
-  readonly roster: Roster
-  /** Name of this process. */
-  readonly self: () => string
-  readonly logger: Logger
-}
-
 type Message =
   | { readonly lend: Wish }
   | { readonly back: { readonly key: string; readonly id: string } }
@@ -45,26 +34,24 @@ type Message =
 
 /** The claims of this process, and the notes on all claims if it is a keeper. */
 export class Claims {
-  private readonly cluster: ClaimsCluster
+  private readonly cluster: ClusterNode
   private readonly keeper: Keeper
   private readonly effects: ClaimingEffects
   /** Taken keys that keepers have not confirmed yet. */
   private readonly telling = new Set<Promise<void>>()
-  /** Unique for this run, so that another process of the same name is not mistaken for it. */
-  private readonly life = randomBytes(6).toString('hex')
   private calls = 0
   private warnAgainAt = 0
   private isOver = false
 
-  constructor(cluster: ClaimsCluster) {
+  constructor(cluster: ClusterNode) {
     this.cluster = cluster
     this.keeper = new Keeper((member, taken, told) => {
-      this.tell(member, taken, [...told, cluster.self()])
+      this.tell(member, taken, [...told, cluster.self.name])
     })
     this.effects = {
-      self: cluster.self,
-      now: () => performance.now(),
-      view: () => cluster.roster,
+      self: () => cluster.self.name,
+      now: () => this.cluster.clock.now(),
+      view: () => this.view,
       giveBack: (member, key, id) => {
         void this.ask(member, { back: { key, id } }, ANSWER_MS)
       },
@@ -72,14 +59,14 @@ export class Claims {
         this.tell(...given)
       },
     }
-    cluster.roster.on('change', () => {
-      const others = keepersIn(cluster.roster).filter((member) => member !== cluster.self())
-      this.keeper.setOthers(performance.now(), others)
+    cluster.view.changes.add(() => {
+      const others = keepersIn(this.view).filter((member) => member !== cluster.self.name)
+      this.keeper.setOthers(this.cluster.clock.now(), others)
     })
   }
 
   /** From now on this member may be a keeper. An agent is none: it would count for the minimum. */
-  keep(): void {
+  start(): void {
     this.cluster.requests.handle(HANDLER, (message: Message) => this.heard(message))
   }
 
@@ -94,30 +81,36 @@ export class Claims {
       )
     }
     // A process that is about to end leaves the work to the others.
-    if (this.cluster.roster.isRetired) return false
-    const id = `${this.cluster.self()} ${this.life} ${++this.calls}`
+    if (this.cluster.phase === 'leaving') return false
+    const id = `${this.cluster.self.name} ${this.cluster.instanceId} ${++this.calls}`
     const outcome = await this.run(claiming({ key, id, ttlMs }, this.effects))
     const problem = problems[outcome]
     if (problem !== undefined) this.warn(`"${key}" ${problem}`)
     return outcome === 'ours' || outcome === 'ours-alone'
   }
 
+  private get view(): { order: string[]; minimum: number } {
+    const { view, membership, self, minimum } = this.cluster
+    const staying = view.active.filter(({ isLeaving }) => !isLeaving)
+    const all = [...staying, self, ...membership.peers.filter(({ isStuck }) => !isStuck)]
+    return { order: [...new Set(all.map(({ name }) => name))], minimum }
+  }
+
   private warn(text: string): void {
-    if (performance.now() < this.warnAgainAt) return
-    this.warnAgainAt = performance.now() + WARN_EVERY_MS
+    if (this.cluster.clock.now() < this.warnAgainAt) return
+    this.warnAgainAt = this.cluster.clock.now() + WARN_EVERY_MS
     this.cluster.logger.warn(text)
   }
 
   /** Resolves when the keepers have confirmed everything, or after so long. */
-  async settled(withinMs: number): Promise<void> {
+  async handOver(withinMs: number): Promise<void> {
     // The new keepers are determined at the end of this turn.
-    await new Promise((resolve) => setImmediate(() => setImmediate(resolve)))
-    const late = wait(withinMs, undefined, { ref: false })
-    await Promise.race([Promise.all(this.telling), late])
+    await sleep(this.cluster.clock, 1)
+    await within(this.cluster.clock, withinMs, Promise.all(this.telling))
   }
 
   /** Gives up on keepers that have not confirmed by now. */
-  end(): void {
+  stop(): void {
     this.isOver = true
   }
 
@@ -125,19 +118,19 @@ export class Claims {
     let next = steps.next()
     while (next.done !== true) {
       const step = next.value
-      if (step.type === 'wait') next = steps.next(void (await wait(step.ms)))
+      if (step.type === 'wait') next = steps.next(void (await sleep(this.cluster.clock, step.ms)))
       else {
         const answer = await this.ask(step.member, { lend: step.wish }, step.withinMs)
         next = steps.next(answer as Answer | undefined)
       }
     }
     // The messages must be on their way before the work begins, because it may block this thread.
-    await new Promise((resolve) => setImmediate(resolve))
+    await new Promise<void>((resolve) => this.cluster.clock.defer(resolve))
     return next.value
   }
 
   private heard(message: Message): Answer | true {
-    const now = performance.now()
+    const now = this.cluster.clock.now()
     if ('lend' in message) return this.keeper.lend(now, message.lend)
     if ('back' in message) this.keeper.giveBack(message.back.key, message.back.id)
     else this.keeper.take(now, message.taken, message.told)
@@ -150,25 +143,24 @@ export class Claims {
   }
 
   private async tellAll(member: string, taken: Taken, told: readonly string[]): Promise<void> {
-    const since = performance.now()
+    const since = this.cluster.clock.now()
     for (let first = 0; first < taken.length; first += KEYS_TOLD) {
       const some = taken.slice(first, first + KEYS_TOLD)
-      while (!this.isOver && this.cluster.roster.order.includes(member)) {
-        const late = performance.now() - since
+      while (!this.isOver && this.view.order.includes(member)) {
+        const late = this.cluster.clock.now() - since
         const left = some.map(([key, leftMs]) => [key, leftMs - late] as const)
         const answer = await this.ask(member, { taken: left, told }, ANSWER_MS)
         if (answer !== undefined) break
-        await wait(AGAIN_MS)
+        await sleep(this.cluster.clock, AGAIN_MS)
       }
     }
   }
 
   /** Undefined if there was no answer in time, or if the connection broke. */
   private async ask(member: string, message: Message, timeoutMs: number): Promise<unknown> {
-    if (member === this.cluster.self()) return this.heard(message)
-    const question = { target: () => member, key: undefined, name: HANDLER, data: message }
+    if (member === this.cluster.self.name) return this.heard(message)
     try {
-      return await this.cluster.requests.ask(question, { timeoutMs })
+      return await this.cluster.requests.request(member, HANDLER, message, { timeoutMs })
     } catch (error) {
       const isOther = error instanceof HearsayError && error.code === 'ERR_NO_HANDLER'
       return isOther ? KEEPS_NONE : undefined

@@ -28,7 +28,7 @@ export const errorCodes = [
   'ERR_NO_HANDLER',
   /** The handler threw; `cause` has its `message` and `code`. */
   'ERR_HANDLER',
-  /** Too many questions are in progress. Nothing ran. Try again later. */
+  /** Too many requests are in progress. Nothing ran. Try again later. */
   'ERR_OVERLOAD',
   /** This process already has a singleton of this name. */
   'ERR_SINGLETON',
@@ -42,7 +42,11 @@ export const errorCodes = [
 
 export type ErrorCode = (typeof errorCodes)[number]
 
-/** For a log. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
+}
+
+/** Describes an error for a log, with its stack. */
 export function detailOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error)
 }

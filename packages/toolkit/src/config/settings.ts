@@ -1,4 +1,4 @@
-import type { Memberlist, Settings } from '@hearsay/memberlist'
+import type { Settings } from '@hearsay/memberlist'
 import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
 import { addressText, customSource } from '../discovery/custom.ts'
@@ -102,13 +102,11 @@ export interface ClusterSettings {
   readonly advertiseLinkPort?: number | undefined
   /** Text is the value of HEARSAY_COORDINATOR. */
   readonly coordinator?: Coordinator | string | undefined
-  readonly bootstrapTimeoutMs?: number
-  readonly drainTimeoutMs?: number
+  readonly bootstrapTimeoutMs: number
+  readonly drainTimeoutMs: number
   readonly thread: boolean
   readonly settings: Partial<Settings>
   readonly logger: Logger
-  /** A member that the caller runs itself, as agents do. */
-  readonly member?: Memberlist
 }
 
 type Environment = Readonly<Record<string, string | undefined>>

@@ -1,7 +1,7 @@
 import { ByteReader } from '@hearsay/memberlist/internal'
 import { BYTES } from '../codec/values.ts'
 import { Named } from '../common/named.ts'
-import type { Requests } from '../node/requests.ts'
+import type { ClusterNode } from '../node/node.ts'
 import { Counts, type Take, type Taken } from './counts.ts'
 import { Limiter, type LimiterOptions, type LimiterRoad } from './limiter.ts'
 import { countListed, listTakes, readTaken } from './lists.ts'
@@ -12,15 +12,6 @@ const ANSWER_MS = 50
 /** Takes in one question. Keeps it far below the size that a question may have. */
 const MOST_TOGETHER = 1_000
 
-export interface LimitersCluster {
-  readonly requests: Requests
-  /** Name of this process. */
-  readonly self: () => string
-  /** Name of the process that keeps that key. */
-  readonly owner: (key: string) => string | undefined
-  readonly processes: () => number
-}
-
 interface Waiting {
   readonly take: Take
   readonly answered: (taken: Taken | undefined) => void
@@ -28,7 +19,7 @@ interface Waiting {
 
 /** The limiters of this process, and the keys that it counts for everyone. */
 export class Limiters {
-  private readonly requests: Requests
+  private readonly node: ClusterNode
   private readonly counts = new Counts()
   private readonly byName = new Named<Limiter>()
   private readonly road: LimiterRoad
@@ -37,9 +28,11 @@ export class Limiters {
   /** Takes that go out when this turn of the event loop ends, by their owner. */
   private waiting = new Map<string, Waiting[]>()
 
-  constructor({ requests, self, owner, processes }: LimitersCluster) {
-    this.requests = requests
-    const now = (): number => performance.now()
+  constructor(node: ClusterNode) {
+    const { requests, view, clock } = node
+    this.node = node
+    const processes = (): number => Math.max(1, view.active.length)
+    const now = (): number => clock.now()
     const count = (take: Take): Taken => this.counts.take(now(), take)
     requests.respond(HANDLER, ({ data }) => ({
       outcome: 'value',
@@ -47,8 +40,8 @@ export class Limiters {
       data: countListed(data, count),
     }))
     const ask: LimiterRoad['ask'] = (take, answered) => {
-      const member = owner(take.key)
-      if (member === undefined || member === self()) answered(count(take))
+      const member = view.owner(take.key)
+      if (member === undefined || member === node.self.name) answered(count(take))
       else if (this.underWay + this.waiting.size === 0) this.ask(member, [{ take, answered }])
       else this.collect(member, { take, answered })
     }
@@ -68,7 +61,7 @@ export class Limiters {
 
   /** The busier a server is, the more takes share a question. */
   private collect(member: string, take: Waiting): void {
-    if (this.waiting.size === 0) setImmediate(() => this.flush())
+    if (this.waiting.size === 0) this.node.clock.defer(() => this.flush())
     const others = this.waiting.get(member)
     if (others === undefined) this.waiting.set(member, [take])
     else if (others.push(take) === MOST_TOGETHER) this.flush()
@@ -84,8 +77,10 @@ export class Limiters {
     const data = listTakes(takes)
     const question = { handler: HANDLER, key: undefined, timeoutMs: ANSWER_MS, form: BYTES, data }
     this.underWay++
-    this.requests.send(member, question, (answer) => {
+    this.node.keepAlive.began()
+    this.node.requests.send(member, question, (answer) => {
       this.underWay--
+      this.node.keepAlive.finished()
       const told = answer.outcome === 'value' ? new ByteReader(answer.data) : undefined
       for (const { answered } of takes) answered(told && readTaken(told))
     })

@@ -1,8 +1,8 @@
-import type * as Kv from '@hearsay/kv/internal'
+import * as kv from '@hearsay/kv/internal'
 import { HearsayError } from '../common/errors.ts'
 import { Named } from '../common/named.ts'
-import type { Logger } from '../config/settings.ts'
-import type { Requests } from '../node/requests.ts'
+import type { Feature } from '../node/feature.ts'
+import type { ClusterNode } from '../node/node.ts'
 import type { PlainMember } from '../runtime/member/messages.ts'
 import { ReplicatedMap, type SetOptions } from './replicated-map.ts'
 import { decodeStored } from './stored-value.ts'
@@ -27,12 +27,10 @@ interface Unheld {
  * The maps of this process. They share one replica, which every process has as soon as it joins. So
  * values outlive the process that wrote them, and a new process has them at once.
  */
-export class Maps {
-  private readonly requests: Requests
-  private readonly logger: Logger
+export class Maps implements Feature {
+  private readonly node: ClusterNode
   private readonly byPrefix = new Named<ReplicatedMap>()
-  private kv: typeof Kv | undefined
-  private driver: Kv.ReplicaDriver | undefined
+  private driver: kv.ReplicaDriver | undefined
   /** Changes that listeners do not know yet. */
   private untold: (() => void)[] = []
   /**
@@ -40,23 +38,19 @@ export class Maps {
    * writes.
    */
   private readonly unheld = new Map<number, Unheld>()
-  private isStarted = false
   private isClosing = false
 
-  constructor(requests: Requests, logger: Logger) {
-    this.requests = requests
-    this.logger = logger
+  constructor(node: ClusterNode) {
+    this.node = node
   }
 
-  /** Loaded on demand, so that importing this package stays fast. */
-  async load(): Promise<void> {
-    const kv = await import('@hearsay/kv/internal')
-    this.kv = kv
-    const driver = await kv.ReplicaDriver.open(kv.defaultKvSettings, undefined)
+  async start(): Promise<void> {
+    const { clock, random, requests, membership, self } = this.node
+    const driver = await kv.ReplicaDriver.open(kv.defaultKvSettings, undefined, { clock, random })
     this.driver = driver
     const warnings = new kv.Warnings(
-      () => performance.now(),
-      ({ text }) => this.logger.warn(text),
+      () => clock.now(),
+      ({ text }) => this.node.logger.warn(text),
     )
     driver.listen({
       happened: (event) => {
@@ -67,34 +61,24 @@ export class Maps {
       },
       refusalChanged: () => undefined,
     })
-    this.requests.handle(kv.MAP_QUESTION, (message: Uint8Array, { from }) => {
+    requests.handle(kv.MAP_QUESTION, (message: Uint8Array, { from }) => {
       driver.heard(from, message)
     })
-  }
-
-  /** Starts when this process has become a member. `others` are already present. */
-  start(self: string, others: Iterable<PlainMember>): void {
-    const name = this.kv?.MAP_QUESTION ?? ''
-    this.driver?.start(self, (member, data) => {
-      const question = { target: () => member, key: undefined, name, data }
-      return this.requests.ask(question, {}).catch(() => undefined)
-    })
-    this.isStarted = true
-    for (const member of others) this.present(member)
-  }
-
-  present({ name, linkPort, keepsMaps }: PlainMember): void {
-    if (this.isStarted && keepsMaps && linkPort > 0) this.driver?.present(name)
-  }
-
-  absent(member: string): void {
-    this.driver?.absent(member)
+    driver.start(self.name, (member, data) =>
+      requests.request(member, kv.MAP_QUESTION, data).catch(() => undefined),
+    )
+    const present = ({ name, linkPort, keepsMaps }: PlainMember): void => {
+      if (keepsMaps && linkPort > 0) driver.present(name)
+    }
+    for (const member of membership.peers) present(member)
+    membership.present.add(present)
+    membership.absent.add((name) => driver.absent(name))
   }
 
   /** Whether we have everything that the others had, except for those that are lost. */
-  isComplete(isLost: (member: string) => boolean): boolean {
+  isSynced(): boolean {
     const others = this.driver?.replica.peers.speakers ?? []
-    return others.every(({ name, isCaughtUpWith }) => isCaughtUpWith || isLost(name))
+    return others.every(({ name, isCaughtUpWith }) => isCaughtUpWith || this.node.isLost(name))
   }
 
   get(name: string): ReplicatedMap {
@@ -108,7 +92,7 @@ export class Maps {
         this.byPrefix.keep(prefix, map)
       },
       (error) => {
-        this.logger.warn(`A listener of the map "${name}" failed: ${String(error)}`)
+        this.node.logger.warn(`A listener of the map "${name}" failed: ${String(error)}`)
       },
     )
     this.byPrefix.keep(prefix, map)
@@ -126,7 +110,7 @@ export class Maps {
   }
 
   /** Refuses further writes. Resolves when another process has the earlier ones. */
-  async close(): Promise<void> {
+  async stop(): Promise<void> {
     this.isClosing = true
     await Promise.all(Array.from(this.unheld.values(), ({ held }) => held))
     await this.driver?.close()
@@ -138,8 +122,8 @@ export class Maps {
     value: Uint8Array | undefined,
     { ttlMs = 0 }: SetOptions,
   ): Promise<void> {
-    const { driver, kv } = this
-    if (driver === undefined || kv === undefined || this.isClosing) {
+    const { driver } = this
+    if (driver === undefined || this.isClosing) {
       const text = `This process has left the cluster, so "${map}" cannot be changed.`
       throw new HearsayError('ERR_CLOSED', text)
     }
@@ -155,16 +139,16 @@ export class Maps {
       const text = 'The maps of this cluster are full. Nothing changed. Delete what is not needed.'
       throw new HearsayError('ERR_TOO_LARGE', text, cause)
     }
-    if (acks > 0) await this.untilHeld(write)
+    if (acks > 0) await this.node.keepAlive.during(this.untilHeld(write))
     replica.confirmations.settled(write)
   }
 
   private async untilHeld({ digest }: Write): Promise<void> {
     let settle = (): void => undefined
     const held = new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, HELD_MS)
+      const cancel = this.node.clock.after(HELD_MS, resolve)
       settle = () => {
-        clearTimeout(timer)
+        cancel()
         resolve()
       }
     })

@@ -1,5 +1,5 @@
-import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
 import { type Stop, stopOf } from '../common/emitter.ts'
+import type { Activity } from '../runtime/runtime.ts'
 
 /** Keeps the process running as long as there is something to wait for, and no longer. */
 export class KeepAlive {
@@ -9,14 +9,15 @@ export class KeepAlive {
   private isEnding = false
   private isOver = false
   private isAlone: boolean
-  /** It never does anything. Beside making a new one for each question, turning it on costs nothing. */
-  private readonly timer = setInterval(() => undefined, LONGEST_TIMEOUT_MS).unref()
+  private activity: Activity = 'idle'
+  private readonly report: (activity: Activity) => void
 
   /**
    * @param isAlone nobody is looked for, as in a test run: until somebody comes, nothing can arrive
    * that would be worth waiting for
    */
-  constructor(isAlone = false) {
+  constructor(report: (activity: Activity) => void, isAlone = false) {
+    this.report = report
     this.isAlone = isAlone
   }
 
@@ -82,8 +83,10 @@ export class KeepAlive {
 
   private update(): void {
     const isStanding = this.standing > 0 && !this.isEnding && !this.isAlone
-    if (this.isOver) clearInterval(this.timer)
-    else if (this.working > 0 || isStanding) this.timer.ref()
-    else this.timer.unref()
+    const waiting = isStanding ? 'listening' : 'idle'
+    const activity = this.isOver ? 'stopped' : this.working > 0 ? 'working' : waiting
+    if (activity === this.activity) return
+    this.activity = activity
+    this.report(activity)
   }
 }

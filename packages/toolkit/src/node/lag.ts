@@ -1,35 +1,44 @@
-const EVERY_MS = 250
-/** After this time, the others hear that this process hangs, and take over what it owned. */
-export const STUCK_MS = 2_000
+import { every } from '../common/timing.ts'
+import { STUCK_MS } from '../runtime/member/messages.ts'
+import type { CancelTimer, Clock } from '../runtime/runtime.ts'
+
+const INTERVAL_MS = 250
 
 /** Measures how long the application's thread was blocked. */
 export class Lag {
-  /** Called when this thread runs again after it hung, and again when `isStuck` becomes false. */
+  /** Is called when this thread runs again after it was stuck, and when `isStuck` turns false. */
   changed: () => void = () => undefined
-  private tickedAt = performance.now()
+  readonly end: CancelTimer
+  private readonly clock: Clock
+  private tickedAt: number
   private lastMs = 0
-  private readonly timer = setInterval(() => {
-    const wasStuck = this.lastMs > STUCK_MS
-    this.lastMs = this.lateMs()
-    this.tickedAt = performance.now()
-    if (wasStuck || this.lastMs > STUCK_MS) this.changed()
-  }, EVERY_MS).unref()
 
-  /** Of what blocks it now, for whoever is first to run after it; else as last measured. */
+  constructor(clock: Clock) {
+    this.clock = clock
+    this.tickedAt = clock.now()
+    const cancel = every(clock, INTERVAL_MS, () => {
+      const wasStuck = this.lastMs > STUCK_MS
+      this.lastMs = this.lateMs()
+      this.tickedAt = clock.now()
+      if (wasStuck || this.lastMs > STUCK_MS) this.changed()
+    })
+    this.end = () => {
+      cancel()
+      this.tickedAt = Number.POSITIVE_INFINITY
+    }
+  }
+
+  /** The first code that runs after a block sees it here, even before the timer has fired. */
   get ms(): number {
     return Math.max(this.lastMs, this.lateMs())
   }
 
-  /** It stood still for so long that others were told, at most a moment ago. */
+  /** Whether the thread has just been blocked for so long that the others were told. */
   get isStuck(): boolean {
     return this.ms > STUCK_MS
   }
 
-  end(): void {
-    clearInterval(this.timer)
-  }
-
   private lateMs(): number {
-    return Math.max(0, Math.round(performance.now() - this.tickedAt - EVERY_MS))
+    return Math.max(0, Math.round(this.clock.now() - this.tickedAt - INTERVAL_MS))
   }
 }

@@ -1,15 +1,22 @@
 import type { LastWords } from '@hearsay/memberlist/internal'
 import { Emitter } from '../common/emitter.ts'
-import { HearsayError } from '../common/errors.ts'
-import type { ClusterSettings } from '../config/settings.ts'
-import { type MemberThread, onThisThread, onWorker } from '../runtime/member/member-thread.ts'
-import type { FromMember, PlainMember, Problem } from '../runtime/member/messages.ts'
+import { detailOf, HearsayError } from '../common/errors.ts'
+import { within } from '../common/timing.ts'
+import type { Logger } from '../config/settings.ts'
+import type { MemberThread } from '../runtime/member/member-thread.ts'
+import type {
+  FromMember,
+  JoinReport,
+  OpenRequest,
+  PlainMember,
+} from '../runtime/member/messages.ts'
+import type { Clock, Runtime } from '../runtime/runtime.ts'
 
 /** A process of the cluster. This is a snapshot, and does not change. */
 export interface Member {
   readonly name: string
   readonly host: string
-  /** Of gossip. */
+  /** The gossip port. */
   readonly port: number
   /** The `meta` that it gave to `joinCluster`. */
   readonly meta: Readonly<Record<string, unknown>>
@@ -22,71 +29,53 @@ export interface Member {
 export type MemberEvent = 'join' | 'leave' | 'fail'
 export type MemberListener = (event: { readonly member: Member }) => unknown
 
-/** What the rest of the cluster does when members change. */
-export interface MembershipHooks {
-  present(member: PlainMember): void
-  absent(name: string, how: 'left' | 'failed'): void
-}
-
-/** Names that are remembered. */
+/** The number of departed members whose names are remembered, for better error messages. */
 const MAX_GONE = 1_000
 
 /** The present members, as reported by the member on its own thread. */
 export class Membership {
+  /** Emits when another member has joined or changed, before the application hears of it. */
+  readonly present: Emitter<[member: PlainMember]>
+  readonly absent: Emitter<[name: string, how: 'left' | 'failed']>
+  /** Emits when a process of another application has contacted us. */
+  readonly otherApps: Emitter<[host: string | undefined]>
   private readonly byName = new Map<string, Member>()
   private readonly plain = new Map<string, PlainMember>()
-  private readonly settings: ClusterSettings
-  private readonly hooks: MembershipHooks
+  private readonly clock: Clock
+  private readonly logger: Logger
   private readonly thread: MemberThread
   private readonly emitters: Record<MemberEvent, Emitter<Parameters<MemberListener>>>
   private opened: (message: FromMember) => void = () => undefined
-  private joined: (problem: Problem | undefined) => void = () => undefined
+  private readonly joins = new Map<number, (report: JoinReport) => void>()
+  private lastJoinId = 0
   private left: () => void = () => undefined
   /** Restarted members that are about to be reported as present again. */
   private readonly returning = new Map<string, PlainMember>()
-  /** Names of those that went last. */
   private readonly gone = new Set<string>()
   private own: Member | undefined
   private snapshot: readonly Member[] | undefined
 
-  /** @param start runs the member, and says where its messages go */
-  constructor(
-    settings: ClusterSettings,
-    hooks: MembershipHooks,
-    start: (hear: (message: FromMember) => void) => MemberThread = settings.thread
-      ? onWorker
-      : (hear) => onThisThread(hear, settings.member),
-  ) {
-    this.settings = settings
-    this.hooks = hooks
-    const emitter = () =>
-      new Emitter<Parameters<MemberListener>>((error) => {
-        settings.logger.warn(`A listener for members failed: ${String(error)}`)
-      })
-    this.emitters = { join: emitter(), leave: emitter(), fail: emitter() }
-    this.thread = start((message) => {
-      this.hear(message)
-    })
+  constructor(runtime: Pick<Runtime, 'clock' | 'startMember'>, logger: Logger) {
+    const failed = (error: unknown): void => {
+      logger.warn(`A listener for members failed: ${detailOf(error)}`)
+    }
+    this.clock = runtime.clock
+    this.logger = logger
+    this.present = new Emitter(failed)
+    this.absent = new Emitter(failed)
+    this.otherApps = new Emitter(failed)
+    this.emitters = {
+      join: new Emitter(failed),
+      leave: new Emitter(failed),
+      fail: new Emitter(failed),
+    }
+    this.thread = runtime.startMember((message) => this.hear(message))
   }
 
   /** Opens the member. If it throws, the caller has to leave. @throws HearsayError ERR_START */
-  async open(): Promise<Member> {
-    const { name, hosts, port, advertise, app, keys, meta, settings, neighbours } = this.settings
+  async open(request: OpenRequest | undefined): Promise<Member> {
     const answer = new Promise<FromMember>((resolve) => (this.opened = resolve))
-    this.thread.send({
-      type: 'open',
-      request: {
-        name,
-        hosts,
-        port,
-        otherThan: neighbours?.awaitedPorts ?? [],
-        advertise,
-        label: app,
-        keys,
-        meta: Object.keys(meta).length === 0 ? new Uint8Array() : Buffer.from(JSON.stringify(meta)),
-        settings,
-      },
-    })
+    this.thread.send({ type: 'open', request })
     const message = await answer
     if (message.type === 'opened') return this.self
     const reason = message.type === 'not-opened' ? message.problem.reason : 'its thread ended'
@@ -102,9 +91,13 @@ export class Membership {
     return this.own
   }
 
-  /** The other members, with the data that links need. */
-  get others(): Iterable<PlainMember> {
-    return this.plain.values()
+  /** The other members that have links: processes of the application, and agents. */
+  get peers(): PlainMember[] {
+    return [...this.plain.values()].filter(({ linkPort }) => linkPort > 0)
+  }
+
+  get(name: string): Member | undefined {
+    return this.byName.get(name)
   }
 
   /** Whether the application of this member hangs, although the member itself answers. */
@@ -141,42 +134,31 @@ export class Membership {
   restarted(name: string): void {
     const member = this.plain.get(name)
     if (member === undefined) return
-    this.absent(name, 'failed')
+    this.remove(name, 'failed')
     this.returning.set(name, member)
     // Code that compares the members once a turn has to see that the old one is gone.
-    setImmediate(() => {
-      if (this.returning.delete(name)) this.present(member)
+    this.clock.defer(() => {
+      if (this.returning.delete(name)) this.add(member)
     })
   }
 
-  takeLinks(port: number): void {
+  announceLinks(port: number): void {
     this.thread.send({ type: 'take-links', port })
   }
 
-  /**
-   * Resolves after the first attempt or after the given time. Either way it goes on looking for
-   * others.
-   * @throws HearsayError ERR_NAME_TAKEN
-   */
-  async join(addresses: readonly string[], withinMs: number): Promise<void> {
-    const problem = await new Promise<Problem | undefined>((resolve) => {
-      this.joined = resolve
-      setTimeout(resolve, withinMs, undefined).unref()
-      this.thread.send({ type: 'join', addresses })
+  join(addresses: readonly string[]): Promise<JoinReport> {
+    return new Promise((resolve) => {
+      const id = ++this.lastJoinId
+      this.joins.set(id, resolve)
+      this.thread.send({ type: 'join', id, addresses })
     })
-    if (problem?.code === 'ERR_NAME_TAKEN') throw new HearsayError('ERR_NAME_TAKEN', problem.reason)
-    if (problem !== undefined) {
-      this.settings.logger.warn(`${problem.reason} This process goes on alone, and keeps trying.`)
-    }
   }
 
   /** Says goodbye and ends the member within the given time. Never rejects. */
   async leave(withinMs: number): Promise<void> {
-    await new Promise<void>((resolve) => {
-      this.left = resolve
-      setTimeout(resolve, withinMs).unref()
-      this.thread.send({ type: 'leave' })
-    })
+    const left = new Promise<void>((resolve) => (this.left = resolve))
+    this.thread.send({ type: 'leave' })
+    await within(this.clock, withinMs, left)
     await this.thread.stop()
   }
 
@@ -188,14 +170,14 @@ export class Membership {
   private hear(message: FromMember): void {
     switch (message.type) {
       case 'opened':
-        // At once: what comes next may be about this member.
+        // This is stored at once, because the next message may be about this member.
         this.own = snapshotOf(message.self)
         this.byName.set(this.own.name, this.own)
         this.opened(message)
         return
       case 'not-opened':
         if (this.isOpen) {
-          this.settings.logger.warn(
+          this.logger.warn(
             `The thread that keeps this process in the cluster failed: ${message.problem.reason}. ` +
               'The others take it for crashed. Restart this process.',
           )
@@ -203,24 +185,20 @@ export class Membership {
         this.opened(message)
         return
       case 'present':
-        this.present(message.member)
+        this.add(message.member)
         return
       case 'absent':
-        this.absent(message.name, message.how)
+        this.remove(message.name, message.how)
         return
       case 'joined':
-        this.joined(message.problem)
+        this.joins.get(message.id)?.(message.report)
+        this.joins.delete(message.id)
         return
       case 'warning':
-        this.settings.logger.warn(message.text)
+        this.logger.warn(message.text)
         return
       case 'other-app':
-        // Otherwise it looks for a process that had our port before.
-        if (this.settings.discovery.by === 'addresses') {
-          this.settings.logger.warn(
-            `${message.host} belongs to another \`app\`. Give both the same one, or keep them apart.`,
-          )
-        }
+        this.otherApps.emit(message.host)
         return
       case 'left':
         this.left()
@@ -230,7 +208,7 @@ export class Membership {
     }
   }
 
-  private present(plain: PlainMember): void {
+  private add(plain: PlainMember): void {
     if (plain.name === this.own?.name) {
       // This machine may have another address now.
       this.own = snapshotOf(plain)
@@ -245,11 +223,11 @@ export class Membership {
     this.byName.set(plain.name, member)
     this.snapshot = undefined
     this.plain.set(plain.name, plain)
-    this.hooks.present(plain)
+    this.present.emit(plain)
     if (isNew) this.emitters.join.emit({ member })
   }
 
-  private absent(name: string, how: 'left' | 'failed'): void {
+  private remove(name: string, how: 'left' | 'failed'): void {
     this.returning.delete(name)
     const member = this.byName.get(name)
     if (member === undefined || member === this.own) return
@@ -259,7 +237,7 @@ export class Membership {
     if (this.gone.size > MAX_GONE && first !== undefined) this.gone.delete(first)
     this.plain.delete(name)
     this.snapshot = undefined
-    this.hooks.absent(name, how)
+    this.absent.emit(name, how)
     this.emitters[how === 'left' ? 'leave' : 'fail'].emit({ member })
   }
 }

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer'
 import { linkLimits, type Publication } from '@hearsay/memberlist/internal'
 import { encodeValue, JSON_VALUES } from '../codec/values.ts'
 import { HearsayError } from '../common/errors.ts'
+import type { Clock } from '../runtime/runtime.ts'
 import type { KeepAlive } from './keep-alive.ts'
 
 /** The result of `publish`. */
@@ -10,7 +11,8 @@ export interface Published {
   readonly receivers: number
 }
 
-export interface OutboxRoad {
+export interface OutboxHost {
+  readonly clock: Clock
   /** To the others. `settled` is told how many listen, once their connections took it. */
   send(topic: string, publication: Publication, settled: (receivers: number) => void): void
   /** To this process. False: it does not listen. */
@@ -36,15 +38,15 @@ interface Batch {
  * its own when the turn ends. Bound: what the application publishes in one turn.
  */
 export class Outbox {
-  private readonly road: OutboxRoad
+  private readonly host: OutboxHost
   private readonly keepAlive: KeepAlive
   private readonly collecting = new Map<string, Batch>()
   /** What went to the others in this turn. */
   private sent: { readonly batch: Batch; readonly publication: Publication }[] = []
   private isEnding = false
 
-  constructor(road: OutboxRoad, keepAlive: KeepAlive) {
-    this.road = road
+  constructor(host: OutboxHost, keepAlive: KeepAlive) {
+    this.host = host
     this.keepAlive = keepAlive
   }
 
@@ -86,7 +88,7 @@ export class Outbox {
     const { sent } = this
     this.sent = []
     for (const { batch, publication } of sent) {
-      batch.reached(batch.self && this.road.deliver(batch.topic, publication) ? 1 : 0)
+      batch.reached(batch.self && this.host.deliver(batch.topic, publication) ? 1 : 0)
     }
   }
 
@@ -113,8 +115,8 @@ export class Outbox {
   }
 
   private send(batch: Batch, publication = asJson(batch)): Promise<Published> {
-    this.road.send(batch.topic, publication, batch.reached)
-    if (this.sent.push({ batch, publication }) === 1) setImmediate(this.flush)
+    this.host.send(batch.topic, publication, batch.reached)
+    if (this.sent.push({ batch, publication }) === 1) this.host.clock.defer(this.flush)
     return batch.published
   }
 }

@@ -8,7 +8,8 @@ import {
 } from '@hearsay/memberlist/internal'
 import { decodeOne, encodeOne } from '../codec/values.ts'
 import { HearsayError } from '../common/errors.ts'
-import type { KeepAlive } from './keep-alive.ts'
+import { Condition, sleep } from '../common/timing.ts'
+import type { Clock } from '../runtime/runtime.ts'
 
 /** What a handler gets besides the data. */
 export interface Asking {
@@ -26,7 +27,7 @@ export type Handler<Data = never, Result = unknown> = (
 
 /** A handler that reads and writes the bytes itself. It neither throws nor rejects. */
 export type Responder = (
-  question: Pick<Request, 'form' | 'data'>,
+  request: Pick<Request, 'form' | 'data'>,
   asking: Asking,
 ) => GivenAnswer | Promise<GivenAnswer>
 
@@ -36,23 +37,20 @@ export interface AskOptions {
   readonly signal?: AbortSignal
 }
 
-/**
- * A question and its target. The target is looked up again if it refuses because another member
- * owns the key.
- */
-export interface Asked {
-  readonly target: () => string | undefined
-  /** The key whose owner is asked. */
+/** Chooses the member for a request, and chooses again if that one is gone or no longer the owner. */
+export interface Route {
+  pick(): string | undefined
+  /** The key that the member must own. */
   readonly key: string | undefined
-  readonly name: string
-  readonly data: unknown
 }
 
-type Posed = Omit<Question, 'answered'>
+type EncodedRequest = Omit<Question, 'answered'>
 
-export interface RequestRoad {
-  /** Returns what gives it up. Undefined: too many are under way. */
-  ask(name: string, question: Question): (() => unknown) | undefined
+export interface RequestHost {
+  readonly clock: Clock
+  self(): string
+  /** Returns a function that cancels the request, or undefined if too many are in flight. */
+  ask(name: string, request: Question): (() => unknown) | undefined
   answer(request: Request, answer: GivenAnswer): void
   owns(key: string, handler: string): boolean
 }
@@ -64,7 +62,7 @@ const NOTHING = new Uint8Array(0)
 const NO_HANDLER: GivenAnswer = { outcome: 'no-handler', form: 0, data: NOTHING }
 
 /** Who waits for an answer. A signal costs a lot, and most handlers never look at it: it is made on demand. */
-class Asker implements Asking {
+class Caller implements Asking {
   readonly from: string
   isGone = false
   private controller: AbortController | undefined
@@ -85,18 +83,20 @@ class Asker implements Asking {
   }
 }
 
-/** The questions that this process asks, and its handlers for those of others. */
+/**
+ * The requests that this process sends, and its handlers for those of others. A request does not keep
+ * the process alive; a feature does that while the application waits for it.
+ */
 export class Requests {
-  private readonly road: RequestRoad
-  private readonly keepAlive: KeepAlive
+  private readonly host: RequestHost
   private readonly handlers = new Map<string, Responder>()
   /** Handlers that others wait for. */
   private running = 0
-  private idle: () => void = () => undefined
+  private readonly idle: Condition
 
-  constructor(road: RequestRoad, keepAlive: KeepAlive) {
-    this.road = road
-    this.keepAlive = keepAlive
+  constructor(host: RequestHost) {
+    this.host = host
+    this.idle = new Condition(host.clock)
   }
 
   /**
@@ -104,9 +104,9 @@ export class Requests {
    * still there.
    */
   handle<Data, Result>(name: string, handler: Handler<Data, Result>): () => boolean {
-    return this.respond(name, (question, asking) => {
+    return this.respond(name, (request, asking) => {
       try {
-        const result = handler(decodeOne(question) as Data, asking)
+        const result = handler(decodeOne(request) as Data, asking)
         if (!isThenable(result)) return returned(result)
         return Promise.resolve(result).then(returned).catch(threw)
       } catch (error) {
@@ -121,42 +121,49 @@ export class Requests {
     return () => this.handlers.get(name) === responder && this.handlers.delete(name)
   }
 
-  /** Keeps the process alive until it is over. */
-  async ask(asked: Asked, { timeoutMs = 5_000, signal }: AskOptions): Promise<unknown> {
-    const { form, data } = encodeSmall(asked.data)
+  /** Resolves with the handler's result. @throws HearsayError as `Cluster.ask` */
+  async request(
+    to: string | Route,
+    handler: string,
+    value: unknown,
+    { timeoutMs = 5_000, signal }: AskOptions = {},
+  ): Promise<unknown> {
+    const { clock } = this.host
+    const route: Route = typeof to === 'string' ? { pick: () => to, key: undefined } : to
+    const { form, data } = encodeSmall(value)
     let leftMs = Math.min(timeoutMs, LONGEST_TIMEOUT_MS)
-    const deadline = performance.now() + leftMs
+    const deadline = clock.now() + leftMs
     for (;;) {
-      const member = asked.target()
-      if (member === undefined) throw refusal(`"${asked.name}"`, NO_HANDLER)
-      const question = {
-        handler: asked.name,
-        key: asked.key,
+      const member = route.pick()
+      if (member === undefined) throw refusal(`"${handler}"`, NO_HANDLER)
+      const request = {
+        handler,
+        key: route.key,
         timeoutMs: Math.ceil(leftMs),
         form,
         data,
       }
-      const answer = await this.askOnce(member, question, signal)
+      const answer = await this.askOnce(member, request, signal)
       if (answer.outcome === 'value') return decodeOne(answer)
       // Nothing ran: another member owns the key by now, or takes the place of one that is gone.
       const isMoving =
-        answer.outcome === 'not-owner' || (answer.outcome === 'unsent' && asked.target() !== member)
-      leftMs = deadline - performance.now() - AGAIN_MS
-      if (!isMoving || leftMs <= 0) throw refusal(`"${asked.name}" at ${member}`, answer)
-      await new Promise((resolve) => setTimeout(resolve, AGAIN_MS))
+        answer.outcome === 'not-owner' || (answer.outcome === 'unsent' && route.pick() !== member)
+      leftMs = deadline - clock.now() - AGAIN_MS
+      if (!isMoving || leftMs <= 0) throw refusal(`"${handler}" at ${member}`, answer)
+      await sleep(clock, AGAIN_MS)
     }
   }
 
   private askOnce(
     member: string,
-    question: Posed,
+    request: EncodedRequest,
     signal: AbortSignal | undefined,
   ): Promise<Answer> {
-    if (signal === undefined) return new Promise((resolve) => this.send(member, question, resolve))
+    if (signal === undefined) return new Promise((resolve) => this.send(member, request, resolve))
     const aborted = (): HearsayError =>
       new HearsayError(
         'ERR_ABORTED',
-        `Asking "${question.handler}" at ${member} was given up.`,
+        `Asking "${request.handler}" at ${member} was given up.`,
         signal.reason,
       )
     if (signal.aborted) return Promise.reject(aborted())
@@ -166,44 +173,38 @@ export class Requests {
         reject(aborted())
       }
       signal.addEventListener('abort', abort, { once: true })
-      const giveUp = this.send(member, question, (answer) => {
+      const giveUp = this.send(member, request, (answer) => {
         signal.removeEventListener('abort', abort)
         resolve(answer)
       })
     })
   }
 
-  /** One question, as bytes. Keeps the process alive until it is over. Returns what gives it up. */
-  send(member: string, question: Posed, told: (answer: Answer) => void): () => void {
-    const { handler, key, timeoutMs, form, data } = question
-    const answered = (answer: Answer): void => {
-      this.keepAlive.finished()
-      told(answer)
-    }
-    const giveUp = this.road.ask(member, { handler, key, timeoutMs, form, data, answered })
-    this.keepAlive.began()
-    if (giveUp === undefined) answered({ outcome: 'overload', form: 0, data: NOTHING })
-    return () => {
-      giveUp?.()
-      this.keepAlive.finished()
-    }
+  /** Sends one request that is encoded already. Returns a function that cancels it. */
+  send(member: string, request: EncodedRequest, answered: (answer: Answer) => void): () => void {
+    const { handler, key, timeoutMs, form, data } = request
+    const outgoing = { handler, key, timeoutMs, form, data, answered }
+    if (member === this.host.self()) return this.sendToSelf(member, outgoing)
+    const cancel = this.host.ask(member, outgoing)
+    if (cancel !== undefined) return cancel
+    answered({ outcome: 'overload', form: 0, data: NOTHING })
+    return () => undefined
   }
 
-  /** A member asks us. */
-  asked(request: Request): void {
-    const asker = new Asker(request.link.peer.name)
+  receive(request: Request): void {
+    const caller = new Caller(request.link.peer.name)
     this.running++
-    const answer = this.run(request, asker)
+    const answer = this.run(request, caller)
     const reply = (given: GivenAnswer): void => {
-      this.road.answer(request, given)
-      if (!asker.isGone) this.ended()
+      this.host.answer(request, given)
+      if (!caller.isGone) this.ended()
     }
     if (!(answer instanceof Promise)) {
       reply(answer)
       return
     }
     request.cancelled = () => {
-      asker.abort()
+      caller.abort()
       this.ended()
     }
     void answer.then(reply)
@@ -212,47 +213,44 @@ export class Requests {
   /** One that never answers ends when the caller gives up. */
   private ended(): void {
     this.running--
-    if (this.running === 0) this.idle()
+    if (this.running === 0) this.idle.notify()
   }
 
-  /** Resolves when others wait for no handler, or after so long. */
-  async settled(withinMs: number): Promise<void> {
-    if (this.running === 0) return
-    await new Promise<void>((resolve) => {
-      this.idle = resolve
-      setTimeout(resolve, withinMs).unref()
-    })
+  /** Resolves when no other process waits for a handler, or after the timeout. */
+  untilIdle(timeoutMs: number): Promise<boolean> {
+    return this.idle.until(() => this.running === 0, timeoutMs)
   }
 
   /** Asks this process. The data goes through the same encoding as to any other member. */
-  askOurselves(name: string, { answered, ...question }: Question): () => void {
-    const asker = new Asker(name)
+  private sendToSelf(name: string, { answered, ...request }: Question): () => void {
+    const caller = new Caller(name)
     let isAnswered = false
     const late = (): void => {
-      if (isAnswered || asker.isGone) return
-      asker.abort()
+      if (isAnswered || caller.isGone) return
+      caller.abort()
       answered({ outcome: 'late', isUnsent: false })
     }
     // If this thread was blocked, what the handler waits for may have come already.
-    const timer = setTimeout(() => setImmediate(late), question.timeoutMs)
+    const { clock } = this.host
+    const cancelTimer = clock.after(request.timeoutMs, () => clock.defer(late))
     // Not within the call, as at any other member.
-    const running = Promise.resolve().then(() => this.run(question, asker))
+    const running = Promise.resolve().then(() => this.run(request, caller))
     void running.then((answer) => {
       isAnswered = true
-      clearTimeout(timer)
-      if (!asker.isGone) answered(answer)
+      cancelTimer()
+      if (!caller.isGone) answered(answer)
     })
     return () => {
-      clearTimeout(timer)
-      asker.abort()
+      cancelTimer()
+      caller.abort()
     }
   }
 
-  private run(question: Posed, asking: Asking): ReturnType<Responder> {
-    const { handler, key } = question
+  private run(request: EncodedRequest, asking: Asking): ReturnType<Responder> {
+    const { handler, key } = request
     const responder = this.handlers.get(handler)
     if (responder === undefined) return NO_HANDLER
-    if (key === undefined || this.road.owns(key, handler)) return responder(question, asking)
+    if (key === undefined || this.host.owns(key, handler)) return responder(request, asking)
     return { ...NO_HANDLER, outcome: 'not-owner' }
   }
 }
@@ -284,7 +282,7 @@ function encodeSmall(value: unknown): ReturnType<typeof encodeOne> {
   if (encoded.data.length <= linkLimits.questionBytes) return encoded
   throw new HearsayError(
     'ERR_TOO_LARGE',
-    `A question or an answer may have ${linkLimits.questionBytes} bytes, not ${encoded.data.length}.`,
+    `A request or a response may have ${linkLimits.questionBytes} bytes, not ${encoded.data.length}.`,
   )
 }
 
@@ -315,7 +313,7 @@ function refusal(what: string, answer: Answer): HearsayError {
     case 'overload':
       return new HearsayError(
         'ERR_OVERLOAD',
-        `Too many questions are under way to ask ${what}. Nothing ran.`,
+        `Too many requests are in flight to ask ${what}. Nothing ran.`,
       )
     case 'late':
       return new HearsayError(

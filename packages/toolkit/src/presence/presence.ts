@@ -1,4 +1,6 @@
 import { checkEvent, Emitter, type Stop, stopOf } from '../common/emitter.ts'
+import { oncePerTurn } from '../common/timing.ts'
+import type { CancelTimer, Clock } from '../runtime/runtime.ts'
 
 export interface PresenceChange {
   /** Keys that came online. */
@@ -29,7 +31,8 @@ interface Tracked<Meta> {
 }
 
 /** What a presence needs of its cluster. */
-export interface PresenceRoad<Meta> {
+export interface PresenceHost<Meta> {
+  readonly clock: Clock
   /** Tells all processes, and returns a function that takes it back. */
   announce(key: string, meta: Meta): () => void
   /** Somebody listens, or is online, from now on. */
@@ -44,21 +47,22 @@ export interface PresenceRoad<Meta> {
 export class Presence<Meta = unknown> {
   readonly name: string
   private readonly graceMs: number
-  private readonly road: PresenceRoad<Meta>
+  private readonly host: PresenceHost<Meta>
   private readonly keys = new Map<string, Tracked<Meta>>()
   private readonly changes: Emitter<[change: PresenceChange]>
   private joined = new Set<string>()
   /** Keys that nobody tracks, in the order in which they go. */
   private readonly leaving = new Map<string, number>()
-  private timer: NodeJS.Timeout | undefined
-  private isTelling = false
+  private timer: CancelTimer | undefined
+  private readonly emitSoon: () => void
 
-  constructor(name: string, { graceMs = 5_000 }: PresenceOptions, road: PresenceRoad<Meta>) {
+  constructor(name: string, { graceMs = 5_000 }: PresenceOptions, host: PresenceHost<Meta>) {
     this.name = name
     this.graceMs = graceMs
-    this.road = road
+    this.host = host
+    this.emitSoon = oncePerTurn(host.clock, () => this.emitJoined())
     this.changes = new Emitter((error) => {
-      road.failed(error)
+      host.failed(error)
     })
   }
 
@@ -66,7 +70,7 @@ export class Presence<Meta = unknown> {
    * Keeps this key online until the returned function is called. A key may be tracked many times.
    */
   track(key: string, meta: Meta): Stop {
-    return stopOf(this.road.announce(key, meta))
+    return stopOf(this.host.announce(key, meta))
   }
 
   list(): Online<Meta>[] {
@@ -79,7 +83,7 @@ export class Presence<Meta = unknown> {
   on(event: 'change', listener: (change: PresenceChange) => unknown): Stop {
     checkEvent(event, 'change')
     const end = this.changes.add(listener)
-    this.road.used()
+    this.host.used()
     return stopOf(end)
   }
 
@@ -98,51 +102,43 @@ export class Presence<Meta = unknown> {
       return
     }
     this.keys.set(key, { metas: new Map([[by, meta]]), last: meta })
-    this.road.used()
+    this.host.used()
     this.joined.add(key)
-    this.tellSoon()
+    this.emitSoon()
   }
 
   /** @internal */
   went(key: string, by: string): void {
     const known = this.keys.get(key)
     if (known?.metas.delete(by) !== true || known.metas.size > 0) return
-    this.leaving.set(key, performance.now() + this.graceMs)
-    this.timer ??= this.waitForTheNext()
+    this.leaving.set(key, this.host.clock.now() + this.graceMs)
+    this.timer ??= this.scheduleExpiry()
   }
 
   /** Changes of one turn are reported together. */
-  private tellSoon(): void {
-    if (this.isTelling) return
-    this.isTelling = true
-    setImmediate(() => {
-      this.isTelling = false
-      const joined = [...this.joined]
-      this.joined = new Set()
-      if (joined.length > 0) this.changes.emit({ joined, left: [] })
-    })
+  private emitJoined(): void {
+    const joined = [...this.joined]
+    this.joined = new Set()
+    if (joined.length > 0) this.changes.emit({ joined, left: [] })
   }
 
-  private waitForTheNext(): NodeJS.Timeout | undefined {
+  private scheduleExpiry(): CancelTimer | undefined {
     const [next] = this.leaving.values()
     if (next === undefined) return undefined
-    const timer = setTimeout(() => {
-      this.letGo()
-    }, next - performance.now())
-    return timer.unref()
+    return this.host.clock.after(next - this.host.clock.now(), () => this.expire())
   }
 
-  private letGo(): void {
+  private expire(): void {
     const left: string[] = []
     for (const [key, at] of this.leaving) {
       // Timers may be a millisecond early.
-      if (at > performance.now() + 2) break
+      if (at > this.host.clock.now() + 2) break
       this.leaving.delete(key)
       this.keys.delete(key)
       // A key that came and went before listeners were called is not reported.
       if (!this.joined.delete(key)) left.push(key)
     }
-    this.timer = this.waitForTheNext()
+    this.timer = this.scheduleExpiry()
     if (left.length > 0) this.changes.emit({ joined: [], left })
   }
 }

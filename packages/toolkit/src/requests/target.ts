@@ -1,36 +1,46 @@
 import { checkKey } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
-import type { Member, Membership } from '../node/membership.ts'
-import type { Asked } from '../node/requests.ts'
-import type { Roster } from '../roster.ts'
+import type { Member } from '../node/membership.ts'
+import type { ClusterNode } from '../node/node.ts'
+import type { Route } from '../node/requests.ts'
+import { HANDLES } from '../node/view.ts'
 
-/**
- * Whom to ask: a member or its name, the owner of a key, or any member that handles the question.
- */
+/** Whom to ask: a member or its name, the owner of a key, or any member that has the handler. */
 export type Target = string | Member | { readonly owner: string } | { readonly any: true }
 
-/**
- * Who that is when the question goes out.
- * @throws HearsayError ERR_CONFIG, ERR_MEMBER_GONE, ERR_UNKNOWN_MEMBER
- */
-export function targetOf(
-  to: Target,
-  question: string,
-  membership: Pick<Membership, 'checkPresent'>,
-  roster: Pick<Roster, 'candidates' | 'owner'>,
-): Pick<Asked, 'key' | 'target'> {
+/** @throws HearsayError ERR_CONFIG, ERR_MEMBER_GONE, ERR_UNKNOWN_MEMBER */
+export function routeTo(node: ClusterNode, to: Target, handler: string): string | Route {
   checkTarget(to)
   if (typeof to === 'string' || 'name' in to) {
-    membership.checkPresent(to)
-    const name = typeof to === 'string' ? to : to.name
-    return { key: undefined, target: () => name }
+    node.membership.checkPresent(to)
+    return typeof to === 'string' ? to : to.name
   }
-  if ('owner' in to) return { key: to.owner, target: () => roster.owner(to.owner, question) }
-  const target = (): string | undefined => {
-    const handling = roster.candidates(question)
-    return handling[Math.floor(Math.random() * handling.length)]
+  if ('owner' in to) return { key: to.owner, pick: () => pickOwner(node, to.owner, handler) }
+  return { key: undefined, pick: () => pickAny(node, handler) }
+}
+
+function pickOwner(node: ClusterNode, key: string, handler: string): string | undefined {
+  if (node.view.hasMinimum || !node.isStarted) return node.view.owner(key, handler)
+  const { length } = node.view.active
+  const why =
+    node.phase === 'joining'
+      ? 'this process is still joining'
+      : `only ${length} of the ${node.minimum} processes that \`minimum\` asks for are present`
+  throw new HearsayError(
+    'ERR_NO_HANDLER',
+    `No key of "${handler}" has an owner: ${why}. Nothing ran.`,
+  )
+}
+
+function pickAny(node: ClusterNode, handler: string): string | undefined {
+  const all = node.view.candidates(handler)
+  const reachable = all.filter((name) => node.canReach(name))
+  // A process that is joining or leaving is no candidate, but can still answer itself.
+  if (reachable.length === 0 && node.state.get(node.self.name, HANDLES + handler) !== undefined) {
+    return node.self.name
   }
-  return { key: undefined, target }
+  const choice = reachable.length > 0 ? reachable : all
+  return choice[Math.floor(node.random() * choice.length)]
 }
 
 /** The target may be undefined: the result of a search for a member that found none. */

@@ -1,6 +1,12 @@
 import nodeCluster from 'node:cluster'
 import { constants } from 'node:os'
-import type { Cluster } from '../cluster.ts'
+
+/** What the end of the process needs from a node. */
+interface Leaver {
+  readonly linkStates: readonly { readonly waitingBytes: number }[]
+  drain(graceMs: number): Promise<void>
+  stopNow(timeoutMs: number): void
+}
 
 /** How long the exit of a process may be delayed, so that the others hear of it. */
 const GOODBYE_MS = 1_000
@@ -14,7 +20,7 @@ const endSignals: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
 const otherSignals = ['SIGHUP', 'SIGUSR2', 'SIGPWR'] as const
 const signals = [...endSignals, ...otherSignals].filter((signal) => signal in constants.signals)
 
-const clusters = new Set<Cluster>()
+const nodes = new Set<Leaver>()
 
 /**
  * Signal listeners that only exist to end the process, like ours: those of other copies of this
@@ -33,20 +39,20 @@ let isEnding = false
  * signal it hands over what it owns. If the application does not listen for the signal, we then end
  * the process. Node would do so by itself, but not as the first process of a container.
  */
-export function watchTheEnd(cluster: Cluster): void {
-  if (clusters.size === 0) {
+export function watchProcessEnd(node: Leaver): void {
+  if (nodes.size === 0) {
     listening.copies++
     process.prependListener('exit', guardGoodbye).on('exit', sayGoodbye)
     // Counted first, because a `once` listener is removed before it is called.
     for (const signal of signals) process.prependListener(signal, hearSignal)
     if (nodeCluster.isWorker) process.on('disconnect', letGo)
   }
-  clusters.add(cluster)
+  nodes.add(node)
 }
 
-/** Called when the cluster leaves by itself. */
-export function forgetTheEnd(cluster: Cluster): void {
-  if (!clusters.delete(cluster) || clusters.size > 0) return
+/** Called when the node leaves by itself. */
+export function unwatchProcessEnd(node: Leaver): void {
+  if (!nodes.delete(node) || nodes.size > 0) return
   listening.copies--
   process.off('exit', guardGoodbye).off('exit', sayGoodbye)
   for (const signal of signals) process.off(signal, hearSignal)
@@ -54,15 +60,16 @@ export function forgetTheEnd(cluster: Cluster): void {
 }
 
 function sayGoodbye(): void {
-  for (const cluster of clusters) {
-    clusters.delete(cluster)
-    cluster.leaveNow(GOODBYE_MS)
+  for (const node of nodes) {
+    nodes.delete(node)
+    node.stopNow(GOODBYE_MS)
   }
 }
 
 /**
  * The goodbye comes after the application's listeners for `exit`, which may publish. But if one of
- * them calls `process.exit`, Node skips all later ones.
+ * them calls `process.exit`, Node skips all later ones and offers no other hook. To keep the promise
+ * that `process.exit` is a `leave` and not a `fail`, it is wrapped once the exit has begun.
  */
 function guardGoodbye(): void {
   const exit = process.exit.bind(process)
@@ -87,7 +94,9 @@ function hearSignal(signal: NodeJS.Signals): void {
     const until = performance.now() + GOODBYE_MS
     const exit = (): void => {
       // A goodbye cannot overtake what waits, and the others would fear that something is missing.
-      const isWaiting = Array.from(clusters).some((cluster) => cluster.isSending)
+      const isWaiting = Array.from(nodes).some((node) =>
+        node.linkStates.some(({ waitingBytes }) => waitingBytes > 0),
+      )
       if (isWaiting && performance.now() < until) setTimeout(exit, 1)
       else process.exit(code)
     }
@@ -101,7 +110,7 @@ function letGo(): void {
 }
 
 async function handOver(): Promise<void> {
-  await Promise.all(Array.from(clusters, (cluster) => cluster.ending(GOODBYE_MS)))
+  await Promise.all(Array.from(nodes, (node) => node.drain(GOODBYE_MS)))
 }
 
 /** Old and new releases of signal-exit both keep a visible count of their copies. */

@@ -1,4 +1,5 @@
-import type { Said } from '../roster.ts'
+import { within } from '../common/timing.ts'
+import type { Clock } from '../runtime/runtime.ts'
 import { watchedSignal } from './signal.ts'
 
 /** Does the work until the signal aborts. */
@@ -7,7 +8,14 @@ export type Run = (context: { readonly signal: AbortSignal }) => unknown
 /** What a process says about its part. `ends`: its run should have stopped, but still goes on. */
 export type Part = 'waits' | 'runs' | 'ends'
 
+export interface Said {
+  readonly name: string
+  readonly value: unknown
+  readonly isStaying: boolean
+}
+
 export interface SingletonCluster {
+  readonly clock: Clock
   /** What all processes say, in the order of joining. */
   said(): readonly Said[]
   say(part: Part | undefined): void
@@ -46,7 +54,7 @@ export class Singleton {
   private endingSince: number | undefined
   /** After it hung, this process first has to hear what happened. */
   private notBefore = 0
-  private timer: NodeJS.Timeout | undefined
+  private timer: (() => void) | undefined
 
   constructor(cluster: SingletonCluster, run: Run) {
     this.cluster = cluster
@@ -57,14 +65,14 @@ export class Singleton {
 
   stop(): void {
     this.isStopped = true
-    clearTimeout(this.timer)
+    this.timer?.()
     if (this.part === 'waits') this.finish()
     else this.abort()
   }
 
   /** Called on any change: this process may have to start or to stop. */
   look(): void {
-    if (this.cluster.stoodStill()) this.notBefore = performance.now() + STARTING_MS
+    if (this.cluster.stoodStill()) this.notBefore = this.cluster.clock.now() + STARTING_MS
     if (this.part !== 'waits') {
       if (!this.mayGoOn()) this.abort()
     } else if (!this.isStarting && this.isFree() && this.isLast()) void this.start()
@@ -83,7 +91,7 @@ export class Singleton {
   private isFree(): boolean {
     const { cluster } = this
     if (this.isStopped || !cluster.isAble) return false
-    const now = performance.now()
+    const now = this.cluster.clock.now()
     if (now < this.notBefore) return this.lookAfter(this.notBefore - now)
     const busy = cluster
       .said()
@@ -104,11 +112,8 @@ export class Singleton {
   }
 
   private lookAfter(ms: number): false {
-    clearTimeout(this.timer)
-    this.timer = setTimeout(() => {
-      this.look()
-    }, ms)
-    this.timer.unref()
+    this.timer?.()
+    this.timer = this.cluster.clock.after(ms, () => this.look())
     return false
   }
 
@@ -139,18 +144,15 @@ export class Singleton {
     })
     let pauseMs = FIRST_PAUSE_MS
     while (!signal.aborted) {
-      const startedAt = performance.now()
+      const startedAt = this.cluster.clock.now()
       try {
         await this.run({ signal })
         await aborted
       } catch (error) {
         if (signal.aborted) return
-        if (performance.now() - startedAt > LONGEST_PAUSE_MS) pauseMs = FIRST_PAUSE_MS
+        if (this.cluster.clock.now() - startedAt > LONGEST_PAUSE_MS) pauseMs = FIRST_PAUSE_MS
         this.cluster.failed(error, pauseMs)
-        let timer: NodeJS.Timeout | undefined
-        const paused = new Promise((resolve) => (timer = setTimeout(resolve, pauseMs)))
-        await Promise.race([paused, aborted])
-        clearTimeout(timer)
+        await within(this.cluster.clock, pauseMs, aborted)
         pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
       }
     }

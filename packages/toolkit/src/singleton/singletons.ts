@@ -1,37 +1,27 @@
-import { setTimeout as wait } from 'node:timers/promises'
-import type { Claims } from '../claims/claims.ts'
+import { Claims } from '../claims/claims.ts'
 import { detailOf, HearsayError } from '../common/errors.ts'
-import type { Logger } from '../config/settings.ts'
-import type { Lag } from '../node/lag.ts'
-import type { Roster } from '../roster.ts'
+import { within } from '../common/timing.ts'
+import type { ClusterNode } from '../node/node.ts'
 import { type Run, Singleton } from './singleton.ts'
 
 export const ENTRY = 'singleton:'
 
-export interface SingletonsCluster {
-  readonly claims: Claims
-  readonly roster: Roster
-  readonly lag: Lag
-  /** Name of this process. */
-  readonly self: () => string
-  readonly logger: Logger
-}
-
 /** The singletons that this process takes part in. */
 export class Singletons {
-  private readonly cluster: SingletonsCluster
+  private readonly cluster: ClusterNode
   private readonly byName = new Map<string, Singleton>()
 
-  constructor(cluster: SingletonsCluster) {
+  constructor(cluster: ClusterNode) {
     this.cluster = cluster
     const look = (): void => {
       for (const singleton of this.byName.values()) singleton.look()
     }
-    cluster.roster.on('change', look)
+    cluster.view.changes.add(look)
+    cluster.state.watch(ENTRY, () => cluster.clock.defer(look))
   }
 
   /** Returns what stops it. @throws HearsayError ERR_CONFIG, ERR_SINGLETON */
-  start(name: string, run: Run): () => void {
+  add(name: string, run: Run): () => void {
     if (typeof run !== 'function') {
       throw new HearsayError('ERR_CONFIG', `The singleton "${name}" needs a function to run.`)
     }
@@ -41,18 +31,27 @@ export class Singletons {
         `This process has a singleton "${name}" already. Stop that one, and let its run end, before you start another.`,
       )
     }
-    const { claims, roster, lag, self, logger } = this.cluster
+    const { cluster } = this
+    const { view, state, clock, lag, self, logger } = cluster
     const singleton = new Singleton(
       {
-        self: self(),
-        said: () => roster.said(ENTRY + name),
+        clock,
+        self: self.name,
+        said: () =>
+          view.joined
+            .map((each) => ({
+              name: each.name,
+              value: state.get(each.name, ENTRY + name),
+              isStaying: !each.isStuck && !each.isLeaving,
+            }))
+            .filter(({ value }) => value !== undefined),
         say: (part) => {
-          roster.say(ENTRY + name, part)
+          state.set(ENTRY + name, part)
         },
         get isAble() {
-          return roster.isEnough && !roster.isRetired
+          return view.hasMinimum && cluster.phase === 'ready'
         },
-        mayStart: (ttlMs) => claims.claim(`hearsay:${ENTRY}${name}`, { ttlMs }),
+        mayStart: (ttlMs) => cluster.use(Claims).claim(`hearsay:${ENTRY}${name}`, { ttlMs }),
         stoodStill: () => lag.isStuck,
         failed: (error, againMs) => {
           const what = `The singleton "${name}" failed, and starts again in ${againMs} ms`
@@ -69,10 +68,9 @@ export class Singletons {
   }
 
   /** Stops all, and waits for the end of their runs, for so long at most. */
-  async stop(withinMs: number): Promise<void> {
+  async drain(withinMs: number): Promise<void> {
     const all = [...this.byName.values()]
     for (const singleton of all) singleton.stop()
-    const late = wait(withinMs, undefined, { ref: false })
-    await Promise.race([Promise.all(all.map(({ ended }) => ended)), late])
+    await within(this.cluster.clock, withinMs, Promise.all(all.map(({ ended }) => ended)))
   }
 }

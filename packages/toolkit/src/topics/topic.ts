@@ -33,7 +33,7 @@ export interface TopicStats {
 }
 
 /** What a topic needs of its cluster. */
-export interface TopicRoad {
+export interface TopicHost {
   publish(topic: string, data: unknown, self: boolean): Promise<Published>
   /** Called when the first listener subscribes, and when the last one ends. */
   setListening(topic: string, isListening: boolean): void
@@ -49,7 +49,7 @@ const MAX_WAITING = 10_000
  */
 export class Topic<Data> {
   readonly name: string
-  private readonly road: TopicRoad
+  private readonly host: TopicHost
   private readonly listeners: Emitter<[data: Data, delivery: Delivery]>
   private readonly gaps: Emitter<[gap: Gap]>
   private readonly readers = new Set<() => void>()
@@ -57,14 +57,14 @@ export class Topic<Data> {
   private received = 0
   private gapsTold = 0
 
-  constructor(name: string, road: TopicRoad) {
+  constructor(name: string, host: TopicHost) {
     this.name = name
-    this.road = road
+    this.host = host
     this.listeners = new Emitter((error) => {
-      road.failed(`A listener of the topic "${name}"`, error)
+      host.failed(`A listener of the topic "${name}"`, error)
     })
     this.gaps = new Emitter((error) => {
-      road.failed(`A listener for gaps of the topic "${name}"`, error)
+      host.failed(`A listener for gaps of the topic "${name}"`, error)
     })
   }
 
@@ -79,7 +79,7 @@ export class Topic<Data> {
     options?: { readonly self?: boolean },
   ): Promise<{ readonly receivers: number }> {
     if (options !== undefined) checkOptionsOf('publish', options, 'self')
-    const publishing = this.road.publish(this.name, data, options?.self ?? true)
+    const publishing = this.host.publish(this.name, data, options?.self ?? true)
     this.published++
     return await publishing
   }
@@ -89,7 +89,7 @@ export class Topic<Data> {
    * receivers.
    */
   send(data: Data, { self = false } = {}): void {
-    void this.road.publish(this.name, data, self)
+    void this.host.publish(this.name, data, self)
     this.published++
   }
 
@@ -103,10 +103,10 @@ export class Topic<Data> {
   ): Stop {
     checkFunction(listener)
     checkOptionsOf('subscribe', options, 'signal')
-    if (this.listeners.size === 0) this.road.setListening(this.name, true)
+    if (this.listeners.size === 0) this.host.setListening(this.name, true)
     const end = this.listeners.add(listener)
     return stopOf(() => {
-      if (end() && this.listeners.size === 0) this.road.setListening(this.name, false)
+      if (end() && this.listeners.size === 0) this.host.setListening(this.name, false)
     }, options.signal)
   }
 

@@ -1,62 +1,61 @@
-import type { GapReason } from '@hearsay/memberlist/internal'
 import { share } from '../codec/values.ts'
 import { RESERVED } from '../common/checks.ts'
 import { Named } from '../common/named.ts'
-import type { Road } from '../road.ts'
+import type { Feature } from '../node/feature.ts'
+import type { ClusterNode } from '../node/node.ts'
 import { Topic, type TopicStats } from './topic.ts'
 
 /** The topics of a process. */
-export class Topics {
+export class Topics implements Feature {
   private readonly byName = new Named<Topic<unknown>>()
-  private readonly road: Road
-  private readonly failed: (what: string, error: unknown) => void
+  private readonly node: ClusterNode
 
-  constructor(road: Road, failed: (what: string, error: unknown) => void) {
-    this.road = road
-    this.failed = failed
+  constructor(node: ClusterNode) {
+    this.node = node
   }
 
   get<Data>(name: string): Topic<Data> {
     const known = this.byName.get(name)
     if (known !== undefined) return known as Topic<Data>
-    const { road } = this
-    // Subscriptions of plugs do not keep the process alive. Their host does, if it wants to.
-    const isOfPlug = name.startsWith(RESERVED)
-    const topic = new Topic<unknown>(name, {
-      publish: (...given) => road.publish(...given),
-      setListening: (_name, isListening) => {
-        if (isListening) road.checkOpen(`nothing can be heard on "${name}"`)
-        this.byName.keep(name, topic)
-        road.setListening(name, isListening)
-        if (isOfPlug) return
-        if (isListening) road.keepAlive.hold()
-        else road.keepAlive.release()
+    const { node } = this
+    const topic: Topic<unknown> = new Topic(name, {
+      publish: (_name, data, self) => {
+        if (node.isClosed) node.checkOpen(`nothing can be published on "${name}"`)
+        return node.pubsub.publish(name, data, self)
       },
-      failed: this.failed,
+      setListening: (_name, isListening) =>
+        isListening ? this.subscribe(topic) : this.unsubscribe(topic),
+      failed: (what, error) => node.failed(what, error),
     })
     this.byName.keep(name, topic)
     return topic as Topic<Data>
   }
 
-  deliver(name: string, from: string, value: unknown): void {
-    // Host packages modify what they get.
-    const isOfPlug = name.startsWith(RESERVED)
-    this.byName.get(name)?.deliver(isOfPlug ? value : share(value), from)
-  }
-
-  missed(name: string, from: string, reason: GapReason): void {
-    this.byName.get(name)?.missed({ from, reason })
-  }
-
-  /** Of those that it has to do with. */
   stats(): TopicStats[] {
     return Array.from(this.byName.values(), (topic) => topic.stats()).filter(
       ({ listeners, published, received }) => listeners + published + received > 0,
     )
   }
 
-  /** This process has left. */
-  end(): void {
+  stop(): void {
     for (const topic of this.byName.values()) topic.end()
+  }
+
+  private subscribe(topic: Topic<unknown>): void {
+    const { node } = this
+    // An adapter's host modifies what it receives, and decides by itself when the process may end.
+    const isOfAdapter = topic.name.startsWith(RESERVED)
+    node.checkOpen(`nothing can be heard on "${topic.name}"`)
+    node.pubsub.subscribe(topic.name, {
+      deliver: (value, from) => topic.deliver(isOfAdapter ? value : share(value), from),
+      gap: (from, reason) => topic.missed({ from, reason }),
+    })
+    this.byName.keep(topic.name, topic)
+    if (!isOfAdapter) node.keepAlive.hold()
+  }
+
+  private unsubscribe({ name }: Topic<unknown>): void {
+    this.node.pubsub.unsubscribe(name)
+    if (!name.startsWith(RESERVED)) this.node.keepAlive.release()
   }
 }

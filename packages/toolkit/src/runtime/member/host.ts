@@ -12,9 +12,9 @@ import {
   sendLastWords,
   systemClock,
 } from '@hearsay/memberlist/internal'
-import { STUCK_MS } from '../../node/lag.ts'
 import { AddressJoiner } from './address-joiner.ts'
 import type { FromMember, OpenRequest, PlainMember, Problem, ToMember } from './messages.ts'
+import { STUCK_MS } from './messages.ts'
 
 /** How often the application's thread is asked whether it runs. */
 const ASK_MS = 500
@@ -94,11 +94,12 @@ export class MemberHost {
     }
   }
 
-  private async open(request: OpenRequest): Promise<void> {
+  private async open(request: OpenRequest | undefined): Promise<void> {
     try {
-      const list = this.given ?? (await openList(this.environment, request))
+      const list = request === undefined ? this.given : await openList(this.environment, request)
+      if (list === undefined) throw new Error('There is neither a member nor a request for one.')
       this.list = list
-      this.joiner = new AddressJoiner(list, this.environment.clock, request.port !== undefined)
+      this.joiner = new AddressJoiner(list, this.environment.clock, request?.port !== undefined)
       this.report(list)
       this.tell({ type: 'opened', self: plain(list.local) })
     } catch (error) {

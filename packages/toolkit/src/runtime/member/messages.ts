@@ -4,6 +4,9 @@ import type { LastWords } from '@hearsay/memberlist/internal'
 // The messages between the application's thread and the member. The member may run on a thread of
 // its own, so they are plain data.
 
+/** After this time without a sign of life from the application's thread, the others take over. */
+export const STUCK_MS = 2_000
+
 export interface OpenRequest {
   /** Undefined: host name and port. */
   readonly name: string | undefined
@@ -54,7 +57,8 @@ export interface JoinReport {
 }
 
 export type ToMember =
-  | { readonly type: 'open'; readonly request: OpenRequest }
+  /** A member that the caller runs needs no request. */
+  | { readonly type: 'open'; readonly request: OpenRequest | undefined }
   | { readonly type: 'take-links'; readonly port: number }
   | { readonly type: 'join'; readonly id?: number; readonly addresses: readonly string[] }
   | { readonly type: 'leave'; readonly lastWords?: readonly LastWords[] }

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { type Change, Directory, type Listing } from '../src/directory.ts'
+import { type Change, Directory, type Listing } from '../src/node/member-state.ts'
 
 const turn = (): Promise<void> =>
   new Promise((resolve) => {

@@ -1,0 +1,31 @@
+import { RESERVED } from '../../common/checks.ts'
+import type { Limiter, LimiterOptions } from '../../limiter/limiter.ts'
+import { Limiters } from '../../limiter/limiters.ts'
+import { Maps } from '../../map/maps.ts'
+import type { ReplicatedMap } from '../../map/replicated-map.ts'
+import type { ClusterNode } from '../../node/node.ts'
+import type { Presence, PresenceOptions } from '../../presence/presence.ts'
+import { Presences } from '../../presence/presences.ts'
+import type { Topic } from '../../topics/topic.ts'
+import { Topics } from '../../topics/topics.ts'
+
+/** The node, and the features under reserved names, which cannot collide with an application's. */
+export interface Internals {
+  readonly node: ClusterNode
+  topic<Data>(name: string): Topic<Data>
+  presence(name: string, options: PresenceOptions): Presence
+  limiter(name: string, options: LimiterOptions): Limiter
+  map<Value>(name: string): ReplicatedMap<Value>
+  warn(text: string): void
+}
+
+export function createInternals(node: ClusterNode): Internals {
+  return {
+    node,
+    topic: (name) => node.use(Topics).get(RESERVED + name),
+    presence: (name, options) => node.use(Presences).get(RESERVED + name, options),
+    limiter: (name, options) => node.use(Limiters).get(RESERVED + name, options),
+    map: <Value>(name: string) => node.use(Maps).get(RESERVED + name) as ReplicatedMap<Value>,
+    warn: (text) => node.logger.warn(text),
+  }
+}

@@ -1,0 +1,81 @@
+import type { CancelTimer, Clock } from '../runtime/runtime.ts'
+
+export function sleep(clock: Clock, delayMs: number): Promise<void> {
+  return new Promise((resolve) => clock.after(delayMs, resolve))
+}
+
+/** Resolves like the promise, or with undefined if that takes longer than the timeout. */
+export function within<Result>(
+  clock: Clock,
+  timeoutMs: number,
+  promise: Promise<Result>,
+): Promise<Result | undefined> {
+  return new Promise((resolve, reject) => {
+    const cancel = clock.after(timeoutMs, () => resolve(undefined))
+    void promise.then(resolve, reject).then(cancel)
+  })
+}
+
+/** Repeats the task until it is cancelled. */
+export function every(clock: Clock, intervalMs: number, task: () => void): CancelTimer {
+  const tick = (): void => {
+    cancel = clock.after(intervalMs, tick)
+    task()
+  }
+  let cancel = clock.after(intervalMs, tick)
+  return () => cancel()
+}
+
+/** Returns a function that runs the task once at the end of the turn, however often it is called. */
+export function oncePerTurn(clock: Clock, task: () => void): () => void {
+  let isScheduled = false
+  return () => {
+    if (isScheduled) return
+    isScheduled = true
+    clock.defer(() => {
+      isScheduled = false
+      task()
+    })
+  }
+}
+
+/** A condition variable: it lets loops sleep until something changes. */
+export class Condition {
+  private readonly clock: Clock
+  private readonly waiters = new Set<() => void>()
+
+  constructor(clock: Clock) {
+    this.clock = clock
+  }
+
+  /** Resolves at the next `notify`, after the timeout, or when the signal aborts. */
+  wait(timeoutMs: number, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        cancel()
+        signal?.removeEventListener('abort', wake)
+        this.waiters.delete(wake)
+        resolve()
+      }
+      const cancel = this.clock.after(timeoutMs, wake)
+      signal?.addEventListener('abort', wake)
+      this.waiters.add(wake)
+      if (signal?.aborted) wake()
+    })
+  }
+
+  /** Checks the predicate at each `notify`. Returns whether it came to hold in time. */
+  async until(holds: () => boolean, timeoutMs: number, signal?: AbortSignal): Promise<boolean> {
+    const deadline = this.clock.now() + timeoutMs
+    while (!holds()) {
+      const leftMs = deadline - this.clock.now()
+      if (leftMs <= 0 || signal?.aborted) return false
+      await this.wait(Math.ceil(leftMs), signal)
+    }
+    return true
+  }
+
+  notify(): void {
+    for (const wake of this.waiters) wake()
+  }
+}

@@ -1,0 +1,52 @@
+import type { LinkState } from '@hearsay/memberlist/internal'
+import type { ClusterNode } from '../node/node.ts'
+import { Handlers, type RequestStats } from '../requests/handlers.ts'
+import type { TopicStats } from '../topics/topic.ts'
+import { Topics } from '../topics/topics.ts'
+import { reportVisibility } from './visibility.ts'
+
+export type { LinkState }
+
+/** What this process does in the cluster. Counters start when it joins, and only grow. */
+export interface ClusterStats extends RequestStats {
+  /** The number of present members, this one included. */
+  readonly members: number
+  /** How long the main thread is blocked, or was last. */
+  readonly lagMs: number
+  /** The open connections with other processes. */
+  readonly links: readonly LinkState[]
+  /** The topics that it published on or subscribed to. */
+  readonly topics: readonly TopicStats[]
+  /** The number of messages from other processes that were dropped as malformed. */
+  readonly malformed: number
+}
+
+/** Agents fetch the statistics of a process by a request of this name. */
+export const STATISTICS = 'hearsay:stats'
+/** The response to an agent lists at most this many topics. */
+export const TOPICS_TOLD = 1_000
+
+export class Statistics {
+  private readonly node: ClusterNode
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    reportVisibility(node)
+    node.requests.handle(STATISTICS, () => {
+      const stats = this.read()
+      return { ...stats, topics: stats.topics.slice(0, TOPICS_TOLD) }
+    })
+  }
+
+  read(): ClusterStats {
+    const { node } = this
+    return {
+      members: node.membership.members.length,
+      lagMs: node.lag.ms,
+      links: node.linkStates,
+      malformed: node.malformed,
+      topics: node.use(Topics).stats(),
+      ...node.use(Handlers).stats(),
+    }
+  }
+}

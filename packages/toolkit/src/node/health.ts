@@ -1,0 +1,44 @@
+import { Emitter } from '../common/emitter.ts'
+
+export type HealthStatus = 'joining' | 'healthy' | 'degraded' | 'leaving'
+
+export interface HealthReason {
+  readonly code: string
+  /** Says what is wrong and what to do. */
+  readonly message: string
+}
+
+export interface Health {
+  /** False only while the process is joining or leaving. Use it for a readiness check. */
+  readonly ready: boolean
+  readonly status: HealthStatus
+  readonly reasons: readonly HealthReason[]
+}
+
+export type Phase = 'joining' | 'ready' | 'leaving'
+
+/** The entry of the member state that shows agents the health of a process. */
+export const HEALTH = 'health'
+
+export function healthOf(phase: Phase, reasons: readonly HealthReason[]): Health {
+  if (phase !== 'ready') return { ready: false, status: phase, reasons }
+  return { ready: true, status: reasons.length > 0 ? 'degraded' : 'healthy', reasons }
+}
+
+/** Emits a health whose status or reason codes differ from the previous one's. */
+export class HealthChanges extends Emitter<[health: Health]> {
+  private previous = ''
+
+  update(health: Health): void {
+    const summary = [health.status, ...health.reasons.map(({ code }) => code)].join()
+    if (summary === this.previous) return
+    this.previous = summary
+    this.emit(health)
+  }
+}
+
+/** Lists a few members in a message, which has to stay short in a large cluster. */
+export function listNames(names: readonly string[]): string {
+  const shown = names.slice(0, 3).join(', ')
+  return names.length > 3 ? `${shown} and ${names.length - 3} more` : shown
+}

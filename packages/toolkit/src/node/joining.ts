@@ -1,0 +1,129 @@
+import { sleep, within } from '../common/timing.ts'
+import type { Discovery } from '../discovery/discovery.ts'
+import { Search } from '../discovery/search.ts'
+import type { Feature } from './feature.ts'
+import { type HealthReason, listNames } from './health.ts'
+import type { ClusterNode } from './node.ts'
+
+/** `joinCluster` resolves within five seconds, even if the process is still joining then. */
+const RESOLVE_MS = 4_500
+const FAST_POLL_MS = 10
+const SLOW_POLL_MS = 100
+
+/**
+ * Decides when a process has joined. Not knowing is not being alone: it must have met the others and
+ * have their state, or have evidence that nobody was there before it.
+ */
+export class Joining implements Feature {
+  private readonly node: ClusterNode
+  private readonly createdAt: number
+  private search: Search | undefined
+  /** The process went on without evidence, and has found none since. */
+  private isUnconfirmed = false
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    this.createdAt = node.clock.now()
+  }
+
+  /**
+   * Starts the search. Resolves when the process has joined, or when it goes on in the background.
+   * @throws HearsayError ERR_NAME_TAKEN
+   */
+  async join(sources: readonly Discovery[], bootstrapTimeoutMs: number): Promise<void> {
+    const { node } = this
+    const { clock, logger, membership } = node
+    if (node.phase !== 'joining') return
+    const search = new Search(
+      {
+        clock,
+        logger,
+        self: () => membership.self,
+        members: () => membership.members,
+        isJoining: () => node.phase === 'joining',
+        join: (addresses) => membership.join(addresses),
+        changed: () => node.updateHealth(),
+      },
+      sources,
+    )
+    this.search = search
+    // A slow start leaves at least half of the time for meeting the others.
+    const waitMs = Math.max(RESOLVE_MS / 2, this.createdAt + RESOLVE_MS - clock.now())
+    const resolveAt = clock.now() + waitMs
+    const giveUpAt = clock.now() + bootstrapTimeoutMs
+    await within(clock, Math.min(waitMs / 2, bootstrapTimeoutMs), search.start())
+    const joined = this.untilJoined(resolveAt, giveUpAt)
+    await within(clock, resolveAt - clock.now(), joined)
+  }
+
+  reasons(): HealthReason[] {
+    const { node } = this
+    const reasons: HealthReason[] = [...(this.search?.reasons() ?? [])]
+    this.isUnconfirmed &&= !this.hasEvidence()
+    if (node.phase === 'joining') {
+      reasons.push({ code: 'joining', message: `This process is joining. ${this.obstacle()}` })
+    } else if (this.isUnconfirmed) {
+      const message = `This process went on without having met the others. ${this.obstacle()}`
+      reasons.push({ code: 'bootstrap-timeout', message })
+    }
+    if (node.phase === 'ready' && !node.view.hasMinimum) {
+      const message = `${node.view.active.length} of the ${node.minimum} processes that \`minimum\` asks for are present, so nothing is owned, claimed or run. Start more, or check the network.`
+      reasons.push({ code: 'below-minimum', message })
+    }
+    return reasons
+  }
+
+  async stop(): Promise<void> {
+    await this.search?.stop()
+  }
+
+  flush(): void {
+    void this.stop()
+  }
+
+  private async untilJoined(resolveAt: number, giveUpAt: number): Promise<void> {
+    const { node } = this
+    const { clock } = node
+    while (node.phase === 'joining' && !this.isComplete()) {
+      if (clock.now() >= giveUpAt) {
+        this.isUnconfirmed = true
+        const outcome = node.view.joined.length === 0 ? 'goes on alone' : 'goes on with what it has'
+        node.logger.warn(
+          `Joining did not finish within bootstrapTimeoutMs, so this process ${outcome}. ${this.obstacle()}`,
+        )
+        break
+      }
+      await sleep(clock, clock.now() < resolveAt ? FAST_POLL_MS : SLOW_POLL_MS)
+    }
+    node.becomeReady()
+  }
+
+  private isComplete(): boolean {
+    const { node } = this
+    const isAwaited = (name: string): boolean =>
+      node.state.instanceOf(name) === undefined && !node.isLost(name)
+    const hasStates = node.membership.peers.every(
+      ({ name, isStuck }) => isStuck || !isAwaited(name),
+    )
+    return this.hasEvidence() && hasStates && node.isSynced
+  }
+
+  /** Meeting an agent, or a process that is joining too, does not show that nobody else is there. */
+  private hasEvidence(): boolean {
+    const { view, state, membership, self } = this.node
+    const isKnown = ({ name }: { readonly name: string }): boolean =>
+      state.instanceOf(name) !== undefined
+    if (view.joined.some((each) => each.name !== self.name && isKnown(each))) return true
+    return this.search?.isExhaustive === true && membership.peers.every(isKnown)
+  }
+
+  private obstacle(): string {
+    const { unknown } = this.node.view
+    if (unknown.length > 0) {
+      return `The state of ${listNames(unknown)} has not arrived; check that the link port is open.`
+    }
+    return this.hasEvidence()
+      ? 'It is still copying the state of the others.'
+      : 'Discovery has neither found the others nor shown that it is the first; check `join` (HEARSAY_JOIN) and DNS.'
+  }
+}

@@ -1,0 +1,284 @@
+import type { Memberlist } from '@hearsay/memberlist'
+import {
+  type LinkNode,
+  type LinkNodeOptions,
+  type LinkState,
+  linkPorts,
+} from '@hearsay/memberlist/internal'
+import { Emitter } from '../common/emitter.ts'
+import { detailOf, HearsayError, messageOf } from '../common/errors.ts'
+import { Condition, every, within } from '../common/timing.ts'
+import type { Logger } from '../config/settings.ts'
+import type { OpenRequest, PlainMember } from '../runtime/member/messages.ts'
+import type { CancelTimer, Clock, Runtime } from '../runtime/runtime.ts'
+import type { Feature } from './feature.ts'
+import { HEALTH, type Health, HealthChanges, healthOf, type Phase } from './health.ts'
+import { KeepAlive } from './keep-alive.ts'
+import { Lag } from './lag.ts'
+import type { MemberState } from './member-state.ts'
+import { connectMemberState } from './member-state-wire.ts'
+import { type Member, Membership } from './membership.ts'
+import { PubSub } from './pubsub.ts'
+import { Requests } from './requests.ts'
+import { View } from './view.ts'
+
+export interface NodeOptions {
+  readonly logger: Logger
+  readonly minimum?: number
+  readonly drainTimeoutMs?: number
+  /** In a test run, subscriptions keep the process alive only once another member has come. */
+  readonly isTest?: boolean | undefined
+}
+
+export interface LinkOptions extends Pick<LinkNodeOptions, 'hosts' | 'security'> {
+  readonly port: number | undefined
+  readonly advertisePort?: number | undefined
+  /** Lets `sendReliable` of a member that the caller runs share the links. */
+  readonly messages?: Memberlist['messages']
+}
+
+/** The time that handlers, singletons and locks get to finish at `leave()`. */
+const LEAVE_GRACE_MS = 2_000
+/** The time for each of: stopping the features, closing the links, leaving the gossip. */
+const CLOSE_STEP_MS = 1_500
+const HEALTH_INTERVAL_MS = 500
+
+/**
+ * One process in the cluster. It offers features the members, publishing, requests, the state of each
+ * member and a life cycle, and knows none of them.
+ */
+export class ClusterNode {
+  readonly clock: Clock
+  readonly random: () => number
+  readonly logger: Logger
+  readonly minimum: number
+  /** Tells this process from an earlier or later one of the same name. */
+  readonly instanceId: string
+  readonly keepAlive: KeepAlive
+  readonly lag: Lag
+  readonly membership: Membership
+  readonly pubsub: PubSub
+  readonly requests: Requests
+  readonly state: MemberState
+  readonly view: View
+  /** Is notified when the view or the phase has changed. */
+  readonly changed: Condition
+  readonly healthChanges = new HealthChanges((error) => this.failed('A health listener', error))
+  /** Emits when `stop` is first called. */
+  readonly stopping = new Emitter<[]>((error) => this.failed('Leaving', error))
+  phase: Phase = 'joining'
+  /** The number of messages from other processes that were dropped as malformed. */
+  malformed = 0
+  /** False for an agent's node, whose features never start. */
+  isStarted = false
+  isClosed = false
+  private readonly runtime: Runtime
+  private readonly drainTimeoutMs: number
+  private readonly features = new Map<unknown, Feature>()
+  private links: LinkNode | undefined
+  private cancelHealthTimer: CancelTimer | undefined
+  private stopped: Promise<void> | undefined
+
+  constructor(runtime: Runtime, options: NodeOptions) {
+    const { clock } = runtime
+    this.runtime = runtime
+    this.clock = clock
+    this.random = () => runtime.random()
+    this.logger = options.logger
+    this.minimum = options.minimum ?? 1
+    this.drainTimeoutMs = options.drainTimeoutMs ?? 0
+    const digit = (): string => Math.floor(runtime.random() * 16).toString(16)
+    this.instanceId = Array.from({ length: 16 }, digit).join('')
+    this.keepAlive = new KeepAlive((activity) => runtime.setActivity(activity), options.isTest)
+    this.lag = new Lag(clock)
+    this.changed = new Condition(clock)
+    this.membership = new Membership(runtime, this.logger)
+    this.pubsub = new PubSub(clock, this.keepAlive)
+    this.requests = new Requests({
+      clock,
+      self: () => this.self.name,
+      ask: (member, request) => this.links?.ask(member, request),
+      answer: (request, answer) => this.links?.answer(request, answer),
+      owns: (key, handler) => this.view.owner(key, handler) === this.self.name,
+    })
+    this.state = connectMemberState(this, () => this.view.invalidate())
+    this.view = new View(this)
+    this.view.changes.add(() => this.changed.notify())
+    this.membership.present.add((member) => this.connect(member))
+    this.membership.absent.add((name, how) => {
+      this.links?.absent(name, how === 'failed')
+      this.state.absent(name)
+    })
+  }
+
+  /** Returns the node's one instance of a feature, and creates it at the first call. */
+  use<Instance extends object>(feature: new (node: ClusterNode) => Instance): Instance {
+    if (!this.features.has(feature)) this.features.set(feature, new feature(this))
+    return this.features.get(feature) as Instance
+  }
+
+  get self(): Member {
+    return this.membership.self
+  }
+
+  get linkStates(): readonly LinkState[] {
+    return this.links?.states ?? []
+  }
+
+  /** Whether there is a link to the member, or nothing speaks against one. */
+  canReach(name: string): boolean {
+    return name === this.self.name || this.links?.canReach(name) === true
+  }
+
+  /** Whether connecting to the member has failed for so long that waiting for it is pointless. */
+  isLost(name: string): boolean {
+    return this.links?.isLost(name) ?? false
+  }
+
+  /** Logs an error of the application's code, which must not end the process. */
+  failed(what: string, error: unknown): void {
+    this.logger.warn(`${what} failed: ${detailOf(error)}`)
+  }
+
+  countMalformed(): void {
+    this.malformed++
+  }
+
+  /** @throws HearsayError ERR_CLOSED */
+  checkOpen(consequence: string): void {
+    if (!this.isClosed) return
+    throw new HearsayError('ERR_CLOSED', `This process has left the cluster, so ${consequence}.`)
+  }
+
+  health(): Health {
+    const reasons = this.isClosed ? [] : this.all.flatMap((each) => each.reasons?.() ?? [])
+    return healthOf(this.phase, reasons)
+  }
+
+  updateHealth(): void {
+    if (this.isStarted) this.healthChanges.update(this.health())
+  }
+
+  /**
+   * Opens the member and its links. An agent passes no request, since it runs its member itself.
+   * @throws HearsayError ERR_START; the caller then has to stop the node
+   */
+  async open(request: OpenRequest | undefined, options: LinkOptions): Promise<void> {
+    const { name, host, port } = await this.membership.open(request)
+    const { hosts, security, messages } = options
+    this.state.start(name)
+    const opening = this.runtime.openLinks({
+      name,
+      host,
+      hosts,
+      security,
+      instanceId: this.instanceId,
+      ports: linkPorts(options.port, port),
+      deliver: (topic, from, run) => void this.pubsub.deliver(topic, from, run),
+      gap: (topic, from, reason) => this.pubsub.gap(topic, from, reason),
+      warn: (_code, text) => this.logger.warn(text),
+      asked: (incoming) => {
+        if (messages?.take(incoming) !== true) this.requests.receive(incoming)
+      },
+    })
+    this.links = await opening.catch((cause: unknown) => {
+      const text = `The port for links cannot be opened: ${messageOf(cause)}`
+      throw new HearsayError('ERR_START', text, cause)
+    })
+    messages?.attach(this.links)
+    this.pubsub.attach(name, this.links)
+    // Some members may have found us before the links were ready.
+    for (const member of this.membership.peers) this.connect(member)
+    this.membership.announceLinks(options.advertisePort ?? this.links.port)
+  }
+
+  /** Starts the features, which makes this a process of the application. */
+  async start(): Promise<void> {
+    await Promise.all(this.all.map(async (each) => await each.start?.()))
+    this.isStarted = true
+    this.healthChanges.add((health) => this.state.set(HEALTH, health))
+    this.cancelHealthTimer = every(this.clock, HEALTH_INTERVAL_MS, () => this.updateHealth())
+    this.updateHealth()
+  }
+
+  get isSynced(): boolean {
+    return this.all.every((each) => each.isSynced?.() ?? true)
+  }
+
+  becomeReady(): void {
+    if (this.phase !== 'joining') return
+    this.view.enter()
+    this.setPhase('ready')
+  }
+
+  /** Finishes running work and hands over state and keys. The process stays a member. */
+  async drain(graceMs: number): Promise<void> {
+    this.keepAlive.ending()
+    this.setPhase('leaving')
+    if (this.links === undefined) return
+    const deadline = this.clock.now() + Math.max(graceMs, this.drainTimeoutMs)
+    // A feature needs a moment after the deadline to warn of what it could not hand over.
+    const leftMs = (): number => Math.max(graceMs, deadline - this.clock.now()) + CLOSE_STEP_MS
+    this.keepAlive.began()
+    await this.callAll(leftMs(), (each) => each.drain?.(graceMs, deadline))
+    this.view.retire()
+    this.state.flush()
+    await this.callAll(leftMs(), (each) => each.handOver?.(graceMs, deadline))
+    this.keepAlive.finished()
+  }
+
+  /** Drains, says goodbye and closes everything. It never rejects. */
+  stop(): Promise<void> {
+    this.stopped ??= this.keepAlive.during(this.shutDown()).then(() => this.keepAlive.end())
+    return this.stopped
+  }
+
+  /** Says goodbye while the process exits, and blocks for at most the given time. */
+  stopNow(timeoutMs: number): void {
+    if (this.isClosed) return
+    for (const each of this.all) each.flush?.()
+    this.pubsub.end()
+    this.membership.leaveNow(timeoutMs, this.links?.leaveNow() ?? [])
+  }
+
+  private get all(): Feature[] {
+    return [...this.features.values()]
+  }
+
+  private async shutDown(): Promise<void> {
+    this.stopping.emit()
+    await this.drain(LEAVE_GRACE_MS)
+    this.pubsub.end()
+    await this.callAll(CLOSE_STEP_MS, (each) => each.stop?.())
+    this.isClosed = true
+    this.cancelHealthTimer?.()
+    this.lag.end()
+    this.state.stop()
+    this.changed.notify()
+    await this.links?.close(CLOSE_STEP_MS).catch(() => undefined)
+    await this.membership.leave(CLOSE_STEP_MS)
+  }
+
+  private async callAll(timeoutMs: number, hook: (feature: Feature) => unknown): Promise<void> {
+    const call = async (feature: Feature): Promise<unknown> => await hook(feature)
+    const failed = (error: unknown): void => this.failed('Leaving', error)
+    await within(
+      this.clock,
+      timeoutMs,
+      Promise.all(this.all.map((each) => call(each).catch(failed))),
+    )
+  }
+
+  private setPhase(phase: Phase): void {
+    this.phase = phase
+    this.changed.notify()
+    this.clock.defer(() => this.updateHealth())
+  }
+
+  private connect({ name, host, linkPort }: PlainMember): void {
+    this.keepAlive.met()
+    if (linkPort === 0 || this.links === undefined) return
+    this.links.present(name, host, linkPort)
+    this.state.present(name)
+  }
+}

@@ -1,0 +1,48 @@
+import { checkKey } from '../common/checks.ts'
+import { Emitter } from '../common/emitter.ts'
+import type { Member } from '../node/membership.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { HANDLES } from '../node/view.ts'
+
+export interface OwnerOptions {
+  /** Considers only processes that have a handler of this name. */
+  readonly handles?: string
+}
+
+/** Tells the application who owns a key, and when that may have changed. */
+export class Ownership {
+  readonly rebalances: Emitter<[]>
+  private readonly node: ClusterNode
+  private previous = ''
+  private haveHandlersChanged = false
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    this.rebalances = new Emitter((error) => node.failed('A listener for `rebalance`', error))
+    node.state.watch(HANDLES, () => {
+      this.haveHandlersChanged = true
+    })
+    node.view.changes.add(() => this.compare())
+  }
+
+  owner(key: string, { handles }: OwnerOptions): Member | undefined {
+    checkKey(key)
+    const name = this.node.view.owner(key, handles)
+    return name === undefined ? undefined : this.node.membership.get(name)
+  }
+
+  owners(key: string, count: number, { handles }: OwnerOptions): readonly Member[] {
+    checkKey(key)
+    const { view, membership } = this.node
+    return view.owners(key, count, handles).flatMap((name) => membership.get(name) ?? [])
+  }
+
+  private compare(): void {
+    const { view } = this.node
+    const owners = view.hasMinimum ? view.candidates().join('\n') : ''
+    const hasMoved = owners !== this.previous || (this.haveHandlersChanged && view.hasMinimum)
+    this.previous = owners
+    this.haveHandlersChanged = false
+    if (hasMoved) this.rebalances.emit()
+  }
+}

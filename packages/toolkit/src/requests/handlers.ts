@@ -1,0 +1,68 @@
+import { checkName, checkOptionsOf } from '../common/checks.ts'
+import { checkFunction, type Stop } from '../common/emitter.ts'
+import type { Feature } from '../node/feature.ts'
+import type { ClusterNode } from '../node/node.ts'
+import type { AskOptions, Handler } from '../node/requests.ts'
+import { HANDLES } from '../node/view.ts'
+import { routeTo, type Target } from './target.ts'
+
+export interface RequestStats {
+  /** The names of this process's handlers. */
+  readonly handlers: readonly string[]
+  /** The number of requests that this process sent. */
+  readonly asked: number
+  /** The number of requests that its handlers received. */
+  readonly handled: number
+}
+
+/** The application's handlers, and its requests to those of other processes. */
+export class Handlers implements Feature {
+  private readonly node: ClusterNode
+  private readonly names = new Set<string>()
+  private asked = 0
+  private handled = 0
+
+  constructor(node: ClusterNode) {
+    this.node = node
+  }
+
+  handle<Data, Result>(name: string, handler: Handler<Data, Result>): Stop {
+    const { node, names } = this
+    checkName(name)
+    checkFunction(handler, 'A handler')
+    node.checkOpen(`"${name}" cannot be handled`)
+    const remove = node.requests.handle<Data, Result>(name, (data, context) => {
+      this.handled++
+      return handler(data, context)
+    })
+    names.add(name)
+    node.state.set(HANDLES + name, true)
+    return node.keepAlive.until(() => {
+      if (!remove()) return
+      names.delete(name)
+      node.state.set(HANDLES + name, undefined)
+    })
+  }
+
+  async ask(to: Target, name: string, data: unknown, options?: AskOptions): Promise<unknown> {
+    const { node } = this
+    if (node.isClosed) node.checkOpen(`"${name}" cannot be asked`)
+    if (options !== undefined) checkOptionsOf('ask', options, 'timeoutMs', 'signal')
+    const route = routeTo(node, to, name)
+    this.asked++
+    node.keepAlive.began()
+    try {
+      return await node.requests.request(route, name, data, options)
+    } finally {
+      node.keepAlive.finished()
+    }
+  }
+
+  stats(): RequestStats {
+    return { handlers: [...this.names], asked: this.asked, handled: this.handled }
+  }
+
+  handOver(graceMs: number): Promise<unknown> {
+    return this.node.requests.untilIdle(graceMs)
+  }
+}

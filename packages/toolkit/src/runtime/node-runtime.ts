@@ -1,0 +1,33 @@
+import { getRandomValues } from 'node:crypto'
+import timers from 'node:timers'
+import { LinkNode, LONGEST_TIMEOUT_MS, systemClock } from '@hearsay/memberlist/internal'
+import type { Runtime } from './runtime.ts'
+
+// These are read once, so that fake timers that a test installs later do not replace them.
+const { setInterval, clearInterval } = timers
+
+/** The runtime of a real process. */
+export function nodeRuntime(startMember: Runtime['startMember']): Runtime {
+  // The timer does nothing. Switching it on and off is the cheapest way to keep the process alive.
+  const timer = setInterval(() => undefined, LONGEST_TIMEOUT_MS).unref()
+  return {
+    clock: systemClock,
+    random,
+    startMember,
+    openLinks: (options) => LinkNode.open(options),
+    setActivity: (activity) => {
+      if (activity === 'stopped') clearInterval(timer)
+      else if (activity === 'idle') timer.unref()
+      else timer.ref()
+    },
+  }
+}
+
+const pool = new Uint32Array(256)
+let unused = 0
+
+/** Instance ids come from this, and applications may seed or replace `Math.random`. */
+function random(): number {
+  if (unused === 0) unused = getRandomValues(pool).length
+  return pool[--unused] / 2 ** 32
+}
