@@ -336,10 +336,13 @@ describe('the ping delegate', () => {
     // Otherwise c would relay probes to b over TCP.
     await cluster.join(await cluster.start('c', { delegate: { disableTcpPingsFor }, ...off }), a)
     cluster.network.packetFate = () => 'lost'
+    // b refutes over TCP, so its state at any one moment says nothing.
+    const suspected = new Set<string>()
+    a.on('suspect', ({ member }) => suspected.add(member.name))
     await cluster.until(() => asked.includes('b') && asked.includes('c'))
     await cluster.until(() => view(a).b === 'failed')
     expect(a.stats().protocol.streamPings).toBeGreaterThan(0)
-    expect(view(a)).not.toMatchObject({ b: 'alive' })
+    expect([...suspected]).toEqual(['b'])
     expect(view(a)).toMatchObject({ c: 'alive' })
   })
 })
