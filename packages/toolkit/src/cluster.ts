@@ -1,7 +1,11 @@
-import { type ClaimOptions, Claims } from './claims/claims.ts'
 import { checkName, checkOptionsOf } from './common/checks.ts'
 import { checkEvent, type Stop, stopOf } from './common/emitter.ts'
 import { type ClusterStats, Statistics } from './diagnostics/statistics.ts'
+import { type ClaimOptions, Claims } from './leases/claims.ts'
+import type { Lease } from './leases/lease-store.ts'
+import { type LockOptions, Locks } from './leases/locks.ts'
+import type { Run } from './leases/singleton.ts'
+import { Singletons } from './leases/singletons.ts'
 import type { Limiter, LimiterOptions } from './limiter/limiter.ts'
 import { Limiters } from './limiter/limiters.ts'
 import { Maps } from './map/maps.ts'
@@ -16,13 +20,11 @@ import type { Presence, PresenceOptions } from './presence/presence.ts'
 import { Presences } from './presence/presences.ts'
 import { Handlers } from './requests/handlers.ts'
 import type { Target } from './requests/target.ts'
-import type { Run } from './singleton/singleton.ts'
-import { Singletons } from './singleton/singletons.ts'
 import type { Topic } from './topics/topic.ts'
 import { Topics } from './topics/topics.ts'
 
 /** These features serve other processes, so they exist before the application first uses them. */
-const features = [Claims, Limiters, Maps, Ownership, Presences, Statistics]
+const features = [Claims, Limiters, Locks, Maps, Ownership, Presences, Statistics]
 
 /** Only hearsay creates clusters, so the node stays out of the public types. */
 export let createCluster: (node: ClusterNode) => Cluster
@@ -144,26 +146,42 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Runs something once: the first process that claims the key gets true, and all others get false
-   * until `ttlMs` is over. The claim survives the crash of any single process. It is not a lock: in
-   * a partition, each side can get true once, unless `minimum` prevents it.
+   * until `ttlMs` is over. While the cluster cannot decide, the call waits. In a long partition
+   * each side can get true once, unless `minimum` or a coordinator prevents it.
    * @throws HearsayError ERR_CONFIG
    */
-  async claim(key: string, options: ClaimOptions): Promise<boolean> {
-    checkName(key)
-    return await this.node.keepAlive.during(this.node.use(Claims).claim(key, options))
+  claim(key: string, options: ClaimOptions): Promise<boolean> {
+    return this.node.use(Claims).claim(key, options)
   }
 
   /**
    * Keeps `run` running at exactly one of the processes that call this. It stays there until that
-   * process leaves, fails or hangs. Then `signal` aborts, and the process that joined last takes
+   * process leaves or cannot renew its lease. Then `signal` aborts, and the process that joined last takes
    * over. If `run` throws, it starts again after a pause. If it returns, it is done until another
    * process takes over.
    * @throws HearsayError ERR_SINGLETON, ERR_CLOSED
    */
   singleton(name: string, run: Run): Stop {
-    checkName(name)
-    this.node.checkOpen(`"${name}" cannot run here`)
-    return this.node.keepAlive.until(this.node.use(Singletons).add(name, run))
+    return this.node.use(Singletons).add(name, run)
+  }
+
+  /**
+   * Waits for the lock, runs `work` while renewing the lease, releases it, and returns the result.
+   * Calls in one process exclude each other too, so a nested call with the same name waits forever.
+   * @throws HearsayError ERR_TIMEOUT, ERR_ABORTED, ERR_CLOSED before the work; ERR_LEASE_LOST after it
+   */
+  lock<Result>(
+    name: string,
+    work: (lease: Lease) => Result,
+    options?: LockOptions & { readonly ifAvailable?: false },
+  ): Promise<Awaited<Result>>
+  lock<Result>(
+    name: string,
+    work: (lease: Lease) => Result,
+    options: LockOptions,
+  ): Promise<Awaited<Result> | undefined>
+  lock(name: string, work: (lease: Lease) => unknown, options?: LockOptions): Promise<unknown> {
+    return this.node.use(Locks).lock(name, work, options)
   }
 
   /** Who is online, at any process. The same name gives the same object. */

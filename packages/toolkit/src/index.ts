@@ -1,4 +1,3 @@
-export type { ClaimOptions } from './claims/claims.ts'
 export type { Cluster } from './cluster.ts'
 export type { Stop } from './common/emitter.ts'
 export { type ErrorCode, errorCodes, HearsayError } from './common/errors.ts'
@@ -6,6 +5,23 @@ export type { JoinClusterOptions, Logger } from './config/settings.ts'
 export type { ClusterStats, LinkState } from './diagnostics/statistics.ts'
 export type { Discovery, DiscoveryContext, JoinAddress, Lookup } from './discovery/discovery.ts'
 export { joinCluster } from './join-cluster.ts'
+export type { ClaimOptions, ClaimStats } from './leases/claims.ts'
+export type {
+  Coordinator,
+  CoordinatorConnection,
+  CoordinatorContext,
+} from './leases/coordinator.ts'
+export type {
+  ClaimRequest,
+  Grant,
+  HeldLease,
+  Lease,
+  LeaseRequest,
+  LeaseStore,
+} from './leases/lease-store.ts'
+export type { LockOptions, LockStats } from './leases/locks.ts'
+export type { Run } from './leases/singleton.ts'
+export type { SingletonStats } from './leases/singletons.ts'
 export type { Taken } from './limiter/counts.ts'
 export type { Limiter, LimiterOptions } from './limiter/limiter.ts'
 export type { MapChange, ReplicatedMap, SetOptions } from './map/replicated-map.ts'
@@ -16,5 +32,4 @@ export type { Asking, AskOptions, Handler } from './node/requests.ts'
 export type { OwnerOptions } from './ownership/ownership.ts'
 export type { Online, Presence, PresenceChange, PresenceOptions } from './presence/presence.ts'
 export type { Target } from './requests/target.ts'
-export type { Run } from './singleton/singleton.ts'
 export type { Delivery, Gap, Topic, TopicStats } from './topics/topic.ts'

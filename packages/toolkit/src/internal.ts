@@ -9,10 +9,10 @@ import { nodeRuntime } from './runtime/node-runtime.ts'
 export { Cluster } from './cluster.ts'
 export { clusterSettings } from './config/settings.ts'
 export { STATISTICS, TOPICS_TOLD } from './diagnostics/statistics.ts'
+export { SINGLETON } from './leases/singleton.ts'
 export { HEALTH } from './node/health.ts'
 export type { ClusterNode } from './node/node.ts'
 export { HANDLES } from './node/view.ts'
-export { ENTRY as SINGLETON } from './singleton/singletons.ts'
 
 export interface ConnectOptions {
   /** TCP port for links. Default: gossip port + 1000, else a free one. */

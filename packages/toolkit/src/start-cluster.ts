@@ -4,7 +4,9 @@ import { type Cluster, createCluster } from './cluster.ts'
 import { HearsayError } from './common/errors.ts'
 import { internalsByCluster } from './common/internals.ts'
 import type { ClusterSettings } from './config/settings.ts'
+import { coordinatorFrom } from './coordinators/from-environment.ts'
 import { sourcesOf } from './discovery/sources.ts'
+import { Backend } from './leases/backend.ts'
 import { Joining } from './node/joining.ts'
 import { ClusterNode, type LinkOptions } from './node/node.ts'
 import { Reachability } from './node/reachability.ts'
@@ -34,7 +36,7 @@ export function startCluster(settings: ClusterSettings, runtime: Runtime): Start
 }
 
 async function start(node: ClusterNode, settings: ClusterSettings): Promise<void> {
-  const { discovery, logger } = settings
+  const { discovery, logger, coordinator } = settings
   const joining = node.use(Joining)
   node.use(Reachability)
   // On one machine, another application merely looks for a process that had our port before.
@@ -43,9 +45,15 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
       logger.warn(`${host} belongs to another \`app\`. Give both the same one, or keep them apart.`)
     })
   }
+  const sources = sourcesOf(settings)
+  if (coordinator !== undefined) {
+    const engine =
+      typeof coordinator === 'string' ? await coordinatorFrom(coordinator) : coordinator
+    sources.push(await node.use(Backend).connect(engine, settings.app))
+  }
   await node.open(openRequestOf(settings), linkOptionsOf(settings))
   await node.start()
-  await joining.join(sourcesOf(settings), settings.bootstrapTimeoutMs)
+  await joining.join(sources, settings.bootstrapTimeoutMs)
   logger.info(describeStart(node, settings))
 }
 

@@ -1,4 +1,7 @@
 import type { LinkState } from '@hearsay/memberlist/internal'
+import { type ClaimStats, Claims } from '../leases/claims.ts'
+import { type LockStats, Locks } from '../leases/locks.ts'
+import { type SingletonStats, Singletons } from '../leases/singletons.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { Handlers, type RequestStats } from '../requests/handlers.ts'
 import type { TopicStats } from '../topics/topic.ts'
@@ -17,6 +20,9 @@ export interface ClusterStats extends RequestStats {
   readonly links: readonly LinkState[]
   /** The topics that it published on or subscribed to. */
   readonly topics: readonly TopicStats[]
+  readonly claims: ClaimStats
+  readonly singletons: readonly SingletonStats[]
+  readonly locks: LockStats
   /** The number of messages from other processes that were dropped as malformed. */
   readonly malformed: number
 }
@@ -46,6 +52,9 @@ export class Statistics {
       links: node.linkStates,
       malformed: node.malformed,
       topics: node.use(Topics).stats(),
+      claims: node.use(Claims).stats(),
+      singletons: node.use(Singletons).stats(),
+      locks: node.use(Locks).stats(),
       ...node.use(Handlers).stats(),
     }
   }

@@ -24,7 +24,7 @@ interface Parts {
 }
 
 /** Creates the member state of a node, and connects it to the other processes. */
-export function connectMemberState(node: Parts, synced: () => void): MemberState {
+export function connectMemberState(node: Parts, synced: (member: string) => void): MemberState {
   const { clock, instanceId, membership, pubsub, requests } = node
   const checked = (value: unknown): Listing | undefined => {
     if (isChange(value)) return value

@@ -64,6 +64,10 @@ export class ClusterNode {
   /** Is notified when the view or the phase has changed. */
   readonly changed: Condition
   readonly healthChanges = new HealthChanges((error) => this.failed('A health listener', error))
+  /** Emits when a member has gone, with the instance id that it had. */
+  readonly departures = new Emitter<
+    [name: string, instanceId: string | undefined, how: 'left' | 'failed']
+  >((error) => this.failed('Removing a member', error))
   /** Emits when `stop` is first called. */
   readonly stopping = new Emitter<[]>((error) => this.failed('Leaving', error))
   phase: Phase = 'joining'
@@ -101,12 +105,13 @@ export class ClusterNode {
       answer: (request, answer) => this.links?.answer(request, answer),
       owns: (key, handler) => this.view.owner(key, handler) === this.self.name,
     })
-    this.state = connectMemberState(this, () => this.view.invalidate())
+    this.state = connectMemberState(this, (member) => this.view.reset(member))
     this.view = new View(this)
     this.view.changes.add(() => this.changed.notify())
     this.membership.present.add((member) => this.connect(member))
     this.membership.absent.add((name, how) => {
       this.links?.absent(name, how === 'failed')
+      this.departures.emit(name, this.state.instanceOf(name), how)
       this.state.absent(name)
     })
   }

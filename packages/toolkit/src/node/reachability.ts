@@ -50,7 +50,7 @@ export class Reachability implements Feature {
     const silent: string[] = []
     const witnesses: string[] = []
     for (const { name, isStuck } of node.membership.peers) {
-      if (!node.canReach(name) || node.state.instanceOf(name) === undefined) silent.push(name)
+      if (this.isSilent(name)) silent.push(name)
       else if (!isStuck) witnesses.push(name)
     }
     if (silent.length === 0) return
@@ -60,6 +60,10 @@ export class Reachability implements Feature {
     }
   }
 
+  private isSilent(name: string): boolean {
+    return !this.node.canReach(name) || this.node.state.instanceOf(name) === undefined
+  }
+
   private async ask(witness: string, names: readonly string[]): Promise<void> {
     const { requests, membership, view } = this.node
     const answer = await requests.request(witness, STANDING, names).catch(() => undefined)
@@ -67,7 +71,8 @@ export class Reachability implements Feature {
     for (const [index, name] of names.entries()) {
       const { rank, isLeaving } = (answer[index] ?? {}) as Partial<Standing>
       if (typeof isLeaving !== 'boolean' || membership.get(name) === undefined) continue
-      view.relay(name, { rank: typeof rank === 'number' ? rank : undefined, isLeaving })
+      if (this.isSilent(name))
+        view.relay(name, { rank: typeof rank === 'number' ? rank : undefined, isLeaving })
     }
   }
 }

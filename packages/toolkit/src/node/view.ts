@@ -63,10 +63,7 @@ export class View {
     for (const prefix of [RANK, LEAVING, HANDLES]) node.state.watch(prefix, invalidate)
     node.lag.changed = invalidate
     node.membership.present.add(invalidate)
-    node.membership.absent.add((name) => {
-      this.relayed.delete(name)
-      invalidate()
-    })
+    node.membership.absent.add((name) => this.reset(name))
   }
 
   /** All processes that have joined, the oldest first. */
@@ -140,17 +137,22 @@ export class View {
     return { rank: typeof rank === 'number' ? rank : undefined, isLeaving }
   }
 
-  /** Takes another member's word for one that we cannot reach. Undefined forgets it. */
-  relay(name: string, standing: Standing | undefined): void {
+  /** Takes another member's word for one that we cannot reach. */
+  relay(name: string, standing: Standing): void {
     const former = this.relayed.get(name)
-    const next = standing && merged(former, standing)
-    if (next?.rank === former?.rank && next?.isLeaving === former?.isLeaving) return
-    if (next === undefined) this.relayed.delete(name)
-    else this.relayed.set(name, next)
+    const next = merged(standing, former) ?? standing
+    if (next.rank === former?.rank && next.isLeaving === former?.isLeaving) return
+    this.relayed.set(name, next)
     this.invalidate()
   }
 
-  invalidate(): void {
+  /** The member has gone, or its own state has arrived, so what others said of it is void. */
+  reset(name: string): void {
+    this.relayed.delete(name)
+    this.invalidate()
+  }
+
+  private invalidate(): void {
     this.cached = undefined
     this.emitSoon()
   }

@@ -1,0 +1,127 @@
+import { HearsayError, messageOf } from '../common/errors.ts'
+import type { Discovery } from '../discovery/discovery.ts'
+import type { Feature } from '../node/feature.ts'
+import type { HealthReason } from '../node/health.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { attempt } from './attempt.ts'
+import { CoordinatedStore } from './coordinated-store.ts'
+import type { Coordinator } from './coordinator.ts'
+import type { LeaseStore } from './lease-store.ts'
+import { ClaimsFullError, PeerStore } from './peers/peer-store.ts'
+import { STORE } from './peers/protocol.ts'
+
+/** Shorter failures are normal while the acceptors change. */
+const TRANSIENT_MS = 1_000
+/** A failure that nobody has run into for this long no longer counts. */
+const FORGET_MS = 6_000
+
+/** The store that claims, singletons and locks use, and how it is doing. */
+export class Backend implements Feature {
+  private readonly node: ClusterNode
+  private readonly peers: PeerStore
+  private store: LeaseStore
+  private coordinator: { readonly name: string; close(): Promise<void> } | undefined
+  private failure:
+    | { readonly error: unknown; readonly since: number; readonly at: number }
+    | undefined
+  private calls = 0
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    this.peers = node.use(PeerStore)
+    this.store = this.peers
+  }
+
+  /** Makes the coordinator the store, and returns its discovery. @throws HearsayError ERR_COORDINATOR */
+  async connect(coordinator: Coordinator, app: string): Promise<Discovery> {
+    const { node } = this
+    const warn = (text: string): void => node.logger.warn(text)
+    const connection = await coordinator.connect({ app, warn }).catch((error: unknown) => {
+      throw error instanceof HearsayError
+        ? error
+        : new HearsayError('ERR_COORDINATOR', messageOf(error), error)
+    })
+    const { leases, discovery } = connection
+    const store = new CoordinatedStore(node, leases)
+    let withdrawal: unknown
+    // Features stop side by side, and the connection has to outlive the withdrawal.
+    const withdraw = async (): Promise<void> => {
+      withdrawal ??= Promise.resolve(discovery.withdraw?.()).catch(() => undefined)
+      await withdrawal
+    }
+    const close = async (): Promise<void> => {
+      store.stop()
+      await withdraw()
+      await connection.close()
+    }
+    this.store = store
+    this.coordinator = { name: coordinator.name, close }
+    return {
+      description: discovery.description,
+      lookup: (context) => discovery.lookup(context),
+      withdraw,
+    }
+  }
+
+  start(): void {
+    this.node.state.set(STORE, this.coordinator === undefined ? 'peers' : 'coordinator')
+  }
+
+  get leaseMs(): number {
+    return this.store.leaseMs
+  }
+
+  /** Says why this process may not win anything now, whatever the store would answer. */
+  get obstacle(): string | undefined {
+    const { view, self, minimum } = this.node
+    if (view.standingOf(self.name)?.rank === undefined) return 'This process has not joined yet.'
+    if (view.hasMinimum) return undefined
+    return `Only ${view.active.length} of the ${minimum} processes that \`minimum\` asks for are present.`
+  }
+
+  newHolder(): string {
+    return `${this.node.instanceId}-${(++this.calls).toString(36)}`
+  }
+
+  /** Makes one attempt, and rejects if the store did not decide. */
+  async decide<Result>(
+    call: (store: LeaseStore, signal: AbortSignal) => Promise<Result>,
+    timeoutMs?: number,
+  ): Promise<Result> {
+    const { clock } = this.node
+    const beganAt = clock.now()
+    try {
+      const result = await attempt(clock, (signal) => call(this.store, signal), timeoutMs)
+      this.failure = undefined
+      return result
+    } catch (error) {
+      this.failure = { error, since: this.recentFailure?.since ?? beganAt, at: clock.now() }
+      throw error
+    }
+  }
+
+  reasons(): HealthReason[] {
+    const { recentFailure: failure, coordinator } = this
+    const message = messageOf(failure?.error)
+    if (failure?.error instanceof ClaimsFullError) return [{ code: 'claims-full', message }]
+    const isFailing = failure !== undefined && failure.at - failure.since >= TRANSIENT_MS
+    if (coordinator !== undefined) {
+      const text = `Claims, singletons and locks wait for ${coordinator.name}. ${message}`
+      return isFailing ? [{ code: 'coordinator-unavailable', message: text }] : []
+    }
+    const obstacle = this.node.phase === 'ready' ? this.peers.obstacle : undefined
+    if (obstacle !== undefined) return [obstacle]
+    return isFailing ? [{ code: 'no-quorum', message }] : []
+  }
+
+  async stop(): Promise<void> {
+    await this.coordinator?.close()
+  }
+
+  private get recentFailure(): Backend['failure'] {
+    const { failure } = this
+    return failure !== undefined && this.node.clock.now() - failure.at < FORGET_MS
+      ? failure
+      : undefined
+  }
+}

@@ -1,0 +1,134 @@
+import { every } from '../common/timing.ts'
+import type { ClusterNode } from '../node/node.ts'
+import type { CancelTimer } from '../runtime/runtime.ts'
+import { attempt } from './attempt.ts'
+import type { ClaimRequest, Grant, HeldLease, LeaseRequest, LeaseStore } from './lease-store.ts'
+import { PeerStore } from './peers/peer-store.ts'
+import { type ClaimEntry, LEASE_MS, STORE } from './peers/protocol.ts'
+import { Replica } from './peers/replica.ts'
+
+const TICK_MS = 500
+const COPIES_AT_ONCE = 16
+
+/**
+ * A coordinator's store, made safe for the rolling deploy that switches it on. While any process still
+ * relies on the peers, a name must be won from both. Meanwhile the acceptors copy the peers' claims
+ * to the coordinator. The peers never decide in its place.
+ */
+export class CoordinatedStore implements LeaseStore {
+  readonly stop: CancelTimer
+  private readonly node: ClusterNode
+  private readonly store: LeaseStore
+  private readonly peers: PeerStore
+  /** Until then, a process without the coordinator may hold a lease. */
+  private mixedUntil = Number.NEGATIVE_INFINITY
+  private cursor = 0
+  private isCopying = false
+
+  constructor(node: ClusterNode, store: LeaseStore) {
+    this.node = node
+    this.store = store
+    this.peers = node.use(PeerStore)
+    node.view.changes.add(() => this.update())
+    this.stop = every(node.clock, TICK_MS, () => this.update())
+  }
+
+  get leaseMs(): number {
+    return this.isSwitching ? Math.min(this.store.leaseMs, this.peers.leaseMs) : this.store.leaseMs
+  }
+
+  async claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean> {
+    const wasSwitching = this.isSwitching
+    if (!(await this.store.claim(request, signal))) return false
+    if (!wasSwitching && !this.isSwitching) return true
+    return await this.peers.claim({ ...request, holder: COORDINATED + request.holder }, signal)
+  }
+
+  async acquire(
+    requests: readonly LeaseRequest[],
+    signal: AbortSignal,
+  ): Promise<(Grant | undefined)[]> {
+    const grants = await this.store.acquire(requests, signal)
+    if (!this.isSwitching) return grants
+    return await Promise.all(
+      grants.map(async (grant, index) => {
+        if (grant === undefined || (await this.holdAtPeers(requests[index]))) return grant
+        await this.store.release({ ...requests[index], ...grant }, signal)
+        return undefined
+      }),
+    )
+  }
+
+  async renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {
+    const renewed = await this.store.renew(leases, signal)
+    if (!this.isSwitching) return renewed
+    return await Promise.all(
+      leases.map(async (lease, index) => renewed[index] && (await this.holdAtPeers(lease))),
+    )
+  }
+
+  async release(lease: HeldLease, signal: AbortSignal): Promise<void> {
+    if (this.isSwitching) await this.peers.release(lease)
+    await this.store.release(lease, signal)
+  }
+
+  private get isSwitching(): boolean {
+    return this.hasProcess((store) => store !== 'coordinator')
+  }
+
+  private hasProcess(matches: (store: unknown) => boolean): boolean {
+    const { view, state } = this.node
+    return view.joined.some(
+      ({ name }) => state.instanceOf(name) !== undefined && matches(state.get(name, STORE)),
+    )
+  }
+
+  private async holdAtPeers({ name, holder }: LeaseRequest): Promise<boolean> {
+    const [grant] = await this.peers.acquire([{ name, holder }])
+    return grant !== undefined
+  }
+
+  private update(): void {
+    const { clock, state, isStarted } = this.node
+    if (!isStarted) return
+    if (this.hasProcess((store = 'peers') => store === 'peers')) {
+      this.mixedUntil = clock.now() + LEASE_MS + TICK_MS
+    }
+    if (this.isCopying) return
+    const { claims, cursor, isLast } = this.node
+      .use(Replica)
+      .acceptor.claims.after(clock.now(), this.cursor)
+    const missing = claims.filter(
+      ([, leftMs, holder]) => leftMs > 0 && !holder?.startsWith(COORDINATED),
+    )
+    const isCopied = isLast && missing.length === 0
+    state.set(STORE, isCopied && clock.now() >= this.mixedUntil ? 'coordinator' : 'switching')
+    if (isCopied) this.cursor = cursor
+    else void this.copy(missing, cursor)
+  }
+
+  private async copy(claims: ClaimEntry[], cursor: number): Promise<void> {
+    const { clock } = this.node
+    this.isCopying = true
+    try {
+      while (claims.length > 0) {
+        const copies = claims
+          .splice(0, COPIES_AT_ONCE)
+          .map(([name, ttlMs]) =>
+            attempt(clock, (signal) =>
+              this.store.claim({ name, holder: 'peers', ttlMs, ageMs: 0 }, signal),
+            ),
+          )
+        await Promise.all(copies)
+      }
+      this.cursor = cursor
+      clock.defer(() => this.update())
+    } catch {
+      // The next tick repeats this page, and until then the peers are still asked.
+    }
+    this.isCopying = false
+  }
+}
+
+/** Marks the holder of a claim at the peers that the coordinator has already. */
+const COORDINATED = '+'

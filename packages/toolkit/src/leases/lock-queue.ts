@@ -1,0 +1,63 @@
+import { Condition } from '../common/timing.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { Semaphore } from './semaphore.ts'
+
+/** The prefix of the entries of the member state that hold tickets. */
+export const TICKET = 'lock:'
+
+/**
+ * The order in which callers get one lock. Calls of this process go one at a time. Processes that
+ * compete draw tickets, as in Lamport's bakery, and giving a ticket up wakes the next. This makes the
+ * lock fair and quick; only the store makes it exclusive. A lock without contention needs no ticket.
+ */
+export class LockQueue {
+  readonly local = new Semaphore(1)
+  /** Is notified when it may be this process's turn. */
+  readonly turn: Condition
+  isHeld = false
+  private readonly node: ClusterNode
+  private readonly id: string
+  private readonly tickets = new Map<string, number>()
+
+  constructor(node: ClusterNode, name: string) {
+    this.node = node
+    this.id = TICKET + name
+    this.turn = new Condition(node.clock)
+  }
+
+  get isUnused(): boolean {
+    return this.local.inUse + this.tickets.size === 0
+  }
+
+  /** A process that cannot answer keeps its ticket, but holds nobody up. */
+  get isFirst(): boolean {
+    const { node } = this
+    const self = node.self.name
+    const own = this.tickets.get(self) ?? Number.POSITIVE_INFINITY
+    for (const [member, ticket] of this.tickets) {
+      const isAhead = ticket < own || (ticket === own && member < self)
+      if (isAhead && node.canReach(member) && !node.membership.isStuck(member)) return false
+    }
+    return true
+  }
+
+  drawTicket(): void {
+    if (this.tickets.has(this.node.self.name)) return
+    this.node.state.set(this.id, this.isHeld ? 0 : Math.max(0, ...this.tickets.values()) + 1)
+  }
+
+  /** Ends the turn of the call that `local` has admitted. */
+  leave(): void {
+    this.isHeld = false
+    this.node.state.set(this.id, undefined)
+    this.local.leave()
+  }
+
+  update(member: string, ticket: unknown): void {
+    if (typeof ticket === 'number') this.tickets.set(member, ticket)
+    else this.tickets.delete(member)
+    // A holder needs a ticket only to wake the others with.
+    if (this.isHeld) this.drawTicket()
+    else if (this.isFirst) this.turn.notify()
+  }
+}

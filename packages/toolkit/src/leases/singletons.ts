@@ -1,0 +1,114 @@
+import { checkName } from '../common/checks.ts'
+import type { Stop } from '../common/emitter.ts'
+import { HearsayError } from '../common/errors.ts'
+import { oncePerTurn, within } from '../common/timing.ts'
+import type { Feature } from '../node/feature.ts'
+import type { ClusterNode } from '../node/node.ts'
+import type { CancelTimer } from '../runtime/runtime.ts'
+import { Leases } from './leases.ts'
+import { type Run, SINGLETON, Singleton } from './singleton.ts'
+
+export interface SingletonStats {
+  readonly name: string
+  /** Whether it runs in this process. */
+  readonly running: boolean
+  /** The name of the process that runs it, as far as this one knows. */
+  readonly holder: string | undefined
+  /** How often its function was started in this process. */
+  readonly starts: number
+}
+
+const FIRST_POLL_MS = 10
+const LONGEST_POLL_MS = 400
+
+/** The singletons that this process takes part in. One call asks for all leases that are due. */
+export class Singletons implements Feature {
+  private readonly node: ClusterNode
+  private readonly leases: Leases
+  private readonly byName = new Map<string, Singleton>()
+  private readonly runs = new Set<Promise<unknown>>()
+  private readonly pollSoon: () => void
+  private cancelPoll: CancelTimer | undefined
+  private pollMs = FIRST_POLL_MS
+  private isAcquiring = false
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    this.leases = node.use(Leases)
+    this.pollSoon = oncePerTurn(node.clock, () => {
+      this.pollMs = FIRST_POLL_MS
+      this.poll()
+    })
+    node.view.changes.add(this.pollSoon)
+    node.state.watch(SINGLETON, this.pollSoon)
+  }
+
+  /** @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_SINGLETON, ERR_CLOSED */
+  add(name: string, run: Run): Stop {
+    const { node } = this
+    checkName(name)
+    node.checkOpen(`"${name}" cannot run here`)
+    if (typeof run !== 'function') {
+      throw new HearsayError('ERR_CONFIG', `The singleton "${name}" needs a function to run.`)
+    }
+    const known = this.byName.get(name)
+    if (known !== undefined && !hasEnded(known)) {
+      throw new HearsayError(
+        'ERR_SINGLETON',
+        `This process has a singleton "${name}" already. Stop that one, and let its run end, before you start another.`,
+      )
+    }
+    const singleton = new Singleton(node, name, run)
+    this.byName.set(name, singleton)
+    singleton.update()
+    this.pollSoon()
+    return node.keepAlive.until(() => {
+      singleton.isStopped = true
+      singleton.update()
+    })
+  }
+
+  stats(): SingletonStats[] {
+    return Array.from(this.byName.values(), ({ name, role, holder, starts }) => {
+      return { name, running: role === 'runs', holder: holder?.name, starts }
+    })
+  }
+
+  drain(graceMs: number): Promise<unknown> {
+    for (const singleton of this.byName.values()) {
+      singleton.isStopped = true
+      singleton.update()
+    }
+    return within(this.node.clock, graceMs, Promise.all(this.runs))
+  }
+
+  private poll(): void {
+    const { node, byName } = this
+    this.cancelPoll?.()
+    for (const singleton of byName.values()) {
+      if (hasEnded(singleton)) byName.delete(singleton.name)
+      else singleton.update()
+    }
+    if (byName.size === 0 || node.phase === 'leaving') return
+    const due = [...byName.values()].filter((singleton) => singleton.isDue())
+    this.pollMs = due.length > 0 ? Math.min(2 * this.pollMs, LONGEST_POLL_MS) : LONGEST_POLL_MS
+    this.cancelPoll = node.clock.after(this.pollMs, () => this.poll())
+    if (due.length === 0 || this.isAcquiring) return
+    const running = this.acquireAndRun(due).finally(() => this.runs.delete(running))
+    this.runs.add(running)
+  }
+
+  private async acquireAndRun(due: readonly Singleton[]): Promise<void> {
+    this.isAcquiring = true
+    // Without a decision the next poll asks again, and `health()` has the reason.
+    const holdings = await this.leases.acquire(due.map(({ request }) => request)).catch(() => [])
+    this.isAcquiring = false
+    await Promise.all(
+      holdings.flatMap((holding, index) => (holding ? due[index].run(holding) : [])),
+    )
+  }
+}
+
+function hasEnded({ isStopped, role }: Singleton): boolean {
+  return isStopped && role === 'waits'
+}
