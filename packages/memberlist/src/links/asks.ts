@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer'
 import { LONGEST_TIMEOUT_MS } from '../limits.ts'
+import { HEAD_BYTES } from './checks.ts'
 import type { Ask, FrameOf } from './frame.ts'
 import type { Parcel } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
@@ -180,7 +181,7 @@ export class Asks {
     request.isOpen = false
     const { link, id } = request
     const { outcome, form, data } =
-      answer.data.length > this.limits.questionBytes ? TOO_LARGE : answer
+      HEAD_BYTES + answer.data.length > this.limits.frameBytes ? TOO_LARGE : answer
     link.send(now, { type: 'answer', id, outcome, form, data })
     this.requests.get(link)?.delete(id)
     return link.lanes.waitingBytes <= this.limits.questionsBytes

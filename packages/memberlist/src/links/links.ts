@@ -9,7 +9,7 @@ import {
   type Request,
   timeoutOf,
 } from './asks.ts'
-import { checkBytes, checkName } from './checks.ts'
+import { checkRequest } from './checks.ts'
 import { Connector, type ConnectorOptions } from './connector.ts'
 import { decodeFrame, type Frame, type FrameOf } from './frame.ts'
 import type { Pipe } from './lanes.ts'
@@ -141,9 +141,7 @@ export class Links {
    * many are under way.
    */
   ask(now: number, name: string, question: Question): GiveUp | undefined {
-    checkName('The name of a handler', question.handler)
-    checkName('A key', question.key ?? '')
-    checkBytes('A request', question.data.length, this.limits.questionBytes)
+    checkRequest(question, this.limits)
     const peer = this.connector.peer(name)
     const isPossible = peer.isPresent && !this.connector.isLeaving
     if (!isPossible && peer.link === undefined) {

@@ -25,7 +25,9 @@ it('no call makes a frame that the peer refuses', () => {
     key: fc.option(name, { nil: undefined }),
     timeoutMs: fc.oneof(fc.double(), fc.constantFrom(Number.NaN, Infinity, -1, 127.5, 2 ** 53)),
     count: fc.nat(3),
-    data: fc.constantFrom(0, 1, 201, 2_000, 2_001, 4_000).map((size) => new Uint8Array(size)),
+    data: fc
+      .constantFrom(0, 1, 201, 2_000, 2_001, 2_600, 3_003, 3_020, 4_000)
+      .map((size) => new Uint8Array(size)),
   })
   const limits = {
     questionBytes: 2_000,

@@ -44,6 +44,12 @@ export function linkPorts(given: number | undefined, gossipPort: number): readon
   return [...range.filter((port) => port <= 65_535), 0]
 }
 
+interface Outgoing {
+  readonly topic: string
+  readonly publication: Publication
+  readonly settled: (receivers: number) => void
+}
+
 /** Where a member takes links. */
 interface Address {
   readonly host: string
@@ -139,6 +145,14 @@ export class LinkNode {
   /** @param settled told how many peers listen, once every connection took it */
   publish(topic: string, publication: Publication, settled: (receivers: number) => void): void {
     this.links.publish(this.clock.now(), topic, publication, settled)
+  }
+
+  /** Like `publish` for each, but it goes through the peers only once. */
+  publishAll(all: readonly Outgoing[]): void {
+    const now = this.clock.now()
+    const { topics } = this.links
+    for (const each of all) topics.append(now, each.topic, each.publication, each.settled)
+    topics.flush(now)
   }
 
   /** Tells a publisher whether the application is behind with its messages, so that it slows down. */
