@@ -1,5 +1,10 @@
 import { HearsayError } from '../common/errors.ts'
+import type { Operation } from '../limiter/counts.ts'
 import { count } from './rate-limit/count.ts'
+import { checkHost } from './support/check-host.ts'
+import type { AdapterOptions } from './support/options.ts'
+
+export { FastifyStore, type FastifyStoreOptions } from './rate-limit/fastify-store.ts'
 
 interface Client {
   readonly totalHits: number
@@ -16,16 +21,22 @@ interface Client {
 export class ExpressStore {
   /** express-rate-limit looks at it to find a store that counts one request twice. */
   readonly prefix: string
+  private readonly name: string
+  private readonly options: AdapterOptions
   private windowMs = 60_000
 
   /** @param name stores with the same name count together, at all processes */
-  constructor(name: string) {
+  constructor(name: string, options: AdapterOptions = {}) {
+    checkHost('express-rate-limit')
     if (typeof name !== 'string') {
       const text =
         "A store needs a name, such as new ExpressStore('api'): those with one name count together."
       throw new HearsayError('ERR_CONFIG', text)
     }
     this.prefix = name
+    // The other adapters use these names, and a line break separates a name from a key.
+    this.name = /^(flexible$|fastify($|[ :])|["#])|\n/.test(name) ? JSON.stringify(name) : name
+    this.options = options
   }
 
   init({ windowMs }: { readonly windowMs: number }): void {
@@ -45,60 +56,12 @@ export class ExpressStore {
   }
 
   async resetKey(key: string): Promise<void> {
-    await this.count(key, 0, true)
+    await this.count(key, 0, 'delete')
   }
 
-  private async count(key: string, cost: number, anew = false): Promise<Client> {
-    const what = { name: this.prefix, key, windowMs: this.windowMs }
-    const { hits, resetAfterMs } = await count(what, cost, anew)
-    return { totalHits: hits, resetTime: new Date(Date.now() + resetAfterMs) }
-  }
-}
-
-type Told = (
-  error: Error | null,
-  result?: { readonly current: number; readonly ttl: number },
-) => void
-
-/**
- * Counts for @fastify/rate-limit over all processes.
- *
- * ```ts
- * await app.register(rateLimit, { max: 100, timeWindow: '1 minute', store: FastifyStore })
- * ```
- */
-export class FastifyStore {
-  private route = ''
-
-  incr(key: string, told: Told, windowMs: number): void {
-    this.count(key, 1, told, windowMs)
-  }
-
-  read(key: string, told: Told, windowMs: number): void {
-    this.count(key, 0, told, windowMs)
-  }
-
-  decr(key: string, told: Told, windowMs: number): void {
-    this.count(key, -1, told, windowMs)
-  }
-
-  /** A route with a limit of its own counts by itself. */
-  child(options: object): FastifyStore {
-    // Its types do not tell of it.
-    const { routeInfo } = options as { routeInfo?: { method: unknown; url: string } }
-    const store = new FastifyStore()
-    store.route = `${this.route} ${String(routeInfo?.method)} ${String(routeInfo?.url)}`
-    return store
-  }
-
-  private count(key: string, cost: number, told: Told, windowMs: number): void {
-    count({ name: `fastify${this.route}`, key, windowMs }, cost).then(
-      ({ hits, resetAfterMs }) => {
-        told(null, { current: hits, ttl: resetAfterMs })
-      },
-      (error: unknown) => {
-        told(error instanceof Error ? error : new Error(String(error)))
-      },
-    )
+  private async count(key: string, cost: number, operation: Operation = 'add'): Promise<Client> {
+    const what = { cluster: this.options.cluster, name: this.name, key, windowMs: this.windowMs }
+    const { count: totalHits, resetAfterMs } = await count(what, operation, cost)
+    return { totalHits, resetTime: new Date(Date.now() + resetAfterMs) }
   }
 }

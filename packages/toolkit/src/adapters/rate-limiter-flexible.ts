@@ -1,8 +1,14 @@
 import { RateLimiterRes, type RateLimiterStoreAbstract } from 'rate-limiter-flexible'
 import StoreAbstract from 'rate-limiter-flexible/lib/RateLimiterStoreAbstract.js'
-import { type Counted, count } from './rate-limit/count.ts'
+import type { Counted, Operation } from '../limiter/counts.ts'
+import { count } from './rate-limit/count.ts'
+import { checkHost } from './support/check-host.ts'
+import type { AdapterOptions } from './support/options.ts'
 
-type Options = Omit<ConstructorParameters<typeof RateLimiterStoreAbstract>[0], 'storeClient'>
+checkHost('rate-limiter-flexible')
+
+type Options = Omit<ConstructorParameters<typeof RateLimiterStoreAbstract>[0], 'storeClient'> &
+  AdapterOptions
 
 /** So that the types of this one name a module that has types. */
 const Store: typeof RateLimiterStoreAbstract = StoreAbstract
@@ -18,36 +24,37 @@ const FOREVER_MS = Number.MAX_SAFE_INTEGER
  * ```
  */
 export class RateLimiterHearsay extends Store {
+  private readonly cluster: AdapterOptions['cluster']
+
   constructor(options: Options) {
     super({ ...options, storeClient: undefined })
+    this.cluster = options.cluster
   }
 
   // The host calls what follows; its types do not tell of it.
 
   /** @param anew sets the points, and does not add them */
   protected _upsert(key: string, points: number, ms: number, anew: boolean): Promise<Counted> {
-    return count({ name: 'flexible', key, windowMs: ms > 0 ? ms : FOREVER_MS }, points, anew)
+    return this.count(key, anew ? 'set' : 'adjust', points, ms)
   }
 
   protected async _get(key: string): Promise<Counted | null> {
-    const counted = await this._upsert(key, 0, this.duration * 1_000, false)
-    return counted.hits > 0 ? counted : null
+    const counted = await this.count(key, 'add', 0, 0)
+    return counted.existed ? counted : null
   }
 
   protected async _delete(key: string): Promise<boolean> {
-    const counted = await this._get(key)
-    await this._upsert(key, 0, this.duration * 1_000, true)
-    return counted !== null
+    return (await this.count(key, 'delete', 0, 0)).existed
   }
 
-  protected _getRateLimiterRes(_key: string, points: number, counted: Counted): RateLimiterRes {
-    const { hits, resetAfterMs } = counted
+  protected _getRateLimiterRes(_key: string, _points: number, counted: Counted): RateLimiterRes {
+    const { count: consumed, resetAfterMs, existed } = counted
     const msBeforeNext = resetAfterMs > FOREVER_MS / 2 ? -1 : resetAfterMs
-    return new RateLimiterRes(
-      Math.max(0, this.points - hits),
-      msBeforeNext,
-      hits,
-      hits === Number(points),
-    )
+    return new RateLimiterRes(Math.max(0, this.points - consumed), msBeforeNext, consumed, !existed)
+  }
+
+  private count(key: string, operation: Operation, points: number, ms: number): Promise<Counted> {
+    const windowMs = ms > 0 ? Math.min(ms, FOREVER_MS) : FOREVER_MS
+    return count({ cluster: this.cluster, name: 'flexible', key, windowMs }, operation, points)
   }
 }

@@ -2,6 +2,7 @@ import type { LinkState } from '@hearsay/memberlist/internal'
 import { type ClaimStats, Claims } from '../leases/claims.ts'
 import { type LockStats, Locks } from '../leases/locks.ts'
 import { type SingletonStats, Singletons } from '../leases/singletons.ts'
+import { type LimiterStats, Limiters } from '../limiter/limiters.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { Handlers, type RequestStats } from '../requests/handlers.ts'
 import type { TopicStats } from '../topics/topic.ts'
@@ -20,6 +21,7 @@ export interface ClusterStats extends RequestStats {
   readonly links: readonly LinkState[]
   /** The topics that it published on or subscribed to. */
   readonly topics: readonly TopicStats[]
+  readonly limiters: LimiterStats
   readonly claims: ClaimStats
   readonly singletons: readonly SingletonStats[]
   readonly locks: LockStats
@@ -55,6 +57,7 @@ export class Statistics {
       claims: node.use(Claims).stats(),
       singletons: node.use(Singletons).stats(),
       locks: node.use(Locks).stats(),
+      limiters: node.use(Limiters).stats(),
       ...node.use(Handlers).stats(),
     }
   }

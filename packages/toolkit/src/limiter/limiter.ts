@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { HearsayError } from '../common/errors.ts'
-import type { Take, Taken } from './counts.ts'
+import type { Clock } from '../runtime/runtime.ts'
+import { type Counted, type Operation, type Take, type Taken, takenOf } from './counts.ts'
 import { Refusals } from './refusals.ts'
 
 export interface LimiterOptions {
@@ -10,16 +11,12 @@ export interface LimiterOptions {
   readonly windowMs: number
 }
 
-/** The way to the process that counts. */
-export interface LimiterRoad {
-  /** Counts here. */
-  count(take: Take): Taken
-  /** Has it counted by the owner of its key, which may be this process; undefined: no answer in time. */
-  ask(take: Take, answered: (taken: Taken | undefined) => void): void
-  /** How many processes there are. */
-  processes(): number
-  /** Monotonic ms. */
-  now(): number
+/** What a limiter needs of its process. */
+export interface LimiterHost {
+  readonly clock: Pick<Clock, 'now'>
+  readonly totals: { allowed: number; refused: number }
+  /** Has the take counted by the owner of its key, or here if the owner does not answer in time. */
+  count(take: Take, done: (counted: Counted, isFromOwner: boolean) => void): void
 }
 
 const LONGEST_KEY = 128
@@ -33,15 +30,15 @@ export class Limiter {
   readonly name: string
   /** @internal Whoever counts is another object, so nothing is lost with this one. */
   readonly isInUse = false
-  private readonly road: LimiterRoad
+  private readonly host: LimiterHost
   private readonly refusals = new Refusals()
   private options: LimiterOptions
 
   /** @throws HearsayError ERR_CONFIG */
-  constructor(name: string, options: LimiterOptions, road: LimiterRoad) {
+  constructor(name: string, options: LimiterOptions, host: LimiterHost) {
     this.name = name
     this.options = checked(name, options)
-    this.road = road
+    this.host = host
   }
 
   /** @internal Sets new rules, when the same limiter is requested again. */
@@ -54,45 +51,38 @@ export class Limiter {
    * @throws HearsayError ERR_CONFIG: the key is not a string, or the cost is above the limit
    */
   take(key: string, cost = 1): Promise<Taken> {
-    const { road, refusals } = this
+    const { host, refusals } = this
     return new Promise((resolve) => {
       this.check(key, cost)
-      const take = this.takeOf(key, cost, false)
-      const refused = refusals.isEmpty ? undefined : refusals.find(road.now(), take)
+      const take = this.takeOf(key, 'add', cost, this.options.limit)
+      const finish = (taken: Taken): void => {
+        host.totals[taken.allowed ? 'allowed' : 'refused']++
+        resolve(taken)
+      }
+      const refused = refusals.isEmpty ? undefined : refusals.find(host.clock.now(), take)
       if (refused !== undefined) {
-        resolve(refused)
+        finish(refused)
         return
       }
-      road.ask(take, (taken) => {
-        if (taken?.allowed === false) refusals.add(road.now(), take, taken)
-        resolve(taken ?? this.countShare(take))
+      host.count(take, ({ allowed, count, resetAfterMs }, isFromOwner) => {
+        const taken = takenOf(allowed, Math.max(0, take.limit - count), resetAfterMs)
+        if (isFromOwner && !allowed) refusals.add(host.clock.now(), take, taken)
+        finish(taken)
       })
     })
   }
 
-  /**
-   * @internal For plugs, whose hosts set the limit: a cost of 0 only reads, and a negative one gives
-   * back.
-   */
-  count(key: string, cost: number, anew = false): Promise<Taken> {
+  /** @internal For adapters, whose hosts compare the count with their own limit. */
+  count(key: string, operation: Operation, cost: number): Promise<Counted> {
     return new Promise((resolve) => {
-      const take = this.takeOf(key, cost, anew)
-      this.road.ask(take, (taken) => resolve(taken ?? this.countShare(take)))
+      this.host.count(this.takeOf(key, operation, cost, Number.POSITIVE_INFINITY), resolve)
     })
   }
 
-  private takeOf(key: string, cost: number, anew: boolean): Take {
-    const { limit, windowMs } = this.options
+  private takeOf(key: string, operation: Operation, cost: number, limit: number): Take {
     // Half a character would not reach another process as it is.
     const whole = `${this.name}\n${shortened(key)}`.toWellFormed()
-    return { key: whole, cost, limit, windowMs, anew }
-  }
-
-  /** This process counts as if every process took as much. */
-  private countShare(take: Take): Taken {
-    const processes = this.road.processes()
-    const { cost, limit } = take
-    return this.road.count({ ...take, cost: cost * processes, limit: Math.max(limit, processes) })
+    return { key: whole, operation, cost, limit, windowMs: this.options.windowMs }
   }
 
   private check(key: unknown, cost: number): void {

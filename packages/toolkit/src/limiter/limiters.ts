@@ -1,51 +1,78 @@
-import { ByteReader } from '@hearsay/memberlist/internal'
-import { BYTES } from '../codec/values.ts'
 import { Named } from '../common/named.ts'
+import { every } from '../common/timing.ts'
+import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { Counts, type Take, type Taken } from './counts.ts'
-import { Limiter, type LimiterOptions, type LimiterRoad } from './limiter.ts'
-import { countListed, listTakes, readTaken } from './lists.ts'
+import type { CancelTimer } from '../runtime/runtime.ts'
+import { Batcher } from './batcher.ts'
+import { type Counted, Counts, MAX_KEYS, overwrites, type Take } from './counts.ts'
+import { Fallback } from './fallback.ts'
+import { Handover } from './handover.ts'
+import { Limiter, type LimiterHost, type LimiterOptions } from './limiter.ts'
+import { Peers } from './peers.ts'
+import * as wire from './wire.ts'
 
-const HANDLER = 'hearsay:take'
-/** How long to wait for the owner of a key. The caller's own client waits, too. */
-const ANSWER_MS = 50
-/** Takes in one question. Keeps it far below the size that a question may have. */
-const MOST_TOGETHER = 1_000
-
-interface Waiting {
-  readonly take: Take
-  readonly answered: (taken: Taken | undefined) => void
+/** Figures on all limiters of this process. All but `keys` count from its start. */
+export interface LimiterStats {
+  /** The keys that this process keeps a count for now. */
+  readonly keys: number
+  /** Calls of `take` here, by their result. The hosts of adapters decide for themselves. */
+  readonly allowed: number
+  readonly refused: number
+  /** Calls that this process counted alone, because the owner of the key did not answer in time. */
+  readonly fallbacks: number
+  /** Counts that this process has moved to their new owners. */
+  readonly handedOver: number
+  /** Counts that were dropped early, because this process had too many keys. */
+  readonly evicted: number
 }
 
+/** How long to wait for the owner of a key. The caller's own client waits, too. */
+const ANSWER_MS = 50
+const UPKEEP_MS = 1_000
+const SWEPT_PER_UPKEEP = 10_000
+const WARN_EVERY_MS = 60_000
+
 /** The limiters of this process, and the keys that it counts for everyone. */
-export class Limiters {
+export class Limiters implements Feature {
   private readonly node: ClusterNode
-  private readonly counts = new Counts()
+  private readonly peers: Peers
+  private readonly counts: Counts
+  private readonly fallback: Fallback
+  private readonly handover: Handover
+  private readonly own: Batcher
+  private readonly forwarded: Batcher
+  private readonly host: LimiterHost
   private readonly byName = new Named<Limiter>()
-  private readonly road: LimiterRoad
-  /** Questions that have no answer yet. */
-  private underWay = 0
-  /** Takes that go out when this turn of the event loop ends, by their owner. */
-  private waiting = new Map<string, Waiting[]>()
+  private readonly totals = { allowed: 0, refused: 0, fallbacks: 0 }
+  /** The last takes that wait for a fetch. Later ones queue behind them, to keep their order. */
+  private queue: Promise<unknown> | undefined
+  private warned = { evicted: 0, at: Number.NEGATIVE_INFINITY }
+  private cancelUpkeep: CancelTimer | undefined
 
   constructor(node: ClusterNode) {
-    const { requests, view, clock } = node
+    const { clock } = node
+    const peers = new Peers(node)
     this.node = node
-    const processes = (): number => Math.max(1, view.active.length)
-    const now = (): number => clock.now()
-    const count = (take: Take): Taken => this.counts.take(now(), take)
-    requests.respond(HANDLER, ({ data }) => ({
-      outcome: 'value',
-      form: BYTES,
-      data: countListed(data, count),
-    }))
-    const ask: LimiterRoad['ask'] = (take, answered) => {
-      const member = view.owner(take.key)
-      if (member === undefined || member === node.self.name) answered(count(take))
-      else if (this.underWay + this.waiting.size === 0) this.ask(member, [{ take, answered }])
-      else this.collect(member, { take, answered })
+    this.peers = peers
+    this.counts = new Counts(clock)
+    this.fallback = new Fallback(clock)
+    this.handover = new Handover(node, peers, this.counts)
+    this.own = new Batcher(clock, (member, takes, view) => this.send(member, takes, view))
+    this.forwarded = new Batcher(clock, (member, takes) => this.send(member, takes, wire.FORWARDED))
+    this.host = {
+      clock,
+      totals: this.totals,
+      count: (take, done) => this.route(take, this.own, done),
     }
-    this.road = { count, ask, processes, now }
+    peers.respond(wire.COUNT, wire.decodeCount, ({ view, takes }) => {
+      if (view === wire.FORWARDED) return this.fetchAndCount(takes).then(wire.encodeResults)
+      if (view !== peers.view) return this.forward(takes).then(wire.encodeResults)
+      if (!this.isSettled) return this.fetchAndCount(takes).then(wire.encodeResults)
+      return wire.encodeResults(takes.map((take) => this.count(take)))
+    })
+    peers.respond(wire.TAKE, wire.decodeLegacyTakes, async (takes) =>
+      wire.encodeLegacyResults(takes, await this.forward(takes)),
+    )
   }
 
   get(name: string, options: LimiterOptions): Limiter {
@@ -54,35 +81,115 @@ export class Limiters {
       known.change(options)
       return known
     }
-    const limiter = new Limiter(name, options, this.road)
+    const limiter = new Limiter(name, options, this.host)
     this.byName.keep(name, limiter)
     return limiter
   }
 
-  /** The busier a server is, the more takes share a question. */
-  private collect(member: string, take: Waiting): void {
-    if (this.waiting.size === 0) this.node.clock.defer(() => this.flush())
-    const others = this.waiting.get(member)
-    if (others === undefined) this.waiting.set(member, [take])
-    else if (others.push(take) === MOST_TOGETHER) this.flush()
+  stats(): LimiterStats {
+    const { size: keys, evicted } = this.counts.windows
+    return { keys, ...this.totals, handedOver: this.handover.moved, evicted }
   }
 
-  private flush(): void {
-    const { waiting } = this
-    this.waiting = new Map()
-    for (const [member, takes] of waiting) this.ask(member, takes)
+  start(): void {
+    this.handover.announce()
+    this.node.view.changes.add(() => this.handover.run())
+    this.cancelUpkeep = every(this.node.clock, UPKEEP_MS, () => this.upkeep())
   }
 
-  private ask(member: string, takes: readonly Waiting[]): void {
-    const data = listTakes(takes)
-    const question = { handler: HANDLER, key: undefined, timeoutMs: ANSWER_MS, form: BYTES, data }
-    this.underWay++
-    this.node.keepAlive.began()
-    this.node.requests.send(member, question, (answer) => {
-      this.underWay--
-      this.node.keepAlive.finished()
-      const told = answer.outcome === 'value' ? new ByteReader(answer.data) : undefined
-      for (const { answered } of takes) answered(told && readTaken(told))
+  async handOver(_graceMs: number, deadline: number): Promise<void> {
+    await this.queue
+    await this.handover.finish(deadline)
+  }
+
+  stop(): void {
+    this.cancelUpkeep?.()
+  }
+
+  private get isSettled(): boolean {
+    return this.queue === undefined && this.peers.unsettled.length === 0
+  }
+
+  private route(take: Take, batcher: Batcher, done: Parameters<LimiterHost['count']>[1]): void {
+    const { keepAlive, self } = this.node
+    const owner = this.peers.otherOwner(take.key)
+    if (owner === undefined && this.isSettled && !batcher.has(self.name)) {
+      done(this.count(take), true)
+      return
+    }
+    keepAlive.began()
+    batcher.add(owner ?? self.name, take, this.peers.view, (counted) => {
+      keepAlive.finished()
+      if (counted !== undefined) this.fallback.forget(take)
+      done(counted ?? this.countAlone(take), counted !== undefined)
     })
+  }
+
+  /** The sender sees other owners than we do, so the windows may have moved on from here. */
+  private forward(takes: readonly Take[]): Promise<Counted[]> {
+    return Promise.all(
+      takes.map((take) => new Promise<Counted>((done) => this.route(take, this.forwarded, done))),
+    )
+  }
+
+  private async send(
+    member: string,
+    takes: readonly Take[],
+    view: string,
+  ): Promise<Counted[] | undefined> {
+    const { peers } = this
+    if (member === this.node.self.name) return await this.fetchAndCount(takes)
+    if (peers.isLegacy(member)) {
+      const answer = await peers.request(
+        member,
+        wire.TAKE,
+        wire.encodeLegacyTakes(takes),
+        ANSWER_MS,
+      )
+      return answer && wire.decodeLegacyResults(takes, answer)
+    }
+    const answer = await peers.request(member, wire.COUNT, wire.encodeCount(view, takes), ANSWER_MS)
+    return answer && wire.decodeResults(answer)
+  }
+
+  private count(take: Take): Counted {
+    const wasEmpty = this.counts.windows.size === 0
+    const counted = this.counts.take(take)
+    if (wasEmpty) this.handover.announce()
+    return counted
+  }
+
+  private fetchAndCount(takes: readonly Take[]): Promise<Counted[]> {
+    const counting = Promise.all([this.queue, this.handover.fetch(takes)]).then(() => {
+      if (this.queue === counting) this.queue = undefined
+      const results = takes.map((take) => this.counts.take(take))
+      this.handover.check(takes)
+      return results
+    })
+    this.queue = counting
+    return counting
+  }
+
+  private countAlone(take: Take): Counted {
+    this.totals.fallbacks++
+    if (overwrites(take)) {
+      // A block or a deletion must not be lost, so it is handed over when the owner is back.
+      this.counts.take(take)
+      this.handover.check([take])
+    }
+    return this.fallback.take(take, Math.max(1, this.node.view.active.length))
+  }
+
+  private upkeep(): void {
+    const { windows } = this.counts
+    const now = this.node.clock.now()
+    windows.sweep(now, SWEPT_PER_UPKEEP)
+    void this.handover.run()
+    const dropped = windows.evicted - this.warned.evicted
+    if (dropped === 0 || now < this.warned.at + WARN_EVERY_MS) return
+    this.warned = { evicted: windows.evicted, at: now }
+    this.node.logger.warn(
+      `Rate limiters dropped ${dropped} counts early, because a process keeps at most ${MAX_KEYS} keys: use shorter windows or more processes.`,
+    )
   }
 }

@@ -1,5 +1,5 @@
+import { Expiring } from '../common/expiring.ts'
 import { type Take, type Taken, takenOf } from './counts.ts'
-import { Expiring } from './expiring.ts'
 
 interface Refusal {
   readonly limit: number
@@ -15,7 +15,7 @@ interface Refusal {
 export class Refusals {
   private readonly byKey: Expiring<Refusal>
 
-  /** @param bound beyond so many the oldest are forgotten, and their owners are asked again */
+  /** @param bound beyond so many some are forgotten, and their owners are asked again */
   constructor(bound = 10_000) {
     this.byKey = new Expiring(bound)
   }
@@ -32,6 +32,6 @@ export class Refusals {
   }
 
   add(now: number, { key, limit }: Take, { remaining, resetAfterMs }: Taken): void {
-    this.byKey.set(key, { limit, remaining, endsAt: now + resetAfterMs })
+    this.byKey.set(now, key, { limit, remaining, endsAt: now + resetAfterMs })
   }
 }

@@ -83,7 +83,10 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     this.namespace = namespace
     const { connectionStateRecovery: recovery } = namespace.server.opts
     if (typeof recovery === 'object') {
-      this.recovery = new Recovery(this.uid, recovery.maxDisconnectionDuration, () => Date.now())
+      const { clock } = internalsOf(cluster).node
+      this.recovery = new Recovery(this.uid, recovery.maxDisconnectionDuration, () =>
+        Math.floor(clock.wallNow()),
+      )
     }
     const name = fitName(`socket.io:${namespace.name}`)
     this.all = new Channel(cluster, name)

@@ -1,5 +1,5 @@
 import type { BroadcastOptions, Room, Session, SocketId } from 'socket.io-adapter'
-import { Expiring } from '../../limiter/expiring.ts'
+import { Expiring } from '../../common/expiring.ts'
 import { BroadcastLog, MAX_DELAY_MS } from './broadcast-log.ts'
 import { formatOffset, type Position, parseOffset } from './offset.ts'
 
@@ -113,9 +113,7 @@ export class Recovery {
 
   private keep(session: SavedSession, isOwn: boolean): void {
     const now = this.now()
-    // Reading also forgets the sessions that have expired.
-    this.sessions.get(now, session.pid)
-    this.sessions.set(session.pid, { session, isOwn, endsAt: now + this.durationMs })
+    this.sessions.set(now, session.pid, { session, isOwn, endsAt: now + this.durationMs })
   }
 
   private skipSeen(sid: SocketId, { seen }: Position): void {
@@ -124,7 +122,7 @@ export class Recovery {
       if (sequence <= (here.seen.get(sender) ?? 0)) continue
       const sequences = this.ahead.get(here.at, sender)?.sequences ?? new Map<SocketId, number>()
       if (sequences.size < MAX_SESSIONS) sequences.set(sid, sequence)
-      this.ahead.set(sender, { sequences, endsAt: here.at + MAX_DELAY_MS })
+      this.ahead.set(here.at, sender, { sequences, endsAt: here.at + MAX_DELAY_MS })
     }
   }
 }

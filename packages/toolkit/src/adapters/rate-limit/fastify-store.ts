@@ -1,0 +1,130 @@
+import { checkHost } from '../support/check-host.ts'
+import type { AdapterOptions } from '../support/options.ts'
+import { count } from './count.ts'
+
+export interface FastifyStoreOptions extends AdapterOptions {
+  /** Registrations of the plugin with the same name count together, at all processes. */
+  readonly name?: string
+}
+
+/** What the plugin passes to a store. Its types do not say so. */
+interface Settings {
+  readonly max?: unknown
+  readonly timeWindow?: unknown
+  readonly continueExceeding?: boolean
+  readonly exponentialBackoff?: boolean
+  readonly routeInfo?: { readonly method?: unknown; readonly url?: string }
+}
+
+interface Hits {
+  readonly current: number
+  readonly ttl: number
+}
+
+type Callback = (error: Error | null, hits?: Hits) => void
+
+/** The rule of the first registration in this process, which keeps the name it had in release 0.1. */
+let firstRule: string | undefined
+
+/**
+ * Counts for @fastify/rate-limit over all processes.
+ *
+ * ```ts
+ * await app.register(rateLimit, { max: 100, timeWindow: '1 minute', store: FastifyStore })
+ * ```
+ */
+export class FastifyStore {
+  private readonly settings: Settings
+  private readonly cluster: AdapterOptions['cluster']
+  private readonly name: string
+  /** How many children have each name. */
+  private readonly children = new Map<string, number>()
+
+  /** Returns a store class with these options, since the plugin calls the constructor itself. */
+  static with({ name, cluster }: FastifyStoreOptions): new (settings?: object) => FastifyStore {
+    checkHost('@fastify/rate-limit')
+    const options = {
+      cluster,
+      ...(name !== undefined && { name: `fastify:${JSON.stringify(name)}` }),
+    }
+    return class extends FastifyStore {
+      constructor(settings?: object) {
+        super(settings, options)
+      }
+    }
+  }
+
+  constructor(settings: object = {}, options?: FastifyStoreOptions) {
+    if (options === undefined) checkHost('@fastify/rate-limit')
+    this.settings = settings
+    this.cluster = options?.cluster
+    this.name = options?.name ?? registrationName(ruleOf(settings))
+  }
+
+  /** Version 9 passes `max` and `ban` where later ones pass `timeWindow` and `max`. */
+  incr(key: string, callback: Callback, third: number, fourth?: number): void {
+    const { timeWindow, max } = this.settings
+    const windowMs = typeof timeWindow === 'number' ? timeWindow : third
+    const passedMax = third === windowMs && fourth !== -1 ? fourth : third
+    report(this.hit(key, windowMs, typeof max === 'number' ? max : passedMax), callback)
+  }
+
+  read(key: string, callback: Callback, windowMs: number): void {
+    report(this.count(key, 'add', 0, windowMs), callback)
+  }
+
+  decr(key: string, callback: Callback, windowMs: number): void {
+    report(this.count(key, 'add', -1, windowMs), callback)
+  }
+
+  /**
+   * Each child counts by itself, under a name that every replica derives alike: from its route, or
+   * for `app.rateLimit()` from its rule. Only children that are equal in that depend on their order.
+   */
+  child(settings: object): FastifyStore {
+    const { method, url } = (settings as Settings).routeInfo ?? {}
+    const base = url === undefined ? ruleOf(settings) : `${String(method)} ${url}`
+    const earlier = this.children.get(base) ?? 0
+    this.children.set(base, earlier + 1)
+    const name = `${this.name} ${earlier === 0 ? '' : `#${earlier} `}${base}`
+    return new FastifyStore(settings, { cluster: this.cluster, name })
+  }
+
+  private async hit(key: string, windowMs: number, max: number | undefined): Promise<Hits> {
+    const { continueExceeding = false, exponentialBackoff = false } = this.settings
+    const hits = await this.count(key, 'add', 1, windowMs)
+    const excess = hits.current - (max ?? hits.current)
+    if (excess <= 0 || !(continueExceeding || exponentialBackoff)) return hits
+    const factor = continueExceeding ? 1 : 2 ** (excess - 1)
+    const ttl = Math.min(windowMs * factor, Number.MAX_SAFE_INTEGER)
+    await this.count(key, 'extend', 0, ttl)
+    return { current: hits.current, ttl }
+  }
+
+  private async count(
+    key: string,
+    operation: 'add' | 'extend',
+    cost: number,
+    windowMs: number,
+  ): Promise<Hits> {
+    const { cluster, name } = this
+    const counted = await count({ cluster, name, key, windowMs }, operation, cost)
+    return { current: counted.count, ttl: counted.existed || cost > 0 ? counted.resetAfterMs : 0 }
+  }
+}
+
+function registrationName(rule: string): string {
+  firstRule ??= rule
+  return rule === firstRule ? 'fastify' : `fastify:${rule}`
+}
+
+function ruleOf({ max, timeWindow }: Settings): string {
+  return [max, timeWindow].map((each) => (typeof each === 'number' ? each : 'computed')).join('/')
+}
+
+function report(counting: Promise<Hits>, callback: Callback): void {
+  counting.then(
+    (hits) => callback(null, hits),
+    (error: unknown) => callback(error instanceof Error ? error : new Error(String(error))),
+  )
+}

@@ -1,0 +1,63 @@
+import type { Clock } from '../runtime/runtime.ts'
+import type { Counted, Take } from './counts.ts'
+
+/** Keeps a request far below the size that it may have. */
+export const MAX_BATCH = 1_000
+
+/** Gets undefined if the owner did not answer in time. */
+type Answered = (result: Counted | undefined) => void
+type Send = (
+  member: string,
+  takes: readonly Take[],
+  view: string,
+) => Promise<readonly Counted[] | undefined>
+
+interface Batch {
+  /** The view by which the first take was routed. */
+  readonly view: string
+  readonly takes: Take[]
+  readonly callbacks: Answered[]
+}
+
+/** Sends a single take at once. The busier a server is, the more takes share a request. */
+export class Batcher {
+  private readonly clock: Clock
+  private readonly send: Send
+  private underWay = 0
+  /** What goes out when this turn of the event loop ends, by owner. */
+  private waiting = new Map<string, Batch>()
+
+  constructor(clock: Clock, send: Send) {
+    this.clock = clock
+    this.send = send
+  }
+
+  has(member: string): boolean {
+    return this.waiting.has(member)
+  }
+
+  add(member: string, take: Take, view: string, answered: Answered): void {
+    if (this.underWay + this.waiting.size === 0) {
+      void this.run(member, { view, takes: [take], callbacks: [answered] })
+      return
+    }
+    if (this.waiting.size === 0) this.clock.defer(() => this.flush())
+    const batch = this.waiting.get(member) ?? { view, takes: [], callbacks: [] }
+    this.waiting.set(member, batch)
+    batch.callbacks.push(answered)
+    if (batch.takes.push(take) === MAX_BATCH) this.flush()
+  }
+
+  private flush(): void {
+    const { waiting } = this
+    this.waiting = new Map()
+    for (const [member, batch] of waiting) void this.run(member, batch)
+  }
+
+  private async run(member: string, { view, takes, callbacks }: Batch): Promise<void> {
+    this.underWay++
+    const results = await this.send(member, takes, view)
+    this.underWay--
+    for (const [index, answered] of callbacks.entries()) answered(results?.at(index))
+  }
+}

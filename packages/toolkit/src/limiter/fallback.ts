@@ -1,0 +1,31 @@
+import type { Clock } from '../runtime/runtime.ts'
+import { type Counted, Counts, type Take } from './counts.ts'
+
+const MAX_KEYS = 100_000
+
+/**
+ * Counts the takes of this process that their owner did not answer. It is apart from the real
+ * counts, so nothing in it is ever handed over.
+ */
+export class Fallback {
+  private readonly counts: Counts
+
+  constructor(clock: Clock) {
+    this.counts = new Counts(clock, MAX_KEYS)
+  }
+
+  /**
+   * A limit is shared out among the processes, but a first take always passes. An adapter has no
+   * limit here. Its host gets only the hits that really happened, since it may block a client for long.
+   */
+  take(take: Take, processes: number): Counted {
+    if (take.limit === Number.POSITIVE_INFINITY) return this.counts.take(take)
+    return this.counts.take({ ...take, cost: Math.min(take.cost * processes, take.limit) })
+  }
+
+  /** The owner answers again. The hits here would be outdated by the next time that it does not. */
+  forget({ key, limit }: Take): void {
+    const { windows } = this.counts
+    if (windows.size > 0 && limit === Number.POSITIVE_INFINITY) windows.delete(key)
+  }
+}
