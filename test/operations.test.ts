@@ -21,6 +21,7 @@ const ownWarnings: Readonly<Record<Exclude<WarningCode, RejectionReason>, true>>
   'links-blocked': true,
   'links-crowded': true,
   transport: true,
+  'metadata-record': true,
   'callback-failed': true,
   'exchange-failed': true,
   'name-taken': true,

@@ -15,6 +15,8 @@ export const chineseWarnings: Readonly<Record<string, string>> = {
   checksum: '数据包在途中损坏。',
   'udp-blocked': '有成员只应答 TCP，不应答 UDP：请双向开放 UDP。',
   'links-blocked': '有成员的链路端口无法连接：请双向开放该 TCP 端口。',
+  'metadata-record':
+    'Go 程序读到的元数据末尾附有连接记录。如果它需要解析元数据，请使用 --no-links。',
   transport: '传输层出现问题，例如 TLS 证书被拒绝。请检查证书及其有效期。',
   'links-crowded': '成员数超过每个成员保持的连接数，连接只能轮流使用：消息可能迟到，提问可能超时。',
   'exchange-failed': '与某个成员交换状态失败。',

@@ -66,6 +66,8 @@ export type WarningCode =
   | 'callback-failed'
   /** The transport reports a problem, such as a TLS certificate that was refused. */
   | 'transport'
+  /** A foreign member sees the record for links at the end of our metadata. Reported once. */
+  | 'metadata-record'
   /** A push/pull, join or reconnection failed. */
   | 'exchange-failed'
   /** Another process has our name and answers for it. */

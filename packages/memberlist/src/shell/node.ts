@@ -22,6 +22,7 @@ import type { MemberEnvironment } from './environment.ts'
 import { Exchanges } from './exchanges.ts'
 import { engineHooks } from './hooks.ts'
 import type { JoinOutcome } from './join.ts'
+import { metadataWarning } from './metadata-warning.ts'
 import type { Delegate, Logger } from './options.ts'
 import { OwnAddress } from './own-address.ts'
 import type { Parts } from './parts.ts'
@@ -71,6 +72,7 @@ export class MemberlistNode implements Effects, Parts {
   readonly warnings: Warnings
   /** Bound: `limits.pingsUnderWay`. */
   private readonly pings = new Map<DirectPing, (result: PingResult | undefined) => void>()
+  private hasWarnedOfMetadata = false
   isClosed = false
 
   constructor(options: NodeOptions) {
@@ -279,12 +281,22 @@ export class MemberlistNode implements Effects, Parts {
     if (channels.probe.hasSubscribers) {
       channels.probe.publish({ member: this.prepared.name, to: record.name.text, roundTripMs })
     }
+    this.warnOfMetadata(record)
     if (delegate.pingComplete === undefined) return
     const known = engine.member(record.name.bytes)
     if (known === undefined) return
     const member = snapshots.of(known)
     const tell = (): void => delegate.pingComplete?.(member, roundTripMs, payload)
     queueMicrotask(() => this.warnings.guarded('pingComplete', tell, undefined))
+  }
+
+  /** Checked after a probe and not at the join, since members of ours add their record a moment later. */
+  private warnOfMetadata(peer: NodeRecord): void {
+    if (this.hasWarnedOfMetadata) return
+    const warning = metadataWarning(this.engine.self.record, peer)
+    if (warning === undefined) return
+    this.hasWarnedOfMetadata = true
+    this.warnings.say(warning)
   }
 
   private nameChecked(holder: NodeRecord | undefined): void {
