@@ -1,6 +1,6 @@
 // Builds the Go programs here into .cache/interop, which git ignores.
 import { execFile } from 'node:child_process'
-import { mkdirSync, readdirSync, renameSync, statSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, renameSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -10,6 +10,47 @@ const here = fileURLToPath(new URL('.', import.meta.url))
 const cache = fileURLToPath(new URL('../.cache/interop', import.meta.url))
 const run = promisify(execFile)
 const building = new Map()
+
+export const SERF_RELEASE = 'v0.11.0'
+const CONSUL_RELEASE = '1.7.3'
+
+/** The peers that Debian does not have. */
+export const programs = {
+  serf: `${cache}/serf-${SERF_RELEASE}/serf`,
+  dskit: `${cache}/dskit`,
+  consul: `${cache}/consul/bin/consul`,
+}
+
+/** Prepares what the file of the suite with this name needs. */
+export async function prepare(name) {
+  const env = { ...process.env, CGO_ENABLED: '0' }
+  if (name === 'dskit')
+    await run('go', ['build', '-buildvcs=false', '-o', programs.dskit, '.'], {
+      cwd: join(here, 'dskit'),
+      env,
+    })
+  if (name === 'serf-layer' && !existsSync(programs.serf)) {
+    const module = `github.com/hashicorp/serf/cmd/serf@${SERF_RELEASE}`
+    await run('go', ['install', module], {
+      env: { ...env, GOBIN: `${cache}/serf-${SERF_RELEASE}` },
+    })
+  }
+  if (name === 'consul' && !existsSync(programs.consul)) {
+    const command = [
+      'create',
+      '-y',
+      '-p',
+      `${cache}/consul`,
+      '-c',
+      'conda-forge',
+      `consul=${CONSUL_RELEASE}`,
+    ]
+    await run('micromamba', command).catch((error) => {
+      // Without micromamba, the test says that it was skipped.
+      if (error.code !== 'ENOENT') throw error
+    })
+  }
+}
 
 /**
  * The path of a program built with a release of memberlist, `peer` for one. Built only when a source

@@ -6,12 +6,12 @@
 // a machine without Go is told what it misses and not failed; else it is an error.
 import { execFile, spawn } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { parseArgs, promisify } from 'node:util'
 import { install } from '../scripts/debian.mjs'
-import { build } from './build.mjs'
+import { build, prepare } from './build.mjs'
 import { RELEASES } from './releases.mjs'
 
 const here = fileURLToPath(new URL('.', import.meta.url))
@@ -35,13 +35,14 @@ async function main() {
     console.log('0 passed, 0 failed')
     return 0
   }
-  const packages = await install('serf', 'prometheus-alertmanager')
+  const packages = await install('serf', 'prometheus-alertmanager', 'openssl')
   if (packages !== undefined) console.log(packages)
   const files = chosen()
   if (files.length === 0) {
     console.error(`No file of interop/suite is named ${positionals.join(' or ')}.`)
     return 1
   }
+  await Promise.all(files.map((file) => prepare(basename(file, '.test.mjs'))))
   const { passed, failed, skipped } = await runTests(files)
   for (const [title, why] of skipped) console.log(`skipped: ${title}: ${why}`)
   console.log(`${passed} passed, ${failed} failed`)
@@ -56,7 +57,7 @@ async function whatIsMissing() {
   try {
     await promisify(execFile)('go', ['version'])
   } catch {
-    return 'Go is not installed, and the interop tests need it (1.25 or newer): https://go.dev/dl'
+    return 'Go is not installed, and the interop tests need it (1.26 or newer): https://go.dev/dl'
   }
   try {
     for (const release of RELEASES) await build('peer', release)

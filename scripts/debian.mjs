@@ -12,6 +12,7 @@ const PACKAGES = {
   etcd: 'etcd-server',
   ip: 'iproute2',
   nft: 'nftables',
+  openssl: 'openssl',
   'prometheus-alertmanager': 'prometheus-alertmanager',
   ping: 'iputils-ping',
   prometheus: 'prometheus',

@@ -1,9 +1,12 @@
-// Feeds spoiled packets and streams to the wire layer until something gives, or the time is up.
+// Feeds spoiled packets, streams, frames and Serf messages to the decoders until something gives, or the time is up.
 //   npm run fuzz -- [--seconds 60] [--seed 1]
 // What it prints for a finding is enough to repeat it: the seed, the round and the bytes.
 import { parseArgs } from 'node:util'
+import { framingTarget } from '../packages/memberlist/test/transport/framing-target.ts'
 import { Fuzzer } from '../packages/memberlist/test/wire/fuzz.ts'
 import { fuzzSamples } from '../packages/memberlist/test/wire/fuzz-samples.ts'
+import { fuzzTarget } from '../packages/memberlist/test/wire/fuzz-target.ts'
+import { serfTarget } from '../packages/serf/test/samples.ts'
 
 const { values } = parseArgs({
   options: {
@@ -24,7 +27,10 @@ const end = performance.now() + seconds * 1000
 let rounds = 0
 while (performance.now() < end) {
   for (let batch = 0; batch < 500; batch++, rounds++) {
-    const finding = fuzzer.round()
+    const finding =
+      fuzzer.round() ??
+      fuzzTarget(framingTarget, seed + rounds, 1) ??
+      fuzzTarget(serfTarget, seed + rounds, 1)
     if (finding === undefined) continue
     const { bytes, ...rest } = finding
     console.log(JSON.stringify({ seed, ...rest, hex: Buffer.from(bytes).toString('hex') }, null, 2))

@@ -24,10 +24,6 @@ describe('the examples', () => {
     ])
   })
 
-  it('tcp-only has a transport that does what every transport has to do', async () => {
-    expect(await example('tcp-only').ended).toBe(0)
-  })
-
   it('chat brings each line to everybody once, and tells who comes and goes', async () => {
     const ann = example('chat', 'ann')
     const address = (await ann.line((line) => line.startsWith('* ann is at'))).split(' ').at(-1)

@@ -3,8 +3,10 @@
 //   npm run example alertmanager                                 starts an Alertmanager to try it on
 //   npm run example alertmanager -- --peer 127.0.0.1:9094        shows silences until Ctrl-C
 //   npm run example alertmanager -- --peer … --mute job=backup   makes one for an hour
+//   npm run example alertmanager -- --peer … --tls FOLDER        for --cluster.tls-config
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { tlsFiles } from '../tls-files.ts'
 import { Alertmanager } from './alertmanager.ts'
 import { SilenceWatcher } from './member.ts'
 import type { Silence } from './silence.ts'
@@ -15,6 +17,7 @@ const { values: given } = parseArgs({
   options: {
     peer: { type: 'string' },
     mute: { type: 'string' },
+    tls: { type: 'string' },
     once: { type: 'boolean', default: false },
   },
 })
@@ -25,7 +28,7 @@ function show({ matchers, endsAt, createdBy, comment }: Silence): void {
 }
 
 if (given.peer !== undefined) {
-  const watcher = await SilenceWatcher.join(given.peer, show)
+  const watcher = await SilenceWatcher.join(given.peer, show, tlsFiles(given.tls))
   if (given.mute === undefined) process.once('SIGINT', () => watcher.leave())
   else {
     watcher.silence(given.mute, HOUR_MS, 'muted by a Node process')

@@ -7,7 +7,7 @@ export const hasGo = spawnSync('go', ['version']).status === 0
 
 /** Real peers; the suite installs Debian's packages itself and says what is missing. */
 export async function interop() {
-  if (!hasGo) return skip('interop needs Go (1.25 or newer): https://go.dev/dl')
+  if (!hasGo) return skip('interop needs Go (1.26 or newer): https://go.dev/dl')
   const { code, lines } = await run(process.execPath, ['interop/run.mjs'])
   const summary = lines.map((line) => SUMMARY.exec(line)).findLast((found) => found !== null)
   if (summary === undefined) throw new Error('interop/run.mjs ended without its numbers.')

@@ -1,0 +1,43 @@
+// Joins a cluster built on Grafana's dskit, lists its hash rings, and leaves:
+//
+//   npm run example dskit-ring -- --peer 127.0.0.1:7946 [--bind IP] [--label L] [--tls FOLDER]
+import { parseArgs } from 'node:util'
+import { Memberlist } from '@hearsay/memberlist'
+import { dskitSettings, openTcpTransport } from '@hearsay/memberlist/transport'
+import { tlsFiles } from '../tls-files.ts'
+import { ringsIn } from './ring.ts'
+
+const { values: given } = parseArgs({
+  options: {
+    peer: { type: 'string' },
+    bind: { type: 'string', default: '127.0.0.1' },
+    label: { type: 'string', default: '' },
+    tls: { type: 'string' },
+  },
+})
+if (given.peer === undefined) {
+  console.error('Give the address of a member: npm run example dskit-ring -- --peer HOST:7946')
+  process.exit(2)
+}
+
+let state: Uint8Array = new Uint8Array()
+const list = await Memberlist.create({
+  ...dskitSettings,
+  label: given.label,
+  transport: await openTcpTransport({ host: given.bind, port: 0, tls: tlsFiles(given.tls) }),
+  // A member that only reads sends no state, and no metadata: dskit would take that for a zone.
+  delegate: {
+    mergeRemoteState: (received) => {
+      state = received
+    },
+  },
+})
+try {
+  await list.join([given.peer])
+  for (const { key, instances } of ringsIn(Buffer.from(state))) {
+    console.log(JSON.stringify(key))
+    console.table(instances)
+  }
+} finally {
+  await list[Symbol.asyncDispose]()
+}

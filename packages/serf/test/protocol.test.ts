@@ -1,0 +1,154 @@
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { serfLimits } from '../src/limits.ts'
+import { compileFilters } from '../src/protocol/filters.ts'
+import { History } from '../src/protocol/lamport.ts'
+import { decodeMessage } from '../src/wire/messages.ts'
+import { engineOf, nodeOf, payload, query } from './samples.ts'
+
+const intent = (type, name, time, prune = false) => ({ type, name, time, prune })
+
+describe('membership', () => {
+  test('the latest intent decides, in whatever order intents and the member arrive', () => {
+    const steps = [
+      intent('join', 'e', 1),
+      intent('leave', 'e', 2),
+      intent('join', 'e', 3),
+      intent('leave', 'e', 4),
+    ]
+    fc.assert(
+      fc.property(fc.shuffledSubarray(steps, { minLength: 1 }), fc.nat(4), (intents, at) => {
+        const { engine, hear } = engineOf('a')
+        intents.slice(0, at).forEach(hear)
+        engine.present(nodeOf('e'))
+        intents.slice(at).forEach(hear)
+        engine.members.gone(0, 'e', false)
+        const latest = steps.findLast((each) => intents.includes(each))
+        expect(engine.members.get('e').status).toBe(latest.type === 'leave' ? 'left' : 'failed')
+      }),
+    )
+  })
+
+  test('a leave in our name is refuted once, with a later join', () => {
+    const { did, hear } = engineOf('a')
+    hear(intent('leave', 'a', 9, true))
+    hear(intent('leave', 'a', 9, true))
+    expect(did.broadcast.map(decodeMessage)).toEqual([intent('join', 'a', 10)])
+  })
+
+  test('a leave in our name that we never heard is refuted after a push/pull', () => {
+    const [a, b] = [engineOf('a'), engineOf('b')]
+    a.engine.mergeState(0, b.engine.localState(), true)
+    b.hear(intent('leave', 'a', 9))
+    a.engine.mergeState(0, b.engine.localState(), false)
+    b.engine.mergeState(0, a.engine.localState(), false)
+    expect(b.engine.members.get('a').status).toBe('alive')
+  })
+
+  test('our state does not hide our leave intent from a peer that gets the state first', () => {
+    const [a, b] = [engineOf('a'), engineOf('b')]
+    const leave = a.engine.intend(0, 'leave')
+    b.engine.mergeState(0, a.engine.localState(), false)
+    b.engine.receive(0, leave)
+    expect(b.engine.members.get('a').status).toBe('leaving')
+  })
+
+  test('a failed member is reaped when it is pruned or its time is up, unless it came back', () => {
+    const { engine, hear } = engineOf('a')
+    const names = () => engine.members.all.map(({ name }) => name).join('')
+    for (const name of 'bcd') engine.members.gone(0, name, false)
+    hear(intent('leave', 'b', 1, true))
+    engine.present(nodeOf('c'))
+    engine.members.expire(999, 1_000)
+    expect(names()).toBe('acd')
+    engine.members.expire(1_000, 1_000)
+    expect(names()).toBe('ac')
+  })
+
+  test('a message cannot make a clock jump to the end of its range', () => {
+    const { engine, did, hear } = engineOf('a')
+    hear(intent('join', 'b', Number.MAX_SAFE_INTEGER))
+    expect([engine.memberClock.time, did.dropped]).toEqual([1, ['clock-jump']])
+  })
+})
+
+describe('user events', () => {
+  test('those from before the join are skipped, and missed ones come once by push/pull', () => {
+    const [a, b] = [engineOf('a'), engineOf('b')]
+    a.engine.sendEvent('old', payload, false)
+    b.engine.mergeState(0, a.engine.localState(), true)
+    a.engine.sendEvent('missed', payload, false)
+    b.engine.mergeState(0, a.engine.localState(), false)
+    expect(b.did.userEvent.map(({ name }) => name)).toEqual(['missed'])
+    for (const bytes of a.did.broadcast) b.engine.receive(0, bytes)
+    expect(b.did.userEvent).toHaveLength(1)
+  })
+
+  test('a full history stays bounded and still accepts nothing twice', () => {
+    const history = new History()
+    const keys = Array.from({ length: 5_000 }, (_, index) => index)
+    const accepted = () => keys.filter((key) => history.add(key >> 6, String(key), key)).length
+    expect([accepted(), accepted()]).toEqual([5_000, 0])
+    expect(history.items().length).toBeLessThanOrEqual(serfLimits.historyEntries)
+  })
+})
+
+describe('queries', () => {
+  test('one that excludes us is passed on once, and not acknowledged', () => {
+    const { did, hear } = engineOf('a')
+    for (let copy = 0; copy < 2; copy++) hear({ ...query, filters: [{ names: ['c'] }] })
+    expect([did.broadcast.length, did.send, did.query]).toEqual([1, [], []])
+  })
+
+  test('replies go to the source and to distinct relays, which forward only to members', () => {
+    const { did, hear } = engineOf('a')
+    hear({ ...query, relayFactor: 2 })
+    hear({ type: 'relay', to: nodeOf('stranger'), reply: Uint8Array.of(5) })
+    expect(did.send.map(({ name }) => name).sort()).toEqual(['b', 'c', 'd'])
+    expect(did.dropped).toEqual(['unknown-member'])
+  })
+
+  test.each([
+    ['role', 'a{3}', true],
+    ['role', '(?i)^A+!$', true],
+    ['role', '^(a+)+$', false],
+    ['constructor', '^$', true],
+    ['id', '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}', false],
+  ])('the tag %s matches %s: %s', (tag, expression, matches) => {
+    expect(compileFilters([{ tag, expression }])({ tags: { role: `${'a'.repeat(400)}!` } })).toBe(
+      matches,
+    )
+  })
+
+  test.each(['(', '(abcdefgh){1000}', '(abcdefgh)\\Q\\E{1,1000}', `(?i)[${'B-𞤀'.repeat(9)}]`])(
+    'the expression %s is counted and dropped',
+    (expression) => {
+      const { did, hear } = engineOf('a')
+      hear({ ...query, filters: [{ tag: 'role', expression }] })
+      expect([did.dropped, did.query]).toEqual([['filter'], []])
+    },
+  )
+})
+
+test("our coordinate moves as that of Serf's own client", () => {
+  const { vivaldi } = engineOf('a').engine
+  for (let probe = 0; probe < 50; probe++) {
+    const other = {
+      vector: Array(8)
+        .fill(0)
+        .with(probe % 3, 0.02),
+      error: 0.5,
+      height: 0.001,
+      adjustment: -0.0005,
+    }
+    vivaldi.observe(String(probe % 3), other, (10 + ((probe * 7) % 40)) / 1_000)
+  }
+  // The package `coordinate` of Serf v0.11.0 computed these from the same probes.
+  const near = (value) => expect.closeTo(value, 7)
+  expect(vivaldi.own).toEqual({
+    vector: [-0.003145528, -0.005703519, -0.005210276, 0, 0, 0, 0, 0].map(near),
+    error: near(0.358387771),
+    adjustment: near(0.000334224),
+    height: near(0.000969192),
+  })
+})

@@ -1,0 +1,102 @@
+import { Keyring } from '@hearsay/memberlist'
+import { expect, onTestFinished, test } from 'vitest'
+import { Serf } from '../src/index.ts'
+
+const key = (byte) => new Uint8Array(32).fill(byte)
+const patient = { timeoutMs: 15_000 }
+const next = (serf, type) => new Promise((resolve) => serf.once(type, resolve))
+
+async function member(name, options = {}) {
+  const serf = await Serf.create({
+    name,
+    bind: { host: '127.0.0.1', port: 0 },
+    gossipIntervalMs: 10,
+    ...options,
+  })
+  onTestFinished(() => serf.shutdown())
+  return serf
+}
+
+async function pair(ofA, ofB) {
+  const [a, b] = [await member('a', ofA), await member('b', ofB)]
+  await Promise.all([next(a, 'member-join'), b.join([`127.0.0.1:${a.local.port}`])])
+  return [a, b]
+}
+
+test('an iterator gets tag changes, events and the leave, and ends at shutdown', async () => {
+  const [a, b] = await pair()
+  const events = a.events()
+  await Promise.all([next(a, 'member-update'), b.setTags({ role: 'db' })])
+  expect(b.local.tags).toEqual({ role: 'db' })
+  b.userEvent('deploy')
+  await next(a, 'user')
+  await Promise.all([next(a, 'member-leave'), b.leave()])
+  await a.shutdown()
+  const types = []
+  for await (const { type } of events) types.push(type)
+  expect(types).toEqual(['member-update', 'user', 'member-leave'])
+  expect(a.member('b')).toMatchObject({ status: 'left', tags: { role: 'db' } })
+  expect(() => b.userEvent('late')).toThrow(/has left/)
+})
+
+test('a query takes one response of a member, and ends with its signal or at shutdown', async () => {
+  const a = await member('a')
+  const stop = new AbortController()
+  const replies = a.query('load', '', { ...patient, signal: stop.signal })
+  const { respond } = await next(a, 'query')
+  expect(() => respond('x'.repeat(1_024))).toThrow(/limit is 1024/)
+  expect([respond('1'), respond('2')]).toEqual([true, false])
+  expect((await replies.next()).value).toEqual({
+    type: 'response',
+    from: 'a',
+    payload: Uint8Array.of(49),
+  })
+  stop.abort()
+  await expect(replies.next()).rejects.toMatchObject({ name: 'AbortError' })
+  const pending = a.query('load', '', { timeoutMs: 3_600_000 }).next()
+  await a.shutdown()
+  expect((await pending).done).toBe(true)
+})
+
+test('bad arguments are refused at the call, and nothing is sent', async () => {
+  const a = await member('a')
+  expect(() => a.userEvent('big', 'x'.repeat(512))).toThrow(/limit is 512/)
+  expect(() => a.userEvent('object', {})).toThrow(/payload must be/)
+  expect(() => a.query('q', '', { tags: { role: '(' } })).toThrow(/cannot be used/)
+  expect(() => a.query('q', '', { members: 'b' })).toThrow(/list of names/)
+  await expect(a.setTags({ port: 80 })).rejects.toThrow(/strings/)
+  await expect(a.forceLeave('a')).rejects.toThrow(/another member/)
+  await expect(a.keys.install(key(1))).rejects.toThrow(/does not encrypt/)
+  expect(a.stats().clocks).toEqual({ member: 1, event: 1, query: 1 })
+})
+
+test('a listener that fails causes a warning', async () => {
+  const a = await member('a')
+  a.on('user', () => Promise.reject(new Error('broken'))).userEvent('deploy')
+  expect((await next(a, 'warning')).text).toMatch(/"user" failed: Error: broken/)
+})
+
+test.each([
+  [{ saveKeys: () => Promise.reject(new Error('disk full')) }, /at a: disk full/],
+  [{ gossipVerifyIncoming: false }, /at a: .* unencrypted gossip/],
+])(
+  'a key operation fails with the reason of the member that did not confirm',
+  async (options, reason) => {
+    const [, b] = await pair({ secretKey: key(1), ...options }, { secretKey: key(1) })
+    await expect(b.keys.install(key(2), patient)).rejects.toThrow(reason)
+  },
+)
+
+test('a key operation fails if a member stays silent', async () => {
+  const [a, b] = await pair({ secretKey: key(1) }, { secretKey: key(1) })
+  await a.shutdown()
+  await expect(b.keys.install(key(2), { timeoutMs: 1 })).rejects.toThrow(/at a.* no valid response/)
+})
+
+test('a listing has as many keys as fit, and says so', async () => {
+  const a = await member('a'.repeat(255), {
+    keyring: new Keyring(Array.from({ length: 40 }, (_, index) => key(index))),
+  })
+  const [{ keys, message }] = (await a.keys.list(patient)).values()
+  expect(message).toBe(`Only ${keys.length} of 40 keys are listed.`)
+})
