@@ -1,0 +1,140 @@
+import type { NetworkWorld } from './host.ts'
+import { type SocketReader, VirtualSocket } from './socket.ts'
+
+/** Linux sends a SYN again after this time, and doubles it with each attempt. */
+const CONNECT_RETRY_MS = 1_000
+
+export interface MachineWorld extends NetworkWorld {
+  /** By IP address. An address without a machine does not answer. */
+  readonly machines: Map<string, VirtualMachine>
+}
+
+/** A port that a process has bound. */
+export interface Listener {
+  readonly reader: SocketReader
+  accepted(socket: VirtualSocket): void
+  packet?(bytes: Uint8Array, host: string, port: number): void
+  /** Stands in for a handshake: whether a peer with this credential may connect. */
+  admits?(credential: string | undefined): boolean
+}
+
+export interface ConnectRequest {
+  readonly host: string
+  readonly port: number
+  readonly timeoutMs: number
+  readonly reader: SocketReader
+  readonly credential?: string
+}
+
+export type ConnectOutcome = VirtualSocket | 'refused' | 'rejected' | 'timeout'
+
+/**
+ * The network stack under one process. It outlives the process and then refuses connections, until
+ * it loses power or another machine takes its address.
+ */
+export class VirtualMachine {
+  readonly index: number
+  readonly host: string
+  readonly listeners = new Map<number, Listener>()
+  readonly sockets = new Set<VirtualSocket>()
+  /** A firewall silently drops packets and new connections to these ports. */
+  readonly filteredPorts = new Set<number>()
+  hasPower = true
+  private readonly world: MachineWorld
+  private hasProcess = true
+
+  constructor(world: MachineWorld, index: number, host: string) {
+    this.world = world
+    this.index = index
+    this.host = host
+    const former = world.machines.get(host)
+    // The address answers again, so peers get a reset on their old connections.
+    if (former !== undefined) former.hasPower = true
+    world.machines.set(host, this)
+  }
+
+  freePort(from: number): number {
+    return this.listeners.has(from) ? this.freePort(from + 1) : from
+  }
+
+  listen(port: number, listener: Listener): void {
+    if (this.listeners.has(port)) throw new Error(`Port ${port} of ${this.host} is in use.`)
+    if (this.hasProcess) this.listeners.set(port, listener)
+  }
+
+  sendPacket(fromPort: number, bytes: Uint8Array, host: string, port: number): void {
+    const to = this.route(host, port)
+    if (to === undefined) return
+    const { network } = this.world
+    for (let copies = network.copiesOfPacket(); copies > 0; copies--) {
+      this.world.after(network.delayMs(this.index, to.index), () => {
+        const listener = to.listeners.get(port)
+        listener?.reader.whenAwake(() => {
+          listener.packet?.(new Uint8Array(bytes), this.host, fromPort)
+        })
+      })
+    }
+  }
+
+  /** The kernel completes a connection even while the thread that listens is blocked. */
+  connect(request: ConnectRequest, done: (outcome: ConnectOutcome) => void): void {
+    const { world, index } = this
+    const finish = (outcome: ConnectOutcome): void => request.reader.whenAwake(() => done(outcome))
+    const attempt = (leftMs: number, retryMs: number): void => {
+      const to = this.route(request.host, request.port)
+      if (to !== undefined && world.network.fate(to.index, index, world.now) === undefined) {
+        const roundTripMs = 2 * world.network.delayMs(index, to.index)
+        world.after(roundTripMs, () => finish(this.establish(request, to)))
+      } else if (retryMs >= leftMs) world.after(leftMs, () => finish('timeout'))
+      else world.after(retryMs, () => attempt(leftMs - retryMs, 2 * retryMs))
+    }
+    attempt(request.timeoutMs, CONNECT_RETRY_MS)
+  }
+
+  /** The process has ended, and the kernel closes its sockets. */
+  endProcess(): void {
+    this.hasProcess = false
+    this.listeners.clear()
+    for (const socket of this.sockets) socket.abandon()
+  }
+
+  powerOff(): void {
+    this.hasPower = false
+    for (const socket of this.sockets) socket.vanish()
+    this.endProcess()
+  }
+
+  /** Open connections go silent for good. New ones work. */
+  forgetConnections(): void {
+    for (const socket of this.sockets) socket.forget()
+  }
+
+  /** Open connections break, and both ends notice it. */
+  resetConnections(): void {
+    for (const socket of [...this.sockets]) {
+      socket.reset()
+      socket.peer.reset()
+    }
+  }
+
+  /** Returns the machine at which a packet arrives, unless the packet is lost. */
+  private route(host: string, port: number): VirtualMachine | undefined {
+    const { machines, network, now } = this.world
+    const to = machines.get(host)
+    if (!this.hasProcess || to?.hasPower !== true || to.filteredPorts.has(port)) return undefined
+    return network.fate(this.index, to.index, now) === undefined ? to : undefined
+  }
+
+  private establish(request: ConnectRequest, to: VirtualMachine): ConnectOutcome {
+    if (!this.hasProcess || !to.hasPower) return 'timeout'
+    const listener = to.listeners.get(request.port)
+    if (listener === undefined) return 'refused'
+    if (listener.admits?.(request.credential) === false) return 'rejected'
+    const ours = new VirtualSocket(this.world, this, request.reader)
+    const theirs = new VirtualSocket(this.world, to, listener.reader)
+    ours.peer = theirs
+    theirs.peer = ours
+    listener.reader.whenAwake(() => listener.accepted(theirs))
+    return ours
+  }
+}

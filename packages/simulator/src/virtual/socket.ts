@@ -1,0 +1,178 @@
+import type { Host, NetworkWorld } from './host.ts'
+
+/** Linux retransmits after this time, and doubles it with each attempt up to the longest. */
+const RETRY_MS = 200
+const LONGEST_RETRY_MS = 120_000
+/** The size of the kernel's send buffer, and of its receive buffer. */
+const BUFFER_BYTES = 256 * 1024
+
+/** The thread that reads a socket. */
+export type SocketReader = Pick<Host, 'whenAwake'>
+
+export interface SocketHandler {
+  /** Gets the bytes of exactly one `write` of the peer. */
+  received(bytes: Uint8Array): void
+  /** The kernel has taken everything that was waiting. */
+  drained(): void
+  /** The peer has closed or reset the connection. */
+  closed(): void
+}
+
+/** What a socket needs from its machine. */
+export interface SocketOwner {
+  readonly index: number
+  readonly host: string
+  readonly hasPower: boolean
+  readonly sockets: Set<VirtualSocket>
+}
+
+const END = new Uint8Array(0)
+
+/** One end of a TCP connection, with the buffers and retransmissions of a kernel. */
+export class VirtualSocket {
+  readonly machine: SocketOwner
+  peer: VirtualSocket = this
+  isOpen = true
+  private readonly world: NetworkWorld
+  private readonly reader: SocketReader
+  private handler: SocketHandler | undefined
+  private readonly unsent: Uint8Array[] = []
+  private unsentBytes = 0
+  private readonly unread: Uint8Array[] = []
+  private unreadBytes = 0
+  private isSending = false
+  private isForgotten = false
+
+  constructor(world: NetworkWorld, machine: SocketOwner, reader: SocketReader) {
+    this.world = world
+    this.machine = machine
+    this.reader = reader
+    machine.sockets.add(this)
+  }
+
+  /** Bytes that were written, and that the kernel has not taken yet. */
+  get waitingBytes(): number {
+    return Math.max(0, this.unsentBytes - BUFFER_BYTES)
+  }
+
+  start(handler: SocketHandler): void {
+    this.handler = handler
+    if (this.unread.length > 0) this.world.after(0, () => this.reader.whenAwake(this.read))
+  }
+
+  write(bytes: Uint8Array): void {
+    if (!this.isOpen) return
+    this.unsent.push(new Uint8Array(bytes))
+    this.unsentBytes += bytes.length
+    this.reader.whenAwake(this.send)
+  }
+
+  /** What was written still arrives, and then the peer learns of the end. */
+  close(): void {
+    if (!this.isOpen) return
+    this.release()
+    this.unsent.push(END)
+    this.send()
+  }
+
+  /** The process has ended: only what the kernel has taken still arrives. */
+  abandon(): void {
+    while (this.waitingBytes > 0) this.unsentBytes -= this.unsent.pop()?.length ?? 0
+    this.close()
+  }
+
+  /** This end is gone, and the peer is not told. */
+  vanish(): void {
+    this.release()
+    this.dropUnsent()
+  }
+
+  /** A firewall has lost the state of this connection, and silently drops its segments. */
+  forget(): void {
+    this.isForgotten = true
+    this.peer.isForgotten = true
+  }
+
+  /** A reset arrives at this end. */
+  reset(): void {
+    this.dropUnsent()
+    this.unread.push(END)
+    this.reader.whenAwake(this.read)
+  }
+
+  private release(): void {
+    this.isOpen = false
+    this.machine.sockets.delete(this)
+  }
+
+  private dropUnsent(): void {
+    this.unsent.length = 0
+    this.unsentBytes = 0
+  }
+
+  private readonly send = (): void => {
+    if (this.isSending || this.unsent.length === 0) return
+    this.isSending = true
+    const delayMs = this.world.network.delayMs(this.machine.index, this.peer.machine.index)
+    this.world.after(delayMs, () => this.transmit(RETRY_MS, true))
+  }
+
+  /** If only the acknowledgements are lost, one flight arrives and then the connection stalls. */
+  private transmit(retryMs: number, isNewFlight: boolean): void {
+    const { peer } = this
+    if (this.isForgotten || !this.machine.hasPower) return
+    const arrives = this.reachesPeer()
+    if (arrives && isNewFlight && peer.isOpen) this.deliver()
+    if (arrives && peer.reachesPeer()) this.acknowledged()
+    else if (this.isOpen || retryMs < LONGEST_RETRY_MS) {
+      const nextMs = Math.min(2 * retryMs, LONGEST_RETRY_MS)
+      this.world.after(retryMs, () => this.transmit(nextMs, isNewFlight && !arrives))
+    }
+  }
+
+  private acknowledged(): void {
+    const { peer } = this
+    this.isSending = false
+    if (peer.isOpen) {
+      if (peer.unreadBytes < BUFFER_BYTES) this.send()
+    } else if (peer.unsent.length === 0) this.reset()
+  }
+
+  private reachesPeer(): boolean {
+    const { network, now } = this.world
+    const to = this.peer.machine
+    return to.hasPower && network.fate(this.machine.index, to.index, now) === undefined
+  }
+
+  private deliver(): void {
+    const { peer, unsent } = this
+    const wasFull = this.waitingBytes > 0
+    let count = 0
+    for (; count < unsent.length && peer.unreadBytes < BUFFER_BYTES; count++) {
+      const bytes = unsent[count]
+      this.unsentBytes -= bytes.length
+      peer.unreadBytes += bytes.length
+      peer.unread.push(bytes)
+    }
+    unsent.splice(0, count)
+    peer.reader.whenAwake(peer.read)
+    if (!wasFull || this.waitingBytes > 0) return
+    this.reader.whenAwake(() => {
+      if (this.isOpen) this.handler?.drained()
+    })
+  }
+
+  private readonly read = (): void => {
+    const { handler } = this
+    if (handler === undefined) return
+    this.unreadBytes = 0
+    for (const bytes of this.unread.splice(0)) {
+      if (!this.isOpen) return
+      if (bytes === END) {
+        this.vanish()
+        handler.closed()
+      } else handler.received(bytes)
+    }
+    this.peer.send()
+  }
+}

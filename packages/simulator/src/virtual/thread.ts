@@ -1,0 +1,87 @@
+import type { NetworkWorld } from './host.ts'
+
+type Task = () => void
+
+/** How the clocks of a machine differ from the true time. */
+export interface ClockError {
+  /** How fast the monotonic clock runs. 1 is exact. */
+  readonly rate: number
+  /** The monotonic time when virtual time is 0. */
+  readonly originMs: number
+  /** The wall time when virtual time is 0. Changing it makes the wall clock jump. */
+  epochMs: number
+}
+
+/** One event loop in virtual time, with its clock. */
+export class VirtualThread {
+  private readonly world: NetworkWorld
+  private readonly error: ClockError
+  // After a block, Node.js runs due timers first, then reads sockets, then runs immediates.
+  private readonly timers: Task[] = []
+  private readonly reads: Task[] = []
+  private readonly immediates: Task[] = []
+  private blocks = 0
+  private hasEnded = false
+
+  constructor(world: NetworkWorld, error: ClockError) {
+    this.world = world
+    this.error = error
+  }
+
+  get isAwake(): boolean {
+    return this.blocks === 0 && !this.hasEnded
+  }
+
+  readonly now = (): number => this.error.originMs + this.world.now * this.error.rate
+
+  readonly wallNow = (): number => Math.floor(this.error.epochMs + this.world.now)
+
+  /** As in Node.js, a timer takes at least 1 ms. Returns a function that cancels it. */
+  readonly after = (delayMs: number, task: Task): Task => {
+    let pending: Task | undefined = task
+    if (delayMs !== Number.POSITIVE_INFINITY) {
+      this.schedule((delayMs > 1 ? delayMs : 1) / this.error.rate, this.timers, () => pending?.())
+    }
+    return () => {
+      pending = undefined
+    }
+  }
+
+  readonly defer = (task: Task): void => {
+    this.schedule(0, this.immediates, task)
+  }
+
+  /** Runs the task as an event of its own, like a message from another thread. */
+  post(task: Task): void {
+    this.schedule(0, this.reads, task)
+  }
+
+  /** Runs the task now, or when the thread is no longer blocked; never once it has ended. */
+  whenAwake(task: Task): void {
+    this.run(this.reads, task)
+  }
+
+  /** Nothing runs for this long. Blocks may overlap. */
+  block(durationMs: number): void {
+    this.blocks++
+    this.world.after(durationMs, () => {
+      if (--this.blocks > 0) return
+      for (const phase of [this.timers, this.reads, this.immediates]) {
+        for (const task of phase.splice(0)) this.schedule(0, phase, task)
+      }
+    })
+  }
+
+  end(): void {
+    this.hasEnded = true
+  }
+
+  private schedule(delayMs: number, phase: Task[], task: Task): void {
+    this.world.after(delayMs, () => this.run(phase, task))
+  }
+
+  private run(phase: Task[], task: Task): void {
+    if (this.isAwake) task()
+    else if (!this.hasEnded) phase.push(task)
+  }
+}

@@ -1,0 +1,114 @@
+import { Memberlist } from '@hearsay/memberlist'
+import { LinkNode, type LinkNodeOptions, Registry } from '@hearsay/memberlist/internal'
+import {
+  type ClockError,
+  Generator,
+  VirtualLinkSockets,
+  type VirtualMachine,
+  VirtualThread,
+} from '@hearsay/simulator/internal'
+import { type HostEnvironment, MemberHost } from '../member/host.ts'
+import type { MemberThread } from '../member/member-thread.ts'
+import type { FromMember, ToMember } from '../member/messages.ts'
+import type { Activity, Runtime } from '../runtime.ts'
+import { VirtualTransport } from './transport.ts'
+import type { VirtualWorld } from './world.ts'
+
+const GOSSIP_PORT = 7946
+
+export interface VirtualRuntimeOptions {
+  /** Tells the processes of one world apart, and selects their random numbers. */
+  readonly id: number
+  readonly machine: VirtualMachine
+  readonly clockError: ClockError
+  /** Whether the member has a thread of its own. */
+  readonly thread: boolean
+}
+
+/** The runtime of one process in a virtual world. */
+export class VirtualRuntime implements Runtime {
+  /** The main thread. */
+  readonly clock: VirtualThread
+  activity: Activity = 'idle'
+  /** Is called once, when the node has left or the process has ended. */
+  onStopped: (() => void) | undefined
+  private readonly memberThread: VirtualThread
+  private readonly world: VirtualWorld
+  private readonly machine: VirtualMachine
+  private readonly draws: Generator
+  private releaseTime: (() => void) | undefined
+
+  constructor(world: VirtualWorld, { id, machine, clockError, thread }: VirtualRuntimeOptions) {
+    this.world = world
+    this.machine = machine
+    this.draws = new Generator(world.seed, 'process', id)
+    this.clock = new VirtualThread(world, clockError)
+    this.memberThread = thread ? new VirtualThread(world, clockError) : this.clock
+  }
+
+  readonly random = (): number => this.draws.share()
+
+  startMember(hear: (message: FromMember) => void): MemberThread {
+    const { clock, memberThread } = this
+    const isWorker = memberThread !== clock
+    const send = (message: ToMember): void => memberThread.post(() => void host.hear(message))
+    const tell = (message: FromMember): void => {
+      clock.post(() => (message.type === 'still-here?' ? send({ type: 'here' }) : hear(message)))
+    }
+    const host = new MemberHost(tell, isWorker, undefined, this.hostEnvironment())
+    return {
+      send,
+      leaveNow: () => send({ type: 'leave' }),
+      stop: () => {
+        if (isWorker) memberThread.end()
+        return Promise.resolve()
+      },
+    }
+  }
+
+  openLinks(options: LinkNodeOptions): Promise<LinkNode> {
+    const { clock, random, machine } = this
+    return LinkNode.open(options, {
+      clock,
+      random,
+      sockets: (secrets) => new VirtualLinkSockets(machine, clock, secrets),
+    })
+  }
+
+  setActivity(activity: Activity): void {
+    if (this.activity === 'stopped') return
+    this.activity = activity
+    this.releaseTime?.()
+    this.releaseTime = activity === 'working' ? this.world.hold() : undefined
+    if (activity === 'stopped') this.onStopped?.()
+  }
+
+  /** Stops both threads for this long, as SIGSTOP or a frozen virtual machine does. */
+  pause(durationMs: number): void {
+    this.clock.block(durationMs)
+    this.memberThread.block(durationMs)
+  }
+
+  /** Ends the process at once. Its pending calls never settle. */
+  end(): void {
+    this.setActivity('stopped')
+    this.clock.end()
+    this.memberThread.end()
+    this.machine.endProcess()
+  }
+
+  private hostEnvironment(): HostEnvironment {
+    const { memberThread: clock, machine, draws } = this
+    const resolver = this.world.dns.resolver(clock)
+    const randomInt = (below: number): number => draws.below(below)
+    const environment = { clock, randomInt, registry: new Registry(draws.bits()) }
+    return {
+      clock,
+      createMember: (options) => {
+        const port = options.bind?.port || machine.freePort(GOSSIP_PORT)
+        const transport = new VirtualTransport(machine, clock, port)
+        return Memberlist.createIn(environment, { ...options, transport, resolver })
+      },
+    }
+  }
+}

@@ -1,0 +1,100 @@
+import timers from 'node:timers'
+import { EventQueue } from '@hearsay/simulator/internal'
+
+/** Messages take less than this. If nothing is due so soon, none is in flight. */
+const QUIET_MS = 2
+/** An application that sends without a pause must not hold up `settle` for good. */
+const LONGEST_SETTLE_MS = 250
+/** The real event loop gets a turn this often, so that the test runner can time a test out. */
+const EVENTS_PER_TURN = 4_096
+
+// Both are read once, so that fake timers that a test installs later have no effect. Jest can fake
+// nextTick before any module loads, and marks its fakes with `clock`.
+const { setImmediate } = timers
+const afterMicrotasks: (task: () => void) => unknown =
+  'clock' in process.nextTick ? setImmediate : process.nextTick.bind(process)
+
+/**
+ * Virtual time for code that uses promises. It runs one event, lets all microtasks finish, and runs
+ * the next. Time moves while somebody holds it or messages are in flight, and otherwise stands still.
+ */
+export class Scheduler {
+  now = 0
+  private readonly queue = new EventQueue<() => void>()
+  private readonly settling: { readonly until: number; readonly resolve: () => void }[] = []
+  private holds = 0
+  private isRunning = false
+
+  after(delayMs: number, task: () => void): void {
+    this.queue.add(this.now + delayMs, task)
+    this.wake()
+  }
+
+  /** Keeps time moving until the returned function is called, which must happen only once. */
+  hold(): () => void {
+    this.holds++
+    this.wake()
+    return () => {
+      this.holds--
+    }
+  }
+
+  /** Moves time until the promise settles. */
+  during<Result>(work: Promise<Result>): Promise<Result> {
+    return work.finally(this.hold())
+  }
+
+  advance(durationMs: number): Promise<void> {
+    return this.during(new Promise((resolve) => this.after(durationMs, resolve)))
+  }
+
+  /** Resolves when no message is in flight. Callers continue in the order in which they called. */
+  settle(): Promise<void> {
+    this.wake()
+    return new Promise((resolve) => {
+      this.settling.push({ until: this.now + LONGEST_SETTLE_MS, resolve })
+    })
+  }
+
+  private wake(): void {
+    if (this.isRunning) return
+    this.isRunning = true
+    void this.run()
+  }
+
+  private async run(): Promise<void> {
+    // A tick that is requested from a microtask runs after all other microtasks.
+    await Promise.resolve()
+    for (let events = 1; this.isRunning; events++) {
+      await new Promise<void>(events % EVENTS_PER_TURN === 0 ? nextTurn : nextTick)
+      try {
+        this.step()
+      } catch (error) {
+        // As with a real timer, the exception is uncaught and other events still run.
+        afterMicrotasks(() => {
+          throw error
+        })
+      }
+    }
+  }
+
+  private step(): void {
+    const { queue, settling } = this
+    const isQuiet = queue.nextAt > this.now + QUIET_MS
+    if (settling.length > 0 && (isQuiet || this.now >= settling[0].until)) {
+      for (const { resolve } of settling.splice(0)) resolve()
+    } else if (queue.length === 0 || (isQuiet && this.holds === 0)) this.isRunning = false
+    else {
+      this.now = queue.nextAt
+      queue.take()()
+    }
+  }
+}
+
+function nextTurn(task: () => void): void {
+  setImmediate(task)
+}
+
+function nextTick(task: () => void): void {
+  afterMicrotasks(task)
+}

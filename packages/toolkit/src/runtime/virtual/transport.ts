@@ -1,0 +1,71 @@
+import {
+  abortedError,
+  createCounters,
+  type DialOptions,
+  type Endpoint,
+  type StreamConnection,
+  type Transport,
+  type TransportHandler,
+  timeoutError,
+  unreachableError,
+} from '@hearsay/memberlist/transport'
+import type { VirtualMachine, VirtualThread } from '@hearsay/simulator/internal'
+import { VirtualStream } from './stream.ts'
+
+const REFUSED = Object.assign(new Error('Connection refused'), { code: 'ECONNREFUSED' })
+
+/** The gossip port of a member on a virtual machine. */
+export class VirtualTransport implements Transport {
+  readonly local: Endpoint
+  readonly maxPacketBytes = 65_507
+  readonly counters = createCounters()
+  private readonly machine: VirtualMachine
+  private readonly thread: VirtualThread
+
+  constructor(machine: VirtualMachine, thread: VirtualThread, port: number) {
+    this.machine = machine
+    this.thread = thread
+    this.local = { host: machine.host, port }
+  }
+
+  start(handler: TransportHandler): void {
+    this.machine.listen(this.local.port, {
+      reader: this.thread,
+      packet: (bytes, host, port) => handler.packet(bytes, host, port),
+      accepted: (socket) => {
+        const remote = { host: socket.peer.machine.host, port: 0 }
+        handler.stream(new VirtualStream(socket, remote, this.thread))
+      },
+    })
+  }
+
+  sendPacket(bytes: Uint8Array, host: string, port: number): boolean {
+    this.machine.sendPacket(this.local.port, bytes, host, port)
+    return true
+  }
+
+  dial(to: Endpoint, { timeoutMs, signal }: DialOptions): Promise<StreamConnection> {
+    const { host, port } = to
+    return new Promise((resolve, reject) => {
+      const abort = (): void => reject(abortedError(signal, `Dialling ${host}`))
+      if (signal?.aborted) abort()
+      signal?.addEventListener('abort', abort)
+      this.machine.connect({ host, port, timeoutMs, reader: this.thread }, (outcome) => {
+        signal?.removeEventListener('abort', abort)
+        if (outcome === 'timeout') reject(timeoutError(to, timeoutMs))
+        else if (typeof outcome === 'string') reject(unreachableError(to, REFUSED))
+        else if (signal?.aborted) outcome.close()
+        else resolve(new VirtualStream(outcome, { host, port }, this.thread))
+      })
+    })
+  }
+
+  drain(): Promise<void> {
+    return new Promise((resolve) => this.thread.defer(resolve))
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    this.machine.listeners.delete(this.local.port)
+    return Promise.resolve()
+  }
+}

@@ -1,0 +1,5 @@
+export {
+  createTestNetwork,
+  type TestNetwork,
+  type TestNetworkOptions,
+} from './testing/test-network.ts'

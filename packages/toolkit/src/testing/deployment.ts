@@ -1,0 +1,71 @@
+import type { JoinClusterOptions } from '../config/settings.ts'
+import { VirtualWorld } from '../runtime/virtual/world.ts'
+import { type MachineOptions, VirtualProcess } from './virtual-process.ts'
+
+/** The DNS name under which the processes of the first app find each other. */
+export const SERVICE = 'app-0.test'
+
+/** Ends one fault of the network. */
+export type Heal = () => void
+
+/** Processes in a virtual world that find each other by DNS, and the faults of their network. */
+export class Deployment extends VirtualWorld implements AsyncDisposable {
+  /** Every process that was started, in order. */
+  readonly processes: VirtualProcess[] = []
+  private readonly services = new Map<string, string>()
+
+  /** Starts a process, and does not wait for it. */
+  start(options: JoinClusterOptions = {}, machine: MachineOptions = {}): VirtualProcess {
+    const { app = 'test' } = { ...options }
+    const service = this.services.get(app) ?? `app-${this.services.size}.test`
+    this.services.set(app, service)
+    const process = new VirtualProcess(this, this.processes.length + 1, service, options, machine)
+    this.processes.push(process)
+    const { dnsLagMs = 0 } = machine
+    const { host } = process.machine
+    if (Number.isFinite(dnsLagMs)) {
+      this.after(dnsLagMs, () => this.dns.add(service, host))
+      process.runtime.onStopped = () => this.after(dnsLagMs, () => this.dns.remove(service, host))
+    }
+    return process
+  }
+
+  /** Starts a process, and waits until `joinCluster` would resolve and the others have heard of it. */
+  async join(options?: JoinClusterOptions, machine?: MachineOptions): Promise<VirtualProcess> {
+    const process = this.start(options, machine)
+    await this.during(process.started)
+    await this.settle()
+    return process
+  }
+
+  /** Loses this share of the packets on every route that matches, also of later processes. */
+  drop(matches: (from: VirtualProcess, to: VirtualProcess) => boolean, share = 1): Heal {
+    const { processes, network } = this
+    const fault = {
+      lossOf: (from: number, to: number): number =>
+        from !== to && matches(processes[from - 1], processes[to - 1]) ? share : 0,
+    }
+    network.faults.add(fault)
+    return () => void network.faults.delete(fault)
+  }
+
+  /** Cuts the groups off from each other. A single group is cut off from all other processes. */
+  partition(...groups: readonly (readonly VirtualProcess[])[]): Heal {
+    const sides = new Map(groups.flatMap((group, side) => group.map((each) => [each, side])))
+    return this.drop((from, to) => {
+      const isAffected = groups.length === 1 || (sides.has(from) && sides.has(to))
+      return isAffected && sides.get(from) !== sides.get(to)
+    })
+  }
+
+  /** Ends all partitions and losses. */
+  heal(): void {
+    this.network.heal()
+  }
+
+  /** Kills every process. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const process of this.processes) process.powerOff()
+    await this.settle()
+  }
+}

@@ -1,0 +1,131 @@
+import type { Cluster } from '../cluster.ts'
+import { checkOptionsOf } from '../common/checks.ts'
+import { HearsayError } from '../common/errors.ts'
+import { isObject, refuse } from '../config/readers.ts'
+import type { JoinClusterOptions } from '../config/settings.ts'
+import { CallOrder } from './call-order.ts'
+import { Deployment } from './deployment.ts'
+import type { VirtualProcess } from './virtual-process.ts'
+
+export interface TestNetworkOptions {
+  /** The same seed gives the same run. Default 1. */
+  readonly seed?: number
+}
+
+/** Real clusters on a virtual network in virtual time: no sockets, no threads and no waiting. */
+export interface TestNetwork extends AsyncDisposable {
+  /** Virtual milliseconds since the network was created. */
+  readonly now: number
+  /** Starts one more process. It finds the others of its `app`, and is silent without a `logger`. */
+  join(options?: JoinClusterOptions): Promise<Cluster>
+  /**
+   * Cuts the groups off from each other until `heal`. Processes in no group still reach everybody,
+   * except that a single group is cut off from all others.
+   */
+  partition(...groups: readonly (readonly Cluster[])[]): void
+  /** Ends all partitions. */
+  heal(): void
+  /** Kills the process without a goodbye. Its signals abort, so that your code there ends too. */
+  crash(cluster: Cluster): void
+  /** Freezes the process for this long: its timers and messages wait. It does not move time. */
+  pause(cluster: Cluster, durationMs: number): void
+  /** Lets virtual time pass. Handlers, locks and singletons can call it in order to sleep. */
+  advance(durationMs: number): Promise<void>
+  /** Ends every process. */
+  close(): Promise<void>
+}
+
+/** @throws HearsayError ERR_CONFIG */
+export function createTestNetwork(options: TestNetworkOptions = {}): TestNetwork {
+  if (!isObject(options)) refuse('What createTestNetwork is given', 'an object', options)
+  checkOptionsOf('createTestNetwork', options, 'seed')
+  const { seed = 1 } = options
+  if (!Number.isSafeInteger(seed)) refuse('`seed`', 'a whole number', seed)
+  return new VirtualTestNetwork(seed)
+}
+
+class VirtualTestNetwork implements TestNetwork {
+  private readonly deployment: Deployment
+  private readonly callOrder: CallOrder
+  private closing: Promise<void> | undefined
+  private isClosed = false
+
+  constructor(seed: number) {
+    this.deployment = new Deployment(seed)
+    this.callOrder = new CallOrder(this.deployment)
+  }
+
+  get now(): number {
+    return this.deployment.now
+  }
+
+  async join(options?: JoinClusterOptions): Promise<Cluster> {
+    if (this.closing !== undefined) throw closedError()
+    const { cluster } = await this.deployment.join(options)
+    this.callOrder.apply(cluster)
+    return cluster
+  }
+
+  partition(...groups: readonly (readonly Cluster[])[]): void {
+    const all = groups.flat()
+    if (all.length === 0 || !groups.every(Array.isArray) || new Set(all).size < all.length) {
+      const text = 'partition takes lists of different clusters, as in partition([a], [b, c]).'
+      throw new HearsayError('ERR_CONFIG', text)
+    }
+    const sides = groups.map((group: readonly Cluster[]) => group.map((each) => this.find(each)))
+    this.deployment.partition(...sides)
+  }
+
+  heal(): void {
+    this.deployment.heal()
+  }
+
+  crash(cluster: Cluster): void {
+    // The application's code lives on in the test, so the node still shuts down, unheard by others.
+    const { machine, runtime, node } = this.find(cluster)
+    machine.endProcess()
+    runtime.setActivity('stopped')
+    void node.stop()
+  }
+
+  pause(cluster: Cluster, durationMs: number): void {
+    checkDuration('pause', durationMs)
+    this.find(cluster).pause(durationMs)
+  }
+
+  async advance(durationMs: number): Promise<void> {
+    checkDuration('advance', durationMs)
+    if (this.isClosed) throw closedError()
+    await this.deployment.advance(durationMs)
+  }
+
+  close(): Promise<void> {
+    this.closing ??= this.stopAll()
+    return this.closing
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  private async stopAll(): Promise<void> {
+    await Promise.all(this.deployment.processes.map((each) => each.stop()))
+    this.isClosed = true
+  }
+
+  private find(cluster: Cluster): VirtualProcess {
+    const found = this.deployment.processes.find((each) => each.cluster === cluster)
+    if (found !== undefined) return found
+    const text = 'This is no cluster of this test network. Pass what `await network.join()` gave.'
+    throw new HearsayError('ERR_CONFIG', text)
+  }
+}
+
+function checkDuration(method: string, durationMs: number): void {
+  if (Number.isFinite(durationMs) && durationMs >= 0) return
+  refuse(`The time for ${method}`, 'a finite number of milliseconds from 0 on', String(durationMs))
+}
+
+function closedError(): HearsayError {
+  return new HearsayError('ERR_CLOSED', 'This test network is closed. Create another one.')
+}

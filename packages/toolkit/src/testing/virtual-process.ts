@@ -1,0 +1,96 @@
+import { type ClockError, VirtualMachine } from '@hearsay/simulator/internal'
+import type { Cluster } from '../cluster.ts'
+import { checkOptions } from '../config/options.ts'
+import { clusterSettings, type JoinClusterOptions } from '../config/settings.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { VirtualRuntime } from '../runtime/virtual/runtime.ts'
+import type { VirtualWorld } from '../runtime/virtual/world.ts'
+import { startCluster } from '../start-cluster.ts'
+
+/** The wall time at which every virtual world begins. */
+const EPOCH_MS = Date.UTC(2030, 0, 1)
+
+export interface MachineOptions {
+  /** The IP address. Default: a new one. Pass that of an ended process to restart in its place. */
+  readonly host?: string
+  /** How long DNS takes to list the process, and to drop it when it has ended. Default 0. */
+  readonly dnsLagMs?: number
+  /** How far the wall clock is ahead. */
+  readonly wallOffsetMs?: number
+  /** How fast the monotonic clock runs. Default 1. */
+  readonly clockRate?: number
+}
+
+/** A real cluster member on a virtual machine of its own, and the faults that can hit it. */
+export class VirtualProcess {
+  readonly name: string
+  readonly cluster: Cluster
+  readonly node: ClusterNode
+  /** Settles when `joinCluster` would. */
+  readonly started: Promise<void>
+  readonly machine: VirtualMachine
+  readonly runtime: VirtualRuntime
+  readonly clockError: ClockError
+  /** Every warning that it has logged. */
+  readonly warnings: string[] = []
+  private readonly world: VirtualWorld
+
+  /** @param service the DNS name that it joins, unless the options say otherwise */
+  constructor(
+    world: VirtualWorld,
+    id: number,
+    service: string,
+    options: JoinClusterOptions,
+    { host = `10.0.${id >> 8}.${id & 255}`, wallOffsetMs = 0, clockRate = 1 }: MachineOptions,
+  ) {
+    checkOptions(options)
+    const { app = 'test', name = `member-${id}`, join = 'auto', logger = false } = options
+    const given = { ...options, app, name, logger, join: join === 'auto' ? [service] : join }
+    // The environment of the test run is not that of this process.
+    const settings = clusterSettings({ ...given, insecure: true }, {})
+    const info = (text: string): void => settings.logger.info(text)
+    const warn = (text: string): void => {
+      this.warnings.push(text)
+      settings.logger.warn(text)
+    }
+    this.world = world
+    this.name = name
+    this.machine = new VirtualMachine(world, id, host)
+    // As in Node.js, the monotonic clock starts with the process.
+    const originMs = -world.now * clockRate
+    this.clockError = { rate: clockRate, originMs, epochMs: EPOCH_MS + wallOffsetMs }
+    const { machine, clockError } = this
+    this.runtime = new VirtualRuntime(world, { id, machine, clockError, thread: settings.thread })
+    const start = startCluster({ ...settings, logger: { info, warn } }, this.runtime)
+    this.cluster = start.cluster
+    this.node = start.node
+    this.started = start.started
+  }
+
+  /** Blocks the main thread. The member's thread goes on answering probes. */
+  block(durationMs: number): void {
+    this.runtime.clock.block(durationMs)
+  }
+
+  /** Stops the whole process. Its kernel still accepts connections and data. */
+  pause(durationMs: number): void {
+    this.runtime.pause(durationMs)
+  }
+
+  /** Like SIGKILL: its connections close, and new ones are refused. */
+  crash(): void {
+    this.runtime.end()
+  }
+
+  /** The machine goes silent: nothing is closed, and new connections time out. */
+  powerOff(): void {
+    this.machine.powerOff()
+    this.runtime.end()
+  }
+
+  /** Leaves gracefully, and then ends the process. */
+  async stop(): Promise<void> {
+    await this.world.during(this.cluster.leave())
+    this.runtime.end()
+  }
+}
