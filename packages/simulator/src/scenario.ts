@@ -1,4 +1,5 @@
-import type { Rules, Settings } from '@hearsay/memberlist/internal'
+import type { Settings } from '@hearsay/memberlist/internal'
+import type { ScenarioRules } from './deprecated.ts'
 import type { Network, Range } from './virtual/conditions.ts'
 
 export type { Burst, Delay, Network, Range } from './virtual/conditions.ts'
@@ -149,7 +150,7 @@ export interface Scenario {
   readonly nodes: number
   readonly profile: 'lan' | 'wan' | 'local'
   readonly settings: Partial<Settings>
-  readonly rules: Rules
+  readonly rules: ScenarioRules
   /**
    * `bytes`: every message is encoded and decoded. `messages`: streams skip compression and
    * encryption, so they have the size of the plain message.

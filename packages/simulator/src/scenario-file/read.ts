@@ -11,6 +11,7 @@ import {
   wan,
 } from '@hearsay/memberlist/internal'
 import type { z } from 'zod'
+import { currentRules, type ScenarioRules } from '../deprecated.ts'
 import type { Network, Scenario } from '../scenario.ts'
 import { namedScenarios } from '../scenarios/all.ts'
 import type { ScenarioRequest } from '../scenarios/named-scenario.ts'
@@ -78,7 +79,7 @@ export function checkScenario(scenario: Scenario, source: string): void {
   if (problem !== undefined) throw new ScenarioError(`${source}: ${problem}`)
 }
 
-export function ruleSetOf(name: keyof typeof namedRules): Rules {
+export function ruleSetOf(name: keyof typeof namedRules): ScenarioRules {
   return namedRules[name]
 }
 
@@ -126,7 +127,7 @@ function vary(file: VariantFile, over: Over): Scenario {
 
 function rulesOf(given: ScenarioFile['rules']): Rules {
   if (given === undefined) return ourRules
-  return typeof given === 'string' ? namedRules[given] : { ...ourRules, ...given }
+  return typeof given === 'string' ? namedRules[given] : currentRules({ ...ourRules, ...given })
 }
 
 function checkSettings({ profile, settings }: Scenario, source: string): void {

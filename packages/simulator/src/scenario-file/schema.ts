@@ -2,6 +2,7 @@ import { type SettingDefinition, settingDefinitions } from '@hearsay/memberlist'
 import { ourRules } from '@hearsay/memberlist/internal'
 import { z } from 'zod'
 import { checkerNames } from '../checkers/all.ts'
+import { deprecatedRules } from '../deprecated.ts'
 import { namedScenarios } from '../scenarios/all.ts'
 import { networkSchema } from './network.ts'
 import { durationMs, flag, oneOf, share, text, whole } from './primitives.ts'
@@ -28,7 +29,10 @@ const settings = z
   .meta({ id: 'settings' })
 
 const ruleSwitches = z.strictObject(
-  Object.fromEntries(Object.keys(ourRules).map((name) => [name, flag.optional()])),
+  Object.fromEntries([
+    ...Object.keys(ourRules).map((name) => [name, flag.optional()] as const),
+    ...deprecatedRules.map((name) => [name, flag.optional().meta({ deprecated: true })] as const),
+  ]),
 )
 
 const nodes = whole(2, 100_000).describe('Members at the beginning.')

@@ -1,4 +1,5 @@
-import { ourRules, type Rules, type Settings } from '@hearsay/memberlist/internal'
+import { ourRules, type Settings } from '@hearsay/memberlist/internal'
+import type { ScenarioRules } from '../deprecated.ts'
 import type { Network, Scenario } from '../scenario.ts'
 import { defaultNetwork } from '../virtual/conditions.ts'
 
@@ -7,7 +8,7 @@ export interface ScenarioRequest {
   readonly nodes: number
   readonly profile: Scenario['profile']
   readonly settings: Partial<Settings>
-  readonly rules?: Rules
+  readonly rules?: ScenarioRules
   readonly network?: Partial<Network>
   /** How long faults last, in virtual ms. Default: `NamedScenario.forMs`. */
   readonly forMs?: number

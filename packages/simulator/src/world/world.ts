@@ -12,6 +12,7 @@ import {
   wan,
 } from '@hearsay/memberlist/internal'
 import type { Checked, Checker } from '../checkers/checker.ts'
+import { currentRules } from '../deprecated.ts'
 import type { Observer, Violation } from '../run.ts'
 import { type CheckerName, hasTopic, type Scenario } from '../scenario.ts'
 import { EventQueue } from '../virtual/event-queue.ts'
@@ -92,7 +93,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
   constructor({ scenario, seed, capacity, lengthMs, observe }: WorldOptions) {
     this.scenario = scenario
     this.seed = seed
-    this.rules = scenario.rules
+    this.rules = currentRules(scenario.rules)
     this.capacity = capacity
     this.observe = observe
     this.settings = settingsOf(scenario)
