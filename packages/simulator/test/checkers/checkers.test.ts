@@ -76,8 +76,8 @@ const broken: Partial<Record<CheckerName, () => string[]>> = {
   'replicas-converge': () =>
     violated(smallScenario([], { keyValue: true }), 19_990, ({ members: [member] }) => {
       const entries = member.application?.keyValue?.replica.state.entries
-      const [key = ''] = [...(entries?.keys() ?? [])]
-      entries?.delete(key)
+      const [write] = entries?.values() ?? []
+      entries?.remove(write)
     }),
   // A message that has a number and is never sent.
   'topics-delivered': () =>
