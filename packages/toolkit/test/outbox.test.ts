@@ -1,3 +1,4 @@
+import { systemClock } from '@hearsay/memberlist/internal'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeValues } from '../src/codec/values.ts'
@@ -10,19 +11,26 @@ function open(heard: (value: unknown) => void = () => undefined) {
   const ours: unknown[] = []
   const outbox = new Outbox(
     {
-      send: (_topic, publication, settled) => {
-        theirs.push(...(decodeValues(publication) ?? []))
-        settled(2)
+      clock: systemClock,
+      send: (batches) => {
+        for (const { publication, settled } of batches) {
+          const values = decodeValues(publication)
+          const forVersion1 = publication.unbatch?.(publication) ?? [publication]
+          expect(forVersion1.filter(({ form }) => form > 2)).toEqual([])
+          expect(forVersion1.flatMap((each) => decodeValues({ count: 1, ...each }))).toEqual(values)
+          theirs.push(...values)
+          settled(2)
+        }
       },
-      deliver: (_topic, publication) => {
+      deliver: ({ publication, settled }) => {
         for (const value of decodeValues(publication) ?? []) {
           ours.push(value)
           heard(value)
         }
-        return true
+        settled(1)
       },
     },
-    new KeepAlive(),
+    new KeepAlive(() => undefined),
   )
   return { outbox, theirs, ours }
 }
@@ -34,7 +42,14 @@ it('the first message of a turn goes to the others at once', () => {
 })
 
 it('messages of any form and size keep their order, and reach this process in a later turn', async () => {
-  const value = fc.oneof(fc.nat(), fc.bigInt(), fc.uint8Array(), fc.constant('x'.repeat(20_000)))
+  const value = fc.oneof(
+    fc.nat(),
+    fc.bigInt(),
+    fc.record({ at: fc.date() }),
+    fc.tuple(fc.uint8Array()),
+    fc.uint8Array(),
+    fc.constant('x'.repeat(20_000)),
+  )
   await fc.assert(
     fc.asyncProperty(fc.array(fc.record({ value, self: fc.boolean() })), async (messages) => {
       const { outbox, theirs, ours } = open()
@@ -64,4 +79,13 @@ it('what listeners publish while the process exits goes to the others', () => {
   void outbox.add('t', 0, true)
   outbox.end()
   expect(theirs).toEqual([0, 1, 2, 3])
+})
+
+it('bytes are sent as they were at the call, and arrive in a buffer of their own', async () => {
+  const { outbox, theirs, ours } = open()
+  const bytes = new Uint8Array(1)
+  await Promise.all([1, 2, 3].map((byte) => outbox.add('t', bytes.fill(byte), true)))
+  for (const got of [theirs, ours]) {
+    expect(got.map(({ buffer }) => [...new Uint8Array(buffer)])).toEqual([[1], [2], [3]])
+  }
 })

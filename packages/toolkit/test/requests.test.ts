@@ -1,29 +1,30 @@
-import { type Answer, LONGEST_TIMEOUT_MS, type Request } from '@hearsay/memberlist/internal'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import {
+  type Answer,
+  LONGEST_TIMEOUT_MS,
+  type Request,
+  systemClock,
+} from '@hearsay/memberlist/internal'
+import { describe, expect, it, vi } from 'vitest'
 import { encodeOne } from '../src/codec/values.ts'
-import { KeepAlive } from '../src/node/keep-alive.ts'
 import { Requests } from '../src/node/requests.ts'
 
 const value = { outcome: 'value', ...encodeOne('done') } as const
+const host = { clock: systemClock, self: () => 'self', answer: () => undefined, owns: () => true }
 
 /** Asks whoever comes next in the list. Each member has its answer. */
 async function ask(targets: readonly string[], answers: Readonly<Record<string, Answer>>) {
   const asked: string[] = []
-  const requests = new Requests(
-    {
-      ask: (name, { answered }) => {
-        asked.push(name)
-        answered(answers[name])
-        return () => false
-      },
-      answer: () => undefined,
-      owns: () => true,
+  const requests = new Requests({
+    ...host,
+    ask: (name, { answered }) => {
+      asked.push(name)
+      answered(answers[name])
+      return () => false
     },
-    new KeepAlive(),
-  )
+  })
   const target = (): string => targets[Math.min(asked.length, targets.length - 1)]
   const result = await requests
-    .ask({ target, key: 'doc', name: 'edit', data: 1 }, {})
+    .request({ pick: target, key: 'doc' }, 'edit', 1)
     .catch((error: unknown) => String(error))
   return { asked, result }
 }
@@ -46,37 +47,24 @@ describe('a question to the owner of a key', () => {
 })
 
 it('a process that ends does not wait for a handler that never answers once its caller gave up', async () => {
-  const answer = (): void => undefined
-  const road = { ask: () => undefined, answer, owns: () => true }
-  const requests = new Requests(road, new KeepAlive())
+  const requests = new Requests(host)
   requests.handle('stuck', () => new Promise(() => undefined))
   const link = { peer: { name: 'other' } } as Request['link']
   const { form, data } = encodeOne(1)
   const asked = { id: 1, handler: 'stuck', key: undefined, timeoutMs: 100, form, data, link }
   const request: Request = { ...asked, isOpen: true, cancelled: undefined }
-  requests.asked(request)
-  const settled = requests.settled(LONGEST_TIMEOUT_MS)
+  requests.receive(request)
+  const settled = requests.untilIdle(LONGEST_TIMEOUT_MS)
   request.cancelled?.()
-  await settled
-  await requests.settled(LONGEST_TIMEOUT_MS)
+  expect(await settled).toBe(true)
+  await requests.untilIdle(LONGEST_TIMEOUT_MS)
 })
 
 describe('a question to this process', () => {
-  afterEach(() => {
-    vi.useRealTimers()
-  })
-
-  function askOurselves(handler: () => unknown, options = {}, keepAlive = new KeepAlive()) {
-    const requests: Requests = new Requests(
-      {
-        ask: (...given) => requests.askOurselves(...given),
-        answer: () => undefined,
-        owns: () => true,
-      },
-      keepAlive,
-    )
+  function askOurselves(handler: () => unknown, options = {}) {
+    const requests = new Requests(host)
     requests.handle('h', handler)
-    return requests.ask({ target: () => 'a', key: undefined, name: 'h', data: 1 }, options)
+    return requests.request('self', 'h', 1, options)
   }
 
   it('rejects when its handler throws something that has no text', async () => {
@@ -92,16 +80,23 @@ describe('a question to this process', () => {
     await expect(asked).rejects.toMatchObject({ code: 'ERR_ABORTED' })
   })
 
-  it('ends once when it is given up just as its time is over', async () => {
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-    const [controller, keepAlive] = [new AbortController(), new KeepAlive()]
-    const finished = vi.spyOn(keepAlive, 'finished')
-    const options = { signal: controller.signal, timeoutMs: 10 }
-    const asked = askOurselves(() => new Promise(() => undefined), options, keepAlive)
-    vi.advanceTimersByTime(10)
-    controller.abort()
-    await expect(asked).rejects.toMatchObject({ code: 'ERR_ABORTED' })
-    await new Promise((resolve) => setImmediate(resolve))
-    expect(finished).toHaveBeenCalledOnce()
+  it('gets no answer when it is given up just as its time is over', () => {
+    const clock = { after: vi.fn(() => () => undefined), defer: vi.fn() }
+    const answered = vi.fn()
+    const request = { ...value, handler: 'h', timeoutMs: 10 }
+    const cancel = new Requests({ ...host, clock }).send('self', request, answered)
+    clock.after.mock.calls[0][1]()
+    cancel()
+    clock.defer.mock.calls[0][0]()
+    expect(answered).not.toHaveBeenCalled()
   })
+})
+
+it('a key or a name that is too long for a frame stays off the link', async () => {
+  const ask = vi.fn((_name, { answered }) => answered(value))
+  const requests = new Requests({ ...host, ask })
+  const long = 'é'.repeat(128)
+  expect(await requests.request({ pick: () => 'a', key: long }, 'h', 1)).toBe('done')
+  await expect(requests.request('a', long, 1)).rejects.toMatchObject({ code: 'ERR_NO_HANDLER' })
+  expect(ask.mock.calls).toMatchObject([['a', { key: undefined }]])
 })

@@ -2,9 +2,12 @@ import { expect, it } from 'vitest'
 import { Topic } from '../src/topics/topic.ts'
 
 it('a loop over a topic that falls too far behind is told of each publisher whose messages it misses', async () => {
+  const warnings = []
   const topic = new Topic<number>('t', {
     publish: () => Promise.resolve({ receivers: 0 }),
     setListening: () => undefined,
+    warn: (text) => warnings.push(text),
+    readers: new Set(),
     failed: () => undefined,
   })
   const gaps: string[] = []
@@ -14,5 +17,6 @@ it('a loop over a topic that falls too far behind is told of each publisher whos
   expect(gaps).toEqual([])
   topic.deliver(10_000, 'c')
   expect(gaps).toEqual(['b', 'a'])
+  expect(warnings).toHaveLength(1)
   expect(await messages.next()).toEqual({ done: false, value: { data: 10_000, from: 'c' } })
 })

@@ -9,10 +9,11 @@ import { Outbox } from '../src/node/outbox.ts'
 function collecting(sent: Publication[]): Outbox {
   return new Outbox(
     {
-      send: (_topic, publication, settled) => settled(sent.push(publication)),
-      deliver: () => false,
+      clock: { defer: () => undefined },
+      send: (batches) => sent.push(...batches.map(({ publication }) => publication)),
+      deliver: () => undefined,
     },
-    new KeepAlive(),
+    new KeepAlive(() => undefined),
   )
 }
 

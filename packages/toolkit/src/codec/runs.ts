@@ -1,41 +1,50 @@
 import { Buffer } from 'node:buffer'
-import { ByteWriter, type Publication } from '@hearsay/memberlist/internal'
-import { BYTES, BYTES_LIST, decodeValues, encodeOne, JSON_VALUES, type Piece } from './values.ts'
+import { ByteWriter, linkLimits, type Publication } from '@hearsay/memberlist/internal'
+import {
+  BYTES,
+  BYTES_LIST,
+  decodeValues,
+  encodeOne,
+  JSON_VALUES,
+  MARKED_JSON,
+  type Piece,
+} from './values.ts'
 
 /** Messages of one form, which are encoded, sent and decoded together. */
 export class RunBuilder {
-  readonly form: number
+  private form = JSON_VALUES
   private count = 0
   private text = ''
-  private bytes: ByteWriter | undefined
+  /** The data of the only message, until a second one turns it into a list. */
+  private single: Uint8Array | undefined
+  private list: ByteWriter | undefined
 
-  constructor(form: number) {
-    this.form = form
+  get isFull(): boolean {
+    const { length } = this.list ?? this.single ?? this.text
+    return length >= linkLimits.runBytes || this.form === MARKED_JSON
   }
 
-  /** In bytes, or in characters of JSON. */
-  get size(): number {
-    return this.bytes?.length ?? this.text.length
+  takes(piece: Piece): boolean {
+    return piece.form === this.form
   }
 
-  /** Copies the piece, which must be text or `BYTES`. */
+  /** Copies the bytes of the application. */
   add(piece: Piece): void {
     if ('text' in piece) this.text += (this.count === 0 ? '[' : ',') + piece.text
-    else {
-      this.bytes ??= new ByteWriter(piece.data.length + 8)
-      this.bytes.bytes(piece.data)
+    else if (this.single === undefined) {
+      this.single = piece.form === BYTES ? Buffer.from(piece.data) : piece.data
+    } else {
+      this.list ??= new ByteWriter().bytes(this.single)
+      this.list.bytes(piece.data)
     }
+    this.form = piece.form
     this.count++
   }
 
   finish(): Publication {
-    const { count, form } = this
-    return {
-      count,
-      form: form === BYTES ? BYTES_LIST : form,
-      data: this.bytes?.take() ?? Buffer.from(`${this.text}]`),
-      unbatch: form === JSON_VALUES ? undefined : unbatch,
-    }
+    const form = this.list === undefined ? this.form : BYTES_LIST
+    const data = this.list?.take() ?? this.single ?? Buffer.from(`${this.text}]`)
+    return { count: this.count, form, data, unbatch: form > MARKED_JSON ? unbatch : undefined }
   }
 }
 

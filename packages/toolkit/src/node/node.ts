@@ -97,7 +97,7 @@ export class ClusterNode {
     this.lag = new Lag(clock)
     this.changed = new Condition(clock)
     this.membership = new Membership(runtime, this.logger)
-    this.pubsub = new PubSub(clock, this.keepAlive)
+    this.pubsub = new PubSub(clock, this.keepAlive, this.logger)
     this.requests = new Requests({
       clock,
       self: () => this.self.name,
@@ -179,7 +179,7 @@ export class ClusterNode {
       security,
       instanceId: this.instanceId,
       ports: linkPorts(options.port, port),
-      deliver: (topic, from, run) => void this.pubsub.deliver(topic, from, run),
+      deliver: (topic, from, run) => this.pubsub.deliver(topic, from, run),
       gap: (topic, from, reason) => this.pubsub.gap(topic, from, reason),
       warn: (_code, text) => this.logger.warn(text),
       asked: (incoming) => {
@@ -262,6 +262,7 @@ export class ClusterNode {
     this.changed.notify()
     await this.links?.close(CLOSE_STEP_MS).catch(() => undefined)
     await this.membership.leave(CLOSE_STEP_MS)
+    this.pubsub.close()
   }
 
   private async callAll(timeoutMs: number, hook: (feature: Feature) => unknown): Promise<void> {

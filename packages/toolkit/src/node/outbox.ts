@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { linkLimits, type Publication } from '@hearsay/memberlist/internal'
-import { encodeValue, JSON_VALUES } from '../codec/values.ts'
+import { RunBuilder } from '../codec/runs.ts'
+import { encodePiece } from '../codec/values.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import type { KeepAlive } from './keep-alive.ts'
@@ -13,24 +14,25 @@ export interface Published {
 
 export interface OutboxHost {
   readonly clock: Clock
-  /** To the others. `settled` is told how many listen, once their connections took it. */
-  send(topic: string, publication: Publication, settled: (receivers: number) => void): void
-  /** To this process. False: it does not listen. */
-  deliver(topic: string, publication: Publication): boolean
+  /** To the others. */
+  send(batches: readonly Batch[]): void
+  /** To this process. */
+  deliver(batch: Batch): void
 }
 
 /** Messages of one topic that travel together. */
-interface Batch {
+export interface Batch {
   readonly topic: string
   /** Whether this process should get them, too. */
   readonly self: boolean
-  /** JSON of the values, without the outer brackets. */
-  text: string
-  count: number
+  readonly run: RunBuilder
+  publication: Publication
   readonly published: Promise<Published>
-  /** Called twice: for the others, and for this process. */
-  readonly reached: (receivers: number) => void
+  /** Is told how many listen: once for the others, and once for this process. */
+  readonly settled: (receivers: number) => void
 }
+
+const UNFINISHED: Publication = { count: 0, form: 0, data: new Uint8Array(0) }
 
 /**
  * The first message in a turn of the event loop goes to the others at once. Those after it are
@@ -40,9 +42,9 @@ interface Batch {
 export class Outbox {
   private readonly host: OutboxHost
   private readonly keepAlive: KeepAlive
-  private readonly collecting = new Map<string, Batch>()
+  private collecting = new Map<string, Batch>()
   /** What went to the others in this turn. */
-  private sent: { readonly batch: Batch; readonly publication: Publication }[] = []
+  private sent: Batch[] = []
   private isEnding = false
 
   constructor(host: OutboxHost, keepAlive: KeepAlive) {
@@ -52,27 +54,17 @@ export class Outbox {
 
   /** @throws HearsayError ERR_DATA, ERR_TOO_LARGE; nothing is published then */
   add(topic: string, value: unknown, self: boolean): Promise<Published> {
-    const encoded = encodeValue(value)
-    if (encoded.form !== JSON_VALUES) {
-      const { form, data } = encoded
-      checkSize(data.length)
-      this.close(topic)
-      return this.send(this.begin(topic, self, ''), { count: 1, form, data })
-    }
-    const { text } = encoded
+    const piece = encodePiece(value)
+    if ('data' in piece) checkSize(piece.data.length)
     // No character takes more than three bytes.
-    if (text.length * 3 > linkLimits.publicationBytes) checkSize(Buffer.byteLength(text))
-    if (this.sent.length === 0 || this.isEnding) return this.send(this.begin(topic, self, text))
-    let batch = this.collecting.get(topic)
-    if (batch?.self === self) {
-      batch.text += `,${text}`
-      batch.count++
-    } else {
-      this.close(topic)
-      batch = this.begin(topic, self, text)
-      this.collecting.set(topic, batch)
-    }
-    if (batch.text.length >= linkLimits.runBytes) this.close(topic)
+    else if (piece.text.length * 3 > linkLimits.publicationBytes)
+      checkSize(Buffer.byteLength(piece.text))
+    const open = this.collecting.get(topic)
+    const batch = open?.self === self && open.run.takes(piece) ? open : this.begin(topic, self)
+    if (open !== undefined && open !== batch) this.close(open)
+    batch.run.add(piece)
+    if (this.sent.length === 0 || this.isEnding || batch.run.isFull) this.close(batch)
+    else if (open !== batch) this.collecting.set(topic, batch)
     return batch.published
   }
 
@@ -84,19 +76,24 @@ export class Outbox {
 
   /** Ends the turn. */
   private readonly flush = (): void => {
-    for (const topic of this.collecting.keys()) this.close(topic)
+    if (this.collecting.size > 0) {
+      const batches = [...this.collecting.values()]
+      this.collecting = new Map()
+      this.send(batches)
+    }
     const { sent } = this
     this.sent = []
-    for (const { batch, publication } of sent) {
-      batch.reached(batch.self && this.host.deliver(batch.topic, publication) ? 1 : 0)
+    for (const batch of sent) {
+      if (batch.self) this.host.deliver(batch)
+      else batch.settled(0)
     }
   }
 
-  private begin(topic: string, self: boolean, text: string): Batch {
+  private begin(topic: string, self: boolean): Batch {
     let settle: (published: Published) => void
     const published = new Promise<Published>((resolve) => (settle = resolve))
     let first: number | undefined
-    const reached = (receivers: number): void => {
+    const settled = (receivers: number): void => {
       if (first === undefined) first = receivers
       else {
         this.keepAlive.finished()
@@ -104,25 +101,22 @@ export class Outbox {
       }
     }
     this.keepAlive.began()
-    return { topic, self, text, count: 1, published, reached }
+    return { topic, self, run: new RunBuilder(), publication: UNFINISHED, published, settled }
   }
 
-  private close(topic: string): void {
-    const batch = this.collecting.get(topic)
-    if (batch === undefined) return
-    this.collecting.delete(topic)
-    void this.send(batch)
+  private close(batch: Batch): void {
+    this.collecting.delete(batch.topic)
+    this.send([batch])
   }
 
-  private send(batch: Batch, publication = asJson(batch)): Promise<Published> {
-    this.host.send(batch.topic, publication, batch.reached)
-    if (this.sent.push({ batch, publication }) === 1) this.host.clock.defer(this.flush)
-    return batch.published
+  private send(batches: readonly Batch[]): void {
+    if (this.sent.length === 0) this.host.clock.defer(this.flush)
+    for (const batch of batches) {
+      batch.publication = batch.run.finish()
+      this.sent.push(batch)
+    }
+    this.host.send(batches)
   }
-}
-
-function asJson({ count, text }: Batch): Publication {
-  return { count, form: JSON_VALUES, data: Buffer.from(`[${text}]`) }
 }
 
 function checkSize(bytes: number): void {

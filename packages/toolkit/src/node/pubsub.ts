@@ -1,31 +1,43 @@
-import type { GapReason, LinkNode, Run } from '@hearsay/memberlist/internal'
+import {
+  type GapReason,
+  type LinkNode,
+  linkLimits,
+  type Publication,
+} from '@hearsay/memberlist/internal'
 import { decodeValues } from '../codec/values.ts'
+import { HearsayError } from '../common/errors.ts'
+import type { Logger } from '../config/settings.ts'
 import type { Clock } from '../runtime/runtime.ts'
+import { Inbox, type Receiver, type Subscription } from './inbox.ts'
 import type { KeepAlive } from './keep-alive.ts'
 import { Outbox, type Published } from './outbox.ts'
 
-/** Receives the messages of one topic. */
-export interface Subscription {
-  deliver(value: unknown, from: string): void
-  gap(from: string, reason: GapReason): void
-}
-
 /** Publishes to all processes, and routes what arrives to the subscription of its topic. */
 export class PubSub {
-  private readonly subscriptions = new Map<string, Subscription>()
+  private readonly receivers = new Map<string, Receiver & { readonly isUrgent: boolean }>()
   private readonly outbox: Outbox
+  private readonly inbox: Inbox
   private links: LinkNode | undefined
   private self = ''
 
-  constructor(clock: Clock, keepAlive: KeepAlive) {
+  constructor(clock: Clock, keepAlive: KeepAlive, logger: Logger) {
+    this.inbox = new Inbox({
+      clock,
+      setBacklog: (publisher, hasBacklog) => this.links?.setBacklog(publisher, hasBacklog),
+      warn: (text) => logger.warn(text),
+    })
     this.outbox = new Outbox(
       {
         clock,
-        send: (topic, publication, settled) => {
-          if (this.links === undefined) settled(0)
-          else this.links.publish(topic, publication, settled)
+        send: (batches) => {
+          if (this.links !== undefined) this.links.publishAll(batches)
+          else for (const { settled } of batches) settled(0)
         },
-        deliver: (topic, publication) => this.deliver(topic, this.self, publication),
+        deliver: ({ topic, publication, settled }) => {
+          const receiver = this.receivers.get(topic)
+          if (receiver === undefined) settled(0)
+          else this.inbox.add(receiver, this.self, publication, () => settled(1))
+        },
       },
       keepAlive,
     )
@@ -34,7 +46,7 @@ export class PubSub {
   attach(self: string, links: LinkNode): void {
     this.self = self
     this.links = links
-    for (const topic of this.subscriptions.keys()) links.subscribe(topic)
+    for (const topic of this.receivers.keys()) links.subscribe(topic)
   }
 
   /** @throws HearsayError ERR_DATA, ERR_TOO_LARGE */
@@ -42,33 +54,54 @@ export class PubSub {
     return this.outbox.add(topic, value, self)
   }
 
-  /** A topic has one subscription in a node. */
-  subscribe(topic: string, subscription: Subscription): void {
+  /**
+   * A topic has one subscription in a node. An urgent one, which is the default for hearsay's own,
+   * gets its messages at once, however far the application's listeners are behind.
+   * @throws HearsayError ERR_TOO_LARGE
+   */
+  subscribe(topic: string, subscription: Subscription, isUrgent = true): void {
+    if (this.receivers.size >= linkLimits.wishes) {
+      const most = linkLimits.wishes.toLocaleString('en')
+      const text = `A process may subscribe to ${most} topics at a time. End other subscriptions first.`
+      throw new HearsayError('ERR_TOO_LARGE', text)
+    }
     this.links?.subscribe(topic)
-    this.subscriptions.set(topic, subscription)
+    this.receivers.set(topic, { topic, subscription, isUrgent })
   }
 
   unsubscribe(topic: string): void {
-    if (this.subscriptions.delete(topic)) this.links?.unsubscribe(topic)
+    const receiver = this.receivers.get(topic)
+    if (receiver === undefined) return
+    receiver.subscription = undefined
+    this.receivers.delete(topic)
+    this.links?.unsubscribe(topic)
   }
 
-  /** Returns whether this node subscribes to the topic. */
-  deliver(topic: string, from: string, run: Pick<Run, 'form' | 'count' | 'data'>): boolean {
-    const subscription = this.subscriptions.get(topic)
-    if (subscription === undefined) return false
+  deliver(topic: string, from: string, run: Publication): void {
+    const receiver = this.receivers.get(topic)
+    if (receiver?.isUrgent === false) {
+      this.inbox.add(receiver, from, run)
+      return
+    }
     const values = decodeValues(run)
-    // The sequence numbers are right, so the link is fine. Only the messages of this run are lost.
-    if (values === undefined) subscription.gap(from, 'missed')
-    else for (const value of values) subscription.deliver(value, from)
-    return true
+    if (values === undefined) this.gap(topic, from, 'missed')
+    else for (const value of values) receiver?.subscription?.deliver(value, from)
   }
 
   gap(topic: string, from: string, reason: GapReason): void {
-    this.subscriptions.get(topic)?.gap(from, reason)
+    const receiver = this.receivers.get(topic)
+    if (receiver?.isUrgent === false) this.inbox.add(receiver, from, reason)
+    else receiver?.subscription?.gap(from, reason)
   }
 
   /** Sends what is queued, because there may be no other turn of the event loop. */
   end(): void {
     this.outbox.end()
+    this.inbox.flush(this.self)
+  }
+
+  /** The node has left, so messages that still wait reach no listener. */
+  close(): void {
+    this.inbox.clear()
   }
 }

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer'
 import {
   type Answer,
   type GivenAnswer,
@@ -135,10 +136,11 @@ export class Requests {
     const deadline = clock.now() + leftMs
     for (;;) {
       const member = route.pick()
-      if (member === undefined) throw refusal(`"${handler}"`, NO_HANDLER)
+      if (member === undefined || !fitsName(handler)) throw refusal(`"${handler}"`, NO_HANDLER)
       const request = {
         handler,
-        key: route.key,
+        // A longer key still chooses the member, but that member cannot check it.
+        key: fitsName(route.key ?? '') ? route.key : undefined,
         timeoutMs: Math.ceil(leftMs),
         form,
         data,
@@ -253,6 +255,10 @@ export class Requests {
     if (key === undefined || this.host.owns(key, handler)) return responder(request, asking)
     return { ...NO_HANDLER, outcome: 'not-owner' }
   }
+}
+
+function fitsName(text: string): boolean {
+  return 3 * text.length <= linkLimits.nameBytes || Buffer.byteLength(text) <= linkLimits.nameBytes
 }
 
 /** Query builders and promises of other realms are no instances of `Promise`. */

@@ -36,8 +36,11 @@ export interface TopicStats {
 export interface TopicHost {
   publish(topic: string, data: unknown, self: boolean): Promise<Published>
   /** Called when the first listener subscribes, and when the last one ends. */
-  setListening(topic: string, isListening: boolean): void
+  setListening(topic: Topic<unknown>, isListening: boolean): void
   failed(what: string, error: unknown): void
+  warn(text: string): void
+  /** What ends each running `for await` loop. */
+  readonly readers: Set<() => void>
 }
 
 /** How many messages may wait for a slow `for await` loop. */
@@ -50,9 +53,9 @@ const MAX_WAITING = 10_000
 export class Topic<Data> {
   readonly name: string
   private readonly host: TopicHost
-  private readonly listeners: Emitter<[data: Data, delivery: Delivery]>
-  private readonly gaps: Emitter<[gap: Gap]>
-  private readonly readers = new Set<() => void>()
+  // These are made on demand, since a process may have a topic for each of its users.
+  private listeners: Emitter<[data: Data, delivery: Delivery]> | undefined
+  private gaps: Emitter<[gap: Gap]> | undefined
   private published = 0
   private received = 0
   private gapsTold = 0
@@ -60,12 +63,6 @@ export class Topic<Data> {
   constructor(name: string, host: TopicHost) {
     this.name = name
     this.host = host
-    this.listeners = new Emitter((error) => {
-      host.failed(`A listener of the topic "${name}"`, error)
-    })
-    this.gaps = new Emitter((error) => {
-      host.failed(`A listener for gaps of the topic "${name}"`, error)
-    })
   }
 
   /**
@@ -74,14 +71,19 @@ export class Topic<Data> {
    * a second, once.
    * @throws HearsayError ERR_DATA, ERR_TOO_LARGE, ERR_CLOSED; nothing was sent then
    */
-  async publish(
+  publish(
     data: Data,
     options?: { readonly self?: boolean },
   ): Promise<{ readonly receivers: number }> {
-    if (options !== undefined) checkOptionsOf('publish', options, 'self')
-    const publishing = this.host.publish(this.name, data, options?.self ?? true)
-    this.published++
-    return await publishing
+    // An async function would cost a promise for each message, where a whole run can share one.
+    try {
+      if (options !== undefined) checkOptionsOf('publish', options, 'self')
+      const publishing = this.host.publish(this.name, data, options?.self ?? true)
+      this.published++
+      return publishing
+    } catch (error) {
+      return Promise.reject(error as Error)
+    }
   }
 
   /**
@@ -103,16 +105,22 @@ export class Topic<Data> {
   ): Stop {
     checkFunction(listener)
     checkOptionsOf('subscribe', options, 'signal')
-    if (this.listeners.size === 0) this.host.setListening(this.name, true)
+    this.listeners ??= new Emitter((error) =>
+      this.host.failed(`A listener of the topic "${this.name}"`, error),
+    )
+    if (this.listeners.size === 0) this.host.setListening(this as Topic<unknown>, true)
     const end = this.listeners.add(listener)
     return stopOf(() => {
-      if (end() && this.listeners.size === 0) this.host.setListening(this.name, false)
+      if (end() && this.listeners?.size === 0) this.host.setListening(this as Topic<unknown>, false)
     }, options.signal)
   }
 
   /** `gap` means that messages may have been missed: reload whatever you built from this topic. */
   on(event: 'gap', listener: (gap: Gap) => unknown): Stop {
     checkEvent(event, 'gap')
+    this.gaps ??= new Emitter((error) =>
+      this.host.failed(`A listener for gaps of the topic "${this.name}"`, error),
+    )
     return stopOf(this.gaps.add(listener))
   }
 
@@ -124,8 +132,11 @@ export class Topic<Data> {
     const waiting: Message<Data>[] = []
     let wake: () => void = () => undefined
     let isOver = false
+    let hasWarned = false
     const stop = this.subscribe((data, { from }) => {
       if (waiting.length >= MAX_WAITING) {
+        if (!hasWarned) this.host.warn(slowLoopText(this.name))
+        hasWarned = true
         const missed = new Set(waiting.splice(0).map((message) => message.from))
         for (const publisher of missed) this.missed({ from: publisher, reason: 'missed' })
       }
@@ -134,11 +145,11 @@ export class Topic<Data> {
     })
     const end = (): void => {
       isOver = true
-      this.readers.delete(end)
+      this.host.readers.delete(end)
       stop()
       wake()
     }
-    this.readers.add(end)
+    this.host.readers.add(end)
     const take = async (): Promise<IteratorResult<Message<Data>, undefined>> => {
       while (waiting.length === 0 && !isOver) await new Promise<void>((resolve) => (wake = resolve))
       const value = waiting.shift()
@@ -156,31 +167,33 @@ export class Topic<Data> {
     return iterator
   }
 
-  /** @internal This process has left. */
-  end(): void {
-    for (const end of [...this.readers]) end()
-  }
-
   /** @internal Somebody listens here, or would. */
   get isInUse(): boolean {
-    return this.listeners.size + this.gaps.size > 0
+    return (this.listeners?.size ?? 0) + (this.gaps?.size ?? 0) > 0
   }
 
   /** @internal */
   stats(): TopicStats {
     const { name, published, received, gapsTold: gaps } = this
-    return { name, listeners: this.listeners.size, published, received, gaps }
+    return { name, listeners: this.listeners?.size ?? 0, published, received, gaps }
   }
 
   /** @internal */
   deliver(data: Data, from: string): void {
     this.received++
-    this.listeners.emit(data, { from })
+    this.listeners?.emit(data, { from })
   }
 
   /** @internal */
   missed(gap: Gap): void {
     this.gapsTold++
-    this.gaps.emit(gap)
+    this.gaps?.emit(gap)
   }
+}
+
+function slowLoopText(topic: string): string {
+  return (
+    `A loop over the topic ${JSON.stringify(topic)} is ${MAX_WAITING} messages behind, so these give ` +
+    'way to a gap. Make the loop faster, or publish less.'
+  )
 }

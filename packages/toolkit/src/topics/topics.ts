@@ -1,32 +1,55 @@
+import type { GapReason } from '@hearsay/memberlist/internal'
 import { share } from '../codec/values.ts'
 import { RESERVED } from '../common/checks.ts'
 import { Named } from '../common/named.ts'
 import type { Feature } from '../node/feature.ts'
+import type { Subscription } from '../node/inbox.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { Topic, type TopicStats } from './topic.ts'
+import { Topic, type TopicHost, type TopicStats } from './topic.ts'
+
+class TopicSubscription implements Subscription {
+  private readonly topic: Topic<unknown>
+  private readonly isOfAdapter: boolean
+
+  constructor(topic: Topic<unknown>, isOfAdapter: boolean) {
+    this.topic = topic
+    this.isOfAdapter = isOfAdapter
+  }
+
+  deliver(value: unknown, from: string): void {
+    this.topic.deliver(this.isOfAdapter ? value : share(value), from)
+  }
+
+  gap(from: string, reason: GapReason): void {
+    this.topic.missed({ from, reason })
+  }
+}
 
 /** The topics of a process. */
 export class Topics implements Feature {
   private readonly byName = new Named<Topic<unknown>>()
   private readonly node: ClusterNode
+  private readonly host: TopicHost
 
   constructor(node: ClusterNode) {
     this.node = node
+    this.host = {
+      publish: (name, data, self) => {
+        if (node.isClosed) node.checkOpen(`nothing can be published on "${name}"`)
+        return node.pubsub.publish(name, data, self)
+      },
+      setListening: (topic, isListening) =>
+        isListening ? this.subscribe(topic) : this.unsubscribe(topic),
+      failed: (what, error) => node.failed(what, error),
+      warn: (text) => node.logger.warn(text),
+      readers: new Set(),
+    }
   }
 
   get<Data>(name: string): Topic<Data> {
     const known = this.byName.get(name)
     if (known !== undefined) return known as Topic<Data>
-    const { node } = this
-    const topic: Topic<unknown> = new Topic(name, {
-      publish: (_name, data, self) => {
-        if (node.isClosed) node.checkOpen(`nothing can be published on "${name}"`)
-        return node.pubsub.publish(name, data, self)
-      },
-      setListening: (_name, isListening) =>
-        isListening ? this.subscribe(topic) : this.unsubscribe(topic),
-      failed: (what, error) => node.failed(what, error),
-    })
+    const topic = new Topic<unknown>(name, this.host)
     this.byName.keep(name, topic)
     return topic as Topic<Data>
   }
@@ -38,7 +61,7 @@ export class Topics implements Feature {
   }
 
   stop(): void {
-    for (const topic of this.byName.values()) topic.end()
+    for (const end of this.host.readers) end()
   }
 
   private subscribe(topic: Topic<unknown>): void {
@@ -46,10 +69,7 @@ export class Topics implements Feature {
     // An adapter's host modifies what it receives, and decides by itself when the process may end.
     const isOfAdapter = topic.name.startsWith(RESERVED)
     node.checkOpen(`nothing can be heard on "${topic.name}"`)
-    node.pubsub.subscribe(topic.name, {
-      deliver: (value, from) => topic.deliver(isOfAdapter ? value : share(value), from),
-      gap: (from, reason) => topic.missed({ from, reason }),
-    })
+    node.pubsub.subscribe(topic.name, new TopicSubscription(topic, isOfAdapter), false)
     this.byName.keep(topic.name, topic)
     if (!isOfAdapter) node.keepAlive.hold()
   }
