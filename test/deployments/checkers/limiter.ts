@@ -1,0 +1,50 @@
+import type { Taken } from '../../../packages/toolkit/src/index.ts'
+import type { Replica } from '../fleet.ts'
+import { allowing, type Checker, type Context } from './checker.ts'
+
+const LIMIT = 3
+/** A take waits for 50 ms, here on a slow clock. */
+const LONGEST_TAKE_MS = 55
+
+/** A limit holds over all processes, counts survive a graceful deploy, and a take never waits long. */
+export function limiter(context: Context): Checker {
+  const { fleet, excuses, draws, fail } = context
+  let counted: string[] = []
+  let countedAt = 0
+  fleet.on('ended', ([{ state }]) => {
+    if (state === 'crashed') counted = []
+  })
+
+  const take = async (replica: Replica, key: string): Promise<Taken> => {
+    const askedAt = fleet.now
+    const logins = replica.cluster.limiter('logins', { limit: LIMIT, windowMs: 3_600_000 })
+    const taken = await logins.take(key)
+    const tookMs = Math.round(fleet.now - Math.max(askedAt, replica.frozenUntil))
+    if (tookMs > LONGEST_TAKE_MS) fail(`a take at ${replica.id} took ${tookMs} ms`)
+    return taken
+  }
+
+  const expectAllowed = async (key: string, expected: number): Promise<void> => {
+    let allowed = 0
+    for (let tries = 0; tries <= expected; tries++) {
+      if ((await take(draws.pick(fleet.running), key)).allowed) allowed++
+    }
+    if (allowed !== expected) fail(`"${key}" was allowed ${allowed} times, not ${expected}`)
+  }
+
+  return {
+    attach: (replica) => {
+      const failed = allowing(context)
+      fleet.repeat(replica, 4_000, () => take(replica, `client ${draws.below(50)}`).catch(failed))
+    },
+    probe: async () => {
+      if (fleet.episode.fault === undefined && !excuses.hasForgotten(countedAt)) {
+        for (const key of counted) await expectAllowed(key, LIMIT - 1)
+      }
+      countedAt = Math.floor(fleet.now)
+      await expectAllowed(`new at ${countedAt}`, LIMIT)
+      counted = Array.from({ length: 6 }, (_, index) => `counted at ${countedAt} #${index}`)
+      for (const key of counted) await take(draws.pick(fleet.running), key)
+    },
+  }
+}

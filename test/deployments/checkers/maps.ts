@@ -1,0 +1,46 @@
+import type { Replica } from '../fleet.ts'
+import { allowing, type Checker, type Context } from './checker.ts'
+
+/** All copies of a map become equal, and keep every write and delete that another process confirmed. */
+export function maps(context: Context): Checker {
+  const { fleet, excuses, draws } = context
+  const confirmed = new Map<string, { readonly at: number; readonly isSet: boolean }>()
+  let count = 0
+  /** When a process last left with the warning that it could not hand its maps over. */
+  let warnedAt = -1
+  fleet.on('ended', ([{ process }]) => {
+    const hasWarned = process.warnings.some((text) => /map/i.test(text) && /hand/i.test(text))
+    if (hasWarned && fleet.episode.fault !== undefined) warnedAt = fleet.now
+  })
+
+  const write = async ({ id, cluster }: Replica): Promise<void> => {
+    const map = cluster.map<number>('flags')
+    const at = fleet.now
+    const key = `${id} at ${Math.round(at)}`
+    if (draws.chance(0.3)) return await map.set('contended', ++count)
+    await map.set(key, ++count, { acks: 1 })
+    const isSet = draws.chance(0.7)
+    if (!isSet) await map.delete(key, { acks: 1 })
+    confirmed.set(key, { at, isSet })
+  }
+
+  const contentOf = ({ cluster }: Replica): string =>
+    [...cluster.map<number>('flags').entries()].map(String).sort().join()
+
+  const failed = allowing(context, 'ERR_TIMEOUT', 'ERR_CLOSED')
+  return {
+    attach: (replica) => fleet.repeat(replica, 5_000, () => write(replica).catch(failed)),
+    unsettled: () => {
+      const [first, ...others] = fleet.running
+      const content = contentOf(first)
+      const other = others.find((each) => contentOf(each) !== content)
+      if (other) return `the maps of ${first.id} and ${other.id} differ`
+      const map = first.cluster.map('flags')
+      for (const [key, { at, isSet }] of confirmed) {
+        if (map.has(key) === isSet || at < warnedAt || excuses.hasForgotten(at)) continue
+        return `the confirmed ${isSet ? 'write' : 'delete'} of "${key}" is lost`
+      }
+      return undefined
+    },
+  }
+}

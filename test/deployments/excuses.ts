@@ -1,0 +1,107 @@
+import { type Fleet, isAlive, isReady, type Replica } from './fleet.ts'
+
+/** `bootstrapTimeoutMs` on the fastest clock. */
+const BOOTSTRAP_MS = 59_000
+/** Once all members see each other again, one of two holders has this long to give way. */
+const MERGE_MS = 5_000
+
+interface Split {
+  readonly from: number
+  until: number
+  /** The pairs that had no path between them. */
+  readonly pairs: Set<string>
+  /** It has outlasted failure detection, or a newcomer's wait for the others. */
+  isDetected: boolean
+}
+
+/**
+ * The situations in which the peers promise less than "once". They are judged by what was done to
+ * the network and the processes, so that a process cannot excuse itself by feeling alone.
+ */
+export class Excuses {
+  private readonly fleet: Fleet
+  private readonly splits: Split[] = []
+  private readonly majorityRestarts: number[] = []
+  private open: Split | undefined
+
+  constructor(fleet: Fleet) {
+    this.fleet = fleet
+    fleet.on('running', (replica) => {
+      replica.cluster.on('fail', ({ name }) => {
+        const { open } = this
+        const failed = fleet.alive.find(({ process }) => process.name === name)
+        if (failed && open?.pairs.has(pairOf(replica, failed))) open.isDetected = true
+      })
+    })
+    fleet.on('ended', (ended) => {
+      const isMajority = ended[0].state === 'crashed' && ended.length > fleet.alive.length
+      if (isMajority || !fleet.alive.some(isReady)) this.majorityRestarts.push(fleet.now)
+    })
+  }
+
+  /** Whether a majority, or all, have restarted at once since then. */
+  hasForgotten(since: number): boolean {
+    return this.majorityRestarts.some((at) => at >= since)
+  }
+
+  /** Whether the two may both have won between then and now, each on its side of a split. */
+  wereSplit(one: Replica, other: Replica, since: number): boolean {
+    return this.splitsSince(since).some(({ pairs, from }) => {
+      // A later process inherits the side of those that it meets first.
+      return (
+        pairs.has(pairOf(one, other)) ||
+        !isAlive(one) ||
+        Math.max(one.startedAt, other.startedAt) > from
+      )
+    })
+  }
+
+  /** Whether a split began after `at` and lasted until `since`, so that one side may not know of `at`. */
+  wasSplitAfter(at: number, since: number): boolean {
+    return this.splitsSince(since).some(({ from }) => from > at)
+  }
+
+  tick(): void {
+    const { fleet } = this
+    const { alive, now, plan } = fleet
+    const isDiscoveryWrong = now >= BOOTSTRAP_MS && now < plan.dnsOutageMs
+    const pairs = this.separatedPairs(isDiscoveryWrong)
+    if (pairs.length > 0) {
+      if (this.open === undefined) {
+        this.open = { from: now, until: Infinity, pairs: new Set(), isDetected: isDiscoveryWrong }
+        this.splits.push(this.open)
+      }
+      for (const pair of pairs) this.open.pairs.add(pair)
+      this.open.until = Infinity
+    } else if (this.open !== undefined) {
+      const isMerged = fleet.running.every(({ cluster }) =>
+        alive.every(({ process }) => cluster.members.some(({ name }) => name === process.name)),
+      )
+      this.open.until = isMerged ? Math.min(this.open.until, now + MERGE_MS) : Infinity
+      if (now > this.open.until) this.open = undefined
+    }
+  }
+
+  private splitsSince(since: number): Split[] {
+    if (this.fleet.plan.minimum > 1) return []
+    return this.splits.filter(({ isDetected, until }) => isDetected && until >= since)
+  }
+
+  private separatedPairs(areAllAlone: boolean): string[] {
+    const { alive, now, world } = this.fleet
+    if (world.network.faults.size === 0 && !areAllAlone) return []
+    const isCut = (from: Replica, to: Replica): boolean =>
+      areAllAlone || world.network.isCut(from.process.machine.index, to.process.machine.index, now)
+    return alive.flatMap((origin) => {
+      const reached = new Set([origin])
+      for (const from of reached) {
+        for (const to of alive) if (!isCut(from, to) && !isCut(to, from)) reached.add(to)
+      }
+      return alive.filter((each) => !reached.has(each)).map((each) => pairOf(origin, each))
+    })
+  }
+}
+
+function pairOf(one: Replica, other: Replica): string {
+  return `${one.id} ${other.id}`
+}

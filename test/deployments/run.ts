@@ -1,0 +1,115 @@
+import { Generator } from '@hearsay/simulator/internal'
+import { changes, coldStart } from './changes.ts'
+import { checkers } from './checkers/all.ts'
+import type { Checker } from './checkers/checker.ts'
+import { Excuses } from './excuses.ts'
+import { injectFault } from './faults.ts'
+import { Fleet } from './fleet.ts'
+import { drawPlan } from './draw-plan.ts'
+import type { Episode, Plan } from './plan.ts'
+
+const TICK_MS = 250
+/** The load goes on for this long after an episode, while the cluster recovers. */
+const AFTERMATH_MS = 5_000
+const CONVERGE_MS = 60_000
+/** A run that takes longer waits for a call that never settles. */
+const LONGEST_RUN_MS = 900_000
+
+export interface Outcome {
+  /** The first violation that each checker found. */
+  readonly violations: readonly string[]
+  readonly trace: readonly string[]
+}
+
+/** Runs the deployment of one seed under load. The same seed gives the same trace. */
+export async function runSeed(seed: number, plan: Plan = drawPlan(seed)): Promise<Outcome> {
+  return await new Run(seed, plan).finish()
+}
+
+class Run {
+  private readonly fleet: Fleet
+  private readonly excuses: Excuses
+  private readonly checkers = new Map<string, Checker>()
+  private readonly violations = new Map<string, string>()
+
+  constructor(seed: number, plan: Plan) {
+    const fleet = new Fleet(seed, plan)
+    const excuses = new Excuses(fleet)
+    this.fleet = fleet
+    this.excuses = excuses
+    fleet.log('', `seed ${seed}: ${JSON.stringify(plan)}`)
+    for (const [name, create] of Object.entries(checkers)) {
+      const fail = (text: string): void => this.fail(name, text)
+      const checker = create({ fleet, excuses, fail, draws: new Generator(seed, name) })
+      fleet.on('running', (replica) => checker.attach(replica))
+      this.checkers.set(name, checker)
+    }
+  }
+
+  async finish(): Promise<Outcome> {
+    const { world, trace } = this.fleet
+    const overdue = new Promise<never>((_resolve, reject) => {
+      world.after(LONGEST_RUN_MS, () => reject(new Error('The run does not end.')))
+    })
+    this.tick()
+    await world
+      .during(Promise.race([this.playAll(), overdue]))
+      .catch((error: unknown) => this.fail('run', String(error)))
+    const outcome = { violations: [...this.violations.values()], trace: [...trace] }
+    await world[Symbol.asyncDispose]()
+    return outcome
+  }
+
+  private fail(name: string, text: string): void {
+    if (this.violations.has(name)) return
+    const during = Object.values(this.fleet.episode).join(' + ') || 'cold start'
+    this.violations.set(name, `${name}: ${text} [${during}, minimum ${this.fleet.plan.minimum}]`)
+    this.fleet.log('', `VIOLATION ${name}: ${text}`)
+  }
+
+  private tick(): void {
+    this.excuses.tick()
+    for (const checker of this.checkers.values()) checker.tick?.()
+    this.fleet.world.after(TICK_MS, () => this.tick())
+  }
+
+  private async playAll(): Promise<void> {
+    await coldStart(this.fleet)
+    await this.recover()
+    for (const episode of this.fleet.plan.episodes) {
+      await this.play(episode)
+      await this.recover()
+    }
+  }
+
+  private async play(episode: Episode): Promise<void> {
+    const { fleet } = this
+    const { change, fault } = episode
+    fleet.episode = episode
+    fleet.isUnderLoad = true
+    await fleet.world.advance(fleet.draws.between(1_000, 3_000))
+    fleet.log('', `EPISODE ${JSON.stringify(episode)}`)
+    const faulting = fault && injectFault(fleet, fault)
+    await fleet.world.advance(fault === undefined ? 0 : fleet.draws.between(0, 3_000))
+    await Promise.all([faulting, change && changes[change](fleet)])
+  }
+
+  private async recover(): Promise<void> {
+    const { fleet } = this
+    await fleet.world.advance(AFTERMATH_MS)
+    fleet.isUnderLoad = false
+    const deadline = fleet.now + CONVERGE_MS
+    do await fleet.world.advance(1_000)
+    while (this.unsettled().length > 0 && fleet.now < deadline)
+    for (const [name, text] of this.unsettled()) this.fail(name, `a minute later, ${text}`)
+    fleet.log('', 'CONVERGED')
+    for (const checker of this.checkers.values()) await checker.probe?.()
+  }
+
+  private unsettled(): [name: string, text: string][] {
+    return [...this.checkers].flatMap(([name, checker]): [string, string][] => {
+      const text = this.violations.has(name) ? undefined : checker.unsettled?.()
+      return text === undefined ? [] : [[name, text]]
+    })
+  }
+}
