@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { createParser } from 'eventsource-parser'
 import { readDuration } from '../configuration/duration.ts'
 import { defaulted } from '../configuration/flag.ts'
 import { CommandFailure, exitCodes } from '../failure.ts'
@@ -84,23 +85,18 @@ export async function* readEvents(
   incoming: IncomingMessage,
   silenceMs = MAX_SILENCE_MS,
 ): AsyncGenerator<ReceivedEvent> {
-  let rest = ''
-  let id: string | undefined
-  let data: string[] = []
+  const events: ReceivedEvent[] = []
+  const parser = createParser({
+    maxBufferSize: maxLineLength,
+    onEvent: ({ id, data }) => events.push({ id, data }),
+    onError: (error) => {
+      if (error.type === 'max-buffer-size-exceeded') throw error
+    },
+  })
   incoming.setEncoding('utf8')
   incoming.setTimeout(silenceMs, () => incoming.destroy())
   for await (const chunk of incoming) {
-    const lines = (rest + String(chunk)).split('\n')
-    rest = lines.pop() ?? ''
-    if (rest.length > maxLineLength) throw new Error('A line of the event stream is too long.')
-    for (const line of lines) {
-      const [, field = '', value = ''] = /^([^:]*): ?(.*)$/s.exec(line) ?? [undefined, line, '']
-      if (field === 'id') id = value
-      else if (field === 'data') data.push(value)
-      else if (line === '' && data.length > 0) {
-        yield { id, data: data.join('\n') }
-        data = []
-      }
-    }
+    parser.feed(String(chunk))
+    yield* events.splice(0)
   }
 }

@@ -1,6 +1,15 @@
+import { createParser, type EventSourceParser } from 'eventsource-parser'
 import { backoffMs } from '../logic/backoff.ts'
 import { type ApiProblem, problemOfError } from './problem.ts'
-import { type SseMessage, SseParser } from './sse-parser.ts'
+
+export interface SseMessage {
+  /** The `event` field. Default: `message`. */
+  readonly type: string
+  readonly data: string
+}
+
+/** The agent's events are shorter, so a stream with a longer one is broken. */
+const MAX_EVENT_LENGTH = 32_000_000
 
 export type StreamState =
   | { readonly phase: 'connecting'; readonly attempt: number }
@@ -36,11 +45,13 @@ export interface EventStreamOptions {
   readonly retryMs?: number
 }
 
-/** A stream of server-sent events that reconnects, and continues where it was. */
+/**
+ * A stream of server-sent events that reconnects, and continues where it was. The browser's
+ * EventSource cannot send an Authorization header.
+ */
 export class EventStream {
   private readonly options: EventStreamOptions
   private readonly silenceMs: number
-  private parser: SseParser
   private retryMs: number
   private lastId: string | undefined
   private attempt = 0
@@ -51,7 +62,6 @@ export class EventStream {
     this.options = options
     this.silenceMs = options.silenceMs ?? 35_000
     this.retryMs = options.retryMs ?? 1_000
-    this.parser = new SseParser(options.onMessage)
   }
 
   /** Connects now, without waiting for the next attempt. */
@@ -88,7 +98,6 @@ export class EventStream {
       const response = await open(this.headers(), signal)
       if (signal.aborted) return
       this.attempt = 0
-      this.parser = new SseParser(this.options.onMessage)
       onState({ phase: 'open' })
       await this.read(response, connection)
       throw new Error('The agent ended the stream.')
@@ -107,14 +116,29 @@ export class EventStream {
     const reader = response.body?.getReader()
     if (reader === undefined) return
     const decoder = new TextDecoder()
+    const parser = this.newParser()
     for (;;) {
       this.watchSilence()
       const { done, value } = await reader.read()
       if (connection.signal.aborted || done) return
-      this.parser.push(decoder.decode(value, { stream: true }))
-      this.lastId = this.parser.lastId ?? this.lastId
-      this.retryMs = this.parser.retryMs ?? this.retryMs
+      parser.feed(decoder.decode(value, { stream: true }))
     }
+  }
+
+  private newParser(): EventSourceParser {
+    return createParser({
+      maxBufferSize: MAX_EVENT_LENGTH,
+      onEvent: ({ id, event = 'message', data }) => {
+        this.lastId = id ?? this.lastId
+        this.options.onMessage({ type: event, data })
+      },
+      onRetry: (retryMs) => {
+        this.retryMs = retryMs
+      },
+      onError: (error) => {
+        if (error.type === 'max-buffer-size-exceeded') throw error
+      },
+    })
   }
 
   private watchSilence(): void {
