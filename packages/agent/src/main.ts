@@ -1,6 +1,6 @@
+import { printableWithStack } from '@hearsay/memberlist/internal'
 import { CommanderError } from 'commander'
 import { CommandFailure, type ExitCode, exitCodes, failureOf } from './failure.ts'
-import { printable } from './output/printable.ts'
 import { flushed, type Surroundings } from './output/streams.ts'
 import { runProgram } from './program.ts'
 
@@ -45,9 +45,9 @@ async function main(): Promise<ExitCode> {
 }
 
 function tell({ message, code, hint }: CommandFailure): void {
-  const lines = [`hearsay: ${message} (${code})`, ...(hint === undefined ? [] : [`  ${hint}`])]
-  // The agent's answer may contain names from the network.
-  const shown = lines.flatMap((line) => line.split('\n')).map(printable)
+  // A message may contain names from files and from the network.
+  const hints = hint?.split('\n').map((line) => `  ${line}`) ?? []
+  const shown = [`hearsay: ${message} (${code})`, ...hints].map(printableWithStack)
   process.stderr.write(`${shown.join('\n')}\n`)
 }
 

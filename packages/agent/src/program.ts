@@ -1,3 +1,4 @@
+import { cleanEnvironment } from '@hearsay/memberlist/internal'
 import { Command, Option } from 'commander'
 import { commands, groups, loadCommands } from './commands/all.ts'
 import type { AnyCommand, NamedCommand } from './commands/command.ts'
@@ -164,7 +165,7 @@ async function runCommand(
   surroundings: Surroundings,
 ): Promise<ExitCode> {
   const { flags, run, streams } = specification
-  const { environment } = surroundings
+  const environment = cleanEnvironment(surroundings.environment)
   const path = commandLine['config']?.at(-1) ?? environment['HEARSAY_CONFIG'] ?? ''
   // What this command does not know may be another's.
   const own = flagNames([specification])

@@ -1,8 +1,17 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import {
+  accessSync,
+  constants,
+  existsSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import type { KeyValueStore } from '@hearsay/kv'
 import { diskRefuses, makeDirectory } from '@hearsay/kv/internal'
 import type { Member } from '@hearsay/memberlist'
+import { readJsonFile } from '@hearsay/memberlist/internal'
 import { z } from 'zod'
 import { addressText, readJoinAddress } from '../configuration/address.ts'
 import { CommandFailure, reasonOf, usageFailure } from '../failure.ts'
@@ -28,7 +37,7 @@ export class DataDirectory {
   private locked: string | undefined
 
   constructor(path: string) {
-    this.keyringPath = join(path, 'keyring.json')
+    this.keyringPath = keyringPathIn(path)
     this.path = path
     this.membersPath = join(path, 'members.json')
     this.lockPath = join(path, 'agent.pid')
@@ -39,9 +48,7 @@ export class DataDirectory {
       // If the disk takes no writes, the agent runs without the lock: nobody else can write either.
       if (diskRefuses(error)) return
       if (error instanceof CommandFailure) throw error
-      throw usageFailure(
-        `--data-dir got ${path}, which cannot be used: ${reasonOf(error)}. It takes a directory that this user may write to.`,
-      )
+      throw unusable(path, error)
     }
   }
 
@@ -56,7 +63,7 @@ export class DataDirectory {
       writeFileSync(this.lockPath, ours, { flag: 'wx', mode: 0o600 })
     } catch (error) {
       if (systemCode(error) !== 'EEXIST') throw error
-      const [owner = Number.NaN, start] = (readIfThere(this.lockPath) ?? '')
+      const [owner = Number.NaN, start] = (readIfThere(this.lockPath)?.toString() ?? '')
         .split(/\s+/)
         .map(Number)
       if (owner !== process.pid && isRunning(owner, start)) {
@@ -87,9 +94,7 @@ export class DataDirectory {
   /** Addresses to join, `NAME/HOST:PORT`. A file that cannot be read counts as empty. */
   knownMembers(): string[] {
     try {
-      const text = readIfThere(this.membersPath)
-      if (text === undefined) return []
-      return membersSchema.parse(JSON.parse(text)).members.map(readJoinAddress)
+      return membersSchema.parse(readJsonFile(this.membersPath)).members.map(readJoinAddress)
     } catch {
       return []
     }
@@ -157,4 +162,26 @@ function startOf(pid: number): number | undefined {
   } catch {
     return undefined
   }
+}
+
+export function keyringPathIn(directory: string): string {
+  return join(directory, 'keyring.json')
+}
+
+/** Refuses a directory that an agent could neither use nor create, and changes nothing. */
+export function checkDataDirectory(path: string): void {
+  let nearest = resolve(path)
+  while (!existsSync(nearest) && nearest !== dirname(nearest)) nearest = dirname(nearest)
+  if (!statSync(nearest).isDirectory()) throw unusable(path, `${nearest} is not a directory`)
+  try {
+    accessSync(nearest, constants.W_OK)
+  } catch (error) {
+    if (!diskRefuses(error)) throw unusable(path, error)
+  }
+}
+
+function unusable(path: string, error: unknown): CommandFailure {
+  return usageFailure(
+    `--data-dir got ${path}, which cannot be used: ${reasonOf(error)}. It takes a directory that this user may write to.`,
+  )
 }

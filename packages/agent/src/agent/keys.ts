@@ -1,4 +1,5 @@
 import { Keyring } from '@hearsay/memberlist'
+import { decodeText, parseJsonInput } from '@hearsay/memberlist/internal'
 import { z } from 'zod'
 import type { AgentConfiguration } from '../configuration/agent-configuration.ts'
 import { keyId, keyText, readKey } from '../configuration/key.ts'
@@ -19,12 +20,7 @@ export function openKeys(
   log: Log,
 ): Keys {
   const path = keyringFile ?? dataPath
-  const kept = path === undefined ? undefined : readKeyringFile(path)
-  if (keyringFile !== undefined && kept === undefined) {
-    throw usageFailure(
-      `The file of --keyring-file, ${keyringFile}, does not exist; expected a JSON list of keys, ["base64…", …].`,
-    )
-  }
+  const kept = readKeptKeys(keyringFile, dataPath)
   if (kept !== undefined && key.length > 0) {
     log.info(`The keys are those of ${path}; --key counts only where there are none yet.`)
   }
@@ -41,6 +37,21 @@ export function openKeys(
     }
   }
   return new Keys(new Keyring(initial), save)
+}
+
+/** Changes nothing on disk, so `agent --check` can use it too. */
+export function readKeptKeys(
+  keyringFile: string | undefined,
+  dataPath: string | undefined,
+): readonly Uint8Array[] | undefined {
+  const path = keyringFile ?? dataPath
+  const kept = path === undefined ? undefined : readKeyringFile(path)
+  if (keyringFile !== undefined && kept === undefined) {
+    throw usageFailure(
+      `The file of --keyring-file, ${keyringFile}, does not exist; expected a JSON list of keys, ["base64…", …].`,
+    )
+  }
+  return kept
 }
 
 /** The gossip keys of a running member: changes take effect at once and are kept where there is a file. */
@@ -135,13 +146,13 @@ const schema = z.array(z.string()).min(1).max(1_024)
 
 /** Serf's and Consul's form: a JSON list of keys in base64, the first of which encrypts. */
 export function readKeyringFile(path: string): readonly Uint8Array[] | undefined {
-  const text = readIfThere(path)
-  if (text === undefined) return undefined
+  const bytes = readIfThere(path)
+  if (bytes === undefined) return undefined
   let parsed: unknown
   try {
-    parsed = JSON.parse(text)
-  } catch {
-    parsed = undefined
+    parsed = parseJsonInput(decodeText(bytes, path), path)
+  } catch (error) {
+    throw usageFailure(reasonOf(error))
   }
   const list = schema.safeParse(parsed)
   if (!list.success) {

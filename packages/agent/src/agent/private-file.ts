@@ -1,6 +1,7 @@
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { makeDirectory } from '@hearsay/kv/internal'
+import { readInputFile } from '@hearsay/memberlist/internal'
 import { CommandFailure, exitCodes, reasonOf, usageFailure } from '../failure.ts'
 
 /** Writes all or nothing, for the owner's eyes only. */
@@ -21,12 +22,12 @@ export function writePrivately(path: string, text: string): void {
   }
 }
 
-export function readIfThere(path: string): string | undefined {
+export function readIfThere(path: string): Buffer | undefined {
   try {
-    return readFileSync(path, 'utf8')
+    return readInputFile(path)
   } catch (error) {
-    if (systemCode(error) === 'ENOENT') return undefined
-    throw usageFailure(`${path} cannot be read: ${reasonOf(error)}.`)
+    if (systemCode((error as Error).cause) === 'ENOENT') return undefined
+    throw usageFailure(reasonOf(error))
   }
 }
 

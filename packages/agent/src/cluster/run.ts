@@ -87,7 +87,7 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
     tell({ event: 'ready', name: first.name, gossip: first.gossip, http: first.http, agents }, '')
     if (!isLive) {
       const size = { columns: 120, rows: children.length + 16 }
-      for (const line of frame(size, output.narrationPaint)) output.narrate(line)
+      for (const line of frame(size, output.narrationPaint)) output.narratePainted(line)
     }
     const share = async () => {
       shared = await shareKeys(children, interrupted)

@@ -101,6 +101,6 @@ async function stop(children: readonly ChildAgent[]): Promise<void> {
 
 function startFailure({ name, exit, narration }: ChildAgent): CommandFailure {
   const how = exit?.signal ?? `exit code ${exit?.code ?? '?'}`
-  const why = narration.length === 0 ? '' : `:\n  ${narration.join('\n  ')}`
-  return new CommandFailure(exitCodes.failed, 'ERR_CHILD', `${name} ended with ${how}${why}`)
+  const why = narration.join('\n') || undefined
+  return new CommandFailure(exitCodes.failed, 'ERR_CHILD', `${name} ended with ${how}.`, why)
 }

@@ -38,6 +38,8 @@ export const agent = command({
       const { runAgent } = await import('../agent/run.ts')
       return runAgent({ configuration, report, notes, output, surroundings })
     }
+    const { checkFiles } = await import('../agent/check.ts')
+    checkFiles(configuration)
     for (const note of notes) output.narrate(note)
     const row = ({ name, value, label }: ReportedValue) => [name, textOf(value), label]
     if (output.format === 'json') output.answer(report, [])

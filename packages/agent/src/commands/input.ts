@@ -1,6 +1,12 @@
-import { readFileSync, statSync } from 'node:fs'
 import { addAbortSignal, type Readable } from 'node:stream'
-import { CommandFailure, exitCodes, reasonOf, usageFailure } from '../failure.ts'
+import {
+  decodeText,
+  limits,
+  parseJsonInput,
+  readInputFile,
+  TextReader,
+} from '@hearsay/memberlist/internal'
+import { CommandFailure, exitCodes, failureOf, reasonOf, usageFailure } from '../failure.ts'
 import type { Surroundings } from '../output/streams.ts'
 
 /** The argument, or stdin if that is `-`, or missing while stdin is no terminal. */
@@ -17,7 +23,7 @@ export async function readMessage(
 
 export async function readAll(
   stdin: Surroundings['stdin'],
-  maxBytes = Number.POSITIVE_INFINITY,
+  maxBytes: number = limits.userMessageBytes,
 ): Promise<Uint8Array> {
   const chunks: Buffer[] = []
   let length = 0
@@ -30,14 +36,20 @@ export async function readAll(
   return Buffer.concat(chunks)
 }
 
+export async function readText(stdin: Surroundings['stdin'], maxBytes: number): Promise<string> {
+  return decodeText(await readAll(stdin, maxBytes), 'stdin')
+}
+
 /** The bytes of a file. @throws CommandFailure when it cannot be read or has more than `maxBytes` */
 export function readFileBytes(path: string, maxBytes: number): Uint8Array {
   try {
-    if (statSync(path).size <= maxBytes) return readFileSync(path)
+    return readInputFile(path, maxBytes)
   } catch (error) {
-    throw usageFailure(`--file got ${path}, which cannot be read: ${reasonOf(error)}.`)
+    if (failureOf(error).code === 'ERR_TOO_LARGE') throw tooLarge(path, maxBytes)
+    throw usageFailure(
+      `--file got ${path}, which cannot be read: ${reasonOf((error as Error).cause)}.`,
+    )
   }
-  throw tooLarge(path, maxBytes)
 }
 
 function tooLarge(source: string, maxBytes: number): CommandFailure {
@@ -53,13 +65,10 @@ function tooLarge(source: string, maxBytes: number): CommandFailure {
 export function readJson(text: string, isText: boolean, where = ''): unknown {
   if (isText) return text
   try {
-    return JSON.parse(text) as unknown
+    return parseJsonInput(text, where || 'The data')
   } catch (error) {
     if (!/^\s*["{[]/.test(text)) return text
-    throw usageFailure(
-      `${where || 'The data'} begins as JSON, but is none: ${reasonOf(error)}.`,
-      'Correct it, or give --text if it is meant as a text.',
-    )
+    throw usageFailure(reasonOf(error), 'Correct it, or give --text if it is meant as a text.')
   }
 }
 
@@ -69,9 +78,9 @@ const maxLineBytes = 1_048_576
 /** The lines of stdin, in batches of those that are available. @throws CommandFailure */
 export async function* readLines(stdin: Readable, signal: AbortSignal): AsyncGenerator<string[]> {
   let rest = ''
-  addAbortSignal(signal, stdin).setEncoding('utf8')
-  for await (const chunk of stdin) {
-    const lines = (rest + String(chunk)).split('\n')
+  const reader = new TextReader('stdin')
+  for await (const chunk of addAbortSignal(signal, stdin)) {
+    const lines = (rest + reader.read(Buffer.from(chunk as Uint8Array))).split(/\r?\n/)
     rest = lines.pop() ?? ''
     if (rest.length > maxLineBytes) {
       const text = `A line of stdin has more than ${maxLineBytes} bytes, the most that a message may have.`
@@ -79,5 +88,6 @@ export async function* readLines(stdin: Readable, signal: AbortSignal): AsyncGen
     }
     if (lines.length > 0) yield lines
   }
+  rest += reader.read(new Uint8Array(0), true)
   if (rest !== '') yield [rest]
 }

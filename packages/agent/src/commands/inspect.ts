@@ -1,10 +1,11 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { Keyring } from '@hearsay/memberlist'
+import { decodeText, readInputFile } from '@hearsay/memberlist/internal'
 import { readPort } from '../configuration/address.ts'
 import { commonFlags } from '../configuration/common-flags.ts'
 import { choice, repeated, single } from '../configuration/flag.ts'
 import { readKey } from '../configuration/key.ts'
-import { exitCodes, reasonOf, usageFailure } from '../failure.ts'
+import { exitCodes, usageFailure } from '../failure.ts'
 import { bytesFromHex, captureInputs, type InspectInput, textInputs } from '../inspect/inputs.ts'
 import { inspect as inspectBytes } from '../inspect/inspect.ts'
 import { channels } from '../inspect/inspection.ts'
@@ -12,6 +13,9 @@ import { inspectionLines } from '../inspect/lines.ts'
 import { isCapture } from '../inspect/pcap.ts'
 import { command, type Invocation } from './command.ts'
 import { readAll } from './input.ts'
+
+/** An input is read whole, and a longer text would not fit into one string. */
+const MAX_INPUT_BYTES = 500 * 1_048_576
 
 const flags = {
   ...commonFlags,
@@ -23,7 +27,7 @@ const flags = {
 
 export const inspect = command({
   description:
-    'Takes hex lines, JSON lines with a "hex" field (and their own channel, key and label), or a pcap. Exits with 1 if something could not be decoded.',
+    'Takes hex lines, JSON lines with a "hex" field (and their own channel, key and label), or a pcap, of up to 500 MiB. Exits with 1 if something could not be decoded.',
   operands: [{ form: '[input...]', meaning: 'hexadecimal digits, a file, or - for stdin' }],
   flags,
   examples: [
@@ -68,12 +72,12 @@ async function* inputsOf({
       continue
     }
     const source = operand === '-' ? 'stdin' : operand
-    const content = operand === '-' ? await readAll(stdin) : readInput(operand)
+    const content = operand === '-' ? await readAll(stdin, MAX_INPUT_BYTES) : readInput(operand)
     if (isCapture(content)) {
       const { inputs, notes } = captureInputs(content, source, defaults, onlyPort)
       for (const note of notes) output.narrate(note)
       yield* inputs
-    } else yield* textInputs(Buffer.from(content).toString('utf8'), source, defaults)
+    } else yield* textInputs(decodeText(content, source), source, defaults)
   }
 }
 
@@ -81,9 +85,5 @@ function readInput(path: string): Uint8Array {
   if (!existsSync(path)) {
     throw usageFailure(`"${path}" is neither hexadecimal digits, two for each byte, nor a file.`)
   }
-  try {
-    return readFileSync(path)
-  } catch (error) {
-    throw usageFailure(`${path} cannot be read: ${reasonOf(error)}.`)
-  }
+  return readInputFile(path, MAX_INPUT_BYTES)
 }

@@ -4,7 +4,7 @@ import type { Output } from '../output/output.ts'
 import type { Surroundings } from '../output/streams.ts'
 import type { Cell } from '../output/table.ts'
 import { clientCommand } from './command.ts'
-import { readAll } from './input.ts'
+import { readText } from './input.ts'
 
 const rotation =
   'To rotate a key: add the new one to all members, use it on all, then remove the old one from all.'
@@ -64,9 +64,7 @@ export const keysRemove = changing('remove', { method: 'DELETE' }, [
 
 async function readOperand(operand = '', surroundings: Surroundings): Promise<string> {
   if (operand !== '-') return operand
-  return Buffer.from(await readAll(surroundings.stdin))
-    .toString('utf8')
-    .trim()
+  return (await readText(surroundings.stdin, 4_096)).trim()
 }
 
 function show(output: Output, answer: KeysJson): void {

@@ -1,7 +1,7 @@
-import { parseJoinAddress } from '@hearsay/memberlist/internal'
+import { parseJoinAddress, splitList } from '@hearsay/memberlist/internal'
 import { namePath } from '../client/api-client.ts'
 import { readDuration } from '../configuration/duration.ts'
-import { defaulted, splitAtCommas } from '../configuration/flag.ts'
+import { defaulted } from '../configuration/flag.ts'
 import { dismissedSchema, joinedSchema, leftSchema } from '../http/schemas.ts'
 import { joinedText } from '../output/event-line.ts'
 import { printable } from '../output/printable.ts'
@@ -19,7 +19,7 @@ export const join = clientCommand({
     ['hearsay join 10.0.0.1 db-3/10.0.0.2:7946 --join-timeout 3s', 'try two, for three seconds'],
   ],
   run: async ({ client, operands, output, surroundings, values: { joinTimeout } }) => {
-    const addresses = operands.flatMap(splitAtCommas)
+    const addresses = operands.flatMap(splitList)
     for (const address of addresses) parseJoinAddress(address, 0)
     const call = {
       method: 'POST',

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs'
 import * as simulator from '@hearsay/simulator'
 import { single } from '../configuration/flag.ts'
 import { exitCodes, usageFailure } from '../failure.ts'
+import { printable } from '../output/printable.ts'
 import { ProgressLine } from '../output/progress.ts'
 import type { Surroundings } from '../output/streams.ts'
 import { refuseWithSwarm, type ScenarioValues, scenarioOf } from '../sim/plan.ts'
@@ -52,7 +53,8 @@ export const simReplay = command({
       ],
     )
     const failed = replays.filter(({ violations }) => violations.length > 0)
-    if (output.format === 'table') for (const { trace } of failed) output.lines(['', ...trace])
+    if (output.format === 'table')
+      for (const { trace } of failed) output.lines(['', ...trace.map(printable)])
     const [first] = failed
     if (values.shrink !== undefined) {
       output.narrate(

@@ -44,8 +44,9 @@ export const sim = command({
       output.narrate(`seed ${run.seed} failed: ${violation.checker}`)
     })
     present(output, plan, execution, replay)
-    if (output.format !== 'table')
-      output.narrate(failureLines(execution.outcomes, replay).join('\n'))
+    if (output.format !== 'table') {
+      for (const line of failureLines(execution.outcomes, replay)) output.narrate(line)
+    }
     if (values.report !== undefined) {
       writeReport(values.report, plan, execution, again, replay)
       output.narrate(`The report is in ${values.report}.`)

@@ -1,3 +1,4 @@
+import { linkLimits } from '@hearsay/memberlist/internal'
 import type { z } from 'zod'
 import { namePath } from '../client/api-client.ts'
 import { follow, reconnectFlag } from '../client/follower.ts'
@@ -7,7 +8,7 @@ import { publishedSchema, type TopicEventJson } from '../http/schemas/topics.ts'
 import type { Output } from '../output/output.ts'
 import { jsonText, printable } from '../output/printable.ts'
 import { type ClientInvocation, clientCommand } from './command.ts'
-import { readJson, readLines, readMessage } from './input.ts'
+import { readAll, readJson, readLines, readText } from './input.ts'
 import { queryText } from './kv-key.ts'
 
 const pubFlags = {
@@ -57,7 +58,7 @@ async function publishAll({
     if (operand !== undefined && operand !== '-') {
       throw usageFailure('--bytes takes the message from stdin; give no data, or - for it.')
     }
-    return publish(await readMessage('-', surroundings), 'application/octet-stream')
+    return publish(await readAll(stdin, linkLimits.publicationBytes), 'application/octet-stream')
   }
   if (operand !== undefined && operand !== '-') return publishData([readJson(operand, isText)])
   if (operand === undefined && stdin.isTTY === true) {
@@ -198,14 +199,12 @@ async function contentOf(
     if (operand !== undefined && operand !== '-') {
       throw usageFailure('--bytes takes the data from stdin; give none, or - for it.')
     }
-    return { bytes: await readMessage('-', surroundings) }
+    return { bytes: await readAll(surroundings.stdin, linkLimits.questionBytes) }
   }
   if (operand === undefined) return {}
   const text =
     operand === '-'
-      ? Buffer.from(await readMessage('-', surroundings))
-          .toString()
-          .replace(/\n$/, '')
+      ? (await readText(surroundings.stdin, linkLimits.questionBytes)).replace(/\r?\n$/, '')
       : operand
   const json = JSON.stringify(readJson(text, values.text))
   return { bytes: Buffer.from(json), headers: { 'content-type': 'application/json' } }

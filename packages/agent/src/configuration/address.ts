@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import { endpointText, parseJoinAddress } from '@hearsay/memberlist/internal'
+import { cleanJoinAddress, endpointText, withoutScheme } from '@hearsay/memberlist/internal'
 import { Refusal } from './refusal.ts'
 
 export { endpointText as addressText }
@@ -13,7 +13,8 @@ const takes = 'HOST or HOST:PORT with a port from 0 to 65535 (an IPv6 address in
 const hostName = /^(?=.{1,253}$)[a-z0-9_]([a-z0-9_-]{0,62})?(\.[a-z0-9_]([a-z0-9_-]{0,62})?)*\.?$/i
 
 /** Reads `10.0.0.5`, `10.0.0.5:7946`, `[::1]:7946`, `::1` or `name:7946`. */
-export function readAddress(text: string): GivenAddress {
+export function readAddress(given: string): GivenAddress {
+  const text = withoutScheme(given)
   if (isIP(text) === 6) return { host: text }
   const [, inBrackets, name = '', digits] =
     /^(?:\[([^\]]*)\]|([^:]*))(?::([^:]*))?$/.exec(text) ?? []
@@ -44,13 +45,10 @@ function isHost(text: string): boolean {
 
 /** An address to join: `10.0.0.1`, `db-3/10.0.0.2:7946`, `_gossip._tcp.example.net`. Kept as text. */
 export function readJoinAddress(text: string): string {
-  try {
-    parseJoinAddress(text, 0)
-    return text
-  } catch {
-    const takes = 'HOST, HOST:PORT or NAME/HOST:PORT with a port from 1 to 65535'
-    throw new Refusal(takes, `"${text}"`, 'ERR_ADDRESS')
-  }
+  const address = cleanJoinAddress(text)
+  if (address !== undefined) return address
+  const takes = 'HOST, HOST:PORT or NAME/HOST:PORT with a port from 1 to 65535'
+  throw new Refusal(takes, `"${text}"`, 'ERR_ADDRESS')
 }
 
 export function isLoopback(host: string): boolean {

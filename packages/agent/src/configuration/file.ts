@@ -1,15 +1,7 @@
-import { readFileSync } from 'node:fs'
+import { readJsonFile } from '@hearsay/memberlist/internal'
 import { reasonOf, usageFailure } from '../failure.ts'
 import { flagName } from './flag.ts'
 import type { Given } from './resolve.ts'
-
-const reasons: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file',
-  EISDIR: 'it is a directory',
-  EACCES: 'this user may not read it',
-}
-
-const largestFileBytes = 1_048_576
 
 /**
  * Reads `--config FILE`: one JSON object whose keys are the flags' names (`join-timeout` or
@@ -29,28 +21,18 @@ export function readConfigurationFile(path: string, known: ReadonlyMap<string, s
   return given
 }
 
+/** Reads a JSON file of at most 1 MiB, or `maxBytes`. Whatever is wrong with it is bad usage. */
+export function readSettingsFile(path: string, maxBytes?: number): unknown {
+  try {
+    return readJsonFile(path, maxBytes)
+  } catch (error) {
+    throw usageFailure(reasonOf(error))
+  }
+}
+
 function parse(path: string): object {
-  let text: string
-  try {
-    const bytes = readFileSync(path)
-    if (bytes.length > largestFileBytes) {
-      throw usageFailure(
-        `The file of --config, ${path}, has ${bytes.length} bytes; expected at most 1 MiB.`,
-      )
-    }
-    text = bytes.toString('utf8')
-  } catch (error) {
-    if (!(error instanceof Error && 'code' in error && typeof error.code === 'string')) throw error
-    throw usageFailure(
-      `--config got ${path}, which cannot be read: ${reasons[error.code] ?? error.message}.`,
-    )
-  }
-  try {
-    const value: unknown = JSON.parse(text)
-    if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
-  } catch (error) {
-    throw usageFailure(`--config got ${path}, which is not JSON: ${reasonOf(error)}.`)
-  }
+  const value = readSettingsFile(path)
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
   throw usageFailure(
     `The file of --config, ${path}, is not a JSON object; expected one, such as {"port": 4001}.`,
   )

@@ -1,3 +1,4 @@
+import { splitList } from '@hearsay/memberlist/internal'
 import { Refusal } from './refusal.ts'
 
 /**
@@ -41,19 +42,6 @@ const plain = {
   short: undefined,
   aliases: [],
   choices: undefined,
-}
-
-export function splitAtCommas(text: string): string[] {
-  return text
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '')
-}
-
-/** Like `splitAtCommas`, but text that is not made of pairs is one value with its commas. */
-export function splitPairs(text: string): string[] {
-  const parts = splitAtCommas(text)
-  return parts.every((part) => /^[A-Za-z0-9_.-]+=/.test(part)) ? parts : [text]
 }
 
 export function single<Value>(
@@ -101,7 +89,7 @@ export function collected<Value>(
   read: (texts: readonly string[]) => Value,
   extras: Extras = {},
 ): Flag<Value> {
-  const many = { repeatable: true, partsOf: splitAtCommas }
+  const many = { repeatable: true, partsOf: splitList }
   return { ...plain, ...many, placeholder, meaning, initial: read([]), read, ...extras }
 }
 
@@ -129,7 +117,7 @@ export function oneOf<const Word extends string>(words: readonly Word[]): (text:
 
 export function someOf(words: readonly string[]): (text: string) => readonly string[] {
   return (text) => {
-    const given = splitAtCommas(text)
+    const given = splitList(text)
     const strange = given.find((word) => !words.includes(word))
     if (given.length > 0 && strange === undefined) return given
     const takes = `one or more of ${words.join(', ')}, parted by commas`

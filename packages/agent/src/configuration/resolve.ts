@@ -1,12 +1,6 @@
+import { isServiceLink, splitList } from '@hearsay/memberlist/internal'
 import { usageFailure } from '../failure.ts'
-import {
-  environmentName,
-  type Flag,
-  type Flags,
-  flagName,
-  splitAtCommas,
-  type Values,
-} from './flag.ts'
+import { environmentName, type Flag, type Flags, flagName, type Values } from './flag.ts'
 import { Refusal, readOr } from './refusal.ts'
 
 export type Source = 'flag' | 'environment' | 'file' | 'default'
@@ -58,7 +52,7 @@ function find(
   layers: Layers,
   notes: string[],
 ): { texts: readonly string[] | undefined; origin: Origin } {
-  const split = (texts: readonly string[]) => (flag.commas ? texts.flatMap(splitAtCommas) : texts)
+  const split = (texts: readonly string[]) => (flag.commas ? texts.flatMap(splitList) : texts)
   const given = layers.commandLine[key]
   if (given !== undefined) {
     return { texts: split(given), origin: { source: 'flag', label: `--${flagName(key)}` } }
@@ -66,7 +60,7 @@ function find(
   for (const name of [key, ...flag.aliases].map(environmentName)) {
     const text = layers.environment[name]
     if (text === undefined || text === '') continue
-    if (isServiceLink(text)) {
+    if (isServiceLink(name, text)) {
       notes.push(`${name} is ignored: ${text} is what Kubernetes sets for a service of that name.`)
       continue
     }
@@ -78,11 +72,6 @@ function find(
     return { texts: split(filed), origin: { source: 'file', label } }
   }
   return { texts: undefined, origin: { source: 'default', label: 'default' } }
-}
-
-/** A service called `hearsay` makes Kubernetes set HEARSAY_PORT to `tcp://10.0.0.1:80`. */
-function isServiceLink(text: string): boolean {
-  return /^(tcp|udp|sctp):\/\//.test(text)
 }
 
 function readOrRefuse(flag: Flag<unknown>, texts: readonly string[], origin: Origin): unknown {

@@ -1,3 +1,4 @@
+import { decodeText, parseJsonInput } from '@hearsay/memberlist/internal'
 import { reasonOf } from '../failure.ts'
 import { brokenOff, type Exchange } from './exchange.ts'
 import { HttpProblem } from './problem.ts'
@@ -82,10 +83,18 @@ function discard({ incoming, outgoing }: Exchange): void {
 }
 
 export function parseJson(bytes: Uint8Array): unknown {
+  return orBadBody(() => parseJsonInput(decodeText(bytes, 'The body'), 'The body'))
+}
+
+export function bodyText(bytes: Uint8Array): string {
+  return orBadBody(() => decodeText(bytes, 'The body'))
+}
+
+function orBadBody<Value>(read: () => Value): Value {
   try {
-    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)) as unknown
+    return read()
   } catch (error) {
-    throw new HttpProblem('ERR_BODY', `The body is not JSON: ${reasonOf(error)}.`)
+    throw new HttpProblem('ERR_BODY', reasonOf(error))
   }
 }
 

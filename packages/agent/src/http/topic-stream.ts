@@ -1,7 +1,7 @@
 import { linkLimits } from '@hearsay/memberlist/internal'
 import type { Topic } from 'hearsay'
 import { jsonText } from '../output/printable.ts'
-import { parseJson } from './body.ts'
+import { bodyText, parseJson } from './body.ts'
 import { type EventStreams, frame } from './event-streams.ts'
 import type { Exchange } from './exchange.ts'
 import { HttpProblem } from './problem.ts'
@@ -75,7 +75,7 @@ export function readMessages(client: Client, bytes: Uint8Array): unknown[] {
     if (data !== undefined) return [data]
     throw new HttpProblem('ERR_BODY', 'There is no body, so nothing was published.')
   }
-  const lines = Buffer.from(bytes).toString().split('\n')
+  const lines = bodyText(bytes).split('\n')
   return lines.flatMap((line, index) => {
     if (line.trim() === '') return []
     if (Buffer.byteLength(line) > linkLimits.publicationBytes) {

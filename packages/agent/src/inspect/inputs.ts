@@ -1,4 +1,5 @@
 import { Keyring } from '@hearsay/memberlist'
+import { parseJsonInput } from '@hearsay/memberlist/internal'
 import { z } from 'zod'
 import { addressText } from '../configuration/address.ts'
 import { readKey } from '../configuration/key.ts'
@@ -39,7 +40,7 @@ export function* textInputs(
   defaults: InspectDefaults,
 ): Generator<InspectInput> {
   let number = 0
-  for (const line of text.split('\n')) {
+  for (const line of text.split(/\r\n?|\n/)) {
     number++
     const trimmed = line.trim()
     if (trimmed === '') continue
@@ -52,9 +53,9 @@ export function* textInputs(
 function jsonInput(line: string, where: string, defaults: InspectDefaults): InspectInput {
   let value: unknown
   try {
-    value = JSON.parse(line)
+    value = parseJsonInput(line, where)
   } catch (error) {
-    throw usageFailure(`${where} is not JSON: ${reasonOf(error)}.`)
+    throw usageFailure(reasonOf(error))
   }
   const parsed = lineSchema.safeParse(value)
   if (!parsed.success) {

@@ -54,7 +54,13 @@ export class Output {
     else this.line(this.isTerminal ? value.split('\n').map(printable).join('\n') : value)
   }
 
+  /** Writes one line to stderr, with control characters as escapes. */
   narrate(text: string): void {
+    this.narratePainted(printable(text))
+  }
+
+  /** For a line with colours, whose names the caller has made printable. */
+  narratePainted(text: string): void {
     this.stderr.write(`${text}\n`)
   }
 

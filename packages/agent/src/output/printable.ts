@@ -1,21 +1,6 @@
-/**
- * Names, metadata and messages come from the network. What a terminal would obey instead of
- * showing it (escape sequences, line breaks, marks that turn the direction of writing), and what
- * nobody can see, is shown as an escape. The two joiners stay: Persian, Hindi and emoji need them.
- */
-const unprintable = /(?![\u200c\u200d])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu
+import { unprintable } from '@hearsay/memberlist/internal'
 
-export function isPrintable(text: string): boolean {
-  return text.search(unprintable) === -1
-}
-
-export function printable(text: string): string {
-  return text.replace(unprintable, (character) => {
-    const code = character.codePointAt(0) ?? 0
-    if (code < 0x100) return `\\x${code.toString(16).padStart(2, '0')}`
-    return code < 0x10000 ? `\\u${code.toString(16).padStart(4, '0')}` : `\\u{${code.toString(16)}}`
-  })
-}
+export { isPrintable, printable } from '@hearsay/memberlist/internal'
 
 /**
  * JSON of the same meaning as `JSON.stringify` makes, which does nothing to a terminal: that leaves

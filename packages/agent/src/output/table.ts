@@ -21,11 +21,12 @@ const more = ' …'
 
 /** Lines of a table with a heading, columns aligned, nothing wider than the terminal. */
 export function tableLines(
-  headings: readonly string[],
+  titles: readonly string[],
   rows: readonly (readonly Cell[])[],
   options: TableOptions = {},
 ): string[] {
   const { paint = plain, width = Number.POSITIVE_INFINITY, wraps = false } = options
+  const headings = titles.map(printable)
   const texts = rows.map((row) => headings.map((_, column) => cellText(row[column] ?? '')))
   const widths = headings.map((heading, column) =>
     Math.max(textWidth(heading), ...texts.map((row) => textWidth(row[column] ?? ''))),

@@ -1,9 +1,10 @@
 import { randomInt } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import type { Settings } from '@hearsay/memberlist'
 import * as simulator from '@hearsay/simulator'
+import { readSettingsFile } from '../configuration/file.ts'
 import type { Values } from '../configuration/flag.ts'
-import { type CommandFailure, reasonOf, usageFailure } from '../failure.ts'
+import { type CommandFailure, usageFailure } from '../failure.ts'
 import { MAX_SEED, SWARM, type scenarioFlags, type simFlags } from './sim-flags.ts'
 
 export type ScenarioValues = Values<typeof scenarioFlags>
@@ -166,15 +167,7 @@ function scenarioFromFile(path: string, over: simulator.Over): simulator.Scenari
     const names = simulator.namedScenarios.map(({ name }) => name).join(', ')
     throw usageFailure(`"${path}" is neither a scenario nor a file; there are ${names}, ${SWARM}.`)
   }
-  let text: string
-  try {
-    text = readFileSync(path, 'utf8')
-  } catch (error) {
-    throw usageFailure(`${path} cannot be read: ${reasonOf(error)}.`)
-  }
-  if (text.length > largestFileBytes)
-    throw usageFailure(`${path} is larger than 8 MiB, the most that a scenario may be.`)
-  return told(() => simulator.readScenario(text, path, over))
+  return told(() => simulator.scenarioFrom(readSettingsFile(path, largestFileBytes), path, over))
 }
 
 /** What is wrong with a scenario is bad usage, told as the sentence that it is. */

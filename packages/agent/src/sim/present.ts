@@ -1,5 +1,6 @@
 import * as simulator from '@hearsay/simulator'
 import type { Output } from '../output/output.ts'
+import { printable } from '../output/printable.ts'
 import type { Execution } from './execute.ts'
 import type { Plan } from './plan.ts'
 
@@ -17,16 +18,17 @@ function presentTable(
   { outcomes, planned, finished }: Execution,
   replay: Replay,
 ): void {
-  for (const line of failureLines(outcomes, replay)) output.line(output.paint('red', line))
+  for (const line of failureLines(outcomes, replay))
+    output.line(output.paint('red', printable(line)))
   const all = planned === 1 ? 'one run' : `${planned} runs`
   const runs = finished < planned ? `${finished} of ${planned} runs, cut short` : all
-  output.line(output.paint('bold', `${plan.title}, ${runs}`))
-  output.line(`${plan.answers}\n`)
+  output.line(output.paint('bold', `${printable(plan.title)}, ${runs}`))
+  output.line(`${printable(plan.answers)}\n`)
   const [first] = outcomes
   if (outcomes.length > 1) {
     const objectives = simulator.objectivesOf(outcomes)
     const { legend, headings, rows } = simulator.comparisonTable(outcomes, objectives)
-    output.lines([...legend, ''])
+    output.lines([...legend.map(printable), ''])
     output.table(headings, rows)
     output.line(
       '\n★ of the Pareto set: no other is as good in latency, false positives and bytes, and better in one.',

@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os'
+import { splitList } from '@hearsay/memberlist/internal'
 import { namedScenarios, type Range, ruleSets } from '@hearsay/simulator'
 import { commonFlags } from '../configuration/common-flags.ts'
 import { readDuration, withUnit } from '../configuration/duration.ts'
@@ -8,7 +9,6 @@ import {
   oneOf,
   repeated,
   single,
-  splitAtCommas,
   toggle,
   wholeNumber,
 } from '../configuration/flag.ts'
@@ -69,11 +69,14 @@ export const simFlags = {
     'NAME=A,B,…',
     'a setting with several values, side by side; repeat for every combination',
     readSweep,
+    { partsOf: (text) => text.split(/[\s,;]+(?=\w+=)/) },
   ),
   compare: repeated(
     'FILE FILE…',
     'files side by side: scenarios, or settings for one of the list',
     (text) => text,
+    // The name of a file may have spaces.
+    { partsOf: (text) => text.split(/[,;]/).flatMap((path) => path.trim() || []) },
   ),
   report: single('FILE.html', 'write a report: one file, works offline', (text) => text),
   workers: single('N', 'runs at the same time', wholeNumber(1, 256), {
@@ -104,7 +107,7 @@ export function readDelay(text: string): Range {
 
 export function readSweep(text: string): { setting: string; values: (number | boolean)[] } {
   const [, setting = '', list = ''] = /^([^=]*)=(.*)$/s.exec(text) ?? []
-  const texts = splitAtCommas(list)
+  const texts = splitList(list)
   const values = texts.map((value) => Object.values(readSettings([`${setting}=${value}`]))[0])
   const usable = values.filter((value) => value !== undefined)
   if (usable.length === 0) {

@@ -17,7 +17,7 @@ describe('hearsay pub', () => {
     const { ask, cluster } = await listening()
     const { exitCode, failure } = await ask(['pub', 'a', '{"id":'])
     expect(exitCode).toBe(2)
-    expect(failure?.message).toMatch(/^The data begins as JSON, but is none: /)
+    expect(failure?.message).toMatch(/^The data is not JSON: /)
     expect(cluster.published).toEqual([])
   })
 
@@ -25,7 +25,7 @@ describe('hearsay pub', () => {
     const { ask, cluster } = await listening()
     const { exitCode, failure } = await ask(['pub', 'a'], '1\n\ntwo\n{"three"\n4')
     expect(exitCode).toBe(2)
-    expect(failure?.message).toMatch(/^Line 4 begins as JSON/)
+    expect(failure?.message).toMatch(/^Line 4 is not JSON/)
     expect(cluster.published.map(([, data]) => data)).toEqual([1, 'two'])
     const { stdout } = await ask(['pub', 'a', '-', '--text'], '{\n[')
     expect(JSON.parse(stdout)).toEqual({ messages: 2, receivers: 2 })

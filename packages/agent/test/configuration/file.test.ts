@@ -47,7 +47,7 @@ describe('A configuration file', () => {
     ['{"jion": "a"}', '"jion" is no setting; there are insecure, join'],
     ['{"join": null}', '"join" is null; it must be a string'],
     ['[1]', 'is not a JSON object'],
-    ['{', 'which is not JSON'],
+    ['{', 'is not JSON'],
   ])('of %s is refused with its name', async (text, message) => {
     const failure = await failureOf(() => read(text))
     expect(failure.message).toContain(message)

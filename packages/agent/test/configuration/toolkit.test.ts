@@ -1,8 +1,8 @@
+import { splitList, splitPairs } from '@hearsay/memberlist/internal'
 import { clusterSettings } from 'hearsay/internal'
 import { expect, test } from 'vitest'
 import { readAddress } from '../../src/configuration/address.ts'
 import { readMetadata } from '../../src/configuration/agent-flags.ts'
-import { splitAtCommas, splitPairs } from '../../src/configuration/flag.ts'
 import { readKey } from '../../src/configuration/key.ts'
 import { readSettings } from '../../src/configuration/settings.ts'
 
@@ -13,7 +13,7 @@ const key = Buffer.alloc(32, 255).toString('base64')
 test.each([key, `${key},${'a1'.repeat(16)}`, key.replaceAll('/', '_'), ` ${key}`])(
   'HEARSAY_KEY=%s means the same to an agent and to joinCluster',
   (given) => {
-    expect(ofToolkit({ HEARSAY_KEY: given }).keys).toEqual(splitAtCommas(given).map(readKey))
+    expect(ofToolkit({ HEARSAY_KEY: given }).keys).toEqual(splitList(given).map(readKey))
   },
 )
 
@@ -38,5 +38,5 @@ test.each(['10.0.0.5', '10.0.0.5:7000', '[::1]:7000', '::1'])(
 test('HEARSAY_SET means the same to both', () => {
   const given = 'probeIntervalMs=500,gossipVerifyIncoming=false'
   const { settings } = ofToolkit({ HEARSAY_SET: given })
-  expect(settings).toEqual(readSettings(splitAtCommas(given)))
+  expect(settings).toEqual(readSettings(splitList(given)))
 })

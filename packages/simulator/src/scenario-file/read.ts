@@ -4,6 +4,7 @@ import {
   local,
   MemberlistError,
   ourRules,
+  parseJsonInput,
   type Rules,
   resolveSettings,
   type Settings,
@@ -85,10 +86,9 @@ export function ruleSetOf(name: keyof typeof namedRules): ScenarioRules {
 
 function parse(text: string, source: string): unknown {
   try {
-    return JSON.parse(text)
+    return parseJsonInput(text, source)
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
-    throw new ScenarioError(`${source} is not JSON: ${why}.`)
+    throw new ScenarioError((error as Error).message)
   }
 }
 

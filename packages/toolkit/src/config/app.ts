@@ -1,5 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { encodingOf, parseJsonInput, readInputFile } from '@hearsay/memberlist/internal'
+
+const MAX_PACKAGE_BYTES = 8 * 1_048_576
 
 /** What distinguishes this program from others on the same machine. */
 export interface App {
@@ -7,21 +10,28 @@ export interface App {
   readonly name: string | undefined
   /** The folder with `.git`, or else with package.json. Another checkout is another cluster. */
   readonly checkout: string
+  /** Why a nearer package.json could not be read. `name` may then be another program's. */
+  readonly problem?: string | undefined
 }
 
 /** Looks from the folder upwards. */
 export function findApp(folder: string): App {
   let name: string | undefined
+  let problem: string | undefined
   let packageFolder: string | undefined
   for (const each of upwards(folder)) {
     const file = join(each, 'package.json')
     if (name === undefined && existsSync(file)) {
-      name = packageName(file)
+      try {
+        name = packageName(file)
+      } catch (error) {
+        problem ??= (error as Error).message
+      }
       if (name !== undefined) packageFolder = each
     }
-    if (existsSync(join(each, '.git'))) return { name, checkout: each }
+    if (existsSync(join(each, '.git'))) return { name, problem, checkout: each }
   }
-  return { name, checkout: packageFolder ?? folder }
+  return { name, problem, checkout: packageFolder ?? folder }
 }
 
 function* upwards(folder: string): Iterable<string> {
@@ -33,13 +43,11 @@ function* upwards(folder: string): Iterable<string> {
 
 /** Also undefined if it has no name: some package.json files only say `"type": "module"`. */
 function packageName(file: string): string | undefined {
-  try {
-    const content: unknown = JSON.parse(readFileSync(file, 'utf8'))
-    const isNamed = typeof content === 'object' && content !== null && 'name' in content
-    return isNamed && typeof content.name === 'string' && content.name !== ''
-      ? content.name
-      : undefined
-  } catch {
-    return undefined
-  }
+  const bytes = readInputFile(file, MAX_PACKAGE_BYTES)
+  // Only the name matters, so an author in Latin-1 is no reason to refuse the file.
+  const text = new TextDecoder(encodingOf(bytes)).decode(bytes)
+  const { name } = Object(parseJsonInput(text, file)) as { name?: unknown }
+  if (typeof name !== 'string' || name === '') return undefined
+  if (name.includes('\uFFFD')) throw new Error(`The name in ${file} is neither UTF-8 nor UTF-16.`)
+  return name
 }

@@ -1,7 +1,16 @@
 import type { Settings } from '@hearsay/memberlist'
 import { settingDefinitions } from '@hearsay/memberlist'
+import {
+  cleanEnvironment,
+  cleanJoinAddress,
+  isServiceLink,
+  parseJsonInput,
+  printable,
+  splitList,
+  splitPairs,
+  withoutScheme,
+} from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
-import { splitList } from '../discovery/platforms.ts'
 
 // Readers for options and environment variables that are text. The agent uses the same variables.
 
@@ -10,10 +19,21 @@ export interface Address {
   readonly port?: number
 }
 
+export type Environment = Readonly<Record<string, string | undefined>>
+
+/** Cleans the variables, and leaves out those that Kubernetes made for a Service of our name. */
+export function readEnvironment(given: Environment): Environment {
+  const variables = Object.entries(cleanEnvironment(given))
+  return Object.fromEntries(variables.filter(([name, text = '']) => !isServiceLink(name, text)))
+}
+
 /** @throws HearsayError ERR_CONFIG */
 export function refuse(what: string, takes: string, given: unknown): never {
   const shown = typeof given === 'string' ? given : (JSON.stringify(given) ?? typeof given)
-  throw new HearsayError('ERR_CONFIG', `${what} must be ${takes}, not: ${shown.slice(0, 100)}`)
+  throw new HearsayError(
+    'ERR_CONFIG',
+    `${what} must be ${takes}, not: ${printable(shown.slice(0, 100))}`,
+  )
 }
 
 /** 32 hexadecimal digits could also be 24 bytes in base64. We read them as hexadecimal. */
@@ -32,12 +52,12 @@ export function readKey(given: string): Uint8Array {
 
 /** `K=V`, several separated by commas, or a JSON object. */
 export function readMeta(given: string): object {
-  const pairs = splitList(given).map((each) => /^([A-Za-z0-9_.-]+)=(.*)$/s.exec(each))
+  const pairs = splitPairs(given).map((each) => /^([A-Za-z0-9_.-]+)=(.*)$/s.exec(each))
   if (pairs.every((each) => each !== null)) {
     return Object.fromEntries(pairs.map(([, name, value]) => [name, value]))
   }
   try {
-    const value: unknown = JSON.parse(given)
+    const value = parseJsonInput(given, 'HEARSAY_META')
     if (isObject(value)) return value
   } catch {
     // Reported below, like everything else that is not an object.
@@ -52,11 +72,19 @@ export function isObject(value: unknown): value is object {
 /** `HOST` or `HOST:PORT`, an IPv6 address with a port in brackets. */
 export function readAddress(variable: string, given: string | undefined): Address {
   if (given === undefined || given === '') return {}
-  const match = /^(?:\[([^\]]+)\]|([^:]+|[^:]*:[^:]*:.*))(?::(\d+))?$/.exec(given)
+  const match = /^(?:\[([^\]]+)\]|([^:]+|[^:]*:[^:]*:.*))(?::(\d+))?$/.exec(withoutScheme(given))
   const host = match?.[1] ?? match?.[2]
   if (host === undefined) return refuse(variable, 'HOST or HOST:PORT', given)
   const port = readPort(variable, match?.[3])
   return { host, ...(port !== undefined && { port }) }
+}
+
+/** Each text may be a list. An address that can never be valid would leave the process alone. */
+export function readJoinAddresses(what: string, texts: readonly string[]): string[] {
+  const takes = 'addresses such as 10.0.0.5, web.internal:7946 or [::1]:7946'
+  const addresses = texts.flatMap(splitList)
+  if (addresses.length === 0) refuse(what, takes, JSON.stringify(texts.join()))
+  return addresses.map((each) => cleanJoinAddress(each) ?? refuse(what, takes, each))
 }
 
 export function readPort(what: string, given: number | string | undefined): number | undefined {

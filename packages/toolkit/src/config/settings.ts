@@ -1,20 +1,18 @@
 import type { Settings } from '@hearsay/memberlist'
-import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
+import { LONGEST_TIMEOUT_MS, printableWithStack, splitList } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
 import { addressText, customSource } from '../discovery/custom.ts'
 import type { JoinAddress, Lookup } from '../discovery/discovery.ts'
 import { checkLoopback, isLoopback } from '../discovery/loopback.ts'
 import { Neighbours } from '../discovery/neighbours.ts'
-import {
-  type Circumstances,
-  type DiscoveryPlan,
-  discover,
-  splitList,
-} from '../discovery/platforms.ts'
+import { type Circumstances, type DiscoveryPlan, discover } from '../discovery/platforms.ts'
 import type { Coordinator } from '../leases/coordinator.ts'
 import { type App, findApp } from './app.ts'
 import {
+  type Environment,
   readAddress,
+  readEnvironment,
+  readJoinAddresses,
   readKey,
   readMeta,
   readPort,
@@ -109,8 +107,6 @@ export interface ClusterSettings {
   readonly logger: Logger
 }
 
-type Environment = Readonly<Record<string, string | undefined>>
-
 export const silent: Logger = { info: () => undefined, warn: () => undefined }
 const onConsole: Logger = {
   info: (text) => console.info(`hearsay: ${text}`),
@@ -120,9 +116,10 @@ const onConsole: Logger = {
 /** @throws HearsayError ERR_CONFIG, ERR_KEY, ERR_DISCOVERY */
 export function clusterSettings(
   given: JoinClusterOptions,
-  environment: Environment = process.env,
+  variables: Environment = process.env,
   folder = process.cwd(),
 ): ClusterSettings {
+  const environment = readEnvironment(variables)
   const found = findApp(folder)
   const keys = keysOf(given.key, environment['HEARSAY_KEY'] ?? '')
   const bind = given.bind ?? readAddress('HEARSAY_BIND', environment['HEARSAY_BIND'])
@@ -167,11 +164,25 @@ export function clusterSettings(
     ...timeoutsOf(given, environment),
     thread: given.thread ?? readSwitch('HEARSAY_THREAD', environment['HEARSAY_THREAD']) ?? true,
     settings: given.settings ?? readSettings(environment['HEARSAY_SET']),
-    logger: logger === false ? silent : logger,
+    logger: logger === false ? silent : escaping(logger),
   }
 }
 
-function appName(given: string | undefined, { name }: App, folder: string): string {
+/** Names come from users and from the network, and must not steer a terminal or forge a line. */
+function escaping(logger: Logger): Logger {
+  return {
+    info: (text) => logger.info(printableWithStack(text)),
+    warn: (text) => logger.warn(printableWithStack(text)),
+  }
+}
+
+function appName(given: string | undefined, { name, problem }: App, folder: string): string {
+  if (given === undefined && problem !== undefined) {
+    throw new HearsayError(
+      'ERR_CONFIG',
+      `${problem} Repair it, or name the cluster: joinCluster({ app: 'shop' }).`,
+    )
+  }
   const app = given ?? name
   if (app !== undefined) return app
   throw new HearsayError(
@@ -192,7 +203,7 @@ function discoveryOf(
     return { by: 'function', source: customSource(join, circumstances.mayUseNetwork), why }
   }
   if (join.length === 0) return { by: 'nobody', why: 'it was asked to' }
-  return { by: 'addresses', addresses: join.map(addressText), why }
+  return { by: 'addresses', addresses: readJoinAddresses('`join`', join.map(addressText)), why }
 }
 
 /** A process with `join: []` does not count, because other machines may use it as their seed. */

@@ -1,4 +1,5 @@
 import { HearsayError } from '../common/errors.ts'
+import { readJoinAddresses } from '../config/readers.ts'
 import type { Discovery } from './discovery.ts'
 
 /** How this process finds the others. */
@@ -32,7 +33,11 @@ export function discover(
 ): DiscoveryPlan {
   const { HEARSAY_JOIN: given, FLY_APP_NAME: flyApp } = environment
   if (given !== undefined && given !== '') {
-    return { by: 'addresses', addresses: splitList(given), why: 'HEARSAY_JOIN names them' }
+    return {
+      by: 'addresses',
+      addresses: readJoinAddresses('HEARSAY_JOIN', [given]),
+      why: 'HEARSAY_JOIN names them',
+    }
   }
   const runner = testRunner(environment)
   if (runner !== undefined) return { by: 'nobody', why: `${runner} is running`, isTest: true }
@@ -83,13 +88,6 @@ const replicaPlatforms: readonly ReplicaPlatform[] = [
   { platform: 'Render', marker: 'RENDER', nameVariable: 'RENDER_DISCOVERY_SERVICE' },
   { platform: 'Azure Container Apps', marker: 'CONTAINER_APP_REPLICA_NAME' },
 ]
-
-export function splitList(text: string): string[] {
-  return text
-    .split(',')
-    .map((each) => each.trim())
-    .filter((each) => each !== '')
-}
 
 const SERVERLESS =
   'runs each request in a process that others cannot reach, so there is no cluster to join. ' +

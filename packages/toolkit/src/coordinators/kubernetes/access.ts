@@ -1,5 +1,4 @@
-import { readFileSync } from 'node:fs'
-import { endpointText } from '@hearsay/memberlist/internal'
+import { decodeText, endpointText, readInputFile } from '@hearsay/memberlist/internal'
 import { failureOf, SetupError } from '../engine.ts'
 
 export interface AccessOptions {
@@ -49,7 +48,7 @@ function urlInPod(): string {
 /** Reads synchronously, so that a renewal never waits for a thread pool that is busy with DNS. */
 function read(file: string): string {
   try {
-    return readFileSync(file, 'utf8').trim()
+    return decodeText(readInputFile(file), file).trim()
   } catch (error) {
     throw new SetupError(
       `Kubernetes as a coordinator needs the files of a service account (automountServiceAccountToken): ${failureOf(error).text}.`,

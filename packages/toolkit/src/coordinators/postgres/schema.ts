@@ -43,7 +43,7 @@ export async function prepareTables(
     } catch (error) {
       if (![INSUFFICIENT_PRIVILEGE, NO_SCHEMA].includes(failureOf(error).code)) throw error
       throw new SetupError(
-        `The PostgreSQL role ${role} may not create hearsay's tables, so run this as a role that may:\n${schemaSql}\n${grant}`,
+        `The PostgreSQL role ${role} may not create hearsay's tables, so run this as a role that may: ${schemaSql.replace(/\s+/g, ' ')} ${grant}`,
       )
     }
     found = await inspect()
