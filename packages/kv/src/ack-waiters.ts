@@ -33,7 +33,9 @@ export class AckWaiters {
         resolve({ outcome, holders })
       }
       const aborted = (): void => settle('aborted')
-      const cancelTimeout = this.clock.after(timeoutMs, () => settle('timeout'), true)
+      // After a blocked event loop, the acknowledgement may be waiting in a socket.
+      const timedOut = (): void => this.clock.defer(() => settle('timeout'))
+      const cancelTimeout = this.clock.after(timeoutMs, timedOut, true)
       signal?.addEventListener('abort', aborted)
       this.waiting.set(write, { needed, holders, settle })
       if (signal?.aborted === true) aborted()

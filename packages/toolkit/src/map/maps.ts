@@ -1,206 +1,142 @@
-import * as kv from '@hearsay/kv/internal'
-import { HearsayError } from '../common/errors.ts'
+import { EmbeddedStore } from '@hearsay/kv/internal'
 import { Named } from '../common/named.ts'
 import type { Feature } from '../node/feature.ts'
+import type { HealthReason } from '../node/health.ts'
 import type { ClusterNode } from '../node/node.ts'
-import type { PlainMember } from '../runtime/member/messages.ts'
-import { ReplicatedMap, type SetOptions } from './replicated-map.ts'
+import { MapHandover } from './map-handover.ts'
+import { MapIndex, prefixOf } from './map-index.ts'
+import { closedError, MAPS_FULL, MapWriter } from './map-writer.ts'
+import { ReplicatedMap } from './replicated-map.ts'
+import { replicate } from './replication.ts'
 import { decodeStored } from './stored-value.ts'
 
-/** How long a write waits at most until another process has it. */
-const HELD_MS = 1_000
-
-/** A write, as the replica reports it. */
-interface Write {
-  readonly key: string
-  readonly digest: number
-  readonly value?: Uint8Array | undefined
-}
-
-/** Writes that no other process has yet. */
-interface Unheld {
-  readonly held: Promise<void>
-  readonly settle: () => void
+/** The figures of all maps together, in this process. */
+export interface MapStats {
+  /** Maps that have keys. */
+  readonly count: number
+  readonly keys: number
+  /** What counts against `maxBytes`. */
+  readonly bytes: number
+  readonly maxBytes: number
+  /** Deleted and expired keys that are still remembered. */
+  readonly tombstones: number
+  /** A counter of the keys that expired. */
+  readonly expired: number
+  /** A counter of this process's sets and deletes. */
+  readonly writes: number
+  /** A counter of the writes that too few other processes confirmed in time. */
+  readonly unconfirmed: number
 }
 
 /**
- * The maps of this process. They share one replica, which every process has as soon as it joins. So
+ * The maps of this process. They share one store, which every process has as soon as it joins. So
  * values outlive the process that wrote them, and a new process has them at once.
  */
 export class Maps implements Feature {
   private readonly node: ClusterNode
-  private readonly byPrefix = new Named<ReplicatedMap>()
-  private driver: kv.ReplicaDriver | undefined
-  /** Changes that listeners do not know yet. */
-  private untold: (() => void)[] = []
-  /**
-   * Calls that wait until another process has their write. Bound: the replica's limit for such
-   * writes.
-   */
-  private readonly unheld = new Map<number, Unheld>()
-  private isClosing = false
+  private readonly opened = new Named<ReplicatedMap>()
+  private readonly index = new MapIndex((key) => this.store?.get(key))
+  private readonly notifications: (() => void)[] = []
+  private store: EmbeddedStore | undefined
+  private writer: MapWriter | undefined
+  private handover: MapHandover | undefined
 
   constructor(node: ClusterNode) {
     this.node = node
   }
 
   async start(): Promise<void> {
-    const { clock, random, requests, membership, self } = this.node
-    const driver = await kv.ReplicaDriver.open(kv.defaultKvSettings, undefined, { clock, random })
-    this.driver = driver
-    const warnings = new kv.Warnings(
-      () => clock.now(),
-      ({ text }) => this.node.logger.warn(text),
-    )
-    driver.listen({
-      happened: (event) => {
-        if (event.type === 'put') this.changed(event.write)
-        else if (event.type === 'delete' || event.type === 'expire') this.changed(event.write)
-        else if (event.type === 'confirmed') this.unheld.get(event.write.digest)?.settle()
-        else if (event.type === 'warning') warnings.warn(event.warning.code, event.warning.text)
-      },
-      refusalChanged: () => undefined,
+    const { node } = this
+    this.store = await EmbeddedStore.open({
+      clock: node.clock,
+      random: node.random,
+      changed: (key, value) => this.changed(key, value),
+      warn: ({ text }) => node.logger.warn(text),
     })
-    requests.handle(kv.MAP_QUESTION, (message: Uint8Array, { from }) => {
-      driver.heard(from, message)
-    })
-    driver.start(self.name, (member, data) =>
-      requests.request(member, kv.MAP_QUESTION, data).catch(() => undefined),
-    )
-    const present = ({ name, linkPort, keepsMaps }: PlainMember): void => {
-      if (keepsMaps && linkPort > 0) driver.present(name)
-    }
-    for (const member of membership.peers) present(member)
-    membership.present.add(present)
-    membership.absent.add((name) => driver.absent(name))
+    this.writer = new MapWriter(node, this.store)
+    this.handover = new MapHandover(node, this.store)
+    replicate(node, this.store)
   }
 
-  /** Whether we have everything that the others had, except for those that are lost. */
+  /** A full store cannot catch up, and says so in `reasons`. */
   isSynced(): boolean {
-    const others = this.driver?.replica.peers.speakers ?? []
-    return others.every(({ name, isCaughtUpWith }) => isCaughtUpWith || this.node.isLost(name))
+    const { store, node } = this
+    if (store === undefined || store.stats().full) return true
+    return store.peers.every(({ name, isCaughtUpWith }) => isCaughtUpWith || node.isLost(name))
+  }
+
+  reasons(): HealthReason[] {
+    return this.store?.stats().full === true ? [{ code: 'maps-full', message: MAPS_FULL }] : []
+  }
+
+  stats(): MapStats {
+    const {
+      keys = 0,
+      bytes = 0,
+      maxBytes = 0,
+      tombstones = 0,
+      expired = 0,
+    } = this.store?.stats() ?? {}
+    const { writes = 0, unconfirmed = 0 } = this.writer?.counts ?? {}
+    return {
+      count: this.index.count,
+      keys,
+      bytes,
+      maxBytes,
+      tombstones,
+      expired,
+      writes,
+      unconfirmed,
+    }
   }
 
   get(name: string): ReplicatedMap {
     const prefix = prefixOf(name)
-    const known = this.byPrefix.get(prefix)
+    const known = this.opened.get(prefix)
     if (known !== undefined) return known
-    const map: ReplicatedMap = new ReplicatedMap<unknown>(
-      name,
-      (...write) => this.write(...write),
-      () => {
-        this.byPrefix.keep(prefix, map)
-      },
-      (error) => {
-        this.node.logger.warn(`A listener of the map "${name}" failed: ${String(error)}`)
-      },
-    )
-    this.byPrefix.keep(prefix, map)
-    for (const { key, value } of this.driver?.replica.state.entries.values() ?? []) {
-      if (value !== undefined && key.startsWith(prefix)) {
-        map.changed(key.slice(prefix.length), decodeStored(value))
-      }
-    }
+    const map: ReplicatedMap = new ReplicatedMap<unknown>(name, {
+      index: this.index,
+      write: (key, value, options) =>
+        this.writer?.write(name, prefix + key, value, options) ?? Promise.reject(closedError(name)),
+      used: () => this.opened.keep(prefix, map),
+      failed: (error) => this.node.failed(`A listener of the map "${name}"`, error),
+    })
+    this.opened.keep(prefix, map)
     return map
   }
 
-  /** The process is exiting: hands this turn's writes to the sockets. */
+  async handOver(_graceMs: number, deadline: number): Promise<void> {
+    await this.handover?.run(deadline)
+  }
+
   flush(): void {
-    this.driver?.saver.save()
+    this.store?.flush()
   }
 
-  /** Refuses further writes. Resolves when another process has the earlier ones. */
   async stop(): Promise<void> {
-    this.isClosing = true
-    await Promise.all(Array.from(this.unheld.values(), ({ held }) => held))
-    await this.driver?.close()
+    await this.writer?.close()
+    await this.store?.close()
   }
 
-  private async write(
-    map: string,
-    key: string,
-    value: Uint8Array | undefined,
-    { ttlMs = 0 }: SetOptions,
-  ): Promise<void> {
-    const { driver } = this
-    if (driver === undefined || this.isClosing) {
-      const text = `This process has left the cluster, so "${map}" cannot be changed.`
-      throw new HearsayError('ERR_CLOSED', text)
-    }
-    const stored = prefixOf(map) + checkedKey(key)
-    checkSizes(kv.kvLimits, stored, value)
-    const { replica } = driver
-    const acks = replica.peers.speakers.length === 0 || replica.confirmations.isFull ? 0 : 1
-    const options = { ttlMs: checkedTtl(ttlMs, kv.kvLimits.ttlMs), acks, isTraced: false }
-    let write: ReturnType<typeof replica.write>
-    try {
-      write = replica.write(driver.instant(), stored, value, options)
-    } catch (cause) {
-      const text = 'The maps of this cluster are full. Nothing changed. Delete what is not needed.'
-      throw new HearsayError('ERR_TOO_LARGE', text, cause)
-    }
-    if (acks > 0) await this.node.keepAlive.during(this.untilHeld(write))
-    replica.confirmations.settled(write)
+  private changed(storedKey: string, bytes: Uint8Array | undefined): void {
+    // An agent can write keys that belong to no map, and values that cannot be decoded.
+    const end = storedKey.indexOf('/') + 1
+    if (end === 0) return
+    const value = bytes && decodeStored(bytes)
+    const prefix = storedKey.slice(0, end)
+    const key = storedKey.slice(end)
+    const map = this.opened.get(prefix)
+    const isWatched = map?.isInUse === true
+    if (value !== undefined) this.index.put(prefix, key, isWatched ? value : undefined)
+    else if (!this.index.delete(prefix, key)) return
+    // Listeners may write, which the store does not allow in the middle of a change.
+    if (map !== undefined) this.notifyLater(() => map.emit({ key, value }))
   }
 
-  private async untilHeld({ digest }: Write): Promise<void> {
-    let settle = (): void => undefined
-    const held = new Promise<void>((resolve) => {
-      const cancel = this.node.clock.after(HELD_MS, resolve)
-      settle = () => {
-        cancel()
-        resolve()
-      }
+  private notifyLater(notify: () => void): void {
+    if (this.notifications.push(notify) > 1) return
+    queueMicrotask(() => {
+      for (const each of this.notifications.splice(0)) each()
     })
-    this.unheld.set(digest, { held, settle })
-    await held
-    this.unheld.delete(digest)
   }
-
-  /**
-   * Called from within the replica. Listeners may want to call it themselves, so they run later.
-   */
-  private changed({ key, value }: Write): void {
-    const end = key.indexOf('/') + 1
-    const map = this.byPrefix.get(key.slice(0, end))
-    const tell = map?.changed(key.slice(end), value && decodeStored(value))
-    if (tell === undefined) return
-    if (this.untold.length === 0) {
-      queueMicrotask(() => {
-        const untold = this.untold
-        this.untold = []
-        for (const each of untold) each()
-      })
-    }
-    this.untold.push(tell)
-  }
-}
-
-/** The prefix for the keys of a map. Any name is possible. */
-function prefixOf(name: string): string {
-  return `${encodeURIComponent(name)}/`
-}
-
-function checkedKey(key: unknown): string {
-  if (typeof key === 'string' && key.isWellFormed()) return key
-  throw new HearsayError('ERR_CONFIG', `A key must be text, not: ${String(key).slice(0, 50)}`)
-}
-
-function checkSizes(
-  { keyBytes, valueBytes }: { readonly keyBytes: number; readonly valueBytes: number },
-  key: string,
-  value: Uint8Array | undefined,
-): void {
-  const keyLength = Buffer.byteLength(key)
-  const what =
-    keyLength > keyBytes
-      ? `The key has ${keyLength} bytes with the name of its map, and may have ${keyBytes}`
-      : `The value has ${value?.length} bytes, and may have ${valueBytes}`
-  if (keyLength <= keyBytes && (value?.length ?? 0) <= valueBytes) return
-  throw new HearsayError('ERR_TOO_LARGE', `${what}. Nothing changed.`)
-}
-
-function checkedTtl(ttlMs: number, most: number): number {
-  if (ttlMs >= 0 && ttlMs <= most) return ttlMs
-  throw new HearsayError('ERR_CONFIG', `ttlMs is ${ttlMs}; it must be a time in milliseconds.`)
 }

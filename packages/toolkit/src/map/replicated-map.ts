@@ -1,5 +1,7 @@
 import { checkOptionsOf } from '../common/checks.ts'
 import { checkEvent, Emitter, type Stop, stopOf } from '../common/emitter.ts'
+import { HearsayError } from '../common/errors.ts'
+import { type MapIndex, prefixOf } from './map-index.ts'
 import { encodeStored } from './stored-value.ts'
 
 export interface MapChange<Value> {
@@ -8,18 +10,26 @@ export interface MapChange<Value> {
   readonly value: Value | undefined
 }
 
-export interface SetOptions {
-  /** After this time the key expires everywhere. Default: never. */
+export interface DeleteOptions {
+  /** Rejects with ERR_TIMEOUT unless this many other processes have the write. 0 does not wait. */
+  readonly acks?: number
+  /** How long to wait for other processes. Default 5,000 with `acks`, else 1,000; at most 30,000. */
+  readonly timeoutMs?: number
+}
+
+export interface SetOptions extends DeleteOptions {
+  /** After this time the key expires everywhere. Without it, or with 0, the key never expires. */
   readonly ttlMs?: number
 }
 
-/** Writes a value for all processes. Undefined deletes the key. */
-export type WriteMap = (
-  map: string,
-  key: string,
-  value: Uint8Array | undefined,
-  options: SetOptions,
-) => Promise<void>
+export interface MapHost {
+  readonly index: Pick<MapIndex, 'get' | 'keysOf'>
+  /** Writes a value for all processes. Undefined deletes the key. */
+  write(key: string, value: Uint8Array | undefined, options: SetOptions): Promise<void>
+  /** Is called when a listener is added. */
+  used(): void
+  failed(error: unknown): void
+}
 
 /**
  * Shared state that every process has in memory. Any process can write it. If two write the same
@@ -27,53 +37,55 @@ export type WriteMap = (
  */
 export class ReplicatedMap<Value = unknown> {
   readonly name: string
-  private readonly held = new Map<string, Value>()
-  private readonly write: WriteMap
-  private readonly used: () => void
+  private readonly prefix: string
+  private readonly host: MapHost
   private readonly changes: Emitter<[change: MapChange<Value>]>
 
-  /** @param used called when somebody listens from now on */
-  constructor(name: string, write: WriteMap, used: () => void, failed: (error: unknown) => void) {
+  constructor(name: string, host: MapHost) {
     this.name = name
-    this.write = write
-    this.used = used
-    this.changes = new Emitter(failed)
+    this.prefix = prefixOf(name)
+    this.host = host
+    this.changes = new Emitter((error) => host.failed(error))
   }
 
   get size(): number {
-    return this.held.size
+    return this.host.index.keysOf(this.prefix)?.size ?? 0
   }
 
   /** The value belongs to the map. Do not change it, but `set` a new one. */
   get(key: string): Value | undefined {
-    return this.held.get(key)
+    return this.host.index.get(this.prefix, key) as Value | undefined
   }
 
   has(key: string): boolean {
-    return this.held.has(key)
+    return this.host.index.keysOf(this.prefix)?.has(key) ?? false
   }
 
-  entries(): IterableIterator<[string, Value]> {
-    return this.held.entries()
+  *entries(): IterableIterator<[string, Value]> {
+    for (const key of this.host.index.keysOf(this.prefix)?.keys() ?? [])
+      yield [key, this.get(key) as Value]
   }
 
   [Symbol.iterator](): IterableIterator<[string, Value]> {
-    return this.held.entries()
+    return this.entries()
   }
 
   /**
-   * Takes effect here at once. Resolves when another process has the value, too, or after a second.
-   * @throws HearsayError ERR_DATA, ERR_TOO_LARGE, ERR_CONFIG, ERR_CLOSED. Nothing has changed then.
+   * Takes effect here at once. Without `acks`, it resolves when another process has the value too, or
+   * after a second with a warning.
+   * @throws HearsayError ERR_TIMEOUT if too few confirm `acks`; the write stands and may still spread.
+   * After ERR_DATA, ERR_TOO_LARGE, ERR_CONFIG, ERR_OVERLOAD and ERR_CLOSED, nothing has changed.
    */
   async set(key: string, value: Value, options: SetOptions = {}): Promise<void> {
-    checkOptionsOf('set', options, 'ttlMs')
-    await this.write(this.name, key, encodeStored(value), options)
+    checkOptionsOf('set', options, 'ttlMs', 'acks', 'timeoutMs')
+    await this.host.write(checkedKey(key), encodeStored(value), options)
   }
 
   /** Like `set`. Resolves with whether the key existed here. */
-  async delete(key: string): Promise<boolean> {
-    const wasHere = this.held.has(key)
-    await this.write(this.name, key, undefined, {})
+  async delete(key: string, options: DeleteOptions = {}): Promise<boolean> {
+    checkOptionsOf('delete', options, 'acks', 'timeoutMs')
+    const wasHere = this.has(key)
+    await this.host.write(checkedKey(key), undefined, options)
     return wasHere
   }
 
@@ -81,22 +93,22 @@ export class ReplicatedMap<Value = unknown> {
   on(event: 'change', listener: (change: MapChange<Value>) => unknown): Stop {
     checkEvent(event, 'change')
     const end = this.changes.add(listener)
-    this.used()
+    this.host.used()
     return stopOf(end)
   }
 
-  /** @internal It has something, or somebody listens. */
+  /** @internal Whether somebody listens. */
   get isInUse(): boolean {
-    return this.held.size + this.changes.size > 0
+    return this.changes.size > 0
   }
 
-  /** @internal Returns what tells the listeners; undefined: nothing changed. */
-  changed(key: string, value: Value | undefined): (() => void) | undefined {
-    if (value === undefined) {
-      if (!this.held.delete(key)) return undefined
-    } else this.held.set(key, value)
-    return () => {
-      this.changes.emit({ key, value })
-    }
+  /** @internal */
+  emit(change: MapChange<Value>): void {
+    this.changes.emit(change)
   }
+}
+
+function checkedKey(key: unknown): string {
+  if (typeof key === 'string' && key.isWellFormed()) return key
+  throw new HearsayError('ERR_CONFIG', `A key must be text, not: ${String(key).slice(0, 50)}`)
 }

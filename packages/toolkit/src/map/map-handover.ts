@@ -1,0 +1,80 @@
+import type { EmbeddedStore } from '@hearsay/kv/internal'
+import { HearsayError } from '../common/errors.ts'
+import { listNames } from '../node/health.ts'
+import type { ClusterNode } from '../node/node.ts'
+
+const STAYS = 'hearsay:map-stays'
+const STAYS_TIMEOUT_MS = 500
+
+/** Both `leaving` and `silent` peers have everything, but cannot be relied on to keep it. */
+type Outcome = 'running' | 'kept' | 'leaving' | 'silent' | 'stalled'
+
+/** Keeps a leaving process until another one, which stays, has everything that the maps hold. */
+export class MapHandover {
+  private readonly node: ClusterNode
+  private readonly store: EmbeddedStore
+  private running: Promise<void> = Promise.resolve()
+
+  constructor(node: ClusterNode, store: EmbeddedStore) {
+    this.node = node
+    this.store = store
+    node.requests.handle(STAYS, () => node.phase !== 'leaving')
+  }
+
+  /** A `leave()` that comes during the handover after SIGTERM waits for that one first. */
+  run(deadline: number): Promise<void> {
+    this.running = this.running.then(() => this.handOver(deadline))
+    return this.running
+  }
+
+  private async handOver(deadline: number): Promise<void> {
+    const { changed, clock, logger } = this.node
+    const { bytes, keys } = this.store.stats()
+    if (bytes === 0) return
+    const outcomes = new Map<string, Outcome>()
+    const has = (outcome: Outcome): boolean => [...outcomes.values()].includes(outcome)
+    const begin = async (name: string): Promise<void> => {
+      outcomes.set(name, 'running')
+      outcomes.set(name, await this.transferTo(name))
+      changed.notify()
+    }
+    await changed.until(() => {
+      if (has('kept')) return true
+      for (const name of this.successors) if (!outcomes.has(name)) void begin(name)
+      return !has('running')
+    }, deadline - clock.now())
+    const lacking = this.successors.filter((name) => {
+      const outcome = outcomes.get(name)
+      return outcome === 'running' || outcome === 'stalled'
+    })
+    if (has('kept') || lacking.length === 0) return
+    const why = has('running')
+      ? 'ran out of time. Raise drainTimeoutMs'
+      : 'stalled. Check the network, and that they have room'
+    logger.warn(
+      `Some of the ${keys} keys of the maps may be lost with this process: their transfer to ${listNames(lacking)} ${why}.`,
+    )
+  }
+
+  private get successors(): string[] {
+    const names = this.store.peers.map(({ name }) => name)
+    return names.filter((name) => this.node.view.standingOf(name)?.isLeaving !== true)
+  }
+
+  /**
+   * Two processes that leave at once must not rely on each other. So the peer is asked after the
+   * transfer: if it begins to leave later, it will be told that this process does not stay.
+   */
+  private async transferTo(name: string): Promise<Outcome> {
+    if (!(await this.store.handOver(name))) return 'stalled'
+    try {
+      const stays = await this.node.requests.request(name, STAYS, undefined, {
+        timeoutMs: STAYS_TIMEOUT_MS,
+      })
+      return stays === true ? 'kept' : 'leaving'
+    } catch (error) {
+      // Agents and earlier releases do not know this request.
+      return error instanceof HearsayError && error.code === 'ERR_NO_HANDLER' ? 'kept' : 'silent'
+    }
+  }
+}

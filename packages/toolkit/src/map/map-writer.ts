@@ -1,0 +1,130 @@
+import { type EmbeddedStore, kvLimits } from '@hearsay/kv/internal'
+import { HearsayError } from '../common/errors.ts'
+import { Condition } from '../common/timing.ts'
+import type { ClusterNode } from '../node/node.ts'
+import type { SetOptions } from './replicated-map.ts'
+
+const DEFAULT_TIMEOUT_MS = 1_000
+const ACKS_TIMEOUT_MS = 5_000
+const WARNING_INTERVAL_MS = 60_000
+
+export const MAPS_FULL = 'The maps of this cluster are full. Delete what is not needed.'
+
+/** Checks the writes of this process, and waits until other processes have them. */
+export class MapWriter {
+  readonly counts = { writes: 0, unconfirmed: 0 }
+  private readonly node: ClusterNode
+  private readonly store: EmbeddedStore
+  private readonly idle: Condition
+  private waiting = 0
+  private isClosed = false
+  private nextWarningAt = Number.NEGATIVE_INFINITY
+  private hasWarnedOfTtl = false
+  /** The last peer that went has failed, so it may still run, cut off from this process. */
+  private mayBeCutOff = false
+
+  constructor(node: ClusterNode, store: EmbeddedStore) {
+    this.node = node
+    this.store = store
+    this.idle = new Condition(node.clock)
+    node.membership.absent.add((_name, how) => {
+      this.mayBeCutOff = how === 'failed'
+    })
+  }
+
+  async write(
+    map: string,
+    key: string,
+    value: Uint8Array | undefined,
+    options: SetOptions,
+  ): Promise<void> {
+    const { store, node } = this
+    checkSizes(key, value)
+    this.check(map, options)
+    // In a burst, the writes that already wait show whether the others answer.
+    const { ttlMs = 0, acks = store.peers.length === 0 || store.isBusy ? 0 : 1 } = options
+    const { timeoutMs = options.acks === undefined ? DEFAULT_TIMEOUT_MS : ACKS_TIMEOUT_MS } =
+      options
+    let holders: number
+    this.waiting++
+    node.keepAlive.began()
+    try {
+      holders = await store.write(key, value, { ttlMs, acks, timeoutMs })
+    } catch (cause) {
+      throw new HearsayError('ERR_TOO_LARGE', `${MAPS_FULL} Nothing changed.`, cause)
+    } finally {
+      node.keepAlive.finished()
+      if (--this.waiting === 0) this.idle.notify()
+    }
+    this.counts.writes++
+    if (options.acks === undefined) {
+      const isMissed = store.peers.length === 0 ? this.mayBeCutOff : acks > 0
+      if (holders === 0 && isMissed) this.warnUnconfirmed(map)
+    } else if (holders < acks) {
+      this.counts.unconfirmed++
+      throw new HearsayError(
+        'ERR_TIMEOUT',
+        `Only ${holders} of ${acks} other processes confirmed a write to the map ${JSON.stringify(map)} in time. It has taken effect here, and may still spread.`,
+      )
+    }
+  }
+
+  /** Refuses further writes, and gives the earlier ones a moment to be confirmed. */
+  async close(): Promise<void> {
+    this.isClosed = true
+    await this.idle.until(() => this.waiting === 0, DEFAULT_TIMEOUT_MS)
+  }
+
+  private check(map: string, { ttlMs, acks = 0, timeoutMs }: SetOptions): void {
+    if (this.isClosed) throw closedError(map)
+    checkAtMost('ttlMs', ttlMs, kvLimits.ttlMs)
+    checkAtMost('timeoutMs', timeoutMs, kvLimits.askMs)
+    if (!Number.isInteger(acks) || acks < 0) {
+      throw new HearsayError('ERR_CONFIG', 'acks must be a whole number of processes, 0 or more.')
+    }
+    if (acks > 0 && this.store.isBusy) {
+      const text = `${kvLimits.askedWrites} writes already wait for other processes. Nothing changed.`
+      throw new HearsayError('ERR_OVERLOAD', text)
+    }
+    if (ttlMs !== 0 || this.hasWarnedOfTtl) return
+    this.hasWarnedOfTtl = true
+    this.node.logger.warn(
+      `A key of the map ${JSON.stringify(map)} was set with ttlMs: 0, so it never expires. Leave ttlMs out if you mean that, or else delete the key.`,
+    )
+  }
+
+  private warnUnconfirmed(map: string): void {
+    const { clock, logger } = this.node
+    this.counts.unconfirmed++
+    if (clock.now() < this.nextWarningAt) return
+    // The last survivor of a cluster is told once, and not every minute.
+    this.mayBeCutOff = false
+    this.nextWarningAt = clock.now() + WARNING_INTERVAL_MS
+    logger.warn(
+      `No other process confirmed a write to the map ${JSON.stringify(map)}, so it may be lost if this one ends. Check the network; with { acks: 1 } such a write rejects.`,
+    )
+  }
+}
+
+export function closedError(map: string): HearsayError {
+  return new HearsayError(
+    'ERR_CLOSED',
+    `This process has left the cluster, so "${map}" cannot be changed.`,
+  )
+}
+
+function checkSizes(key: string, value: Uint8Array | undefined): void {
+  const { keyBytes, valueBytes } = kvLimits
+  const keyLength = Buffer.byteLength(key)
+  if (keyLength <= keyBytes && (value?.length ?? 0) <= valueBytes) return
+  const what =
+    keyLength > keyBytes
+      ? `The key has ${keyLength} bytes with the name of its map, and may have ${keyBytes}`
+      : `The value has ${value?.length} bytes, and may have ${valueBytes}`
+  throw new HearsayError('ERR_TOO_LARGE', `${what}. Nothing changed.`)
+}
+
+function checkAtMost(name: string, given: number | undefined, most: number): void {
+  if (given === undefined || given <= most) return
+  throw new HearsayError('ERR_CONFIG', `${name} is ${given}; it may be ${most} at most.`)
+}

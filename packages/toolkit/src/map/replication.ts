@@ -1,0 +1,26 @@
+import { type EmbeddedStore, MAP_QUESTION } from '@hearsay/kv/internal'
+import { BYTES } from '../codec/values.ts'
+import type { ClusterNode } from '../node/node.ts'
+import type { PlainMember } from '../runtime/member/messages.ts'
+
+const RECEIVED = { outcome: 'value', form: BYTES, data: new Uint8Array() } as const
+
+/** Connects the store to the node. Each message is a request, whose response paces the sender. */
+export function replicate({ requests, membership, self }: ClusterNode, store: EmbeddedStore): void {
+  const replica = store.connect(self.name, (member, data) => {
+    // A large value gets the time that it takes at one megabyte a second.
+    const timeoutMs = 5_000 + Math.ceil(data.length / 1_000)
+    const request = { handler: MAP_QUESTION, key: undefined, timeoutMs, form: BYTES, data }
+    return new Promise((resolve) => requests.send(member, request, resolve))
+  })
+  requests.respond(MAP_QUESTION, ({ data }, { from }) => {
+    replica.heard(from, data)
+    return RECEIVED
+  })
+  const present = ({ name, linkPort, keepsMaps }: PlainMember): void => {
+    if (keepsMaps && linkPort > 0) replica.present(name)
+  }
+  for (const member of membership.peers) present(member)
+  membership.present.add(present)
+  membership.absent.add((name) => replica.absent(name))
+}
