@@ -1,7 +1,6 @@
 // The door for our own packages: the replica without I/O, for the simulator and for tests.
-export { type EmbeddedStats, EmbeddedStore } from './embedded-store.ts'
+export { EmbeddedStore } from './embedded-store.ts'
 export { kvLimits } from './limits.ts'
-export { Warnings } from './listeners.ts'
 export type { EncodedBatch, ReplicaBatch } from './replica/batches.ts'
 export type {
   Instant,

@@ -3,6 +3,7 @@ import { type ClaimStats, Claims } from '../leases/claims.ts'
 import { type LockStats, Locks } from '../leases/locks.ts'
 import { type SingletonStats, Singletons } from '../leases/singletons.ts'
 import { type LimiterStats, Limiters } from '../limiter/limiters.ts'
+import { type MapStats, Maps } from '../map/maps.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { Handlers, type RequestStats } from '../requests/handlers.ts'
 import type { TopicStats } from '../topics/topic.ts'
@@ -21,6 +22,7 @@ export interface ClusterStats extends RequestStats {
   readonly links: readonly LinkState[]
   /** The topics that it published on or subscribed to. */
   readonly topics: readonly TopicStats[]
+  readonly maps: MapStats
   readonly limiters: LimiterStats
   readonly claims: ClaimStats
   readonly singletons: readonly SingletonStats[]
@@ -57,6 +59,7 @@ export class Statistics {
       claims: node.use(Claims).stats(),
       singletons: node.use(Singletons).stats(),
       locks: node.use(Locks).stats(),
+      maps: node.use(Maps).stats(),
       limiters: node.use(Limiters).stats(),
       ...node.use(Handlers).stats(),
     }

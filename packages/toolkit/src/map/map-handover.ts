@@ -28,7 +28,7 @@ export class MapHandover {
   }
 
   private async handOver(deadline: number): Promise<void> {
-    const { changed, clock, logger } = this.node
+    const { changed, clock, logger, membership } = this.node
     const { bytes, keys } = this.store.stats()
     if (bytes === 0) return
     const outcomes = new Map<string, Outcome>()
@@ -38,12 +38,18 @@ export class MapHandover {
       outcomes.set(name, await this.transferTo(name))
       changed.notify()
     }
+    const failed: string[] = []
+    const stopWatching = membership.absent.add((name, how) => {
+      if (how === 'failed') failed.push(name)
+    })
     await changed.until(() => {
       if (has('kept')) return true
       for (const name of this.successors) if (!outcomes.has(name)) void begin(name)
       return !has('running')
     }, deadline - clock.now())
-    const lacking = this.successors.filter((name) => {
+    stopWatching()
+    // A peer that has left does not count: when all stop, the maps are meant to end.
+    const lacking = [...this.successors, ...failed].filter((name) => {
       const outcome = outcomes.get(name)
       return outcome === 'running' || outcome === 'stalled'
     })
