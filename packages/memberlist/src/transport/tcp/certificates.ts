@@ -45,8 +45,13 @@ export async function loadCredentials(
     throw refusal(`is not valid before ${leaf.validFrom}`)
   if (!leaf.checkPrivateKey(privateKey)) throw refusal(`does not belong to the key ${keyFile}`)
   if (current?.options.cert === cert && current.options.ca === ca) return current
-  // A resumed session would skip the check of the peer's certificate.
-  const options = { cert, key, ca, secureOptions: constants.SSL_OP_NO_TICKET }
+  // A resumed or renegotiated session would skip the check of the peer's certificate.
+  const options = {
+    cert,
+    key,
+    ca,
+    secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
+  }
   try {
     return { options, context: createSecureContext(options) }
   } catch (error) {

@@ -45,8 +45,11 @@ export const plainSockets: Sockets = {
   close: () => undefined,
 }
 
+type ServerVersions = Pick<tls.SecureContextOptions, 'maxVersion'>
+
 export class TlsSockets implements Sockets {
   private readonly files: TlsOptions
+  private readonly versions: ServerVersions
   private readonly server: tls.Server
   /** Raw sockets, oldest first. Only their addresses tie them to the TLS sockets that follow. */
   private readonly handshakes = new Map<string, Socket>()
@@ -54,16 +57,18 @@ export class TlsSockets implements Sockets {
   private events: SocketEvents | undefined
 
   /** @throws MemberlistError ERR_CONFIG */
-  static async open(files: TlsOptions): Promise<TlsSockets> {
-    return new TlsSockets(files, await loadCredentials(files))
+  static async open(files: TlsOptions, versions: ServerVersions = {}): Promise<TlsSockets> {
+    return new TlsSockets(files, versions, await loadCredentials(files))
   }
 
-  private constructor(files: TlsOptions, credentials: Credentials) {
+  private constructor(files: TlsOptions, versions: ServerVersions, credentials: Credentials) {
+    this.versions = versions
     this.files = files
     this.credentials = credentials
     this.server = tls.createServer({
       ...SERVER_OPTIONS,
       ...credentials.options,
+      ...versions,
       // A client that ends its side during the handshake is gone. `serve` allows it afterwards.
       allowHalfOpen: false,
       handshakeTimeout: tcpLimits.frameSeconds * 1_000,
@@ -109,7 +114,8 @@ export class TlsSockets implements Sockets {
 
   async reload(): Promise<void> {
     const credentials = await loadCredentials(this.files, this.credentials)
-    if (credentials !== this.credentials) this.server.setSecureContext(credentials.options)
+    if (credentials !== this.credentials)
+      this.server.setSecureContext({ ...credentials.options, ...this.versions })
     this.credentials = credentials
   }
 

@@ -1,3 +1,4 @@
+import tls from 'node:tls'
 import { MemberlistError } from '../../errors.ts'
 import type { UdpTcpOptions } from '../udp-tcp.ts'
 import { alertmanagerFraming } from './alertmanager-framing.ts'
@@ -27,7 +28,10 @@ export const dskitSettings = {
  * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_ADDRESS, ERR_CONFIG
  */
 export async function openTcpTransport(options: TcpTransportOptions): Promise<TcpTransport> {
-  const sockets = options.tls ? await TlsSockets.open(options.tls) : plainSockets
+  // With TLS 1.3, Node always sends session tickets. dskit closes without reading them, which resets
+  // the connection and cuts off large packets. So we listen with 1.2, unless Node forbids it.
+  const maxVersion = tls.DEFAULT_MIN_VERSION === 'TLSv1.3' ? 'TLSv1.3' : 'TLSv1.2'
+  const sockets = options.tls ? await TlsSockets.open(options.tls, { maxVersion }) : plainSockets
   return await FramedTransport.open(options, dskitFraming, sockets)
 }
 
