@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { isGoExampleMessage, type KeyValueStore } from '@hearsay/kv'
 import { type JoinOptions, type JoinResult, MemberlistError } from '@hearsay/memberlist'
+import { isSerfMessage, type Serf } from '@hearsay/serf'
 import type { DismissedJson, JoinedJson, MemberJson } from '../http/schemas.ts'
 import { History } from '../live/history.ts'
 import { SpreadEvents } from '../live/spread.ts'
@@ -13,12 +14,12 @@ import type { EventLog } from './event-log.ts'
 import type { Keys } from './keys.ts'
 import { type AgentCluster, askAll, type Peers } from './links.ts'
 import type { Log } from './log.ts'
-import { memberJson } from './member-json.ts'
+import { base64, memberJson } from './member-json.ts'
 import type { AgentMemberlist } from './memberlist-port.ts'
 import { Metrics } from './metrics.ts'
 import { Narrator } from './narrator.ts'
 import { dataGone, Readiness } from './readiness.ts'
-import { isSerf, serfFarewell } from './serf.ts'
+import { tagsFromMetadata } from './serf.ts'
 
 export interface AgentParts {
   readonly list: AgentMemberlist
@@ -27,8 +28,11 @@ export interface AgentParts {
   readonly keys: Keys
   readonly log: Log
   readonly data: DataDirectory | undefined
-  readonly cluster: AgentCluster
+  readonly cluster: AgentCluster | undefined
   readonly peers: Peers
+  readonly serf?: Serf | undefined
+  /** Only with `--serf`: an agent that is configured as for earlier releases keeps their output. */
+  readonly hidesSerfMessages?: boolean
   readonly forgetFailedMs: number
   /** Whether events go to the log, too: not where they are readable on the same terminal. */
   readonly narratesEvents: boolean
@@ -43,7 +47,7 @@ export class Agent implements Disposable {
   readonly events: EventLog
   readonly keys: Keys
   readonly log: Log
-  readonly cluster: AgentCluster
+  readonly cluster: AgentCluster | undefined
   readonly readiness: Readiness
   readonly lost: Lost
   readonly sight: Sight
@@ -88,12 +92,11 @@ export class Agent implements Disposable {
     parts.peers.answer(dismissal, (name) => typeof name === 'string' && this.lost.dismiss(name))
     this.narrator = new Narrator(parts.log, parts.narratesEvents)
     this.tellOfStore()
+    this.followSerf()
     this.list.on('event', (event) => {
       // `left` is the last event, but others may still send something.
       if (this.hasLeft) return
-      // The Go example's updates are the store's, and no application's.
-      const isExample = this.store.wire === 'go-example'
-      if (isExample && event.type === 'message' && isGoExampleMessage(event.bytes)) return
+      if (event.type === 'message' && this.isInternal(event.bytes)) return
       // The protocol forgets it; it is still shown.
       if (event.type === 'forget' && this.lost.isRemembered(event.member.name)) return
       if (!isVisible(event)) return
@@ -147,6 +150,32 @@ export class Agent implements Disposable {
     else this.held.push(tell)
   }
 
+  /** Messages of the store and of Serf's layer are no events. Some of Serf's contain gossip keys. */
+  private isInternal(message: Uint8Array): boolean {
+    if (this.parts.hidesSerfMessages) return isSerfMessage(message)
+    return this.store.wire === 'go-example' && isGoExampleMessage(message)
+  }
+
+  private followSerf(): void {
+    this.parts.serf?.on('user', ({ name, payload }) => {
+      if (this.hasLeft) return
+      this.afterReady(() =>
+        this.events.append({ event: 'serf-event', name, payload: base64(payload) }),
+      )
+    })
+    // `serf force-leave` does for a failed member what `hearsay forget` does.
+    this.parts.serf?.on('member-leave', ({ member: { name } }) => {
+      if (this.lost.failed.some((each) => each.name === name)) this.lost.dismiss(name)
+    })
+  }
+
+  updateMeta(bytes: Uint8Array, timeoutMs: number): Promise<void> {
+    const { serf, list } = this.parts
+    return (
+      serf?.setTags(tagsFromMetadata(bytes), { timeoutMs }) ?? list.updateMeta(bytes, { timeoutMs })
+    )
+  }
+
   private tellOfStore(): void {
     this.store.on('full', ({ full, bytes, maxBytes }) =>
       this.afterReady(() => {
@@ -189,7 +218,7 @@ export class Agent implements Disposable {
    */
   async join(addresses: readonly string[], options: JoinOptions): Promise<JoinedJson> {
     this.readiness.isJoining = true
-    const attempted = attempt(this.list, addresses, options).finally(() => {
+    const attempted = attempt(this.parts.serf ?? this.list, addresses, options).finally(() => {
       this.readiness.isJoining = false
     })
     const joined = joinedJson(await attempted)
@@ -220,12 +249,8 @@ export class Agent implements Disposable {
     if (forget) this.keep((data) => data.forgetMembers())
     try {
       // It hands over the claims that it keeps for others while they still see it as a member.
-      await this.cluster.ending(handOverMs)
-      const farewell = serfFarewell(this.list.local)
-      // If another process has our name, the others know that process, and it stays.
-      const toSerf = this.list.nameTakenBy === undefined ? this.list.members.filter(isSerf) : []
-      await Promise.allSettled(toSerf.map((member) => this.list.send(member, farewell)))
-      await this.list.leave({ timeoutMs })
+      await this.cluster?.ending(handOverMs)
+      await (this.parts.serf ?? this.list).leave({ timeoutMs })
     } catch (error) {
       this.narrator.leaveFailed(error)
     }
@@ -272,7 +297,7 @@ const dismissalMs = 3_000
 const handOverMs = 1_000
 
 async function attempt(
-  list: AgentMemberlist,
+  list: Pick<AgentMemberlist, 'join'>,
   addresses: readonly string[],
   options: JoinOptions,
 ): Promise<Omit<JoinResult, 'errors'>> {

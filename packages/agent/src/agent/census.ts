@@ -29,11 +29,11 @@ const freshMs = 1_000
 
 /** Asks all members what they publish, what they subscribe to, and with whom they are connected. */
 export class Census {
-  private readonly cluster: AgentCluster
+  private readonly cluster: AgentCluster | undefined
   private readonly peers: Peers
   private latest: { readonly at: number; readonly taken: Promise<Taken> } | undefined
 
-  constructor(cluster: AgentCluster, peers: Peers) {
+  constructor(cluster: AgentCluster | undefined, peers: Peers) {
     this.cluster = cluster
     this.peers = peers
   }
@@ -64,12 +64,12 @@ export class Census {
   /** Every member says this of itself unasked. */
   owners(): OwnersJson {
     const handlers = new Map<string, string[]>()
-    for (const { id, member } of this.cluster.said(HANDLES)) {
+    for (const { id, member } of this.cluster?.said(HANDLES) ?? []) {
       const name = id.slice(HANDLES.length)
       handlers.set(name, [...(handlers.get(name) ?? []), member])
     }
     const singletons = new Map<string, OwnersJson['singletons'][number]>()
-    for (const { id, member, value } of this.cluster.said(SINGLETON)) {
+    for (const { id, member, value } of this.cluster?.said(SINGLETON) ?? []) {
       const name = id.slice(SINGLETON.length)
       const singleton = singletons.get(name) ?? { name, runsAt: [], waitsAt: [] }
       singletons.set(name, singleton)
@@ -93,6 +93,7 @@ export class Census {
 
   private async askAll(): Promise<Taken> {
     const { cluster, peers } = this
+    if (cluster === undefined) return { answers: new Map(), incomplete: [] }
     const own = [cluster.self.name, cluster.stats()] as const
     const answers = new Map<string, Answer>()
     const incomplete: string[] = []

@@ -57,7 +57,7 @@ export function readKeptKeys(
 /** The gossip keys of a running member: changes take effect at once and are kept where there is a file. */
 export class Keys {
   readonly keyring: Keyring | undefined
-  private readonly save: (keys: readonly Uint8Array[]) => void
+  readonly save: (keys: readonly Uint8Array[]) => void
 
   constructor(keyring: Keyring | undefined, save: (keys: readonly Uint8Array[]) => void) {
     this.keyring = keyring

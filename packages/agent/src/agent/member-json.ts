@@ -1,6 +1,7 @@
 import type { Member } from '@hearsay/memberlist'
 import type { BytesJson, MemberJson } from '../http/schemas.ts'
 import { isPrintable } from '../output/printable.ts'
+import { serfTags } from './serf.ts'
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
@@ -40,6 +41,7 @@ export function memberJson(member: Member, now: number = Date.now()): MemberJson
 
 function settled(member: Member): MemberJson {
   const { roundTripMs } = member
+  const tags = serfTags(member)
   return {
     name: member.name,
     host: member.host,
@@ -47,6 +49,7 @@ function settled(member: Member): MemberJson {
     state: member.state,
     incarnation: member.incarnation,
     meta: bytesJson(member.meta),
+    ...(tags !== undefined && { tags }),
     protocol: { ...member.protocol },
     delegate: { ...member.delegate },
     local: member.local,

@@ -1,38 +1,29 @@
-import type { Member } from '@hearsay/memberlist'
-import { bytesFromText, Writer } from '@hearsay/memberlist/internal'
+import { type Member, textFromBytes } from '@hearsay/memberlist'
+import { decodeTags, serfSettings, type Tags } from '@hearsay/serf'
+import { z } from 'zod'
 
-/** The versions that Serf gives for its own messages. */
-const SERF_VERSIONS = { min: 2, max: 5 }
-/** The first byte of its members' metadata. Tags follow it. */
-const TAGS = 0xff
-const LEAVE = 0
+const TAGS_MARKER = 0xff
+const pairs = z.record(z.string(), z.string())
 
-/** Whether this is a Serf member, by its versions and tags. One of ours could imitate both. */
-export function isSerf({ delegate, meta, speaks }: Member): boolean {
-  const { min, max } = delegate
-  const hasItsVersions = min === SERF_VERSIONS.min && max === SERF_VERSIONS.max
-  return hasItsVersions && meta[0] === TAGS && speaks === undefined
+/** The pairs of `--meta` are a JSON object, and become tags. Anything else is read as Serf reads it. */
+export function tagsFromMetadata(meta: Uint8Array): Tags {
+  try {
+    return pairs.parse(JSON.parse(textFromBytes(meta)))
+  } catch {
+    return decodeTags(meta) ?? { role: textFromBytes(meta) }
+  }
 }
 
-/**
- * The message that Serf expects before a member leaves. Without it, Serf reports the member as
- * failed.
- *
- *     00 | map   LTime uint   of two such messages the later counts
- *                Node  str    who leaves
- *                Prune bool   whether it is to be forgotten at once
- *
- * We send our incarnation as the time, because it grows with each start. Serf's clocks jump to it.
- */
-export function serfFarewell({ name, incarnation }: Member): Uint8Array {
-  const writer = new Writer()
-  writer.raw(Uint8Array.of(LEAVE))
-  writer.mapHeader(3)
-  writer.string(bytesFromText('LTime'))
-  writer.unsigned(incarnation)
-  writer.string(bytesFromText('Node'))
-  writer.string(bytesFromText(name))
-  writer.string(bytesFromText('Prune'))
-  writer.boolean(false)
-  return writer.take()
+/** The tags of a member that speaks Serf. */
+export function serfTags(member: Member): Tags | undefined {
+  return hasSerfVersions(member) ? decodeTags(member.meta) : undefined
+}
+
+/** Whether this is a Serf member without links, such as an agent of Serf or Consul. */
+export function isSerf(member: Member): boolean {
+  return hasSerfVersions(member) && member.meta[0] === TAGS_MARKER && member.speaks === undefined
+}
+
+function hasSerfVersions({ delegate: { min, max } }: Member): boolean {
+  return min === serfSettings.delegateProtocolMin && max === serfSettings.delegateProtocolMax
 }

@@ -1,5 +1,4 @@
 import { type KeyValueStore, openGoExampleStore, openNativeStore, openStorage } from '@hearsay/kv'
-import { type Keyring, Memberlist } from '@hearsay/memberlist'
 import { addressText } from '../configuration/address.ts'
 import type { AgentConfiguration } from '../configuration/agent-configuration.ts'
 import { App } from '../http/app.ts'
@@ -8,11 +7,12 @@ import type { ConfigJson } from '../http/schemas.ts'
 import { HttpServer } from '../http/server.ts'
 import { Agent, type AgentParts } from './agent.ts'
 import { DataDirectory } from './data-directory.ts'
+import { defaultGossipPort, openGossip } from './gossip.ts'
 import { openKeys } from './keys.ts'
 import { openCluster, peersOf, storeLinks } from './links.ts'
+import { noPeers } from './no-links.ts'
 import { place } from './ports.ts'
 
-const defaultGossipPort = 7_946
 const defaultHttpPort = 4_001
 
 export interface StartOptions
@@ -43,8 +43,8 @@ export async function withAgent(
     closes.push(() => store[Symbol.asyncDispose]())
     const keys = openKeys(configuration, data?.keyringPath, log)
     interrupted.throwIfAborted()
-    const list = await openGossip(configuration, keys.keyring, store)
-    closes.push(() => list.shutdown())
+    const { list, serf } = await openGossip(configuration, keys, store.delegate)
+    closes.push(() => (serf ?? list).shutdown())
     interrupted.throwIfAborted()
     const { host, port } = list.bound
     const gossip = addressText(host, port)
@@ -53,12 +53,12 @@ export async function withAgent(
         `Port ${defaultGossipPort} is taken, so gossip is at ${gossip}. Give --bind to choose.`,
       )
     }
-    const cluster = await openCluster(list, linkPort, log)
-    closes.push(() => cluster.leave())
-    const peers = peersOf(list, cluster)
+    const cluster = configuration.noLinks ? undefined : await openCluster(list, linkPort, log)
+    closes.push(() => cluster?.leave())
+    const peers = cluster === undefined ? noPeers : peersOf(list, cluster)
     if (kv !== 'none') await store.attach(list, storeLinks(peers))
-    const opened = { list, store, keys, data, cluster, peers, forgetFailedMs }
-    const agent = new Agent({ ...parts, ...opened })
+    const opened = { list, serf, store, keys, data, cluster, peers, forgetFailedMs }
+    const agent = new Agent({ ...parts, ...opened, hidesSerfMessages: configuration.serf })
     closes.push(() => agent[Symbol.dispose]())
     const toJoin = [...new Set([...configuration.join, ...(data?.knownMembers() ?? [])])]
     agent.readiness.isJoining = toJoin.length > 0
@@ -89,23 +89,6 @@ async function openStore(
     await storage?.close()
     throw error
   }
-}
-
-function openGossip(
-  { advertise, bind, label, meta, name, settings }: AgentConfiguration,
-  keyring: Keyring | undefined,
-  { delegate }: KeyValueStore,
-): Promise<Memberlist> {
-  return Memberlist.create({
-    ...settings,
-    bind,
-    delegate,
-    ...(name !== undefined && { name }),
-    ...(label !== undefined && { label }),
-    ...(meta !== undefined && { meta }),
-    ...(keyring !== undefined && { keyring }),
-    ...(advertise !== undefined && { advertise }),
-  })
 }
 
 async function openHttp(

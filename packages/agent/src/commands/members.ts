@@ -34,15 +34,20 @@ export const members = clientCommand({
 const headings = ['NAME', 'STATE', 'ADDRESS', 'FOR', 'ROUND TRIP', 'META']
 
 function memberCells(member: MemberJson): Cell[] {
-  const { roundTripMs, since, meta } = member
+  const { roundTripMs, since } = member
   return [
     member.local ? `${member.name} (this agent)` : member.name,
     stateCell(member.state),
     addressText(member.host, member.port),
     since === undefined ? '' : ageText(Date.now() - Date.parse(since)),
     roundTripMs === undefined ? lastSeenText(member) : `${roundTripMs.toFixed(2)} ms`,
-    'text' in meta ? meta.text : `base64 ${meta.base64}`,
+    metaText(member),
   ]
+}
+
+function metaText({ meta, tags }: MemberJson): string {
+  if (tags !== undefined) return JSON.stringify(tags)
+  return 'text' in meta ? meta.text : `base64 ${meta.base64}`
 }
 
 function lastSeenText({ lastSeen, lastSeenBy }: MemberJson): string {

@@ -1,22 +1,20 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import type { Settings } from '@hearsay/memberlist'
 import { advertiseHost } from '@hearsay/memberlist/internal'
 import { usageFailure } from '../failure.ts'
 import { type GivenAddress, isLoopback } from './address.ts'
 import type { agentFlags } from './agent-flags.ts'
 import type { Values } from './flag.ts'
+import { type GossipConfiguration, gossipConfiguration } from './gossip.ts'
 import type { Resolved } from './resolve.ts'
-import { effectiveSettings } from './settings.ts'
 
 type ResolvedFlags = Resolved<typeof agentFlags>
 
 /** The values of an agent's flags, checked together. Host names are resolved. */
-export interface AgentConfiguration extends Values<typeof agentFlags> {
+export interface AgentConfiguration extends Values<typeof agentFlags>, GossipConfiguration {
   /** Without a port: the default one, or a free one if that is taken. */
   readonly bind: GivenAddress
   readonly http: GivenAddress
-  readonly settings: Settings
 }
 
 const loopback: GivenAddress = { host: '127.0.0.1' }
@@ -49,7 +47,7 @@ export async function agentConfiguration(resolved: ResolvedFlags): Promise<Agent
     bind,
     advertise,
     http,
-    settings: effectiveSettings(values.profile, values.set),
+    ...gossipConfiguration(resolved),
   }
 }
 
@@ -104,7 +102,15 @@ function checkAdvertise(advertise: GivenAddress | undefined, bind: GivenAddress,
 function checkExposure({ values, origins }: ResolvedFlags, bind: GivenAddress, http: GivenAddress) {
   if (values.insecure) return
   const hasKey = values.key.length > 0 || values.keyringFile !== undefined
-  if (!isLoopback(bind.host) && !hasKey) {
+  const needsKey = !isLoopback(bind.host) && !hasKey
+  const hasTls = values.tlsCert !== undefined
+  if (needsKey && hasTls && !values.noLinks) {
+    throw usageFailure(
+      `TLS protects gossip only: without a gossip key, anybody who reaches ${bind.host} could use the links.`,
+      'Add --no-links, set HEARSAY_KEY, or allow it with --insecure.',
+    )
+  }
+  if (needsKey && !hasTls) {
     throw usageFailure(
       `${origins.bind.label} got ${bind.host}, which others can reach, and there is no gossip key: anybody there could join and forge messages.`,
       'Set HEARSAY_KEY (`hearsay keygen` makes one) or give --keyring-file, or allow it with --insecure.',

@@ -51,6 +51,22 @@ export const agentFlags = {
   meta: collected('K=V', 'metadata that all members see, as pairs or as one text', readMetadata, {
     partsOf: splitPairs,
   }),
+  serf: toggle('be a full member of a Serf or Consul cluster, with the pairs of --meta as tags'),
+  transport: choice(
+    'T',
+    "how gossip travels; tcp is dskit's TCP alone, tls is Alertmanager's mutual TLS",
+    ['udp', 'tcp', 'tls'],
+    'udp',
+  ),
+  tlsCert: single('FILE', 'PEM certificate for gossip; renewals are picked up', path('FILE')),
+  tlsKey: single('FILE', 'PEM private key of that certificate', path('FILE')),
+  tlsCa: single('FILE', 'PEM certificates of the CAs that sign those of peers', path('FILE')),
+  tlsServerName: single('NAME', 'the name in the certificates of peers', bounded('name', 253), {
+    defaultText: 'their IP address',
+  }),
+  noLinks: toggle(
+    'send the metadata exactly as given; turns off topics, requests and the native key/value store',
+  ),
   http: single('HOST[:PORT]', 'address for the HTTP API', readAddress, {
     defaultText: '127.0.0.1:4001, or the next free port if that is taken',
   }),

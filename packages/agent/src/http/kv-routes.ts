@@ -167,7 +167,10 @@ function entryJson({ key, version, origin, bytes, modifiedAt, expiresAt }: Entry
 
 export function withoutStore(routes: readonly Route[]): Route[] {
   const run = () => {
-    throw new HttpProblem('ERR_NO_STORE', 'This agent has no key/value store (--kv none).')
+    throw new HttpProblem(
+      'ERR_NO_STORE',
+      'This agent has no key/value store (--kv none or --no-links).',
+    )
   }
   return routes.map((route) => ({ ...route, run }))
 }

@@ -88,7 +88,7 @@ export function memberRoutes(agent: Agent): Route[] {
       body: { maxBytes: limits.metaBytes },
       answer: { description: 'The member with its new metadata', json: memberSchema },
       handle: async ({ bytes }) => {
-        await list.updateMeta(bytes, { timeoutMs: 10_000 }).catch((error: unknown) => {
+        await agent.updateMeta(bytes, 10_000).catch((error: unknown) => {
           // It is in effect, even if not every member heard of it in time.
           if (!(error instanceof MemberlistError) || error.code !== 'ERR_TIMEOUT') throw error
         })

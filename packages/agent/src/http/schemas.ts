@@ -28,6 +28,7 @@ export const memberSchema = object('Member', {
   state: stateSchema,
   incarnation: count,
   meta: bytesSchema,
+  tags: z.record(text, text).optional().describe('The metadata as tags, in a Serf cluster'),
   protocol: versionsSchema,
   delegate: versionsSchema,
   local: z.boolean().describe('True for the member that answers'),
@@ -104,6 +105,7 @@ export const eventSchema = named(
         bytes: count.describe('In the key/value store'),
         maxBytes: count.describe('What it may hold'),
       }),
+      z.strictObject({ ...about('serf-event'), name: text, payload: z.base64() }),
       z.strictObject({ ...about('left'), name: text }),
     ])
     .describe('What happened, in the order in which it happened'),

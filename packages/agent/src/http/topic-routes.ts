@@ -1,5 +1,6 @@
 import { linkLimits } from '@hearsay/memberlist/internal'
 import type { Agent } from '../agent/agent.ts'
+import { requireLinks } from '../agent/no-links.ts'
 import { EventStreams } from './event-streams.ts'
 import { HttpProblem } from './problem.ts'
 import { Reply } from './reply.ts'
@@ -35,7 +36,7 @@ export function topicRoutes({ census, cluster, leaving }: Agent): Route[] {
       answer: { description: 'It is published', json: publishedSchema },
       problems: { 400: 'The body is not JSON, or the name is none. Nothing was published' },
       handle: async ({ parameters: { name = '' }, bytes, client }) => {
-        const topic = cluster.topic(name)
+        const topic = requireLinks(cluster).topic(name)
         const messages = readMessages(client, bytes)
         const published = await Promise.all(messages.map((data) => topic.publish(data)))
         const receivers = Math.max(0, ...published.map((each) => each.receivers))
@@ -52,7 +53,11 @@ export function topicRoutes({ census, cluster, leaving }: Agent): Route[] {
         contentType: 'text/event-stream',
       },
       handle: ({ client, parameters: { name = '' } }) =>
-        topicStream(streams, cluster.topic(name), client.header('last-event-id') !== undefined),
+        topicStream(
+          streams,
+          requireLinks(cluster).topic(name),
+          client.header('last-event-id') !== undefined,
+        ),
     }),
     route({
       call: 'POST /v1/ask/{name...}',
@@ -75,7 +80,12 @@ export function topicRoutes({ census, cluster, leaving }: Agent): Route[] {
         const to = any ? ({ any } as const) : (member ?? { owner })
         const data = readData(client, bytes)
         const result = await whileHere([client.gone, leaving], (signal) =>
-          cluster.ask(to, name, data, timeoutMs === undefined ? { signal } : { signal, timeoutMs }),
+          requireLinks(cluster).ask(
+            to,
+            name,
+            data,
+            timeoutMs === undefined ? { signal } : { signal, timeoutMs },
+          ),
         )
         const headers = (type: string) => ({ 'content-type': type, 'cache-control': 'no-store' })
         return result instanceof Uint8Array
@@ -101,7 +111,7 @@ export function topicRoutes({ census, cluster, leaving }: Agent): Route[] {
       query: ownerQuery,
       answer: { description: 'The key and its owner', json: ownerSchema },
       handle: ({ parameters: { key = '' }, query: { handles } }) => {
-        const owner = cluster.owner(key, handles === undefined ? {} : { handles })
+        const owner = requireLinks(cluster).owner(key, handles === undefined ? {} : { handles })
         return { key, ...(owner !== undefined && { owner: owner.name }) }
       },
     }),

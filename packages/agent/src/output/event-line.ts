@@ -50,6 +50,8 @@ function describe(event: AgentEvent): string {
       return `${event.key} is at ${event.members.length} members, not yet known of ${event.missing.length} (version ${event.version})`
     case 'kv-full':
       return `the key/value store holds ${event.bytes} bytes of at most ${event.maxBytes}; writes are refused`
+    case 'serf-event':
+      return `${event.name}: ${preview(event.payload)}`
     case 'left':
       return event.name
   }

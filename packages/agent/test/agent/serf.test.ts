@@ -1,22 +1,46 @@
-import { describe, expect, test } from 'vitest'
-import { isSerf, serfFarewell } from '../../src/agent/serf.ts'
-import { memberOf } from '../fakes/fake-memberlist.ts'
+import { expect, test } from 'vitest'
+import { tagsFromMetadata } from '../../src/agent/serf.ts'
+import { agentConfiguration } from '../../src/configuration/agent-configuration.ts'
+import { agentFlags } from '../../src/configuration/agent-flags.ts'
+import { resolveFlags } from '../../src/configuration/resolve.ts'
 
-const delegate = { min: 2, max: 5, current: 5 }
-const tags = new Uint8Array([0xff, 0x80])
+const configure = (commandLine) =>
+  agentConfiguration(resolveFlags(agentFlags, { commandLine, environment: {} }))
+const on = ['true']
+const set = ['delegateProtocolMin=2', 'delegateProtocolMax=5', 'delegateProtocolVersion=5']
+const tls = { transport: ['tls'], tlsCert: ['c'], tlsKey: ['k'], tlsCa: ['a'], bind: ['0.0.0.0'] }
 
-describe('A member of Serf', () => {
-  test('is known by its versions and its tags', () => {
-    expect(isSerf(memberOf('agent', { delegate, meta: tags }))).toBe(true)
-    expect(isSerf(memberOf('agent', { delegate }))).toBe(false)
-    expect(isSerf(memberOf('agent', { meta: tags }))).toBe(false)
-    expect(isSerf(memberOf('ours', { delegate, meta: tags, speaks: { map: true } }))).toBe(false)
-  })
+test.each([
+  ['', {}],
+  ['{"dc":"a"}', { dc: 'a' }],
+  ['db', { role: 'db' }],
+])('the metadata %j gives the tags %j', (meta, tags) => {
+  expect(tagsFromMetadata(Buffer.from(meta))).toEqual(tags)
+})
 
-  test('is told of a farewell in the form of its own messages', () => {
-    const bytes = serfFarewell(memberOf('ours', { incarnation: 300 }))
-    expect(Buffer.from(bytes).toString('latin1')).toBe(
-      '\x00\x83\xa5LTime\xcd\x01\x2c\xa4Node\xa4ours\xa5Prune\xc2',
-    )
-  })
+test.each([
+  [{ serf: on }, { speaksSerf: true, settings: { delegateProtocolVersion: 5 } }],
+  [{ set }, { speaksSerf: true }],
+  [{ set, serf: ['false'] }, { speaksSerf: false }],
+  [
+    { ...tls, noLinks: on },
+    { kv: 'none', tls: { caFile: 'a' } },
+  ],
+  [{ noLinks: on, kv: ['go-example'] }, { kv: 'go-example' }],
+  [
+    { transport: ['tcp'], set: ['probeIntervalMs=3000'] },
+    { settings: { probeIntervalMs: 3_000, probeTimeoutMs: 2_000 } },
+  ],
+])('the flags %j give %j', async (flags, expected) => {
+  expect(await configure(flags)).toMatchObject(expected)
+})
+
+test.each([
+  [tls, /could use the links/],
+  [{ ...tls, noLinks: on, transport: ['udp'] }, /need --transport/],
+  [{ transport: ['tls'] }, /needs all of/],
+  [{ noLinks: on, kv: ['native'] }, /replicates over links/],
+  [{ serf: on, kv: ['go-example'] }, /use one of them/],
+])('the flags %j are refused', async (flags, reason) => {
+  await expect(configure(flags)).rejects.toThrow(reason)
 })

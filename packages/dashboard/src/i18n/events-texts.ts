@@ -17,6 +17,7 @@ export const eventsTexts = {
   event_warning: ['warning', '警告'],
   event_spread: ['write followed', '写入传播'],
   'event_kv-full': ['store full', '存储已满'],
+  'event_serf-event': ['Serf event', 'Serf 事件'],
   event_left: ['agent left', 'Agent 退出'],
 
   said_ready: ['{name} started.', '{name} 已启动。'],
@@ -47,6 +48,7 @@ export const eventsTexts = {
     'The store is full and refuses writes: {size} of {max}.',
     '存储已满，拒绝写入：{size} / {max}。',
   ],
+  'said_serf-event': ['The Serf event {name} arrived.', '收到 Serf 事件 {name}。'],
   said_left: ['{name} left, and its agent ended.', '{name} 已离开，其 Agent 已结束。'],
 
   eventsSearch: ['Search in events', '在事件中搜索'],

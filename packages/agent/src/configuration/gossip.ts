@@ -1,0 +1,66 @@
+import type { Settings } from '@hearsay/memberlist'
+import { dskitSettings, type TlsOptions } from '@hearsay/memberlist/transport'
+import { serfSettings } from '@hearsay/serf'
+import { usageFailure } from '../failure.ts'
+import type { agentFlags } from './agent-flags.ts'
+import type { Values } from './flag.ts'
+import type { Resolved } from './resolve.ts'
+import { effectiveSettings } from './settings.ts'
+
+type ResolvedFlags = Resolved<typeof agentFlags>
+
+/** What follows from the flags that choose the transport, Serf's layer and links. */
+export interface GossipConfiguration extends Pick<Values<typeof agentFlags>, 'kv'> {
+  readonly settings: Settings
+  readonly tls: TlsOptions | undefined
+  /** With `--serf`, or with Serf's versions in `--set`, which is how earlier releases joined it. */
+  readonly speaksSerf: boolean
+}
+
+/** @throws CommandFailure with exit code 2 */
+export function gossipConfiguration(resolved: ResolvedFlags): GossipConfiguration {
+  const { values, origins } = resolved
+  const preset = {
+    ...(values.serf && serfSettings),
+    ...(values.transport === 'tcp' && dskitSettings),
+  }
+  const settings = effectiveSettings(values.profile, { ...preset, ...values.set })
+  if (values.serf && values.kv === 'go-example') {
+    throw usageFailure('--serf and --kv go-example both need the gossip messages; use one of them.')
+  }
+  const impliesSerf =
+    origins.serf.source === 'default' &&
+    values.kv !== 'go-example' &&
+    settings.delegateProtocolMin === serfSettings.delegateProtocolMin &&
+    settings.delegateProtocolMax === serfSettings.delegateProtocolMax
+  return {
+    settings,
+    speaksSerf: values.serf || impliesSerf,
+    tls: tlsOf(resolved),
+    kv: kvOf(resolved),
+  }
+}
+
+function kvOf({ values, origins }: ResolvedFlags): GossipConfiguration['kv'] {
+  if (!values.noLinks || values.kv !== 'native') return values.kv
+  if (origins.kv.source === 'default') return 'none'
+  throw usageFailure('--kv native replicates over links, so it cannot be used with --no-links.')
+}
+
+function tlsOf({ values }: ResolvedFlags): TlsOptions | undefined {
+  const {
+    transport,
+    tlsCert: certFile,
+    tlsKey: keyFile,
+    tlsCa: caFile,
+    tlsServerName: serverName,
+  } = values
+  if (transport !== 'tls' && (certFile ?? keyFile ?? caFile ?? serverName) === undefined)
+    return undefined
+  if (transport === 'udp')
+    throw usageFailure('The --tls flags need --transport tls or --transport tcp.')
+  if (certFile === undefined || keyFile === undefined || caFile === undefined) {
+    throw usageFailure('TLS needs all of --tls-cert, --tls-key and --tls-ca.')
+  }
+  return { certFile, keyFile, caFile, serverName }
+}
