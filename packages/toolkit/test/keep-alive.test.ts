@@ -1,5 +1,7 @@
-import { beforeEach, expect, it } from 'vitest'
+import { beforeEach, expect, it, onTestFinished } from 'vitest'
 import { KeepAlive } from '../src/node/keep-alive.ts'
+import { onWorker } from '../src/runtime/member/member-thread.ts'
+import { nodeRuntime } from '../src/runtime/node-runtime.ts'
 
 /** Timers that keep this process alive. */
 const timers = (): number =>
@@ -7,12 +9,18 @@ const timers = (): number =>
 let before = 0
 const isKept = (): boolean => timers() > before
 
+function open(isAlone = false) {
+  const keepAlive = new KeepAlive(nodeRuntime(onWorker).setActivity, isAlone)
+  onTestFinished(() => keepAlive.end())
+  return keepAlive
+}
+
 beforeEach(() => {
   before = timers()
 })
 
 it('a process that is asked to end waits for its work, and not for its subscriptions', async () => {
-  const keepAlive = new KeepAlive()
+  const keepAlive = open()
   keepAlive.hold()
   expect(isKept()).toBe(true)
   let finish: () => void = () => undefined
@@ -27,7 +35,7 @@ it('a process that is asked to end waits for its work, and not for its subscript
 })
 
 it('a process that looks for nobody waits for its subscriptions only once somebody came', () => {
-  const keepAlive = new KeepAlive(true)
+  const keepAlive = open(true)
   keepAlive.hold()
   expect(isKept()).toBe(false)
   keepAlive.met()
@@ -35,7 +43,7 @@ it('a process that looks for nobody waits for its subscriptions only once somebo
 })
 
 it('a process is kept until the last thing that goes on is stopped', () => {
-  const keepAlive = new KeepAlive()
+  const keepAlive = open()
   keepAlive.hold()
   keepAlive.hold()
   keepAlive.release()

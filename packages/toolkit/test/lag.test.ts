@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { Lag } from '../src/node/lag.ts'
+import { fakeClock } from './fake-clock.ts'
 
 beforeEach(() => {
   vi.useFakeTimers()
@@ -10,7 +11,7 @@ afterEach(() => {
 })
 
 it('a blocked thread is seen by whoever runs first after it, and until the next look', () => {
-  const lag = new Lag()
+  const lag = new Lag(fakeClock)
   vi.advanceTimersByTime(1_000)
   expect(lag.ms).toBe(0)
   // Time goes on, and no timer runs.

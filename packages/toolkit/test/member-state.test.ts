@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { type Change, Directory, type Listing } from '../src/node/member-state.ts'
+import { type Change, type Listing, MemberState } from '../src/node/member-state.ts'
+import { fakeClock } from './fake-clock.ts'
 
 const turn = (): Promise<void> =>
   new Promise((resolve) => {
@@ -10,40 +11,45 @@ const turn = (): Promise<void> =>
 
 /** Directories that reach each other, but for messages that a test loses. */
 class Wires {
-  readonly directories = new Map<string, Directory>()
+  readonly directories = new Map<string, MemberState>()
   readonly told: string[] = []
   /** Addresses that gossip has taken in place of the first ones. */
   readonly gossip = new Map<string, string>()
   asked = 0
+  instances = 0
   loses: (change: Change) => boolean = () => false
   /** How long an answer is on its way. */
   answering: () => Promise<void> = () => Promise.resolve()
 
-  add(name: string, address = name): Directory {
-    const directory = new Directory(
-      name,
-      {
-        tell: (change) => {
-          if (this.loses(change)) return
-          for (const [other, each] of this.directories) if (other !== name) each.heard(name, change)
-        },
-        ask: async (member, after): Promise<Listing | undefined> => {
-          this.asked++
-          const listing = this.directories.get(member)?.listing(after)
-          await this.answering()
-          return listing
-        },
-        addressOf: (member) => (member === name ? address : (this.gossip.get(member) ?? member)),
-        restarted: (member) => {
-          this.told.push(`${member} restarted`)
-          directory.absent(member)
-          directory.present(member)
-        },
+  add(name: string, address = name): MemberState {
+    const directory = new MemberState({
+      clock: fakeClock,
+      instanceId: `instance ${++this.instances}`,
+      synced: () => undefined,
+      failed: (error) => {
+        throw error
       },
-      (member, id, value, former) => {
-        if (name === 'a') this.told.push(`${member} ${id} ${String(former)}>${String(value)}`)
+      publish: (change) => {
+        if (this.loses(change)) return
+        for (const [other, each] of this.directories) if (other !== name) each.receive(name, change)
       },
-    )
+      fetch: async (member, after): Promise<Listing | undefined> => {
+        this.asked++
+        const listing = this.directories.get(member)?.listing(after)
+        await this.answering()
+        return listing
+      },
+      addressOf: (member) => (member === name ? address : (this.gossip.get(member) ?? member)),
+      restarted: (member) => {
+        this.told.push(`${member} restarted`)
+        directory.absent(member)
+        directory.present(member)
+      },
+    })
+    directory.start(name)
+    directory.watch('', (member, id, value, former) => {
+      if (name === 'a') this.told.push(`${member} ${id} ${String(former)}>${String(value)}`)
+    })
     const others = [...this.directories]
     this.directories.set(name, directory)
     for (const [other, each] of others) {
@@ -146,7 +152,7 @@ describe('what a process says of itself', () => {
     a.present('silent')
     await vi.advanceTimersByTimeAsync(2_500)
     expect(wires.asked).toBe(3)
-    a.end()
+    a.stop()
     await vi.advanceTimersByTimeAsync(10_000)
     expect([wires.asked, vi.getTimerCount()]).toEqual([3, 0])
   })
@@ -166,8 +172,8 @@ describe('what a process says of itself', () => {
     }
     const b = wires.add('b')
     for (let turns = 0; turns < 10; turns++) await turn()
-    const statements = (directory: Directory) =>
-      directory.statements('').map(({ id, value }) => `${id} ${String(value)}`)
+    const statements = (directory: MemberState) =>
+      directory.list('').map(({ id, value }) => `${id} ${String(value)}`)
     expect(parts).toBeGreaterThan(3)
     expect(statements(b).sort()).toEqual(statements(a).sort())
   })

@@ -2,11 +2,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
 import { Named } from '../src/common/named.ts'
-import { silent } from '../src/config/settings.ts'
-import { Limiters } from '../src/limiter/limiters.ts'
-import { Maps } from '../src/map/maps.ts'
-import type { Requests } from '../src/node/requests.ts'
-import { Presences } from '../src/presence/presences.ts'
+import { deploy } from './leases/support.ts'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
@@ -23,52 +19,44 @@ it('of many things with a name, those that nobody uses are let go, but not from 
   expect(named.get('held')).toBe(held)
 })
 
-it('a presence is in use while somebody is online there or listens', () => {
-  const presences = new Presences({
-    say: () => Object.assign(() => undefined, { [Symbol.dispose]: () => undefined }),
-    failed: () => undefined,
-  })
-  const room = presences.get('room', { graceMs: 0 })
+it('a presence is in use while somebody is online there or listens', async () => {
+  const { world, all } = await deploy(2)
+  const [{ cluster }, other] = all
+  const room = cluster.presence('room', { graceMs: 0 })
   expect(room.isInUse).toBe(false)
   const stop = room.on('change', () => undefined)
   expect(room.isInUse).toBe(true)
   stop()
   expect(room.isInUse).toBe(false)
-  presences.entered('one', 'tracks:1', ['room', 'ann', {}], undefined)
+  other.cluster.presence('room').track('ann', {})
+  await world.advance(10)
   expect(room.isInUse).toBe(true)
 })
 
-it('a presence has those who came before it was asked for, and have not gone', () => {
-  const presences = new Presences({
-    say: () => Object.assign(() => undefined, { [Symbol.dispose]: () => undefined }),
-    failed: () => undefined,
-  })
-  const [ann, bob] = [
-    ['room', 'ann', 1],
-    ['room', 'bob', 2],
-  ]
-  presences.entered('one', 'tracks:1', ann, undefined)
-  presences.entered('two', 'tracks:1', bob, undefined)
-  presences.entered('one', 'tracks:1', undefined, ann)
-  expect(presences.get('room', {}).list()).toEqual([{ key: 'bob', metas: [2] }])
+it('a presence has those who came before it was asked for, and have not gone', async () => {
+  const { world, all } = await deploy(2)
+  const [{ cluster }, other] = all
+  const untrack = other.cluster.presence('room').track('ann', 1)
+  other.cluster.presence('room').track('bob', 2)
+  await world.advance(10)
+  untrack()
+  await world.advance(10)
+  expect(cluster.presence('room', {}).list()).toEqual([{ key: 'bob', metas: [2] }])
 })
 
 it('maps and limiters that nobody uses any more are let go, but not a map that somebody listens to', async () => {
-  const requests = { respond: () => () => true } as unknown as Requests
-  const maps = new Maps(requests, silent)
-  const self = (): string => 'a'
-  const limiters = new Limiters({ requests, self, owner: self, processes: () => 1 })
+  const { cluster } = (await deploy(1)).all[0]
   const limit = { limit: 1, windowMs: 1_000 }
-  maps.get('heard').on('change', () => undefined)
-  const heard = new WeakRef(maps.get('heard'))
-  const unused = [new WeakRef(maps.get('old')), new WeakRef(limiters.get('old', limit))]
+  cluster.map('heard').on('change', () => undefined)
+  const heard = new WeakRef(cluster.map('heard'))
+  const unused = [new WeakRef(cluster.map('old')), new WeakRef(cluster.limiter('old', limit))]
   for (let user = 0; user < 10_050; user++) {
-    maps.get(`user-${user}`)
-    limiters.get(`user-${user}`, limit)
+    cluster.map(`user-${user}`)
+    cluster.limiter(`user-${user}`, limit)
   }
   // What a weak reference gave stays for the rest of the turn.
   await new Promise((resolve) => setImmediate(resolve))
   collect()
   expect(unused.map((each) => each.deref())).toEqual([undefined, undefined])
-  expect(heard.deref()).toBe(maps.get('heard'))
+  expect(heard.deref()).toBe(cluster.map('heard'))
 })

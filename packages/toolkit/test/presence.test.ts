@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Presence, type PresenceChange } from '../src/presence/presence.ts'
+import { fakeClock } from './fake-clock.ts'
 
 let changes: PresenceChange[]
 let room: Presence<string>
@@ -7,7 +8,12 @@ let room: Presence<string>
 beforeEach(() => {
   vi.useFakeTimers()
   changes = []
-  const road = { announce: () => () => undefined, used: () => undefined, failed: () => undefined }
+  const road = {
+    clock: fakeClock,
+    announce: () => () => undefined,
+    used: () => undefined,
+    failed: () => undefined,
+  }
   room = new Presence<string>('room', {}, road)
   room.on('change', (change) => changes.push(change))
 })

@@ -1,0 +1,132 @@
+import { describe, expect, it } from 'vitest'
+import { leaseStoreChecks } from '../../src/coordinators/conformance.ts'
+import { PeerStore } from '../../src/leases/peers/peer-store.ts'
+import { PULL, VOTE } from '../../src/leases/peers/protocol.ts'
+import type { Deployment } from '../../src/testing/deployment.ts'
+import { anHour, codesOf, deploy, LINK_PORT, winners } from './support.ts'
+
+describe('the peers as a lease store', () => {
+  let deployed: Awaited<ReturnType<typeof deploy>>
+  const checks = leaseStoreChecks(async () => ({
+    stores: deployed.all.map(({ node }) => node.use(PeerStore)),
+    advance: (ms) => deployed.world.advance(ms),
+    close: () => undefined,
+  }))
+  it.each(checks)('$name', async ({ run }) => {
+    deployed = await deploy(4)
+    await deployed.world.during(run())
+  })
+})
+
+const startThree = (world: Deployment, minimum: number, dnsLagMs: number) =>
+  [1, 2, 3].map(() => world.start({ minimum }, { dnsLagMs }))
+
+describe('a claim has one winner', () => {
+  it.each([
+    [1, 0],
+    [1, 10_000],
+    [2, 10_000],
+    [1, 45_000],
+  ])('at a cold start with minimum %i while DNS lags %i ms', async (minimum, dnsLagMs) => {
+    const { world } = await deploy(0)
+    const claims = startThree(world, minimum, dnsLagMs).map(async (each) => {
+      await each.started
+      return await winners([each], 'report')
+    })
+    expect((await Promise.all(claims)).sort()).toEqual([0, 0, 1])
+  })
+
+  it.each([0, 1, 2])('when a firewall forgets the connections of process %i', async (index) => {
+    const { all } = await deploy(3)
+    all[index].machine.forgetConnections()
+    for (const job of ['a', 'b', 'c']) expect(await winners(all, job)).toBe(1)
+  })
+
+  it.each([2, 3, 5])('while the oldest of %i is blocked, and after that', async (count) => {
+    const { world, all } = await deploy(count)
+    all[0].block(8_000)
+    expect(await winners(all.slice(1), 'report')).toBe(1)
+    const atWaking = new Promise((resolve) =>
+      all[0].node.clock.after(0, () => resolve(winners([all[0]], 'report'))),
+    )
+    expect(await world.during(atWaking)).toBe(0)
+  })
+
+  it('when the oldest is cut off from the links while more processes start', async () => {
+    const { world, all } = await deploy(2)
+    for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
+    all[0].machine.resetConnections()
+    all.push(await world.join())
+    expect(await winners(all, 'report', { ttlMs: 20_000 })).toBe(1)
+  })
+
+  it('at most, if no link port is open, and health says why', async () => {
+    const { world } = await deploy(0)
+    const all = startThree(world, 1, 0)
+    for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
+    await world.advance(70_000)
+    expect(await winners(all, 'report', { ttlMs: 5_000 })).toBeLessThan(2)
+    expect(codesOf(all[2])).toContain('link-unreachable')
+    expect(all[2].warnings).toContainEqual(expect.stringMatching(/"report".*link port/))
+  })
+
+  it('in a long split, with a minimum above half', async () => {
+    const { world, all } = await deploy(3, { minimum: 2 })
+    world.partition([all[0]])
+    expect(await winners(all, 'report', { ttlMs: 40_000 })).toBe(1)
+    expect(all[0].cluster.stats().claims).toEqual({ won: 0, lost: 0, undecided: 1, waiting: 0 })
+    expect(all[0].cluster.health()).toMatchObject({ ready: true, status: 'degraded' })
+  })
+})
+
+describe('a claim stays taken', () => {
+  it.each([1, 3])('when all %i processes are replaced at once', async (count) => {
+    const { world, all } = await deploy(count)
+    const keys = Array.from({ length: 1_200 }, (_, index) => `job ${index}`)
+    await Promise.all(keys.map((key) => all[0].cluster.claim(key, anHour)))
+    const next = await Promise.all(all.map(() => world.join()))
+    await Promise.all(all.map((each) => each.stop()))
+    for (const key of [keys[0], keys[1_199]]) expect(await winners(next, key)).toBe(0)
+    expect([await winners(all, 'new'), await winners(next, 'new')]).toEqual([0, 1])
+  })
+
+  it('when the processes crash one after the other', async () => {
+    const { world, all } = await deploy(5)
+    await winners(all, 'report')
+    for (const each of all.slice(0, 4)) {
+      each.powerOff()
+      await world.advance(15_000)
+    }
+    expect([await winners([all[4]], 'report'), await winners([all[4]], 'new')]).toEqual([0, 1])
+  })
+
+  it('until its time is over', async () => {
+    const { world, all } = await deploy(2)
+    expect([await winners(all, 'job', { ttlMs: 500 }), await winners(all, 'job')]).toEqual([1, 0])
+    await world.advance(600)
+    expect(await winners(all, 'job')).toBe(1)
+  })
+})
+
+it('a claim that cannot be decided gives false after timeoutMs, with a warning', async () => {
+  const { world, all } = await deploy(1, { minimum: 2 })
+  const since = world.now
+  expect(await all[0].cluster.claim('job', { ...anHour, timeoutMs: 3_000 })).toBe(false)
+  expect(world.now - since).toBeCloseTo(3_000, -2)
+  expect(all[0].warnings).toContainEqual(expect.stringMatching(/"job".*`minimum`/))
+})
+
+it.each([0, Number.NaN, Number.POSITIVE_INFINITY])('a claim refuses ttlMs %d', async (ttlMs) => {
+  const { all } = await deploy(1)
+  await expect(all[0].cluster.claim('job', { ttlMs })).rejects.toMatchObject({ code: 'ERR_CONFIG' })
+})
+
+it('malformed messages to an acceptor are counted and dropped', async () => {
+  const { world, all } = await deploy(2)
+  const bad = [null, { lend: null }, { lend: { key: 'job', id: 1 } }, { taken: [['job', '9']] }]
+  for (const handler of [VOTE, PULL]) {
+    for (const data of bad)
+      await world.during(all[1].node.requests.request(all[0].name, handler, data))
+  }
+  expect([all[0].cluster.stats().malformed, await winners(all, 'job')]).toEqual([8, 1])
+})

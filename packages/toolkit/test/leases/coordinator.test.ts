@@ -1,0 +1,90 @@
+import { expect, it } from 'vitest'
+import type { Coordinator, LeaseRequest } from '../../src/index.ts'
+import type { Deployment } from '../../src/testing/deployment.ts'
+import { codesOf, deploy, Runs, untilAborted, winners } from './support.ts'
+
+/** An engine in memory, which counts its queries. */
+function engineIn(world: Deployment) {
+  const rows = new Map<string, { holder: string; until: number }>()
+  const state = { isAway: false, queries: 0 }
+  const query = async <Result>(run: () => Result) => {
+    state.queries++
+    if (state.isAway) throw new Error('The engine is away.')
+    return run()
+  }
+  const take = ({ name, holder }: LeaseRequest, ttlMs = 8_000) => {
+    const row = rows.get(name)
+    const isFree = row === undefined || row.holder === holder || row.until <= world.now
+    if (isFree) rows.set(name, { holder, until: world.now + ttlMs })
+    return isFree
+  }
+  const coordinator: Coordinator = {
+    name: 'the engine',
+    connect: async () => ({
+      leases: {
+        leaseMs: 8_000,
+        claim: (request) => query(() => take(request, request.ttlMs)),
+        acquire: (all) =>
+          query(() =>
+            all.map((each) => (take(each) ? { token: BigInt(state.queries) } : undefined)),
+          ),
+        renew: (all) => query(() => all.map((each) => take(each))),
+        release: (lease) => query(() => void take(lease, 0)),
+      },
+      discovery: { description: 'the engine', lookup: () => query(() => []) },
+      close: async () => undefined,
+    }),
+  }
+  return { coordinator, state }
+}
+
+it('switching a coordinator on by a rolling deploy doubles nothing, and keeps the claims', async () => {
+  const { world, all } = await deploy(3)
+  const { coordinator } = engineIn(world)
+  const runs = new Runs()
+  for (const each of all) runs.add(each)
+  expect(await winners(all, 'before')).toBe(1)
+  for (const step of ['a', 'b', 'c']) {
+    all.push(await world.join({ coordinator }))
+    runs.add(all[3])
+    expect([await winners(all, step), await winners(all, 'before')]).toEqual([1, 0])
+    await all.shift()?.stop()
+    expect(await winners(all, step)).toBe(0)
+  }
+  await world.advance(10_000)
+  expect([runs.running.length, runs.overlaps]).toEqual([1, 0])
+  for (const each of all) each.crash()
+  const next = await world.join({ coordinator })
+  for (const key of ['before', 'a', 'b', 'c']) expect(await winners([next], key)).toBe(0)
+  expect(await winners([next], 'after')).toBe(1)
+})
+
+it('nobody wins while the coordinator is away, and a split doubles nothing', async () => {
+  const { world } = await deploy(0)
+  const { coordinator, state } = engineIn(world)
+  const all = [await world.join({ coordinator }), await world.join({ coordinator })]
+  const runs = new Runs()
+  for (const each of all) runs.add(each)
+  await world.advance(1_000)
+  state.isAway = true
+  expect([await winners(all, 'job', { ttlMs: 7_500 }), runs.running]).toEqual([0, []])
+  expect(codesOf(all[0])).toContain('coordinator-unavailable')
+  state.isAway = false
+  world.partition([all[0]])
+  await world.advance(30_000)
+  expect([await winners(all, 'job'), runs.running.length, runs.overlaps]).toEqual([1, 1, 0])
+  expect(codesOf(all[0])).not.toContain('coordinator-unavailable')
+})
+
+it('two idle processes with 100 singletons make less than one query a second together', async () => {
+  const { world } = await deploy(0)
+  const { coordinator, state } = engineIn(world)
+  for (const _ of [1, 2]) {
+    const { cluster } = await world.join({ coordinator })
+    for (let index = 0; index < 100; index++) cluster.singleton(`job ${index}`, untilAborted)
+  }
+  await world.advance(5_000)
+  state.queries = 0
+  await world.advance(30_000)
+  expect(state.queries).toBeLessThan(30)
+})

@@ -1,0 +1,99 @@
+import { describe, expect, it } from 'vitest'
+import { deploy, untilAborted } from './support.ts'
+
+const codeOf = (promise: Promise<unknown>) => promise.catch((error: { code: string }) => error.code)
+
+describe('a lock', () => {
+  it('excludes all other calls, goes round fairly, and has growing tokens despite wrong clocks', async () => {
+    const { world, all } = await deploy(3)
+    all.push(await world.join({}, { wallOffsetMs: -3_600_000 }))
+    const turns: { name: string; token: bigint }[] = []
+    let counter = 0
+    const since = world.now
+    await Promise.all(
+      [...all, ...all].map(async ({ cluster, name }) => {
+        while (turns.length < 100) {
+          await cluster.lock('counter', async ({ token }) => {
+            const read = counter
+            turns.push({ name, token })
+            await world.advance(5)
+            counter = read + 1
+          })
+        }
+      }),
+    )
+    expect(counter).toBe(turns.length)
+    expect(turns.every(({ token }, index) => index === 0 || token > turns[index - 1].token)).toBe(
+      true,
+    )
+    for (const { name } of all)
+      expect(turns.filter((turn) => turn.name === name).length).toBeGreaterThan(22)
+    expect(world.now - since).toBeLessThan(3_000)
+  })
+
+  it('is renewed through a replacement of all acceptors', async () => {
+    const { world, all } = await deploy(6)
+    const result = await all[5].cluster.lock('job', async () => {
+      await Promise.all(all.slice(0, 3).map((each) => each.stop()))
+      return await codeOf(all[3].cluster.lock('job', () => 'ran', { timeoutMs: 30_000 }))
+    })
+    await world.advance(10)
+    expect([result, await all[3].cluster.lock('job', () => 'ran', { ifAvailable: true })]).toEqual([
+      'ERR_TIMEOUT',
+      'ran',
+    ])
+  })
+
+  it.each([0, 1])(
+    'lets a waiter in process %i give up without disturbing the next',
+    async (index) => {
+      const { world, all } = await deploy(2)
+      const { cluster } = all[index]
+      const work = () => 'ran'
+      const { next } = await all[0].cluster.lock('job', async () => {
+        const controller = new AbortController()
+        world.after(50, () => controller.abort())
+        const options = [{ ifAvailable: true }, { timeoutMs: 100 }, { signal: controller.signal }]
+        const calls = options.map((each) => codeOf(cluster.lock('job', work, each)))
+        const next = cluster.lock('job', work)
+        expect(await Promise.all(calls)).toEqual([undefined, 'ERR_TIMEOUT', 'ERR_ABORTED'])
+        return { next }
+      })
+      expect(await next).toBe('ran')
+      expect(cluster.stats().locks).toMatchObject({ held: 0, waiting: 0, lost: 0 })
+    },
+  )
+
+  it('passes on an error of the work, and is free afterwards', async () => {
+    const { all } = await deploy(2)
+    await expect(all[0].cluster.lock('job', () => Promise.reject(new Error('no')))).rejects.toThrow(
+      'no',
+    )
+    expect(await all[1].cluster.lock('job', () => 1, { ifAvailable: true })).toBe(1)
+  })
+
+  it('is lost by a holder that is cut off, before another gets it', async () => {
+    const { world, all } = await deploy(3, { minimum: 2 })
+    let wasAborted: Promise<boolean> | undefined
+    const holding = all[0].cluster.lock('job', (lease) => {
+      world.partition([all[0]])
+      wasAborted = all[1].cluster.lock('job', () => lease.signal.aborted)
+      return untilAborted(lease)
+    })
+    expect([await codeOf(holding), await wasAborted]).toEqual(['ERR_LEASE_LOST', true])
+  })
+
+  it('ends for holder and waiters when their process leaves', async () => {
+    const { world, all } = await deploy(2)
+    const lock = () => codeOf(all[0].cluster.lock('job', untilAborted))
+    const calls = [lock(), lock()]
+    await world.advance(100)
+    await all[0].stop()
+    expect(await Promise.all([...calls, lock()])).toEqual([
+      'ERR_LEASE_LOST',
+      'ERR_CLOSED',
+      'ERR_CLOSED',
+    ])
+    expect(await all[1].cluster.lock('job', () => 1, { timeoutMs: 1_000 })).toBe(1)
+  })
+})

@@ -1,0 +1,110 @@
+import { describe, expect, it } from 'vitest'
+import type { Lease } from '../../src/index.ts'
+import { deploy, Runs, untilAborted } from './support.ts'
+
+/** The oldest process holds the singleton. */
+async function running(count: number, minimum = 1, work?: (lease: Lease) => unknown) {
+  const { world, all } = await deploy(count, { minimum })
+  const runs = new Runs()
+  const stop = runs.add(all[0], work)
+  await world.advance(100)
+  for (const each of all.slice(1)) runs.add(each, work)
+  await world.advance(100)
+  return { world, all, runs, stop }
+}
+
+describe('a singleton', () => {
+  it('moves once in a rolling deploy, without delay and with a larger token', async () => {
+    const { world, all, runs } = await running(3)
+    for (const old of all) {
+      runs.add(await world.join())
+      await world.advance(10_000)
+      await old.stop()
+      await world.advance(100)
+      expect(runs.running).toEqual(['member-4'])
+    }
+    expect([runs.started.length, runs.overlaps]).toEqual([2, 0])
+    expect(runs.started[1].lease.token).toBeGreaterThan(runs.started[0].lease.token)
+    expect(world.processes[5].cluster.stats().singletons).toEqual([
+      { name: 'outbox', running: false, holder: 'member-4', starts: 0 },
+    ])
+  })
+
+  it.each([2, 3, 7])('moves within 10 s of a power loss among %i', async (count) => {
+    const { world, all, runs } = await running(count)
+    all[0].powerOff()
+    await world.advance(10_000)
+    expect([runs.running, runs.overlaps]).toEqual([[all[count - 1].name], 0])
+  })
+
+  it('is aborted on the smaller side of a split before the larger one starts it', async () => {
+    const { world, all, runs } = await running(5, 3)
+    world.partition([all[0], all[4]])
+    await world.advance(15_000)
+    expect([runs.running, runs.overlaps]).toEqual([[all[3].name], 0])
+  })
+
+  it('stays where it is when a newcomer cannot reach the holder', async () => {
+    const { world, all, runs } = await running(2, 2)
+    const newcomer = world.start({ minimum: 2 })
+    world.partition([all[0]], [newcomer])
+    await newcomer.started
+    runs.add(newcomer)
+    await world.advance(90_000)
+    expect([runs.running, runs.started.length]).toEqual([[all[0].name], 1])
+    expect(newcomer.cluster.health().ready).toBe(true)
+  })
+
+  it('runs once again after a split without a minimum has healed', async () => {
+    const { world, all, runs } = await running(3)
+    world.partition([all[0]])
+    await world.advance(40_000)
+    expect(runs.running).toHaveLength(2)
+    world.heal()
+    await world.advance(40_000)
+    expect(runs.running).toHaveLength(1)
+  })
+
+  it('finds its signal aborted at the first look after a block', async () => {
+    const { world, all, runs } = await running(1)
+    all[0].block(3_000)
+    await world.advance(2_900)
+    expect(() => runs.started[0].lease.signal.throwIfAborted()).toThrow('aborted')
+    await world.advance(2_000)
+    expect([runs.running, runs.started.length]).toEqual([[all[0].name], 2])
+  })
+
+  it('waits for an aborted run that does not end, but only for 10 s', async () => {
+    const { world, all, runs, stop } = await running(2, 1, () => new Promise(() => undefined))
+    stop()
+    await world.advance(9_900)
+    expect(runs.running).toEqual([])
+    await world.advance(1_000)
+    expect(runs.running).toEqual([all[1].name])
+  })
+
+  it('starts again after a pause that doubles when it throws', async () => {
+    const { world, all } = await running(1, 1, () => Promise.reject(new Error('no')))
+    await world.advance(62_000)
+    const pauses = all[0].warnings.map((text) => Number(/again in (\d+)/.exec(text)?.[1]) / 1_000)
+    expect(pauses).toEqual([1, 2, 4, 8, 16, 30, 30])
+  })
+
+  it('is done when it returns, until another process takes over', async () => {
+    const { world, all, runs } = await running(2, 1, () => undefined)
+    await world.advance(30_000)
+    await all[0].stop()
+    await world.advance(30_000)
+    expect(runs.started.map(({ name }) => name)).toEqual(['member-1', 'member-2'])
+  })
+
+  it('cannot be started twice in one process, but again once it has ended', async () => {
+    const { world, all, runs, stop } = await running(1)
+    expect(() => all[0].cluster.singleton('outbox', untilAborted)).toThrow('already')
+    stop()
+    await world.advance(0)
+    runs.add(all[0])
+    await world.advance(100)
+    expect([runs.running, runs.started.length]).toEqual([[all[0].name], 2])
+  })
+})
