@@ -45,6 +45,35 @@ const layer = (...patterns) => ({
   ],
 })
 
+/** A folder of the toolkit imports the folders below it, and takes time and I/O from the runtime. */
+const toolkitLayer = (files, forbidden, ignores = []) => {
+  const message =
+    'Take time, randomness and I/O from the runtime, so that this runs in virtual time.'
+  const globals = ['performance', 'process', 'setTimeout', 'setInterval', 'setImmediate', 'fetch']
+  const calls = ['Date.now', 'Math.random', 'AbortSignal.timeout'].map((call) => call.split('.'))
+  const patterns = [
+    { regex: '^node:(?!(buffer|crypto|util)$)', message },
+    { regex: '^node:crypto$', importNamePattern: '[rR]andom', message },
+    { regex: forbidden, message: 'Imports point down: facade -> features -> node -> runtime.' },
+  ]
+  return {
+    files: files.map((folder) => `packages/toolkit/src/${folder}`),
+    ignores: ignores.map((folder) => `packages/toolkit/src/${folder}/**`),
+    rules: {
+      'no-restricted-imports': ['error', { patterns }],
+      'no-restricted-globals': ['error', ...globals.map((name) => ({ name, message }))],
+      'no-restricted-properties': [
+        'error',
+        ...calls.map(([object, property]) => ({ object, property, message })),
+      ],
+    },
+  }
+}
+const belowNode = ['codec', 'common', 'config', 'discovery', 'runtime']
+const aboveFeatures = ['adapters', 'coordinators', 'diagnostics', 'testing']
+/** Matches an import that climbs this many folders, to anything but the node and what is below. */
+const sideways = (depth) => `^(\\.\\./){${depth}}(?!(node|${belowNode.join('|')})/)`
+
 export default tseslint.config(
   {
     ignores: [
@@ -154,6 +183,26 @@ export default tseslint.config(
       ...layer('^(?!\\./)'),
       'no-restricted-syntax': ['error', ...asynchronous],
       'no-restricted-globals': ['error', ...ambient],
+    },
+  },
+  // Every other folder is the node or a feature, so a new one is covered without being listed.
+  toolkitLayer(['*/*.ts'], sideways(1), [...belowNode, ...aboveFeatures]),
+  toolkitLayer(['*/*/*.ts'], sideways(2), [...belowNode, ...aboveFeatures]),
+  {
+    files: belowNode.map((folder) => `packages/toolkit/src/${folder}/**/*.ts`),
+    rules: {
+      'no-restricted-imports': [
+        'error',
+        {
+          patterns: [
+            {
+              // The options name the type of a coordinator.
+              regex: `^(\\.\\./)+(?!(\\.\\.|member|${belowNode.join('|')})/|runtime\\.ts|leases/coordinator\\.ts)`,
+              message: 'This folder lies below the node, and knows neither it nor the features.',
+            },
+          ],
+        },
+      ],
     },
   },
   {
