@@ -34,13 +34,22 @@ function clockOf(source: Timers, now: () => number): Clock {
   }
 }
 
-// These are read once, so that fake timers that a test installs later do not stop a member.
-const { setTimeout, clearTimeout, setImmediate } = timers
+/** The fake timers of Vitest and Jest keep the function that they replace on their `clock`. */
+function original<Name extends keyof typeof timers>(name: Name): (typeof timers)[Name] {
+  const { clock } = timers[name] as { clock?: Record<string, (typeof timers)[Name] | undefined> }
+  return clock?.[`_${name}`] ?? timers[name]
+}
 
-export const systemClock: Clock = clockOf(
-  { setTimeout, clearTimeout, setImmediate },
-  performance.now.bind(performance),
-)
+/** These are read once, so that the fake timers of a test do not stop a member. */
+export const realTimers = {
+  setTimeout: original('setTimeout'),
+  clearTimeout: original('clearTimeout'),
+  setInterval: original('setInterval'),
+  clearInterval: original('clearInterval'),
+  setImmediate: original('setImmediate'),
+}
+
+export const systemClock: Clock = clockOf(realTimers, performance.now.bind(performance))
 
 /** Follows the global timers, so that a test can drive members on a MemoryNetwork with fake ones. */
 export const globalClock: Clock = clockOf(globalThis, () => globalThis.performance.now())

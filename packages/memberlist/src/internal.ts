@@ -1,6 +1,6 @@
 // The door for our own packages: the simulator runs the core.
 
-export { type CancelTimer, type Clock, systemClock, timeoutSignal } from './clock.ts'
+export { type CancelTimer, type Clock, realTimers, systemClock, timeoutSignal } from './clock.ts'
 export { badSetting, resolveSettings } from './config.ts'
 export * from './core/index.ts'
 export * from './index.ts'

@@ -1,17 +1,16 @@
 import { getRandomValues } from 'node:crypto'
-import timers from 'node:timers'
-import { LinkNode, LONGEST_TIMEOUT_MS, systemClock } from '@hearsay/memberlist/internal'
+import { LinkNode, LONGEST_TIMEOUT_MS, realTimers } from '@hearsay/memberlist/internal'
+import { applicationClock } from './application-clock.ts'
 import type { Runtime } from './runtime.ts'
 
-// These are read once, so that fake timers that a test installs later do not replace them.
-const { setInterval, clearInterval } = timers
+const { setInterval, clearInterval } = realTimers
 
 /** The runtime of a real process. */
 export function nodeRuntime(startMember: Runtime['startMember']): Runtime {
   // The timer does nothing. Switching it on and off is the cheapest way to keep the process alive.
   const timer = setInterval(() => undefined, LONGEST_TIMEOUT_MS).unref()
   return {
-    clock: systemClock,
+    clock: applicationClock(),
     random,
     startMember,
     openLinks: (options) => LinkNode.open(options),

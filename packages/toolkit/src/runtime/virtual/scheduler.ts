@@ -1,4 +1,4 @@
-import timers from 'node:timers'
+import { realTimers } from '@hearsay/memberlist/internal'
 import { EventQueue } from '@hearsay/simulator/internal'
 
 /** Messages take less than this. If nothing is due so soon, none is in flight. */
@@ -10,7 +10,7 @@ const EVENTS_PER_TURN = 4_096
 
 // Both are read once, so that fake timers that a test installs later have no effect. Jest can fake
 // nextTick before any module loads, and marks its fakes with `clock`.
-const { setImmediate } = timers
+const { setImmediate } = realTimers
 const afterMicrotasks: (task: () => void) => unknown =
   'clock' in process.nextTick ? setImmediate : process.nextTick.bind(process)
 
