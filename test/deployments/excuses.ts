@@ -27,7 +27,7 @@ export class Excuses {
   constructor(fleet: Fleet) {
     this.fleet = fleet
     fleet.on('running', (replica) => {
-      replica.cluster.on('fail', ({ name }) => {
+      replica.cluster.on('fail', ({ member: { name } }) => {
         const { open } = this
         const failed = fleet.alive.find(({ process }) => process.name === name)
         if (failed && open?.pairs.has(pairOf(replica, failed))) open.isDetected = true

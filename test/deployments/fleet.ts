@@ -22,6 +22,8 @@ export interface Replica {
 
 interface Events {
   running: [replica: Replica]
+  /** The singleton has started there. */
+  singleton: [replica: Replica, signal: AbortSignal]
   /** These have just crashed or left together. */
   ended: [replicas: readonly Replica[]]
   /** These are out of service, and their singletons have to move within the time. */
@@ -86,7 +88,7 @@ export class Fleet extends EventEmitter<Events> {
     this.replicas.push(replica)
     this.log(id, `STARTS as ${name} at ${machine.host} ${clocks ? JSON.stringify(clocks) : ''}`)
     for (const event of ['join', 'leave', 'fail'] as const) {
-      cluster.on(event, (member) => this.log(id, `sees ${member.name} ${event}`))
+      cluster.on(event, ({ member }) => this.log(id, `sees ${member.name} ${event}`))
     }
     process.started.then(
       () => {

@@ -30,6 +30,8 @@ async function replay(seed: number): Promise<void> {
 }
 
 async function runShare(job: number): Promise<void> {
+  // Refused connections and the like make many errors. A replay shows their stacks.
+  Error.stackTraceLimit = 0
   const uncaught: string[] = []
   process.on('uncaughtException', (error) => uncaught.push(`uncaught: ${String(error)}`))
   for (let seed = from + job - 1; seed < from + seeds; seed += jobs) {
@@ -42,9 +44,10 @@ async function runShare(job: number): Promise<void> {
 
 async function runAll(): Promise<void> {
   const [, program, ...given] = process.argv
+  const execArgv = [...process.execArgv, '--max-semi-space-size=64']
   let passed = 0
   const children = Array.from({ length: jobs }, (_, index) =>
-    fork(program, [...given, '--job', String(index + 1)]).on('message', () => passed++),
+    fork(program, [...given, '--job', String(index + 1)], { execArgv }).on('message', () => passed++),
   )
   await Promise.all(children.map((child) => once(child, 'close')))
   if (passed < seeds) console.log('Replay a seed with: npm run deployments -- --seed N')

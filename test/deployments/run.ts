@@ -41,7 +41,7 @@ class Run {
     for (const [name, create] of Object.entries(checkers)) {
       const fail = (text: string): void => this.fail(name, text)
       const checker = create({ fleet, excuses, fail, draws: new Generator(seed, name) })
-      fleet.on('running', (replica) => checker.attach(replica))
+      fleet.on('running', (replica) => checker.attach?.(replica))
       this.checkers.set(name, checker)
     }
   }

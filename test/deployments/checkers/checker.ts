@@ -12,7 +12,7 @@ export interface Context {
 /** Uses one feature as an application does, and checks one promise of the manual. */
 export interface Checker {
   /** Starts the load at a replica whose `joinCluster` has resolved. */
-  attach(replica: Replica): void
+  attach?(replica: Replica): void
   /** Checks what must hold at all times. */
   tick?(): void
   /** Says what has not converged yet, after faults and load have ended. */

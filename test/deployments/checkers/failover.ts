@@ -1,28 +1,18 @@
-import { ids } from '../fleet.ts'
+import { ids, isAlive, type Replica } from '../fleet.ts'
 import type { Checker, Context } from './checker.ts'
-import { Holders } from './holders.ts'
 
-/** After a crash, a power loss or a split with `minimum`, a singleton moves in the promised time. */
-export function failover(context: Context): Checker {
-  const { fleet, fail } = context
-  // The singleton checker reports overlaps.
-  const holders = new Holders({ ...context, fail: () => undefined }, 'timed singleton')
-  let expected: (() => boolean) | undefined
+/** After a crash, a power loss or a split with `minimum`, the singleton moves in the promised time. */
+export function failover({ fleet, fail }: Context): Checker {
+  const runs: { readonly replica: Replica; readonly signal: AbortSignal }[] = []
+  fleet.on('singleton', (replica, signal) => runs.push({ replica, signal }))
   fleet.on('failover', (gone, withinMs) => {
-    const hasMoved = (): boolean => holders.active.some((each) => !gone.includes(each))
-    expected = hasMoved
+    const before = runs.length
+    const holder = runs.findLast(({ replica, signal }) => isAlive(replica) && !signal.aborted)
+    if (holder !== undefined && !gone.includes(holder.replica)) return
     fleet.world.after(withinMs, () => {
-      if (expected !== hasMoved || hasMoved()) return
+      if (runs.slice(before).some(({ replica }) => !gone.includes(replica))) return
       fail(`the singleton did not move from ${ids(gone)} within ${withinMs} ms`)
     })
   })
-  return {
-    attach: (replica) => {
-      replica.cluster.singleton('timed', ({ signal }) => holders.hold(replica, signal))
-    },
-    tick: () => {
-      if (expected?.()) expected = undefined
-    },
-    unsettled: () => (holders.active.length === 0 ? 'the singleton does not run' : undefined),
-  }
+  return {}
 }

@@ -6,7 +6,10 @@ export function singleton(context: Context): Checker {
   const holders = new Holders(context, 'singleton')
   return {
     attach: (replica) => {
-      replica.cluster.singleton('outbox', ({ signal }) => holders.hold(replica, signal))
+      replica.cluster.singleton('outbox', ({ signal }) => {
+        context.fleet.emit('singleton', replica, signal)
+        return holders.hold(replica, signal)
+      })
     },
     tick: () => holders.check(),
     unsettled: () => {
