@@ -8,6 +8,7 @@ import { nodeRuntime } from './runtime/node-runtime.ts'
 
 export { Cluster } from './cluster.ts'
 export { clusterSettings } from './config/settings.ts'
+export { coordinatorFrom } from './coordinators/from-environment.ts'
 export { STATISTICS, TOPICS_TOLD } from './diagnostics/statistics.ts'
 export { SINGLETON } from './leases/singleton.ts'
 export { HEALTH } from './node/health.ts'

@@ -55,9 +55,13 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
 async function joinFirst(
   agent: Agent,
   addresses: readonly string[],
-  { joinTimeout: timeoutMs, requireJoin }: StartOptions['configuration'],
+  { coordinator, joinTimeout: timeoutMs, requireJoin }: StartOptions['configuration'],
 ): Promise<void> {
-  if (addresses.length === 0) return
+  if (addresses.length === 0) {
+    if (!requireJoin || coordinator === undefined) return
+    const text = 'No process of this application was found at the coordinator.'
+    throw new CommandFailure(exitCodes.unreachable, 'ERR_JOIN', text, 'Check --label.')
+  }
   try {
     const { reached, errors } = await agent.join(addresses, { timeoutMs, retry: !requireJoin })
     if (!requireJoin || reached > 0) return

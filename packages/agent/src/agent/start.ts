@@ -6,6 +6,7 @@ import { builtPage, PageFiles } from '../http/page-files.ts'
 import type { ConfigJson } from '../http/schemas.ts'
 import { HttpServer } from '../http/server.ts'
 import { Agent, type AgentParts } from './agent.ts'
+import { CoordinatorSearch } from './coordinator.ts'
 import { DataDirectory } from './data-directory.ts'
 import { defaultGossipPort, openGossip } from './gossip.ts'
 import { openKeys } from './keys.ts'
@@ -60,7 +61,11 @@ export async function withAgent(
     const opened = { list, serf, store, keys, data, cluster, peers, forgetFailedMs }
     const agent = new Agent({ ...parts, ...opened, hidesSerfMessages: configuration.serf })
     closes.push(() => agent[Symbol.dispose]())
-    const toJoin = [...new Set([...configuration.join, ...(data?.knownMembers() ?? [])])]
+    const search = await CoordinatorSearch.open(configuration, log)
+    closes.push(() => search?.close())
+    const listed = (await search?.newAddresses(list)) ?? []
+    void search?.follow(list)
+    const toJoin = [...new Set([...configuration.join, ...listed, ...(data?.knownMembers() ?? [])])]
     agent.readiness.isJoining = toJoin.length > 0
     const server = await openHttp(agent, configuration, report)
     closes.push(() => server[Symbol.asyncDispose]())

@@ -40,6 +40,8 @@ export const agent = command({
     }
     const { checkFiles } = await import('../agent/check.ts')
     checkFiles(configuration)
+    const { coordinatorOf } = await import('../agent/coordinator.ts')
+    await coordinatorOf(configuration)
     for (const note of notes) output.narrate(note)
     const row = ({ name, value, label }: ReportedValue) => [name, textOf(value), label]
     if (output.format === 'json') output.answer(report, [])

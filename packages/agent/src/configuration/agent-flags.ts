@@ -23,6 +23,12 @@ export const agentFlags = {
     aliases: ['members'],
     commas: true,
   }),
+  coordinator: single(
+    'URL',
+    'find the application of --label at its coordinator: postgres://… or kubernetes[:SERVICE]. Better use HEARSAY_COORDINATOR',
+    (text) => text,
+    { secret: true },
+  ),
   joinTimeout: defaulted(
     'TIME',
     'how long the first attempt to join may take',
