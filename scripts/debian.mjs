@@ -14,6 +14,8 @@ const PACKAGES = {
   nft: 'nftables',
   openssl: 'openssl',
   'prometheus-alertmanager': 'prometheus-alertmanager',
+  pg_createcluster: 'postgresql',
+  pgbouncer: 'pgbouncer',
   ping: 'iputils-ping',
   prometheus: 'prometheus',
   promtool: 'prometheus',

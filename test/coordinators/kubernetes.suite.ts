@@ -8,6 +8,7 @@ import { rootCertificates } from 'node:tls'
 import { type KubernetesOptions, kubernetes } from 'hearsay/kubernetes'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ACCOUNTS, startKubernetes } from './local-kubernetes.ts'
+import { checkOutage, hostOf, startReplica } from './replicas.ts'
 import { conforms, connect, firstClaim, job, never, patiently, unique } from './support.ts'
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/shop/leases'
@@ -135,4 +136,15 @@ it("sweeps old claims, and leaves recent ones and other programs' Leases", async
   await connect(coordinator())
   await expect.poll(() => server.admin('GET', LEASES)).not.toContain('old claim')
   expect(await server.admin('GET', LEASES)).toMatch(/"foreign".*recent claim/s)
+})
+
+it('forms a cluster, decides nothing while the API server hangs, and recovers', async () => {
+  await addSlice('pods', [10, 11].map(hostOf))
+  const options = { kubernetes: { ...server.access, leaseMs: 5_000 } }
+  const start = (number: number, index: number) =>
+    startReplica(number, {}, { ...options, clockOffsetMs: index * 3_600_000 })
+  await checkOutage(await Promise.all([10, 11].map(start)), 'Kubernetes', async () => {
+    server.apiServer.kill('SIGSTOP')
+    return () => server.apiServer.kill('SIGCONT')
+  })
 })

@@ -1,0 +1,118 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { LocalPostgres } from '../../scripts/local-postgres.ts'
+import {
+  checkOutage,
+  execArgv,
+  hostOf,
+  KEY,
+  mostAtOnce,
+  runningAt,
+  startReplica,
+  untilTogether,
+  winnersOf,
+} from './replicas.ts'
+import { kill, startServer, unique } from './support.ts'
+
+let server: LocalPostgres
+
+beforeAll(async () => {
+  const log = ['log_statement=all', 'logging_collector=on', 'log_filename=log']
+  server = await LocalPostgres.create('fsync=off', ...log, 'log_line_prefix=%a %n ')
+})
+
+afterAll(() => server.remove())
+
+const newApp = () => ({ HEARSAY_COORDINATOR: server.url, HEARSAY_LABEL: unique() })
+const startAll = (numbers: number[], variables: object) =>
+  Promise.all(numbers.map((number) => startReplica(number, variables)))
+
+it('decides nothing while PostgreSQL is away, goes on with the rest, and recovers', async () => {
+  await checkOutage(await startAll([1, 2], newApp()), 'PostgreSQL', async () => {
+    await server.crash()
+    return () => server.start()
+  })
+})
+
+it('keeps claims through a restart of all processes, and keeps applications apart', async () => {
+  const app = newApp()
+  const [before, other] = await Promise.all([startReplica(1, app), startReplica(2, newApp())])
+  expect(await winnersOf([before, other], 'report')).toBe(2)
+  expect(await before.call('cron', 'monday')).toBe(true)
+  await kill(before.child)
+  const { call } = await startReplica(3, app)
+  expect([await call('claim', 'report'), await call('cron', 'monday')]).toEqual([false, false])
+  expect(await call('cron', 'tuesday')).toBe(true)
+})
+
+it('aborts a holder that cannot reach PostgreSQL before another process takes over', async () => {
+  const app = { HEARSAY_LABEL: unique() }
+  const start = (n: number) => startReplica(n, app, { postgres: [server.url, { leaseMs: 4_000 }] })
+  const [holder, next] = await Promise.all([1, 2].map(start))
+  await holder.call('singleton', 'clock')
+  await expect.poll(() => holder.call('running')).toEqual(['clock'])
+  const heal = holder.cut(`tcp dport ${server.port}`)
+  onTestFinished(() => void heal())
+  await next.call('singleton', 'clock')
+  await expect.poll(() => next.call('running')).toEqual(['clock'])
+  expect(await holder.call('running')).toEqual([])
+  expect(mostAtOnce([holder, next])).toBe(1)
+})
+
+it('doubles nothing while a rolling deploy switches the coordinator on', async () => {
+  const app = newApp()
+  const seeds = { HEARSAY_JOIN: [1, 2, 3, 4].map(hostOf).join() }
+  const live = await startAll([1, 2], { ...app, ...seeds, HEARSAY_COORDINATOR: '' })
+  const all = [...live]
+  const claimed: string[] = []
+  const check = async () => {
+    await untilTogether(live)
+    for (const name of claimed) expect(await winnersOf(live, name)).toBe(0)
+    claimed.unshift(unique())
+    expect(await winnersOf(live, claimed[0])).toBe(1)
+    await expect.poll(() => runningAt(live)).toEqual(['clock'])
+  }
+  for (const { call } of live) await call('singleton', 'clock')
+  await check()
+  for (const number of [3, 4]) {
+    const next = await startReplica(number, { ...app, ...seeds })
+    await next.call('singleton', 'clock')
+    for (const list of [live, all]) list.push(next)
+    await check()
+    await kill(live.splice(0, 1)[0].child, 'SIGTERM')
+    await check()
+  }
+  expect(mostAtOnce(all)).toBe(1)
+})
+
+it('makes at most one query a second in an idle process with 100 singletons', async () => {
+  const app = newApp()
+  const named = { ...app, HEARSAY_COORDINATOR: `${server.url}?application_name=idle` }
+  const replicas = await Promise.all([startReplica(1, named), startReplica(2, app)])
+  await untilTogether(replicas)
+  // Each process holds half of them, and waits for the other half.
+  for (const shift of [0, 1]) {
+    for (let n = 0; n < 100; n++) await replicas[(n + shift) % 2].call('singleton', `job-${n}`)
+    await expect.poll(() => runningAt(replicas)).toHaveLength(100)
+  }
+  const secondsForLast12 = () => {
+    const log = readFileSync(join(server.folder, 'log/log'), 'utf8')
+    const times = [...log.matchAll(/^idle ([\d.]+) LOG: +(?:statement|execute)/gm)]
+    return Number(times.at(-1)?.[1]) - Number(times.at(-13)?.[1])
+  }
+  await expect.poll(secondsForLast12).toBeGreaterThanOrEqual(12)
+})
+
+it("lets an agent find an application's cluster", async () => {
+  const app = newApp()
+  const replica = await startReplica(1, app)
+  const main = join(import.meta.dirname, '../../packages/agent/src/main.ts')
+  const flags = ['--name', 'agent', '--bind', hostOf(2), '--require-join']
+  const env = { ...app, HEARSAY_KEY: KEY }
+  const agent = startServer(process.execPath, [...execArgv, main, 'agent', ...flags], { env })
+  onTestFinished(() => kill(agent))
+  await expect.poll(() => replica.call('members')).toEqual(['agent', replica.name])
+  await kill(agent, 'SIGTERM')
+  expect(agent.exitCode).toBe(0)
+})
