@@ -1,15 +1,40 @@
 import cron, { type TaskContext } from 'node-cron'
-import { afterEach, expect, it } from 'vitest'
-import { coordinator } from '../../src/adapters/node-cron.ts'
+import { expect, it, onTestFinished } from 'vitest'
+import { coordinator, createCoordinator } from '../../src/adapters/node-cron.ts'
 import { joinCluster } from '../../src/index.ts'
+import { virtualCluster } from './virtual.ts'
 
-afterEach(async () => {
-  cron.setRunCoordinator(undefined)
-  await (await joinCluster()).leave()
+it('with noOverlap, no replica starts a job while another still runs it', async () => {
+  const { network, members } = await virtualCluster(3)
+  const replicas = members.map((cluster) => createCoordinator({ cluster, noOverlap: true }))
+  const key = (minute: number, job = '文'.repeat(300)) =>
+    `${job}:${new Date(minute * 60_000).toISOString()}`
+  const starting = async (key: string, among = replicas) => {
+    await network.advance(15_000)
+    const results = await Promise.all(among.map((each) => each.shouldRun(key, 30_000)))
+    return among.filter((_, index) => results[index])
+  }
+  const first = await starting(key(0))
+  expect(first).toHaveLength(1)
+  expect(
+    await starting(
+      key(1),
+      replicas.filter((each) => each !== first[0]),
+    ),
+  ).toHaveLength(0)
+  expect(await starting(key(1, 'another job'))).toHaveLength(1)
+  first[0].onComplete(key(0))
+  expect(await starting(key(2), [replicas[2]])).toHaveLength(1)
+  network.crash(members[2])
+  expect(await starting(key(3), replicas.slice(0, 2))).toHaveLength(1)
 })
 
 it('each run of a job happens once, however many schedule it', async () => {
-  await joinCluster({ app: 'jobs', thread: false, logger: false, join: [] })
+  const cluster = await joinCluster({ app: 'jobs', thread: false, logger: false, join: [] })
+  onTestFinished(async () => {
+    cron.setRunCoordinator(undefined)
+    await cluster.leave()
+  })
   cron.setRunCoordinator(coordinator)
   const ran: string[] = []
   const skipped: string[] = []
