@@ -1,5 +1,5 @@
 import { Named } from '../common/named.ts'
-import { every } from '../common/timing.ts'
+import { every, sleep } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
@@ -57,18 +57,20 @@ export class Limiters implements Feature {
     this.counts = new Counts(clock)
     this.fallback = new Fallback(clock)
     this.handover = new Handover(node, peers, this.counts)
-    this.own = new Batcher(clock, (member, takes, view) => this.send(member, takes, view))
-    this.forwarded = new Batcher(clock, (member, takes) => this.send(member, takes, wire.FORWARDED))
+    this.own = new Batcher(clock, (...batch) => this.send(...batch, false))
+    this.forwarded = new Batcher(clock, (...batch) => this.send(...batch, true))
     this.host = {
       clock,
       totals: this.totals,
       count: (take, done) => this.route(take, this.own, done),
     }
     peers.respond(wire.COUNT, wire.decodeCount, ({ view, takes }) => {
-      if (view === wire.FORWARDED) return this.fetchAndCount(takes).then(wire.encodeResults)
-      if (view !== peers.view) return this.forward(takes).then(wire.encodeResults)
-      if (!this.isSettled) return this.fetchAndCount(takes).then(wire.encodeResults)
-      return wire.encodeResults(takes.map((take) => this.count(take)))
+      if (view === peers.view && this.isSettled) {
+        return wire.encodeResults(takes.map((take) => this.count(take)))
+      }
+      const isForUs = view === peers.view || view === wire.FORWARDED
+      const counting = isForUs ? this.fetchAndCount(takes, peers.view) : this.forward(takes)
+      return counting.then(wire.encodeResults)
     })
     peers.respond(wire.TAKE, wire.decodeLegacyTakes, async (takes) =>
       wire.encodeLegacyResults(takes, await this.forward(takes)),
@@ -98,7 +100,9 @@ export class Limiters implements Feature {
   }
 
   async handOver(_graceMs: number, deadline: number): Promise<void> {
-    await this.queue
+    const { clock, view } = this.node
+    // Takes that were sent before the others learned of our leaving still have to be forwarded.
+    if (this.counts.windows.size > 0 && view.active.length > 1) await sleep(clock, 2 * ANSWER_MS)
     await this.handover.finish(deadline)
   }
 
@@ -136,9 +140,10 @@ export class Limiters implements Feature {
     member: string,
     takes: readonly Take[],
     view: string,
+    isForwarded: boolean,
   ): Promise<Counted[] | undefined> {
     const { peers } = this
-    if (member === this.node.self.name) return await this.fetchAndCount(takes)
+    if (member === this.node.self.name) return await this.fetchAndCount(takes, view)
     if (peers.isLegacy(member)) {
       const answer = await peers.request(
         member,
@@ -148,7 +153,8 @@ export class Limiters implements Feature {
       )
       return answer && wire.decodeLegacyResults(takes, answer)
     }
-    const answer = await peers.request(member, wire.COUNT, wire.encodeCount(view, takes), ANSWER_MS)
+    const data = wire.encodeCount(isForwarded ? wire.FORWARDED : view, takes)
+    const answer = await peers.request(member, wire.COUNT, data, ANSWER_MS)
     return answer && wire.decodeResults(answer)
   }
 
@@ -159,15 +165,16 @@ export class Limiters implements Feature {
     return counted
   }
 
-  private fetchAndCount(takes: readonly Take[]): Promise<Counted[]> {
-    const counting = Promise.all([this.queue, this.handover.fetch(takes)]).then(() => {
-      if (this.queue === counting) this.queue = undefined
-      const results = takes.map((take) => this.counts.take(take))
-      this.handover.check(takes)
-      return results
-    })
-    this.queue = counting
-    return counting
+  /** @param view the view in which these keys are ours */
+  private async fetchAndCount(takes: readonly Take[], view: string): Promise<Counted[]> {
+    const fetched = Promise.all([this.queue, this.handover.fetch(takes)]).then(() => undefined)
+    this.queue = fetched
+    await fetched
+    if (this.queue === fetched) this.queue = undefined
+    if (view !== this.peers.view) return await this.forward(takes)
+    const results = takes.map((take) => this.counts.take(take))
+    this.handover.check(takes)
+    return results
   }
 
   private countAlone(take: Take): Counted {
