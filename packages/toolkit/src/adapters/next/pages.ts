@@ -69,6 +69,7 @@ export class Pages extends FileSystemCache {
   }
 
   override async revalidateTag(tags: string | string[], durations?: Durations): Promise<void> {
+    for (const tag of [tags].flat()) forgetTime(tag)
     await super.revalidateTag(tags, durations)
     await (await revalidations())?.tell(tags, durations)
   }
