@@ -12,7 +12,7 @@ export {
   unreachableError,
 } from './transport/errors.ts'
 export { type Connecting, type StreamSettings, Streams } from './transport/streams.ts'
-export type { TlsOptions } from './transport/tcp/certificates.ts'
+export { checkTlsFiles, type TlsOptions } from './transport/tcp/certificates.ts'
 export type { TcpTransport } from './transport/tcp/framed-transport.ts'
 export { tcpLimits } from './transport/tcp/limits.ts'
 export {

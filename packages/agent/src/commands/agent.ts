@@ -39,7 +39,7 @@ export const agent = command({
       return runAgent({ configuration, report, notes, output, surroundings })
     }
     const { checkFiles } = await import('../agent/check.ts')
-    checkFiles(configuration)
+    await checkFiles(configuration)
     const { coordinatorOf } = await import('../agent/coordinator.ts')
     await coordinatorOf(configuration)
     for (const note of notes) output.narrate(note)

@@ -59,6 +59,14 @@ export async function loadCredentials(
   }
 }
 
+/**
+ * Checks the files as opening a transport does, without binding a port.
+ * @throws MemberlistError ERR_CONFIG
+ */
+export async function checkTlsFiles(files: TlsOptions): Promise<void> {
+  await loadCredentials(files)
+}
+
 async function readPem<Parsed>(
   what: string,
   file: string,
