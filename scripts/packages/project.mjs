@@ -8,10 +8,12 @@ import { root } from './tarballs.mjs'
 
 const tools = ['esbuild@0.28', 'jest@30', 'vitest@4']
 
+const projects = mkdtempSync(join(tmpdir(), 'hearsay-packages-'))
+process.on('exit', () => rmSync(projects, { recursive: true, force: true }))
+
 /** A folder outside of the checkout with a named package.json and nothing else; it goes with the process. */
 export function emptyProject() {
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-packages-'))
-  process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
+  const folder = mkdtempSync(join(projects, 'project-'))
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: 'shop', private: true }))
   return folder
 }

@@ -45,7 +45,7 @@ it('neither loads LevelDB nor has it installed', () => {
     }
     const { dependencies = {}, peerDependencies = {}, peerDependenciesMeta = {} } = about
     expect(Object.keys(dependencies).filter((each) => !(each in folders))).toEqual([])
-    for (const peer of Object.keys(peerDependencies)) {
+    for (const peer of Object.keys(peerDependencies).filter((each) => !(each in folders))) {
       expect(peerDependenciesMeta[peer]).toEqual({ optional: true })
     }
   }

@@ -3,10 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
 import { programs } from '../../../scripts/programs.mjs'
 
-const path = (file: string): string => fileURLToPath(new URL(file, import.meta.url))
 const folder = await programs()
 export const MEMBER = join(folder, 'member.js')
 export const WORKERS = join(folder, 'workers.js')
@@ -56,7 +54,9 @@ export class Program {
   constructor(file: string, cwd: string, env: Record<string, string>) {
     // What was put together needs no hooks.
     const isReady = file.startsWith(folder)
-    const hooks = isReady ? [] : ['--import', path('../../../scripts/typescript.mjs')]
+    const hooks = isReady
+      ? []
+      : ['--import', new URL('../../../scripts/typescript.mjs', import.meta.url).href]
     this.child = spawn(process.execPath, [...hooks, file], {
       cwd,
       env,
