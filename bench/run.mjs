@@ -13,6 +13,7 @@ const all = [
   'throughput',
   'growth',
   'calls',
+  'locks',
   'fan-out',
   'large-value',
   'socket.io',

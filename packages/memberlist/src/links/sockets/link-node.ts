@@ -80,7 +80,8 @@ export class LinkNode {
   private isClosing = false
   private idle: () => void = () => undefined
 
-  private constructor(options: LinkNodeOptions, environment: LinkEnvironment) {
+  /** It does not listen; `open` does. */
+  constructor(options: LinkNodeOptions, environment: LinkEnvironment) {
     const random = (): number => environment.random()
     const digit = (): string => Math.floor(16 * random()).toString(16)
     const life = options.instanceId ?? Array.from({ length: 16 }, digit).join('')
@@ -113,9 +114,7 @@ export class LinkNode {
     for (const port of options.ports) {
       for (const host of options.hosts) {
         try {
-          node.port = await node.sockets.listen(host, port, (pipe) =>
-            node.attach(pipe, node.links.accepted(node.clock.now(), pipe)),
-          )
+          node.port = await node.sockets.listen(host, port, (pipe) => node.accept(pipe))
           node.sockets.listenNear?.(options.host, node.port)
           node.checkKeys()
           return node
@@ -125,6 +124,11 @@ export class LinkNode {
       }
     }
     throw failure
+  }
+
+  /** Takes a connection that a peer has opened. */
+  accept(pipe: LinkPipe): void {
+    this.attach(pipe, this.links.accepted(this.clock.now(), pipe))
   }
 
   /** That member is there, and takes links at this address. */
