@@ -4,8 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { find, missing } from '../../scripts/debian.mjs'
+import { authority, tlsFlags } from './harness/certificates.mjs'
 import { clusterTest } from './harness/cluster.mjs'
 import { eventually } from './harness/eventually.mjs'
+import { runExample } from './harness/example.mjs'
 import { OurAgent } from './harness/our-agent.mjs'
 import { freePort, Program } from './harness/program.mjs'
 
@@ -140,6 +142,62 @@ clusterTest(
     await ours.writesForAWhile()
     await ours.stop()
     await eventually('one', async () => assert.equal((await alertmanager.peers()).length, 1))
+  },
+)
+
+clusterTest(
+  'over TLS, the example reads and makes a silence, and an agent joins',
+  { skip },
+  async (cluster) => {
+    const issue = authority(cluster.directory())
+    const [theirs, ours] = [issue(), issue()]
+    const pair = { cert_file: theirs.certFile, key_file: theirs.keyFile }
+    const file = join(theirs.folder, 'tls.yml')
+    writeFileSync(
+      file,
+      JSON.stringify({
+        tls_server_config: {
+          ...pair,
+          client_ca_file: theirs.caFile,
+          client_auth_type: 'RequireAndVerifyClientCert',
+        },
+        tls_client_config: { ...pair, ca_file: theirs.caFile },
+      }),
+    )
+    const alertmanager = await Alertmanager.start(
+      cluster,
+      'alertmanager',
+      `--cluster.tls-config=${file}`,
+    )
+    await alertmanager.silence('quiet please')
+    const output = await runExample(
+      'alertmanager',
+      '--peer',
+      alertmanager.address,
+      '--tls',
+      ours.folder,
+      '--mute',
+      'job=backup',
+    )
+    assert.match(output, /^silence job="x" .* quiet please$/m)
+    const comments = (await alertmanager.get('silences')).map(({ comment }) => comment)
+    assert.deepEqual(comments.sort(), ['muted by a Node process', 'quiet please'])
+
+    const agent = await OurAgent.start(
+      cluster,
+      'zz-ours',
+      '--join',
+      alertmanager.address,
+      '--transport',
+      'tls',
+      '--no-links',
+      ...tlsFlags(ours),
+    )
+    await alertmanager.shows({ name: 'zz-ours', address: agent.gossip })
+    await alertmanager.silence('by packet')
+    await agent.says(/"event":"message".*"via":"packet"/)
+    await agent.stop()
+    await alertmanager.shows()
   },
 )
 

@@ -1,5 +1,7 @@
+import assert from 'node:assert/strict'
 import { clusterTest } from './harness/cluster.mjs'
 import { ALL, bothWays } from './harness/kinds.mjs'
+import { OurAgent } from './harness/our-agent.mjs'
 import { bytesOf } from './harness/payload.mjs'
 
 for (const [changing, watching] of bothWays(ALL)) {
@@ -42,3 +44,22 @@ for (const [pinging, answering] of bothWays(ALL)) {
     },
   )
 }
+
+clusterTest(
+  'Go reads the exact metadata of an agent with --no-links, and one with links warns',
+  async (cluster) => {
+    const go = await cluster.go('go')
+    const flags = ['--meta', 'role=db', '--join', go.address]
+    const exact = await OurAgent.start(cluster, 'exact', '--no-links', ...flags)
+    await go.sees('join', 'exact')
+    assert.equal(String(Buffer.from((await go.member('exact')).meta)), '{"role":"db"}')
+    const status = async (path, method) =>
+      (await fetch(`http://${exact.http}${path}`, { method })).status
+    for (const path of ['/v1/topics', '/v1/links', '/v1/owners', '/metrics'])
+      assert.equal(await status(path), 200)
+    assert.equal(await status('/v1/topics/news', 'POST'), 409)
+    const linked = await OurAgent.start(cluster, 'linked', ...flags)
+    await linked.says(/"code":"metadata-record".*--no-links/)
+    assert.ok(!exact.lines.some((line) => line.includes('metadata-record')))
+  },
+)

@@ -1,17 +1,13 @@
 // Serf is memberlist with tags as msgpack in the metadata, its own messages in user messages, and
 // versions of its own in the delegate's. A member of ours is one of Serf's when it gives those three.
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
-import { promisify } from 'node:util'
-import { find, missing } from '../../scripts/debian.mjs'
+import { missing } from '../../scripts/debian.mjs'
 import { clusterTest } from './harness/cluster.mjs'
-import { eventually } from './harness/eventually.mjs'
 import { decode, encode } from './harness/msgpack.mjs'
 import { OurAgent } from './harness/our-agent.mjs'
-import { freePort, Program } from './harness/program.mjs'
+import { SerfAgent as Agent } from './harness/serf-agent.mjs'
 
 const skip = missing('serf')
-const run = promisify(execFile)
 
 /** Serf speaks 2 to 5. */
 const versions = { delegateProtocolMin: 2, delegateProtocolMax: 5, delegateProtocolVersion: 5 }
@@ -34,36 +30,6 @@ const state = (clock, name) =>
     Events: [],
     QueryLTime: clock,
   })
-
-class Agent extends Program {
-  static async start(cluster, name, ...more) {
-    const [port, rpc] = [await freePort(), await freePort()]
-    const bind = [`-bind=127.0.0.1:${port}`, `-rpc-addr=127.0.0.1:${rpc}`]
-    const given = ['agent', `-node=${name}`, '-log-level=debug', ...bind, ...more]
-    const agent = new Agent(find('serf'), given, name)
-    Object.assign(agent, { address: `127.0.0.1:${port}`, rpc: `-rpc-addr=127.0.0.1:${rpc}` })
-    cluster.alsoStops(agent)
-    await agent.says(/Serf agent running/)
-    return agent
-  }
-
-  async command(name, ...given) {
-    const { stdout } = await run(find('serf'), [name, this.rpc, ...given])
-    return stdout
-  }
-
-  async members() {
-    const { members } = JSON.parse(await this.command('members', '-detailed', '-format=json'))
-    return members
-  }
-
-  async shows(name, expected) {
-    await eventually(`serf members shows ${name}`, async () => {
-      const member = (await this.members()).find((each) => each.name === name)
-      assert.deepEqual({ status: member?.status, tags: member?.tags }, expected)
-    })
-  }
-}
 
 clusterTest(
   'a member of ours shows in serf members, with tags, and an agent joins it',

@@ -84,6 +84,7 @@ export class Cluster {
   #ownPeers = []
   #networks = []
   #programs = []
+  #others = []
   #directories = []
   #lines = [...HARMLESS_LINES]
   #rejections = [...HARMLESS_REJECTIONS]
@@ -156,6 +157,11 @@ export class Cluster {
     this.#programs.push(program)
   }
 
+  /** A member in this process that the test made itself. */
+  alsoShutsDown(member) {
+    this.#others.push(member)
+  }
+
   /** A directory for what programs keep, which goes when they have all ended. */
   directory() {
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-interop-'))
@@ -216,6 +222,7 @@ export class Cluster {
       else if (member.kind === 'node') await member.crash()
     }
     for (const program of this.#programs) await program.stop()
+    for (const member of this.#others) await member.shutdown()
     for (const peer of await Promise.all([...this.#peers.values(), ...this.#ownPeers])) {
       peer.signal('SIGCONT')
       await peer.stop()

@@ -15,8 +15,9 @@ export class OurAgent extends Program {
       name,
     )
     cluster.alsoStops(agent)
-    const { line } = await agent.says(/"event":"ready"/)
+    const { line } = await agent.says(/"event":"ready"/, { timeoutMs: 60_000 })
     agent.http = JSON.parse(line).http
+    agent.gossip = JSON.parse(line).gossip
     return agent
   }
 

@@ -15,7 +15,7 @@ export class Program {
   constructor(path, given, name) {
     this.name = name
     this.log = new EventLog(name)
-    this.#process = spawn(path, given, { stdio: ['ignore', 'pipe', 'pipe'] })
+    this.#process = spawn(path, given, { stdio: ['pipe', 'pipe', 'pipe'] })
     for (const output of [this.#process.stdout, this.#process.stderr]) {
       createInterface({ input: output }).on('line', (line) => this.log.push({ type: 'log', line }))
     }
@@ -24,6 +24,10 @@ export class Program {
 
   get lines() {
     return this.log.events.map(({ line }) => line)
+  }
+
+  type(line) {
+    this.#process.stdin.write(`${line}\n`)
   }
 
   says(pattern, options = {}) {

@@ -1,0 +1,144 @@
+// The transport over TCP alone, against a Go program on the dskit module (../dskit).
+import assert from 'node:assert/strict'
+import { Memberlist } from '@hearsay/memberlist'
+import { dskitSettings, openTcpTransport } from '@hearsay/memberlist/transport'
+import { programs } from '../build.mjs'
+import { authority, tlsFlags } from './harness/certificates.mjs'
+import { clusterTest } from './harness/cluster.mjs'
+import { eventually } from './harness/eventually.mjs'
+import { runExample } from './harness/example.mjs'
+import { OurAgent } from './harness/our-agent.mjs'
+import { Program } from './harness/program.mjs'
+
+class Dskit extends Program {
+  static async start(cluster, name, settings) {
+    const all = {
+      nodename: name,
+      'randomize-node-name': false,
+      'bind-addr': '127.0.0.1',
+      'bind-port': 0,
+      'advertise-port': 0,
+      'stream-timeout': '20s',
+      ...settings,
+    }
+    const dskit = new Dskit(
+      programs.dskit,
+      Object.entries(all).map(([key, value]) => `-memberlist.${key}=${value}`),
+      name,
+    )
+    cluster.alsoStops(dskit)
+    const { line } = await dskit.says(/^listening on/, { timeoutMs: 30_000 })
+    dskit.address = `127.0.0.1:${line.split(' ').at(-1)}`
+    return dskit
+  }
+
+  async ask(command, answer) {
+    const from = this.lines.length
+    this.type(command)
+    return (await this.says(answer, { from, timeoutMs: 30_000 })).line
+  }
+
+  async shows(...names) {
+    await eventually('its members', async () => {
+      const page = JSON.parse((await this.ask('members', /^members /)).slice('members '.length))
+      assert.deepEqual(
+        page.SortedMembers.map(({ Name }) => Name),
+        names,
+      )
+    })
+  }
+}
+
+for (const [compression, isTls] of [
+  ['lzw', false],
+  ['snappy', true],
+]) {
+  const variant = `${compression}${isTls ? ', TLS' : ''}`
+  const setUp = (cluster) => {
+    const tls = isTls ? authority(cluster.directory())() : undefined
+    const settings = {
+      'compression-algorithm': compression,
+      'cluster-label': 'rings',
+      ...(tls && {
+        'tls-enabled': true,
+        'tls-cert-path': tls.certFile,
+        'tls-key-path': tls.keyFile,
+        'tls-ca-path': tls.caFile,
+      }),
+    }
+    return { tls, settings }
+  }
+
+  clusterTest(
+    `dskit joins ours, and packets of over 1 MiB go both ways (${variant})`,
+    async (cluster) => {
+      const { tls, settings } = setUp(cluster)
+      const start = async (name) => {
+        const transport = await openTcpTransport({ host: '127.0.0.1', port: 0, tls })
+        const list = await Memberlist.create({
+          ...dskitSettings,
+          name: 'ours',
+          label: 'rings',
+          transport,
+        })
+        const dskit = await Dskit.start(cluster, name, {
+          ...settings,
+          join: `127.0.0.1:${list.bound.port}`,
+        }).finally(() => cluster.alsoShutsDown(list))
+        await dskit.shows(name, 'ours')
+        await eventually('a ping is answered', () => list.ping(name))
+        return { list, dskit }
+      }
+      const [from, to] = [await start('first'), await start('next')]
+      const messages = []
+      from.list.on('message', (message) => messages.push(message))
+      await from.dskit.ask('register 2000', /^registered/)
+      await eventually('the ring arrives', () => assert.equal(messages[0].via, 'packet'), 30_000)
+      assert.ok(messages[0].bytes.length > 2 ** 20)
+      assert.equal(from.list.stats().transport.receiveErrors, 0)
+      // The two clusters are apart, so only our packet can bring the ring to the second.
+      to.list.broadcast(messages[0].bytes)
+      await eventually(
+        'the other has the ring',
+        async () => {
+          assert.ok((await to.dskit.ask('members', /^members /)).includes('collectors/ring'))
+        },
+        30_000,
+      )
+    },
+  )
+
+  clusterTest(
+    `the example lists the ring, and an agent joins and leaves (${variant})`,
+    async (cluster) => {
+      // A packet may be on its way to a member at the moment when that one closes.
+      cluster.expectLine(/WriteTo failed/)
+      const { tls, settings } = setUp(cluster)
+      const dskit = await Dskit.start(cluster, 'go', settings)
+      await dskit.ask('register 3', /^registered/)
+      const output = await runExample(
+        'dskit-ring',
+        '--peer',
+        dskit.address,
+        '--label',
+        'rings',
+        ...(tls ? ['--tls', tls.folder] : []),
+      )
+      assert.match(output, /^"collectors\/ring"/)
+      assert.equal(output.match(/ingester-(\d).*127.0.0.1:900\1.*zone-a.*ACTIVE.*128/g).length, 3)
+      await dskit.shows('go')
+      const flags = [
+        '--transport',
+        'tcp',
+        '--no-links',
+        '--label',
+        'rings',
+        ...(tls ? tlsFlags(tls) : []),
+      ]
+      const agent = await OurAgent.start(cluster, 'ours', '--join', dskit.address, ...flags)
+      await dskit.shows('go', 'ours')
+      await agent.stop()
+      await dskit.shows('go')
+    },
+  )
+}
