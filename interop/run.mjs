@@ -20,6 +20,9 @@ const suite = join(here, 'suite')
 /** Tests mostly wait, but those of other files must not starve a probe. */
 const FILES_AT_A_TIME = 2
 
+/** These keep a processor busy, so they do not run beside tests that time probes. */
+const isHeavy = (file) => /^(alertmanager|consul|dskit|serf-layer|tls)\./.test(basename(file))
+
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { 'allow-missing': { type: 'boolean', default: false } },
@@ -43,7 +46,11 @@ async function main() {
     return 1
   }
   await Promise.all(files.map((file) => prepare(basename(file, '.test.mjs'))))
-  const { passed, failed, skipped } = await runTests(files)
+  const counted = { passed: 0, failed: 0, skipped: [] }
+  for (const group of [files.filter(isHeavy), files.filter((file) => !isHeavy(file))]) {
+    if (group.length > 0) await runTests(group, counted)
+  }
+  const { passed, failed, skipped } = counted
   for (const [title, why] of skipped) console.log(`skipped: ${title}: ${why}`)
   console.log(`${passed} passed, ${failed} failed`)
   return failed === 0 && passed > 0 ? 0 : 1
@@ -81,18 +88,17 @@ function isChosen(file) {
  * Node's own runner, whose protocol (TAP) is read for the numbers; a file that breaks before or
  * beside its tests counts as one that failed.
  */
-async function runTests(files) {
+async function runTests(files, counted) {
   const options = [`--test-concurrency=${FILES_AT_A_TIME}`, '--test-reporter=tap']
   const child = spawn(process.execPath, ['--test', ...options, ...files], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   const ended = new Promise((resolve) => child.on('close', resolve))
-  const counted = { passed: 0, failed: 0, skipped: [] }
   let isFailure = false
   for await (const line of createInterface({ input: child.stdout })) {
     const result = /^(not )?ok \d+ - (.*?)(?: # SKIP ?(.*))?$/.exec(line)
     if (result === null) {
-      if (isFailure || /^# repeated/.test(line)) console.log(line)
+      if (isFailure) console.log(line)
       continue
     }
     const [, not, title, why] = result
@@ -106,5 +112,4 @@ async function runTests(files) {
   }
   const code = await ended
   if (code !== 0 && counted.failed === 0) counted.failed++
-  return counted
 }

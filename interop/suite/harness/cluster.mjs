@@ -25,10 +25,6 @@ const HARMLESS_LINES = [
 const HARMLESS_REJECTIONS = ['unexpected-ack']
 const HARMLESS_WARNINGS = ['stalled']
 
-/** Share of the time in which somebody waits for a processor. */
-const TOO_BUSY = 0.5
-const MAX_ATTEMPTS = 3
-const SHOWN_CHARACTERS = 300
 /** Of Go and ours where a test says nothing else. */
 const PUSH_PULL_MS = 30_000
 
@@ -46,30 +42,20 @@ const LINES_OF_FAILURES = [
  * that it expects: so each test is also one of what both sides put on the wire.
  *
  * Real members on a machine that has no time for them suspect each other, and rightly. A test that
- * fails while processors are short is repeated, and says so.
+ * fails says how busy the machine was.
  */
 export function clusterTest(name, options, body = options) {
-  test(name, body === options ? {} : options, async (t) => {
-    for (let attempt = 1; ; attempt++) {
-      const pressure = new Pressure()
-      try {
-        return await runOnce(body)
-      } catch (error) {
-        const { share } = pressure
-        if (share < TOO_BUSY || attempt === MAX_ATTEMPTS) throw error
-        const reason = error.message.replaceAll(/\s+/g, ' ').slice(0, SHOWN_CHARACTERS)
-        t.diagnostic(`repeated: processors were short ${Math.round(share * 100)} %: ${reason}`)
-      }
-    }
-  })
+  test(name, body === options ? {} : options, () => run(body))
 }
 
-async function runOnce(body) {
+async function run(body) {
+  const pressure = new Pressure()
   const cluster = new Cluster()
   try {
     await body(cluster)
     await cluster.audit()
   } catch (error) {
+    error.message += `\nProcessors were short ${Math.round(pressure.share * 100)} % of the time.`
     error.message += cluster.report()
     throw error
   } finally {
