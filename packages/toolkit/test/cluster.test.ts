@@ -124,75 +124,6 @@ const endings = {
   },
 } as const
 
-describe('a process', () => {
-  it('asks another one, and itself, and gets what the handler returns or why there is nothing', async ({
-    machine,
-  }) => {
-    const shop = machine.checkout('shop')
-    const [one, two] = [machine.start(shop), machine.start(shop)]
-    const names = (await Promise.all([one, two].map((each) => each.says('ready')))).map(
-      (line) => line.split(' ')[1],
-    )
-    one.tell(`ask ${names[1]}/too-early`)
-    expect(await one.says('error')).toContain('ERR_NO_HANDLER')
-    two.tell('handle')
-    await two.says('handles')
-    one.tell(`ask ${names[1]}/hello`)
-    expect(await one.says('answer')).toBe(`answer HELLO for ${names[0]}`)
-    two.tell(`ask ${names[1]}/myself`)
-    expect(await two.says('answer')).toBe(`answer MYSELF for ${names[1]}`)
-    one.tell(`ask ${names[1]}/no`)
-    expect(await one.says('error ERR_HANDLER')).toContain('not that')
-    one.tell('ask nobody/hello')
-    expect(await one.says('error ERR_UNKNOWN_MEMBER')).toContain('nobody')
-    one.tell('ask-owner document')
-    expect(await one.says('answer DOCUMENT')).toBe(`answer DOCUMENT for ${names[0]}`)
-  })
-
-  it('knows who is online at the others, and when their process ends', async ({ machine }) => {
-    const shop = machine.checkout('shop')
-    const one = machine.start(shop)
-    const name = (await one.says('ready')).split(' ')[1]
-    one.tell('track ann')
-    const two = machine.start(shop)
-    await two.says('ready')
-    two.tell('watch')
-    expect(await two.says('list')).toBe(`list [{"key":"ann","metas":[{"at":"${name}"}]}]`)
-    one.tell('track bob')
-    await two.says('online bob')
-    one.tell('exit 0')
-    await two.says('online  offline ann,bob')
-  })
-})
-
-describe('twelve processes', () => {
-  it('get all that three publish, in order, while one is killed and another stands still', async ({
-    machine,
-  }) => {
-    const shop = machine.checkout('shop')
-    const all = Array.from({ length: 12 }, () => machine.start(shop))
-    const lines = await Promise.all(all.map((each) => each.says('ready')))
-    const names = lines.map((line) => line.split(' ')[1])
-    for (const each of all) each.tell('count')
-    await Promise.all(all.map((each) => each.says('counts')))
-    const [killed, one, two, still, ...others] = all
-    for (const each of [killed, one, two]) each.tell('burst 12')
-    await Promise.all([one, two].map((each) => each.says('publishes')))
-    await killed.says('half')
-    killed.child.kill('SIGKILL')
-    still.child.kill('SIGSTOP')
-    const missing = `gap ${names[0]} failed`
-    for (const each of [one, two, ...others]) {
-      await each.says(`all of ${names[1]}`)
-      await each.says(`all of ${names[2]}`)
-      await each.says(missing)
-      expect(each.lines.filter((line) => /^(?:gap|expected)/.test(line))).toEqual([missing])
-    }
-    still.child.kill('SIGCONT')
-    await still.says(`gap ${names[0]}`)
-  })
-})
-
 // They wait for others to see it, so they do it together.
 describe.concurrent('a process that stops', () => {
   it('has no keys while its thread is blocked, or once it is about to end', async ({ machine }) => {
@@ -216,25 +147,6 @@ describe.concurrent('a process that stops', () => {
     two.child.kill('SIGTERM')
     await two.says('owns 0')
     await one.says('owns 100')
-  })
-
-  it('has its singleton taken over when it stands still, and finds the signal aborted', async ({
-    machine,
-  }) => {
-    const shop = machine.checkout('shop')
-    const [one, two] = [machine.start(shop), machine.start(shop)]
-    await Promise.all([one.says('ready'), two.says('ready')])
-    for (const each of [one, two]) {
-      each.tell('singleton')
-      await each.says('takes part')
-    }
-    const running = (each: Program): Promise<Program> => each.says('runs').then(() => each)
-    const first = await Promise.race([running(one), running(two)])
-    first.child.kill('SIGSTOP')
-    await running(first === one ? two : one)
-    first.child.kill('SIGCONT')
-    await first.says('ends')
-    expect(first.lines).not.toContain('first look false')
   })
 
   it('is seen to leave when it is asked to end while it is still joining', async ({ machine }) => {

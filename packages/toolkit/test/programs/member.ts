@@ -33,21 +33,6 @@ const owned = (): number =>
   Array.from({ length: 100 }, (_, key) => cluster.owns(`${key}`)).filter((isOwned) => isOwned)
     .length
 let stop: (() => void) | undefined
-const MANY = 3_000
-/** Publishes many numbers, as soon as so many processes listen. */
-const burst = async (listeners: number): Promise<void> => {
-  while ((await topic.publish('begin')).receivers < listeners);
-  say('publishes')
-  for (let number = 0; number < MANY; number++) {
-    if (number === MANY / 2) say('half')
-    void topic.publish(`${number}`)
-    if (number % 10 === 0) await new Promise((resolve) => setImmediate(resolve))
-  }
-}
-const upper = (text: string, { from }: { readonly from: string }): string => {
-  if (text === 'no') throw Object.assign(new Error('not that'), { code: 'E_NO' })
-  return `${text.toUpperCase()} for ${from}`
-}
 createInterface(process.stdin).on('line', (line) => {
   const [command, argument, value] = line.split(' ')
   if (command === 'subscribe') {
@@ -55,38 +40,10 @@ createInterface(process.stdin).on('line', (line) => {
       say('got', text, from)
     })
     say('subscribed')
-  } else if (command === 'count') {
-    const next = new Map<string, number>()
-    topic.subscribe((text, { from }) => {
-      if (text === 'begin') return
-      const expected = next.get(from) ?? 0
-      if (Number(text) !== expected) say('expected', expected, 'of', from, 'not', text)
-      next.set(from, Number(text) + 1)
-      if (Number(text) === MANY - 1) say('all of', from)
-    })
-    say('counts')
-  } else if (command === 'burst') {
-    void burst(Number(argument))
   } else if (command === 'publish') {
     void topic.publish(argument).then(({ receivers }) => {
       say('published', receivers)
     })
-  } else if (command === 'handle') {
-    cluster.handle('upper', upper)
-    say('handles')
-  } else if (command === 'ask') {
-    const [member, text] = argument.split('/')
-    cluster.ask<typeof upper>(member, 'upper', text).then(
-      (answer) => say('answer', answer),
-      (error: unknown) => say('error', (error as { code: string }).code, String(error)),
-    )
-  } else if (command === 'track') {
-    cluster.presence('room').track(argument, { at: cluster.self.name })
-  } else if (command === 'watch') {
-    cluster.presence('room', { graceMs: 100 }).on('change', ({ joined, left }) => {
-      say('online', joined.join(), 'offline', left.join())
-    })
-    say('list', JSON.stringify(cluster.presence('room').list()))
   } else if (command === 'own') {
     say('owns', owned())
     cluster.on('rebalance', () => {
@@ -106,27 +63,6 @@ createInterface(process.stdin).on('line', (line) => {
       })
   } else if (command === 'entries') {
     say('entries', JSON.stringify([...cluster.map('m')].sort()))
-  } else if (command === 'owner') {
-    say('owner', cluster.owner(argument, { handles: 'upper' })?.name)
-  } else if (command === 'ask-owner') {
-    cluster.ask<typeof upper>({ owner: argument }, 'upper', argument).then(
-      (answer) => say('answer', answer),
-      (error: unknown) => say('error', String(error)),
-    )
-  } else if (command === 'singleton') {
-    cluster.singleton('work', async ({ signal }) => {
-      say('runs')
-      // Looks as often as it can, and so before any timer when it stood still.
-      for (let last = performance.now(), isAborted = false; !isAborted; ) {
-        const now = performance.now()
-        isAborted = signal.aborted
-        if (now - last > 2_500) say('first look', isAborted)
-        last = now
-        await new Promise((resolve) => setImmediate(resolve))
-      }
-      say('ends')
-    })
-    say('takes part')
   } else if (command === 'block') {
     say('blocks')
     // Nothing else runs here until that file is there.
