@@ -28,7 +28,8 @@ export function programs(folder) {
     ],
     ['three processes, a CommonJS bundle by esbuild', bundle('cjs', 'shop.cjs')],
     ['three processes, a module bundle by esbuild', bundle('esm', 'shop.mjs')],
-    ['Jest', () => complaint(folder, node, ['node_modules/jest/bin/jest.js', 'cache.test.cjs'])],
+    ['Jest', () => complaint(folder, node, ['node_modules/jest/bin/jest.js', '.test.cjs'])],
+    ['node --test', () => complaint(folder, node, ['--test', 'failover.test.cjs'])],
     [
       'Vitest',
       () =>
@@ -36,6 +37,7 @@ export function programs(folder) {
           'node_modules/vitest/vitest.mjs',
           'run',
           'cache.test.mjs',
+          'failover.test.cjs',
           '--globals',
         ]),
     ],

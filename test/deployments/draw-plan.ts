@@ -1,7 +1,7 @@
-import type { Episode, Plan } from './plan.ts'
 import { Generator } from '@hearsay/simulator/internal'
 import { changes } from './changes.ts'
 import { faults } from './faults.ts'
+import type { Episode, Plan } from './plan.ts'
 
 const MOST_PROCESSES = 7
 

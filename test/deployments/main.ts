@@ -47,7 +47,10 @@ async function runAll(): Promise<void> {
   const execArgv = [...process.execArgv, '--max-semi-space-size=64']
   let passed = 0
   const children = Array.from({ length: jobs }, (_, index) =>
-    fork(program, [...given, '--job', String(index + 1)], { execArgv }).on('message', () => passed++),
+    fork(program, [...given, '--job', String(index + 1)], { execArgv }).on(
+      'message',
+      () => passed++,
+    ),
   )
   await Promise.all(children.map((child) => once(child, 'close')))
   if (passed < seeds) console.log('Replay a seed with: npm run deployments -- --seed N')

@@ -2,10 +2,10 @@ import { Generator } from '@hearsay/simulator/internal'
 import { changes, coldStart } from './changes.ts'
 import { checkers } from './checkers/all.ts'
 import type { Checker } from './checkers/checker.ts'
+import { drawPlan } from './draw-plan.ts'
 import { Excuses } from './excuses.ts'
 import { injectFault } from './faults.ts'
 import { Fleet } from './fleet.ts'
-import { drawPlan } from './draw-plan.ts'
 import type { Episode, Plan } from './plan.ts'
 
 const TICK_MS = 250

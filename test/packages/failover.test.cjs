@@ -1,0 +1,36 @@
+// Run by Jest, by Vitest with its globals, and by node --test.
+const assert = require('node:assert/strict')
+
+const test = globalThis.test ?? require('node:test')
+// Even timers that are faked before hearsay loads must not stop it.
+const runner = typeof jest === 'undefined' ? globalThis.vi : jest
+runner?.useFakeTimers()
+
+const { HearsayError, joinCluster } = require('hearsay')
+const { createTestNetwork } = require('hearsay/testing')
+
+test('a singleton moves when its process crashes', async () => {
+  const network = createTestNetwork({ seed: 1 })
+  const clusters = [await network.join(), await network.join(), await network.join()]
+  const holders = []
+  for (const cluster of clusters) {
+    cluster.singleton('outbox', async ({ signal }) => {
+      holders.push(cluster)
+      while (!signal.aborted) await network.advance(1_000)
+    })
+  }
+  await network.advance(5_000)
+  network.crash(holders[0])
+  await network.advance(10_000)
+  assert.equal(holders.length, 2)
+  assert.notEqual(holders[0], holders[1])
+  await assert.rejects(holders[1].ask('nobody', 'question'), HearsayError)
+  await network.close()
+})
+
+test('an ordinary member does not wait for fake timers', async () => {
+  const cluster = await joinCluster({ join: [], logger: false })
+  await cluster.topic('prices').publish(1)
+  assert.equal(await cluster.claim('report', { ttlMs: 60_000 }), true)
+  await cluster.leave()
+})
