@@ -24,6 +24,8 @@ export class Backend implements Feature {
   private failure:
     | { readonly error: unknown; readonly since: number; readonly at: number }
     | undefined
+  /** Lookups go on in an idle process too, so they show an outage that nobody has run into. */
+  private lookupProblem: string | undefined
   private calls = 0
 
   constructor(node: ClusterNode) {
@@ -58,7 +60,14 @@ export class Backend implements Feature {
     this.coordinator = { name: coordinator.name, close }
     return {
       description: discovery.description,
-      lookup: (context) => discovery.lookup(context),
+      lookup: async (context) => {
+        const addresses = await discovery.lookup(context).catch((error: unknown) => {
+          this.lookupProblem = messageOf(error)
+          throw error
+        })
+        this.lookupProblem = undefined
+        return addresses
+      },
       withdraw,
     }
   }
@@ -79,6 +88,11 @@ export class Backend implements Feature {
     return `Only ${view.active.length} of the ${minimum} processes that \`minimum\` asks for are present.`
   }
 
+  get isFailing(): boolean {
+    const failure = this.recentFailure
+    return failure !== undefined && failure.at - failure.since >= TRANSIENT_MS
+  }
+
   newHolder(): string {
     return `${this.node.instanceId}-${(++this.calls).toString(36)}`
   }
@@ -93,6 +107,7 @@ export class Backend implements Feature {
     try {
       const result = await attempt(clock, (signal) => call(this.store, signal), timeoutMs)
       this.failure = undefined
+      this.lookupProblem = undefined
       return result
     } catch (error) {
       this.failure = { error, since: this.recentFailure?.since ?? beganAt, at: clock.now() }
@@ -101,13 +116,14 @@ export class Backend implements Feature {
   }
 
   reasons(): HealthReason[] {
-    const { recentFailure: failure, coordinator } = this
+    const { recentFailure: failure, coordinator, isFailing, lookupProblem } = this
     const message = messageOf(failure?.error)
     if (failure?.error instanceof ClaimsFullError) return [{ code: 'claims-full', message }]
-    const isFailing = failure !== undefined && failure.at - failure.since >= TRANSIENT_MS
     if (coordinator !== undefined) {
-      const text = `Claims, singletons and locks wait for ${coordinator.name}. ${message}`
-      return isFailing ? [{ code: 'coordinator-unavailable', message: text }] : []
+      const text = `Claims, singletons and locks wait for ${coordinator.name}. ${lookupProblem ?? message}`
+      return isFailing || lookupProblem !== undefined
+        ? [{ code: 'coordinator-unavailable', message: text }]
+        : []
     }
     const obstacle = this.node.phase === 'ready' ? this.peers.obstacle : undefined
     if (obstacle !== undefined) return [obstacle]

@@ -48,15 +48,19 @@ export class CoordinatedStore implements LeaseStore {
     requests: readonly LeaseRequest[],
     signal: AbortSignal,
   ): Promise<(Grant | undefined)[]> {
-    const grants = await this.store.acquire(requests, signal)
-    if (!this.isSwitching) return grants
-    return await Promise.all(
-      grants.map(async (grant, index) => {
-        if (grant === undefined || (await this.holdAtPeers(requests[index]))) return grant
-        await this.store.release({ ...requests[index], ...grant }, signal)
-        return undefined
-      }),
-    )
+    if (!this.isSwitching) return await this.store.acquire(requests, signal)
+    // The peers go first, because a release there cannot overtake the same holder's next request.
+    const reserved = await this.peers.acquire(requests)
+    const wanted = requests.filter((_, index) => reserved[index] !== undefined)
+    let grants: (Grant | undefined)[] = []
+    try {
+      if (wanted.length > 0) grants = await this.store.acquire(wanted, signal)
+    } finally {
+      // After a timeout the reservations may belong to the next attempt already.
+      const refused = wanted.filter((_, index) => grants[index] === undefined && !signal.aborted)
+      for (const request of refused) void this.peers.release(request)
+    }
+    return reserved.map((reservation) => reservation && grants.shift())
   }
 
   async renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {

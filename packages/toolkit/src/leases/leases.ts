@@ -3,9 +3,10 @@ import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { Backend } from './backend.ts'
 import { Holding } from './holding.ts'
-import type { LeaseRequest } from './lease-store.ts'
+import type { HeldLease, LeaseRequest } from './lease-store.ts'
 
 const RETRY_MS = 100
+const RELEASE_RETRY_MS = 500
 
 /** Acquires, renews and releases the leases of this process. One call renews all of them. */
 export class Leases implements Feature {
@@ -50,10 +51,8 @@ export class Leases implements Feature {
   /** It never rejects: a lease that cannot be released expires. */
   async release(holding: Holding): Promise<void> {
     holding.end()
-    if (!this.holdings.delete(holding) || this.hasStopped) return
-    await this.backend
-      .decide((store, signal) => store.release(holding.held, signal))
-      .catch(() => undefined)
+    const expiresAt = this.node.clock.now() + this.backend.leaseMs
+    if (this.holdings.delete(holding)) await this.free(holding.held, expiresAt)
   }
 
   /** The others take a goodbye as the release of all leases, so the work is aborted first. */
@@ -65,6 +64,15 @@ export class Leases implements Feature {
 
   flush(): void {
     this.stop()
+  }
+
+  /** Retries go on in the background, so that a short outage does not cost others a whole lease. */
+  private async free(held: HeldLease, expiresAt: number): Promise<void> {
+    const { clock } = this.node
+    if (this.hasStopped || clock.now() >= expiresAt) return
+    await this.backend
+      .decide((store, signal) => store.release(held, signal))
+      .catch(() => clock.after(RELEASE_RETRY_MS, () => void this.free(held, expiresAt)))
   }
 
   private async renewAll(): Promise<void> {

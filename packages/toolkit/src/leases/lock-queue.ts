@@ -46,10 +46,14 @@ export class LockQueue {
     this.node.state.set(this.id, this.isHeld ? 0 : Math.max(0, ...this.tickets.values()) + 1)
   }
 
+  dropTicket(): void {
+    this.node.state.set(this.id, undefined)
+  }
+
   /** Ends the turn of the call that `local` has admitted. */
   leave(): void {
     this.isHeld = false
-    this.node.state.set(this.id, undefined)
+    this.dropTicket()
     this.local.leave()
   }
 

@@ -50,6 +50,7 @@ class Waiter {
 /** The application's locks. */
 export class Locks implements Feature {
   private readonly node: ClusterNode
+  private readonly backend: Backend
   private readonly leases: Leases
   private readonly queues = new Map<string, LockQueue>()
   private readonly waiters = new Set<Waiter>()
@@ -59,6 +60,7 @@ export class Locks implements Feature {
 
   constructor(node: ClusterNode) {
     this.node = node
+    this.backend = node.use(Backend)
     this.leases = node.use(Leases)
     this.released = new Condition(node.clock)
     node.state.watch(TICKET, (member, id, ticket) => {
@@ -152,17 +154,20 @@ export class Locks implements Feature {
     const queue = this.queueOf(name)
     if (ifAvailable && queue.local.inUse > 0) return undefined
     if (!(await queue.local.enter(waiter.ended))) return undefined
-    const request = { name: `${RESERVED}lock:${name}`, holder: this.node.use(Backend).newHolder() }
+    const request = { name: `${RESERVED}lock:${name}`, holder: this.backend.newHolder() }
     let pollMs = FIRST_POLL_MS
     while (!waiter.isOver) {
-      if (!ifAvailable && !queue.isFirst) {
+      if (!ifAvailable && !queue.isFirst && !this.backend.isFailing) {
         queue.drawTicket()
         await queue.turn.until(() => queue.isFirst || waiter.isOver, BEHIND_POLL_MS)
         if (waiter.isOver) break
       }
       const decision = await this.leases.acquire([request]).catch(messageOf)
-      if (typeof decision === 'string') waiter.problem = decision
-      else if (decision[0] !== undefined) {
+      if (typeof decision === 'string') {
+        waiter.problem = decision
+        // A process that cannot reach the store must not hold up those that can.
+        if (this.backend.isFailing) queue.dropTicket()
+      } else if (decision[0] !== undefined) {
         queue.isHeld = true
         return decision[0]
       } else if (ifAvailable) break

@@ -88,3 +88,15 @@ it('two idle processes with 100 singletons make less than one query a second tog
   await world.advance(30_000)
   expect(state.queries).toBeLessThan(30)
 })
+
+it('a release is repeated after a short outage, and an idle process reports a long one', async () => {
+  const { world } = await deploy(0)
+  const { coordinator, state } = engineIn(world)
+  const one = await world.join({ coordinator })
+  await one.cluster.lock('job', () => (state.isAway = true))
+  state.isAway = false
+  expect(await one.cluster.lock('job', () => 'ran', { timeoutMs: 2_000 })).toBe('ran')
+  state.isAway = true
+  await world.advance(6_000)
+  expect(codesOf(one)).toContain('coordinator-unavailable')
+})
