@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import type { Server, Socket } from 'socket.io'
+import type { Namespace, Socket } from 'socket.io'
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
 import { type Cluster, joinCluster } from '../../src/index.ts'
 import { runs } from './runs.ts'
@@ -19,7 +19,7 @@ afterEach(() => servers.close())
 afterAll(() => Promise.all(clusters.map((each) => each.leave())))
 
 interface Call {
-  io: Server
+  io: Namespace
   socket: Socket
   room: string
   other: string
@@ -38,7 +38,8 @@ const calls = {
   allJoin: ({ io, room, other }: Call) => io.except(other).socketsJoin(room),
   allLeave: ({ io, room, other }: Call) => io.in(other).socketsLeave(room),
   kick: ({ io, room, other }: Call) => io.in(room).except(other).disconnectSockets(),
-  remember: ({ socket, room }: Call) => Object.assign(socket.data, { room }),
+  // A new object, since the built-in adapter shares the old one with a session that it has saved.
+  remember: ({ socket, room }: Call) => Object.assign(socket, { data: { room } }),
 }
 const room = fc.constantFrom('red', 'green', '文'.repeat(200))
 const value = fc.oneof(
@@ -80,7 +81,7 @@ async function observe(members: (Cluster | undefined)[], turns: Turn[], recovers
     const client = clients[turn.client]
     if (!client.connected) await servers.reconnect(client, serverAt(turn.server))
     const socket = servers.socketOf(client) as Socket
-    const io = socket.nsp.server
+    const io = socket.nsp
     for (const { name, value, ...rooms } of turn.calls) {
       const data = [value]
       calls[name as keyof typeof calls]({ io, socket, data, ...rooms })
@@ -124,8 +125,11 @@ it('a client recovers at a new server after its own has shut down', async () => 
   old.to('room').emit('news', 1)
   await servers.flush()
   const young = await servers.add(clusters[1], recovering)
-  await servers.all.shift()?.close()
-  await servers.meet('/')
+  // The new server may have been told of a gap when it subscribed, which counts for that millisecond.
+  const subscribedAt = Date.now()
+  await until(() => Date.now() > subscribedAt)
+  await servers.all.shift()?.server.close()
+  await servers.meet(young.name)
   await until(() => !client.connected)
   young.to('room').emit('news', 2)
   expect(() => young.emit('news', 3n)).toThrow('BigInt')
@@ -137,7 +141,7 @@ it('a client recovers at a new server after its own has shut down', async () => 
 it('fetchSockets leaves out only what cannot be sent', async () => {
   const [one, other] = [await servers.add(clusters[0]), await servers.add(clusters[1])]
   const deep = JSON.parse('['.repeat(1_200) + ']'.repeat(1_200))
-  const socket = servers.socketOf(await servers.connect(one, '/', { deep }))
+  const socket = servers.socketOf(await servers.connect(one, one.name, { deep }))
   Object.assign(socket?.data, { user: 'ann', socket })
   const found = await other.fetchSockets()
   expect(found.map(({ data, handshake }) => [data, handshake.address])).toEqual([
@@ -150,6 +154,6 @@ it('long namespaces work, and stay apart', async () => {
   const names = ['a', 'b'].map((end) => `/${'x'.repeat(5_000)}${end}`)
   for (const name of names) await servers.meet(name)
   const got = next(await servers.connect(other, names[1]), 'news')
-  for (const name of names) one.of(name).emit('news', name.at(-1))
+  for (const name of names) one.server.of(name).emit('news', name.at(-1))
   expect(await got).toBe('b')
 })

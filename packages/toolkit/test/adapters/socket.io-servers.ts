@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { Server, type ServerOptions } from 'socket.io'
+import { type Namespace, Server, type ServerOptions } from 'socket.io'
 import { io, type Socket } from 'socket.io-client'
 import { vi } from 'vitest'
 import { createAdapter } from '../../src/adapters/socket.io.ts'
@@ -14,28 +14,31 @@ export const until = (holds: () => unknown) => vi.waitUntil(holds, { timeout: 15
 
 /** Socket.IO servers and their clients. A server without a cluster has the built-in adapter. */
 export class Servers {
-  readonly all: Server[] = []
+  readonly all: Namespace[] = []
+  /** Each round has its own namespace, since a new subscriber may get messages from just before it. */
+  private round = 0
   private readonly clients: Socket[] = []
 
-  async add(cluster: Cluster | undefined, options: Partial<ServerOptions> = {}): Promise<Server> {
+  async add(cluster: Cluster | undefined, options: Partial<ServerOptions> = {}): Promise<Namespace> {
     const http = createServer().listen(0, '127.0.0.1')
     await once(http, 'listening')
     const adapter = cluster && { adapter: createAdapter(cluster) }
-    const server = new Server(http, { serveClient: false, ...options, ...adapter })
+    const server = new Server(http, { serveClient: false, ...options, ...adapter }).of(`/${this.round}`)
     server.on('flush', (answer) => answer())
     server.on('connection', (socket) => socket.on('flush', (answer) => answer()))
     this.all.push(server)
-    await this.meet('/')
+    await this.meet(server.name)
+    await this.flush()
     return server
   }
 
   async meet(namespace: string): Promise<void> {
-    for (const { adapter } of this.all.map((each) => each.of(namespace))) {
+    for (const { adapter } of this.all.map((each) => each.server.of(namespace))) {
       await until(async () => (await adapter.serverCount()) === this.all.length)
     }
   }
 
-  async connect(server: Server, namespace = '/', auth = {}): Promise<Socket> {
+  async connect(server: Namespace, namespace = server.name, auth = {}): Promise<Socket> {
     const options = { transports: ['websocket'], forceNew: true, reconnection: false, auth }
     const client = io(urlOf(server) + namespace, options)
     this.clients.push(client)
@@ -43,7 +46,7 @@ export class Servers {
     return client
   }
 
-  async reconnect(client: Socket, server: Server): Promise<void> {
+  async reconnect(client: Socket, server: Namespace): Promise<void> {
     Object.assign(client.io, { uri: urlOf(server) })
     await next(client.connect(), 'connect')
   }
@@ -59,7 +62,7 @@ export class Servers {
   }
 
   socketOf({ id = '' }: Socket) {
-    return this.all.flatMap((server) => server.sockets.sockets.get(id) ?? []).at(0)
+    return this.all.flatMap((server) => server.sockets.get(id) ?? []).at(0)
   }
 
   /** Resolves when all that was sent has arrived: links and connections keep their order. */
@@ -72,10 +75,11 @@ export class Servers {
 
   async close(): Promise<void> {
     for (const client of this.clients.splice(0)) client.close()
-    await Promise.all(this.all.splice(0).map((server) => server.close()))
+    await Promise.all(this.all.splice(0).map(({ server }) => server.close()))
+    this.round++
   }
 }
 
-function urlOf(server: Server): string {
+function urlOf({ server }: Namespace): string {
   return `http://127.0.0.1:${(server.httpServer.address() as AddressInfo).port}`
 }

@@ -49,6 +49,7 @@ it('every count is exact while processes join and leave under traffic', async ()
           await limiter.delete(user)
         } else expect((await limiter.penalty(user)).consumedPoints).toBe(++expected[user])
       }
+      await each(expected.length, traffic)
       for (const joins of changes) {
         const change =
           joins || members.length < 3
@@ -63,7 +64,7 @@ it('every count is exact while processes join and leave under traffic', async ()
       expect(members.reduce((sum, one) => sum + one.stats().limiters.keys, 0)).toBe(expected.length)
       await network.close()
     }),
-    { ...runs(2), endOnFailure: true },
+    { ...runs(1), endOnFailure: true },
   )
 })
 

@@ -1,0 +1,50 @@
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { Channel } from '../../src/adapters/channel/channel.ts'
+import { runs } from './runs.ts'
+import { virtualCluster } from './virtual.ts'
+
+const circular: unknown[] = []
+circular.push(circular)
+const unsendable = [
+  circular,
+  JSON.parse('['.repeat(2_000) + ']'.repeat(2_000)),
+  { toJSON: () => expect.unreachable() },
+]
+const length = fc.oneof(fc.integer({ min: 240, max: 260 }), fc.nat(100), fc.constant(100_000))
+const name = fc
+  .tuple(fc.constantFrom('x', '文', '\ud83d', '\0', '\n'), length)
+  .map(([unit, count]) => unit.repeat(count))
+const value = fc.oneof(
+  fc.anything({
+    withBigInt: true,
+    withDate: true,
+    withMap: true,
+    withTypedArray: true,
+    withNullPrototype: true,
+  }),
+  fc.constantFrom(...unsendable),
+)
+
+it('no name or value throws, breaks a link, or is lost without a warning', async () => {
+  const { network, members, warnings } = await virtualCluster(2)
+  await fc.assert(
+    fc.asyncProperty(name, value, async (name, value) => {
+      const [one, other] = members.map((cluster) => new Channel<{ topic: string }>(cluster, name))
+      const heard: string[] = []
+      const stop = other.hear(
+        ({ topic }) => heard.push(topic),
+        () => heard.push('gap'),
+      )
+      await network.advance(20)
+      one.send({ topic: 'first', left: value })
+      one.send({ topic: 'second' })
+      await network.advance(200)
+      stop()
+      expect([heard, warnings.splice(0).length]).toEqual(
+        unsendable.includes(value) ? [['second'], 1] : [['first', 'second'], 0],
+      )
+    }),
+    { ...runs(30), examples: [['large', 'x'.repeat(1_024 * 1_024)]] },
+  )
+})

@@ -1,0 +1,17 @@
+import { defineConfig } from 'vitest/config'
+import base from '../../../../vitest.config.ts'
+
+// The adapters' tests with more random sequences. `--root` chooses the copy, and so the hosts.
+export default defineConfig({
+  resolve: base.resolve,
+  test: {
+    include: ['test/{adapters,limiter}/*.test.ts', 'test/host-versions/*.check.ts'],
+    setupFiles: [`${import.meta.dirname}/../../../../test/property-seed.ts`],
+    env: { DIFFERENTIAL_FACTOR: process.env['DIFFERENTIAL_FACTOR'] ?? '10' },
+    isolate: false,
+    maxWorkers: 1,
+    testTimeout: 300_000,
+    hookTimeout: 60_000,
+    expect: { poll: { timeout: 30_000 } },
+  },
+})

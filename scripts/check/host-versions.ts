@@ -1,0 +1,50 @@
+// The adapters' tests with the newest and the oldest supported release of each host, and beside the
+// adapters of hearsay's last release. Next.js has a suite of its own.
+//   node --import ./scripts/typescript.mjs scripts/check/host-versions.ts
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { supportedHosts } from '../../packages/toolkit/src/adapters/support/supported-hosts.ts'
+
+const root = join(import.meta.dirname, '../..')
+const toolkit = join(root, 'packages/toolkit')
+const hosts = Object.entries(supportedHosts).filter(([name]) => name !== 'next')
+/** What the oldest hosts run in. */
+const frameworks = { express: '4', fastify: '4', graphql: '16', 'socket.io': '4.8.0' }
+
+checkNewestAreInstalled()
+test(toolkit, 'differential', 'channel', 'handover', 'last-release')
+// The excluded tests start programs from the repository, which would load the newest hosts.
+test(copyWithOldestHosts(), '--testNamePattern', '^(?!.*cannot join)')
+
+function checkNewestAreInstalled(): void {
+  for (const [name, [, newest]] of hosts) {
+    const text = readFileSync(join(root, 'node_modules', name, 'package.json'), 'utf8')
+    const { version } = JSON.parse(text) as { readonly version: string }
+    if (version.startsWith(`${newest}.`)) continue
+    throw new Error(`${name} ${newest} is supported, but the tests run with ${version}.`)
+  }
+}
+
+/** The copy finds the oldest hosts beside it, and all other packages in the repository above it. */
+function copyWithOldestHosts(): string {
+  const folder = join(root, '.cache/oldest-hosts')
+  mkdirSync(folder, { recursive: true })
+  const oldest = Object.fromEntries(hosts.map(([name, [version]]) => [name, version]))
+  const manifest = { private: true, type: 'module', dependencies: { ...frameworks, ...oldest } }
+  writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest))
+  const flags = ['--no-audit', '--no-fund', '--no-package-lock', '--loglevel=error']
+  execFileSync('npm', ['install', ...flags], { cwd: folder, stdio: 'inherit' })
+  for (const path of ['src', 'test/adapters']) {
+    rmSync(join(folder, path), { recursive: true, force: true })
+    cpSync(join(toolkit, path), join(folder, path), { recursive: true })
+  }
+  return folder
+}
+
+function test(folder: string, ...filters: readonly string[]): void {
+  const vitest = join(root, 'node_modules/vitest/vitest.mjs')
+  const config = join(toolkit, 'test/host-versions/vitest.config.ts')
+  const words = [vitest, 'run', '--root', folder, '--config', config, ...filters]
+  execFileSync(process.execPath, words, { cwd: folder, stdio: 'inherit' })
+}
