@@ -41,8 +41,8 @@ export const linkLimits = {
   pingAfterMs: 5_000,
   /** A link on which nothing has come for so long gets a probe. */
   probeAfterMs: 500,
-  /** A probe also follows so many bytes, so that a slow network with full buffers brings answers. */
-  probeAfterBytes: 128 * 1024,
+  /** So many bytes from a peer earn it a sign of life. */
+  acknowledgeBytes: 32 * 1024,
   /** Without an answer to a probe or a dial for so long, the peer counts as unreachable. */
   overdueMs: 1_000,
   /** Without an answer for so long, it counts as lost. */

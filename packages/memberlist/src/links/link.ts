@@ -118,6 +118,7 @@ export class Link {
   probesAnswered = 0
   private probesSent = 0
   private bytesSinceProbe = 0
+  private unacknowledgedBytes = 0
   private isTimed = false
   private readonly limits: LinkLimits
 
@@ -181,9 +182,19 @@ export class Link {
     return this.lastHeardAt - this.openedAt >= this.limits.pingAfterMs
   }
 
+  /** On a slow network the peer's probe waits behind its own data, so much data gets a sign of life. */
+  acknowledge(now: number, bytes: number): void {
+    this.unacknowledgedBytes += bytes
+    if (this.unacknowledgedBytes < this.limits.acknowledgeBytes) return
+    this.unacknowledgedBytes = 0
+    if (now - this.lastSentAt >= this.limits.probeAfterMs / 2) this.send(now, { type: 'ping' })
+  }
+
+  /** Version 1 does not acknowledge, so it gets probes between the data. */
   private count(now: number, frame: Uint8Array): void {
+    if (this.version >= 2) return
     this.bytesSinceProbe += frame.length
-    if (this.bytesSinceProbe >= this.limits.probeAfterBytes) this.probe(now)
+    if (this.bytesSinceProbe >= this.limits.acknowledgeBytes) this.probe(now)
   }
 
   /** Nothing has come for too long. If gossip misses the peer as well, one ping that is late will do. */

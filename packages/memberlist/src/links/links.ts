@@ -252,6 +252,7 @@ export class Links {
       return
     }
     const link = openLink(connection)
+    link?.acknowledge(now, bytes.length)
     if (link !== undefined && !this.heard(now, link, frame))
       this.refuse(now, connection, 'protocol')
   }

@@ -45,6 +45,7 @@ export class Outbox {
   private collecting = new Map<string, Batch>()
   /** What went to the others in this turn. */
   private sent: Batch[] = []
+  private hasCollected = false
   private isEnding = false
 
   constructor(host: OutboxHost, keepAlive: KeepAlive) {
@@ -64,7 +65,7 @@ export class Outbox {
     if (open !== undefined && open !== batch) this.close(open)
     batch.run.add(piece)
     if (this.sent.length === 0 || this.isEnding || batch.run.isFull) this.close(batch)
-    else if (open !== batch) this.collecting.set(topic, batch)
+    else if (open !== batch) this.collect(batch)
     return batch.published
   }
 
@@ -74,13 +75,24 @@ export class Outbox {
     this.flush()
   }
 
+  private collect(batch: Batch): void {
+    // TLS takes one write in a turn. What the running code publishes can still be part of it.
+    if (!this.hasCollected) void Promise.resolve().then(this.sendCollected)
+    this.hasCollected = true
+    this.collecting.set(batch.topic, batch)
+  }
+
+  private readonly sendCollected = (): void => {
+    if (this.collecting.size === 0) return
+    const batches = [...this.collecting.values()]
+    this.collecting = new Map()
+    this.send(batches)
+  }
+
   /** Ends the turn. */
   private readonly flush = (): void => {
-    if (this.collecting.size > 0) {
-      const batches = [...this.collecting.values()]
-      this.collecting = new Map()
-      this.send(batches)
-    }
+    this.sendCollected()
+    this.hasCollected = false
     const { sent } = this
     this.sent = []
     for (const batch of sent) {
