@@ -1,5 +1,7 @@
-import { type Fleet, isAlive, isReady, type Replica } from './fleet.ts'
+import { type Fleet, isReady, type Replica } from './fleet.ts'
 
+/** How often the network is sampled. */
+export const TICK_MS = 250
 /** `bootstrapTimeoutMs` on the fastest clock. */
 const BOOTSTRAP_MS = 59_000
 /** Once all members see each other again, one of two holders has this long to give way. */
@@ -7,7 +9,10 @@ const MERGE_MS = 5_000
 
 interface Split {
   readonly from: number
+  /** When the network was last seen split. */
+  seenAt: number
   until: number
+  readonly ended: Set<Replica>
   /** The pairs that had no path between them. */
   readonly pairs: Set<string>
   /** It has outlasted failure detection, or a newcomer's wait for the others. */
@@ -34,6 +39,7 @@ export class Excuses {
       })
     })
     fleet.on('ended', (ended) => {
+      for (const replica of ended) this.open?.ended.add(replica)
       const isMajority = ended[0].state === 'crashed' && ended.length > fleet.alive.length
       if (isMajority || !fleet.alive.some(isReady)) this.majorityRestarts.push(fleet.now)
     })
@@ -46,14 +52,17 @@ export class Excuses {
 
   /** Whether the two may both have won between then and now, each on its side of a split. */
   wereSplit(one: Replica, other: Replica, since: number): boolean {
-    return this.splitsSince(since).some(({ pairs, from }) => {
-      // A later process inherits the side of those that it meets first.
-      return (
-        pairs.has(pairOf(one, other)) ||
-        !isAlive(one) ||
-        Math.max(one.startedAt, other.startedAt) > from
-      )
-    })
+    // A process that starts before the sides have merged joins either of them.
+    const startedAt = Math.max(one.startedAt, other.startedAt)
+    return this.splitsSince(since).some(
+      ({ pairs, seenAt }) => one !== other && (pairs.has(pairOf(one, other)) || startedAt > seenAt),
+    )
+  }
+
+  /** Whether the replica was cut off at that time, and ended before it could tell the other side. */
+  endedCutOff(replica: Replica, at: number): boolean {
+    const hasEndedIn = ({ from, ended }: Split): boolean => at >= from - TICK_MS && ended.has(replica)
+    return this.fleet.plan.minimum === 1 && this.splits.some(hasEndedIn)
   }
 
   /** Whether a split began after `at` and lasted until `since`, so that one side may not know of `at`. */
@@ -68,10 +77,11 @@ export class Excuses {
     const pairs = this.separatedPairs(isDiscoveryWrong)
     if (pairs.length > 0) {
       if (this.open === undefined) {
-        this.open = { from: now, until: Infinity, pairs: new Set(), isDetected: isDiscoveryWrong }
+        this.open = { from: now, seenAt: now, ended: new Set(), until: Infinity, pairs: new Set(), isDetected: isDiscoveryWrong }
         this.splits.push(this.open)
       }
       for (const pair of pairs) this.open.pairs.add(pair)
+      this.open.seenAt = now
       this.open.until = Infinity
     } else if (this.open !== undefined) {
       const isMerged = fleet.running.every(({ cluster }) =>

@@ -3,12 +3,11 @@ import { changes, coldStart } from './changes.ts'
 import { checkers } from './checkers/all.ts'
 import type { Checker } from './checkers/checker.ts'
 import { drawPlan } from './draw-plan.ts'
-import { Excuses } from './excuses.ts'
+import { Excuses, TICK_MS } from './excuses.ts'
 import { injectFault } from './faults.ts'
 import { Fleet } from './fleet.ts'
 import type { Episode, Plan } from './plan.ts'
 
-const TICK_MS = 250
 /** The load goes on for this long after an episode, while the cluster recovers. */
 const AFTERMATH_MS = 5_000
 const CONVERGE_MS = 60_000

@@ -17,6 +17,7 @@ export function claimsOnce(context: Context): Checker {
 
   const isExcused = (first: Win, second: Win): boolean =>
     excuses.hasForgotten(first.askedAt) ||
+    excuses.endedCutOff(first.replica, first.askedAt) ||
     excuses.wereSplit(first.replica, second.replica, second.askedAt) ||
     excuses.wasSplitAfter(first.askedAt, second.askedAt)
 

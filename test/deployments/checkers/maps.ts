@@ -9,7 +9,7 @@ export function maps(context: Context): Checker {
   /** When a process last left with the warning that it could not hand its maps over. */
   let warnedAt = -1
   fleet.on('ended', ([{ process }]) => {
-    const hasWarned = process.warnings.some((text) => /map/i.test(text) && /hand/i.test(text))
+    const hasWarned = process.warnings.some((text) => text.includes('maps may be lost'))
     if (hasWarned && fleet.episode.fault !== undefined) warnedAt = fleet.now
   })
 
