@@ -1,5 +1,5 @@
 import { Keyring } from '@hearsay/memberlist'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { Serf } from '../src/index.ts'
 
 const key = (byte) => new Uint8Array(32).fill(byte)
@@ -99,4 +99,15 @@ test('a listing has as many keys as fit, and says so', async () => {
   })
   const [{ keys, message }] = (await a.keys.list(patient)).values()
   expect(message).toBe(`Only ${keys.length} of 40 keys are listed.`)
+})
+
+test.each([
+  [1, undefined],
+  [0, { host: '127.0.0.1', port: 1 }],
+])('leaving sends %i intents if the name is taken by %j', async (intents, holder) => {
+  const a = await member('a')
+  vi.spyOn(a.memberlist, 'nameTakenBy', 'get').mockReturnValue(holder)
+  const broadcast = vi.spyOn(a.memberlist, 'broadcast')
+  await a.leave()
+  expect(broadcast).toHaveBeenCalledTimes(intents)
 })

@@ -98,18 +98,6 @@ describe('An agent', () => {
     })
   })
 
-  test.each([
-    ['says goodbye to members of Serf in their way', undefined, 1],
-    ['does not where somebody else has its name', { host: '127.0.0.1', port: 7_947 }, 0],
-  ])('%s', async (_, nameTakenBy, farewells) => {
-    const { agent, list } = agentOf()
-    const serf = { delegate: { min: 2, max: 5, current: 5 }, meta: new Uint8Array([0xff, 0x80]) }
-    list.allMembers.push(memberOf('serf', serf))
-    list.nameTakenBy = nameTakenBy
-    await agent.leave(10, false)
-    expect(list.asked.filter(([call]) => call === 'send')).toHaveLength(farewells)
-  })
-
   test('keeps at once who joins, and then once a second at the most', () => {
     vi.useFakeTimers()
     onTestFinished(() => void vi.useRealTimers())
