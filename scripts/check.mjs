@@ -8,6 +8,7 @@ import { browser } from './check/browser.mjs'
 import { builtPackages } from './check/built-packages.mjs'
 import { chaos } from './check/chaos.mjs'
 import { npmScript, tool, typeScriptTool } from './check/commands.mjs'
+import { coordinators } from './check/coordinators.mjs'
 import { crash } from './check/crash.mjs'
 import { deployment } from './check/deploy.mjs'
 import { documents } from './check/documents.mjs'
@@ -36,6 +37,7 @@ const suites = [
   ['topics over real processes', () => tool('scripts/check/topics.mjs')],
   ['adding a key to a running cluster', () => typeScriptTool('scripts/check/add-key.ts')],
   ['plugs over real processes', () => tool('scripts/check/plugs.mjs')],
+  ['coordinators on real servers', coordinators],
   ['programs in documents', () => documents()],
   ['Next.js as several processes', next],
   ['examples', runExamples],

@@ -68,7 +68,7 @@ it('loses none of 10,000 fenced increments under faults', { timeout: 600_000 }, 
     await server.start()
     await progress(500)
   }
-  await reach(10_000)
+  for (let writes = 1_000; writes <= 10_000; writes += 1_000) await reach(writes)
   const { value, writes } = await row()
   expect(value).toBe(writes)
 })

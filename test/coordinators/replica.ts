@@ -95,7 +95,7 @@ const operations = {
     heard,
     value: cluster.map('map').get('key'),
     online: cluster.presence('room').list().length,
-    answer: await cluster.ask(asked, 'name'),
+    answer: await cluster.ask(asked, 'name', null),
     taken: await cluster.limiter('limit', { limit: 10_000, windowMs: 60_000 }).take('key'),
   }),
   increment: (url: string, isFenced: boolean) => void keepIncrementing(url, isFenced),

@@ -1,0 +1,150 @@
+import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { clusterSettings } from 'hearsay/internal'
+import { afterAll, describe, expect, it, vi } from 'vitest'
+import { Output } from '../../src/output/output.ts'
+import { present } from '../../src/sim/present.ts'
+import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
+import { listening } from './listening.ts'
+import { run } from './run.ts'
+
+const KEY = Buffer.alloc(32, 7).toString('base64')
+const DEEP = '['.repeat(50_000) + ']'.repeat(50_000)
+const folder = mkdtempSync(join(tmpdir(), 'hearsay-inputs-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+function write(name: string, content: string | Buffer) {
+  const path = join(folder, name)
+  mkdirSync(dirname(path), { recursive: true })
+  writeFileSync(path, content)
+  return path
+}
+
+write('package.json', '{"name":"parent"}')
+const appWith = (content: string | Buffer, options = {}) =>
+  clusterSettings(options, {}, dirname(write('web/package.json', content))).app
+const check = (environment: Record<string, string>) =>
+  run(['agent', '--check'], fakeSurroundings({ environment }))
+
+describe.each(['utf8', 'utf16le'] as const)('%s with a byte order mark', (encoding) => {
+  const saved = (text: string) => Buffer.from(`\uFEFF${text}\r\n`, encoding)
+
+  it.each([
+    ['agent --check --config', '{"name":"café"}'],
+    ['agent --check --keyring-file', `["${KEY}"]`],
+    ['sim replay 1 --scenario', '{"name":"café","nodes":2,"safetyMs":1000}'],
+    ['inspect', '0082a44e6f6465a16ba55365714e6f01'],
+  ])('gives `%s` the result of the plain file', async (command, text) => {
+    const plain = await run([...command.split(' '), write('file', text)])
+    expect(plain.exitCode).toBe(0)
+    expect(await run([...command.split(' '), write('file', saved(text))])).toEqual(plain)
+  })
+
+  it('is published line by line', async () => {
+    const { ask, cluster } = await listening()
+    await ask(['pub', 'a'], saved('{"id":1}\r\ncafé'))
+    expect(cluster.published.map(([, data]) => data)).toEqual([{ id: 1 }, 'café'])
+  })
+
+  it('names the cluster in package.json', () => {
+    expect(appWith(saved('{"name":"web"}'))).toBe('web')
+  })
+})
+
+it("does not take the parent's name for a package.json that cannot be read", () => {
+  expect(() => appWith('{"name":"web",}')).toThrow('trailing comma')
+  expect(appWith('{"name":"web",}', { app: 'given' })).toBe('given')
+  expect(() => appWith(Buffer.from('{"name":"café"}', 'latin1'))).toThrow('UTF-8')
+  expect(appWith(Buffer.from('{"name":"web","description":"café"}', 'latin1'))).toBe('web')
+})
+
+it.each(['agent --check --config', 'agent --check --keyring-file', 'sim --scenario'])(
+  '`%s` refuses a file that is in Latin-1, too deep, too large or missing',
+  async (command) => {
+    const refusal = async (path: string) =>
+      (await run([...command.split(' '), path])).failure?.message
+    expect(await refusal(write('file', Buffer.from('["café"]', 'latin1')))).toContain('UTF-8')
+    expect(await refusal(write('file', `{"name":${DEEP}}`))).toContain('1000 levels')
+    truncateSync(write('large', ''), 9 * 1_048_576)
+    expect(await refusal(join(folder, 'large'))).toMatch(/limit of \d MiB/)
+    expect(await refusal(join(folder, 'mistyped'))).toContain('mistyped')
+  },
+)
+
+it('publishes nothing that is too deep, too large or in Latin-1', async () => {
+  const { ask, cluster } = await listening()
+  const refusal = async (stdin: string | Buffer, ...flags: string[]) =>
+    (await ask(['pub', 'a', ...flags], stdin)).failure?.message
+  expect(await refusal(DEEP)).toContain('1000 levels')
+  expect(await refusal(Buffer.alloc(1_048_577), '--bytes')).toContain('1048576 bytes')
+  expect(await refusal(Buffer.from('café\n', 'latin1'))).toContain('UTF-8')
+  expect(cluster.published).toEqual([])
+})
+
+it('checks the data directory and the coordinator, and hides its password', async () => {
+  const refusal = async (environment: Record<string, string>) =>
+    (await check(environment)).failure?.message
+  const keyring = write('data/keyring.json', '[]')
+  expect(await refusal({ HEARSAY_DATA_DIR: dirname(keyring) })).toContain('at least one key')
+  expect(await refusal({ HEARSAY_DATA_DIR: keyring })).toContain('is not a directory')
+  const coordinator = { HEARSAY_COORDINATOR: 'postgres://shop:secret@127.0.0.1/shop' }
+  expect(await refusal(coordinator)).toContain('needs --label')
+  const { exitCode, stdout } = await check({ ...coordinator, HEARSAY_LABEL: 'shop' })
+  expect([exitCode, stdout.includes('secret')]).toEqual([0, false])
+})
+
+describe('toolkit and agent', () => {
+  const read = async (name: string, text: string | undefined) => {
+    const environment = text === undefined ? {} : { [`HEARSAY_${name}`]: text }
+    const { exitCode, stdout } = await check(environment)
+    expect(exitCode).toBe(0)
+    return [stdout, JSON.stringify(clusterSettings({}, environment, folder))]
+  }
+  const [a, b] = ['127.0.0.1:1', '[::1]:2']
+
+  it.each([
+    ['JOIN', `${a},${b}`, [`${a} ${b}`, `${a};${b};`, `"${a}, ${b}"\r`, `["${a}", "${b}"]`]],
+    ['JOIN', `${a},${b}`, [`tcp://${a}\ntcp://${b}`, `"${a}","${b}"`]],
+    ['KEY', KEY, [`'${KEY}'`, `${KEY}\r\n`]],
+    ['LABEL', 'shop', ['"shop"', 'shop\r']],
+    ['BIND', a, [`${a} `, `tcp://${a}`]],
+    ['META', 'a=1,b=2', ['a=1 b=2', "'a=1;b=2'"]],
+    ['LABEL', undefined, ['', '""']],
+    ['NAME', undefined, ['', ' ']],
+    ['LINK_PORT', undefined, ['tcp://127.0.0.9:8946']],
+  ])('read HEARSAY_%s as %s, however it is typed', async (name, clean, variants) => {
+    const expected = await read(name, clean)
+    for (const text of variants) expect(await read(name, text)).toEqual(expected)
+  })
+
+  it.each(['http://web', '127.0.0.256', '7946', 'web:0', '$(SEEDS)', '"web', 'a..b', ','])(
+    'refuse the join address %s',
+    async (HEARSAY_JOIN) => {
+      expect(() => clusterSettings({}, { HEARSAY_JOIN }, folder)).toThrow('HEARSAY_JOIN must be')
+      expect(() => clusterSettings({ join: [HEARSAY_JOIN] }, {}, folder)).toThrow('`join` must be')
+      expect((await check({ HEARSAY_JOIN })).failure?.message).toContain('HEARSAY_JOIN is')
+    },
+  )
+})
+
+describe('a name with an escape sequence and a line break', () => {
+  const name = 'a\u001b[2J\nb'
+  const shown = 'a\\x1b[2J\\x0ab'
+
+  it("stays text in the toolkit's log, and a stack trace keeps its lines", () => {
+    const logger = { info: vi.fn(), warn: vi.fn() }
+    clusterSettings({ logger }, {}, folder).logger.warn(`${name}\n    at work`)
+    expect(logger.warn).toHaveBeenCalledWith(`${shown}\n    at work`)
+  })
+
+  it("stays text in the simulator's output and on stderr", () => {
+    const surroundings = fakeSurroundings()
+    const output = new Output(surroundings, { output: 'table', color: 'never' }, 'answer')
+    const plan = { title: name, answers: name, candidates: [], seeds: [] }
+    present(output, plan, { outcomes: [], planned: 1, finished: 1 }, String)
+    output.narrate(name)
+    expect(surroundings.stdout.lines).toEqual([`${shown}, one run`, shown])
+    expect(surroundings.stderr.lines).toEqual([shown])
+  })
+})

@@ -1,0 +1,72 @@
+import { tmpdir } from 'node:os'
+import { inspect } from 'node:util'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { coordinatorFrom } from '../../src/coordinators/from-environment.ts'
+import { findAccess } from '../../src/coordinators/kubernetes/access.ts'
+import { ServerClock } from '../../src/coordinators/kubernetes/server-clock.ts'
+import { loadDriver } from '../../src/coordinators/postgres/driver.ts'
+import { fence, postgres } from '../../src/coordinators/postgres.ts'
+
+it.each([
+  ['postgres://shop:se%2Fcret@db/shop?sslmode=require', 'PostgreSQL'],
+  ['postgresql://shop@/shop?host=/run/postgresql', 'PostgreSQL'],
+  ['postgres://db/shop?user=shop@db', 'PostgreSQL'],
+  ['kubernetes', 'Kubernetes'],
+  ['kubernetes:web', 'Kubernetes'],
+])('reads the coordinator %s', async (text, name) => {
+  expect((await coordinatorFrom(text)).name).toBe(name)
+})
+
+it.each([
+  'mysql://shop:secret@db/shop',
+  'postgres:shop:secret@db',
+  'postgres://shop:secret@db:port/shop',
+  'postgres://shop:12/secret@db/shop',
+  'postgres://shop:12?secret@db/shop',
+  'postgres://shop:12#secret@db/shop',
+])('refuses %s without showing the password', async (text) => {
+  const error = await coordinatorFrom(text).catch((thrown: unknown) => thrown)
+  expect(error).toMatchObject({ code: 'ERR_CONFIG' })
+  expect(inspect(error)).not.toContain('secret')
+})
+
+it('refuses wrong arguments at the call', async () => {
+  const client = { query: vi.fn() }
+  expect(() => postgres(undefined)).toThrow('but got undefined')
+  expect(() => postgres(client)).toThrow('not a pool or client')
+  expect(() => postgres({}, { leaseMs: 8 })).toThrow('from 1000')
+  await expect(coordinatorFrom('kubernetes:a,b')).rejects.toThrow('The name of a Service')
+  for (const lease of [{ token: 1n }, { token: 1n, resource: 'postgres:{"schema":"a; b"}' }]) {
+    await expect(fence(client, lease)).rejects.toThrow('whose coordinator is PostgreSQL')
+  }
+  expect(client.query).not.toHaveBeenCalled()
+})
+
+it('says how to install pg', async () => {
+  onTestFinished(() => void vi.restoreAllMocks())
+  vi.spyOn(process, 'cwd').mockReturnValue(tmpdir())
+  vi.spyOn(process, 'argv', 'get').mockReturnValue([])
+  await expect(loadDriver()).rejects.toThrow('npm install pg')
+})
+
+it("takes the API server's address from the variables of a pod", () => {
+  onTestFinished(() => void vi.unstubAllEnvs())
+  vi.stubEnv('KUBERNETES_SERVICE_HOST', '')
+  expect(() => findAccess({ namespace: 'shop' })).toThrow('not in a pod')
+  vi.stubEnv('KUBERNETES_SERVICE_HOST', '::1').stubEnv('KUBERNETES_SERVICE_PORT', '6443')
+  expect(findAccess({ namespace: 'shop' }).url).toBe('https://[::1]:6443')
+})
+
+it("encloses the API server's time ever more closely, also after it was set", () => {
+  const clock = new ServerClock()
+  let at = 0
+  for (const offset of [1_000_123, 500_777]) {
+    for (let answers = 0; answers < 30; answers++) {
+      at += 1_370
+      clock.observe(Math.floor((at + offset) / 1_000) * 1_000, at - 5, at + 5)
+      expect(clock.earliest(at)).toBeLessThanOrEqual(at + offset)
+      expect(clock.latest(at)).toBeGreaterThanOrEqual(at + offset)
+    }
+    expect(clock.latest(at) - clock.earliest(at)).toBeLessThan(200)
+  }
+})
