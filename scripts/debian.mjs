@@ -9,7 +9,6 @@ const run = promisify(execFile)
 /** Package of each program. */
 const PACKAGES = {
   chromium: 'chromium',
-  etcd: 'etcd-server',
   ip: 'iproute2',
   nft: 'nftables',
   openssl: 'openssl',

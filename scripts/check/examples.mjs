@@ -19,11 +19,8 @@ const examples = {
     /^ {2}3250 slots moved; 2000 of 2000 keys there/,
     /^b was killed/,
   ],
-  jobs: [
-    /^ {2}ticks: left \d+ {3}right \d+$/,
-    /^The same, but the clock needs a lock in etcd: only one runs$/,
-    /^(left|right) hung, and woke up without the lock: the database refused its tick$/,
-  ],
+  jobs: [/^ {2}ticks: left \d+ {3}right \d+$/],
+  outbox: [/the fence refused its 61: ERR_LEASE_LOST$/, /^100 orders have 100 invoices$/],
   'object-index': [
     /^a was killed$/,
     /^ {2}\d+ objects had lost a copy, and have 3 again$/,
@@ -34,7 +31,7 @@ const examples = {
 }
 
 export async function runExamples() {
-  const installed = await install('etcd', 'prometheus-alertmanager')
+  const installed = await install('pg_createcluster', 'prometheus-alertmanager')
   if (installed !== undefined) console.log(installed)
   const results = []
   for (const [name, expected] of Object.entries(examples)) {
