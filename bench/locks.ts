@@ -1,0 +1,97 @@
+// Locks under contention beside redis-semaphore, and a free lock beside its bare SQL.
+//   npm run bench -- locks
+import { LocalPostgres } from '../scripts/local-postgres.ts'
+import type { Turns } from './locks/contender.ts'
+import { type Child, startChild } from './support/child.mjs'
+import { installPeers, startRedis } from './support/peers.mjs'
+import { median, Report, ratio, readFlags, whole } from './support/report.mjs'
+
+interface Candidate {
+  readonly name: string
+  readonly children: readonly Child[]
+  readonly retryMs?: number
+}
+
+type Figures = Record<'turns' | 'handOvers' | 'longestWaitMs', number>
+
+const TITLE = 'Locks'
+const flags = readFlags(TITLE, {
+  contenders: [8, 'processes that want the same lock'],
+  seconds: [2, 'length of one measurement'],
+  rounds: [5, 'measurements of each candidate, in turn'],
+  hold: [0, 'milliseconds of work under a contended lock'],
+})
+const program = new URL('locks/contender.ts', import.meta.url)
+
+async function startGroup(kind: string, port: number | undefined, env = {}): Promise<Child[]> {
+  const first = await startChild(program, [kind, String(port ?? 0)], env)
+  const start = (): Promise<Child> => startChild(program, [kind, String(port ?? first.about)], env)
+  return [first, ...(await Promise.all(Array.from({ length: flags.contenders - 1 }, start)))]
+}
+
+async function measure({ children, retryMs }: Candidate, holdMs: number): Promise<Figures> {
+  const round = { forMs: flags.seconds * 1_000, holdMs, retryMs }
+  const all = await Promise.all(children.map((child) => child.call<Turns>('contend', round)))
+  const turns = all
+    .flatMap(({ times }, holder) => times.map((at) => ({ at, holder })))
+    .sort((one, other) => one.at - other.at)
+  const handOvers = turns.slice(1).filter(({ holder }, index) => holder !== turns[index].holder)
+  return {
+    turns: turns.length / flags.seconds,
+    handOvers: handOvers.length / flags.seconds,
+    longestWaitMs: Math.max(...all.map((each) => each.longestWaitMs)),
+  }
+}
+
+/** The medians of each candidate. An extra first round only warms up. */
+async function compare(candidates: readonly Candidate[], holdMs: number): Promise<Figures[]> {
+  const results = candidates.map((): Figures[] => [])
+  for (let round = 0; round <= flags.rounds; round++) {
+    for (const [index, each] of candidates.entries())
+      results[index].push(await measure(each, holdMs))
+  }
+  return results.map(([, ...rounds]) => {
+    const of = (figure: keyof Figures): number => median(rounds.map((each) => each[figure]))
+    return { turns: of('turns'), handOvers: of('handOvers'), longestWaitMs: of('longestWaitMs') }
+  })
+}
+
+installPeers()
+const [redis, postgres] = await Promise.all([startRedis(), LocalPostgres.create()])
+const report = new Report(TITLE, flags, {
+  contention: `${flags.contenders} processes, each asks again at once; ${flags.hold} ms of work`,
+  'hand-over': 'a turn whose holder is another process than in the turn before',
+  setup: 'hearsay by TCP with a key; Redis without TLS or a disk; PostgreSQL with fsync',
+})
+const onPostgres = await startGroup('hearsay', undefined, { HEARSAY_COORDINATOR: postgres.url })
+const onRedis = await startGroup('redis', redis.port)
+const contended: Candidate[] = [
+  { name: 'hearsay on the peers', children: await startGroup('hearsay', undefined) },
+  { name: 'hearsay on PostgreSQL', children: onPostgres },
+  ...[1, 2, 5, 10].map((retryMs) => {
+    return { name: `redis-semaphore, retry ${retryMs} ms`, children: onRedis, retryMs }
+  }),
+]
+const figures = await compare(contended, flags.hold)
+const best = Math.max(...figures.slice(2).map(({ handOvers }) => handOvers))
+report.table(
+  ['contended lock', 'hand-overs/s', "of Redis's best", 'turns/s', 'longest wait, ms'],
+  figures.map(({ handOvers, turns, longestWaitMs }, index) => [
+    contended[index].name,
+    ...[whole(handOvers), ratio(handOvers / best), whole(turns), whole(longestWaitMs)],
+  ]),
+)
+
+const free: Candidate[] = [
+  { name: 'bare SQL', children: [await startChild(program, ['sql', postgres.url])] },
+  { name: 'hearsay on PostgreSQL', children: onPostgres.slice(0, 1) },
+]
+const costs = (await compare(free, 0)).map(({ turns }) => 1e6 / turns)
+report.table(
+  ['free lock', 'µs', 'of bare SQL'],
+  costs.map((cost, index) => [free[index].name, whole(cost), ratio(cost / costs[0])]),
+)
+report.finish()
+await Promise.all([...contended, ...free].flatMap(({ children }) => children.map((c) => c.end())))
+redis.stop()
+await postgres.remove()
