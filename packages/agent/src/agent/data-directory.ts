@@ -54,7 +54,7 @@ export class DataDirectory {
 
   /** The folder of the key/value store: each wire format stores other data. */
   storePath(wire: KeyValueStore['wire']): string {
-    return join(this.path, wire === 'native' ? 'kv' : `kv-${wire}`)
+    return storePathIn(this.path, wire)
   }
 
   private lock(path: string): void {
@@ -129,6 +129,10 @@ export class DataDirectory {
       rmSync(this.lockPath, { force: true })
     } catch {}
   }
+}
+
+export function storePathIn(dataDir: string, wire: KeyValueStore['wire']): string {
+  return join(dataDir, wire === 'native' ? 'kv' : `kv-${wire}`)
 }
 
 /** With the name, so that another process at that address is not mistaken for this member. */

@@ -9,6 +9,7 @@
  */
 import { crc32 } from 'node:zlib'
 import { kvLimits } from '@hearsay/kv'
+import { encodingOf } from '@hearsay/memberlist/internal'
 import { z } from 'zod'
 import { CommandFailure, exitCodes } from '../failure.ts'
 
@@ -108,7 +109,7 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<strin
   let rest = ''
   for await (const chunk of chunks) {
     // Windows PowerShell redirects into UTF-16, with a byte order mark.
-    decoder ??= new TextDecoder({ 255: 'utf-16le', 254: 'utf-16be' }[chunk[0] ?? 0] ?? 'utf-8')
+    decoder ??= new TextDecoder(encodingOf(chunk))
     const lines = decoder.decode(chunk, { stream: true }).split('\n')
     lines[0] = rest + (lines[0] ?? '')
     rest = lines.pop() ?? ''

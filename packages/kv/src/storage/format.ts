@@ -1,4 +1,5 @@
-import { readFile, writeFile } from 'node:fs/promises'
+import { existsSync, readFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { newerVersion } from './inspection.ts'
 
@@ -13,12 +14,9 @@ const FORMAT = 2
  * mark. It is a file of its own because merely opening a LevelDB rewrites its files.
  * @throws KvError ERR_KV_STORAGE if the format is a newer one
  */
-export async function checkFormat(directory: string): Promise<boolean> {
-  const text = await readFile(join(directory, 'format'), 'latin1').catch((error: unknown) => {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-    return ''
-  })
-  const format = Number.parseInt(text, 10)
+export function checkFormat(directory: string): boolean {
+  const path = join(directory, 'format')
+  const format = existsSync(path) ? Number.parseInt(readFileSync(path, 'latin1'), 10) : 0
   if (format > FORMAT) throw newerVersion(directory)
   return format === FORMAT
 }

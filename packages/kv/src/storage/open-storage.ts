@@ -33,7 +33,7 @@ export async function openStorage(directory: string): Promise<Required<Storage>>
   const path = join(directory, 'entries')
   try {
     makeDirectory(directory)
-    const isMarked = await checkFormat(directory)
+    const isMarked = checkFormat(directory)
     const snapshot = await takeSnapshot(path)
     try {
       const found = await openOrRebuild(path, snapshot)
