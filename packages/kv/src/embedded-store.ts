@@ -7,11 +7,11 @@ import { defaultKvSettings } from './settings.ts'
 import type { KvStats, KvWarning } from './store.ts'
 
 /** A burst of writes is sent in parts of this size, and its writer yields after each. */
-const BURST_WRITES = 1_024
+const BURST_WRITES = 512
 
 export interface StoreHost extends KvRuntime {
   /** Is called in the middle of a change, so it must not write. An undefined value is a removal. */
-  changed(key: string, value: Uint8Array | undefined): void
+  changed(key: string, value: Uint8Array | undefined, isNewKey: boolean): void
   warn(warning: KvWarning): void
 }
 
@@ -129,11 +129,11 @@ export class EmbeddedStore {
   private onEvent(event: ReplicaEvent): void {
     switch (event.type) {
       case 'put':
-        this.host.changed(event.write.key, event.write.value)
+        this.host.changed(event.write.key, event.write.value, event.isNewKey)
         return
       case 'delete':
       case 'expire':
-        this.host.changed(event.write.key, undefined)
+        this.host.changed(event.write.key, undefined, false)
         return
       case 'confirmed':
         this.ackWaiters.confirmed(event.write, event.member)

@@ -105,7 +105,9 @@ export class Comparisons {
     const { current } = this
     if (current?.peer !== peer || current.question.request !== request) return
     if (current.question.type !== 'compare') return
-    current.leaves = [...this.core.state.entries.differingLeaves(groups)]
+    const differing = [...this.core.state.entries.differingLeaves(groups)]
+    // There is nothing to get from an empty leaf, and most leaves of a newcomer are empty.
+    current.leaves = differing.filter(([, sum]) => sum !== 0).map(([leaf]) => leaf)
     if (current.question.wantsHistory) current.history = history
     this.askOrEnd(current)
   }

@@ -36,7 +36,11 @@ export interface SendToken {
 }
 
 export type ReplicaEvent =
-  | { readonly type: 'put' | 'delete' | 'expire'; readonly write: Write }
+  | {
+      readonly type: 'put' | 'delete' | 'expire'
+      readonly write: Write
+      readonly isNewKey: boolean
+    }
   | { readonly type: 'refused'; readonly reason: RefusalReason; readonly member: string }
   | { readonly type: 'full'; readonly full: boolean }
   | { readonly type: 'warning'; readonly warning: KvWarning }

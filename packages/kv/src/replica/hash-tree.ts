@@ -54,13 +54,15 @@ export class HashTree {
     return [...this.leaves.subarray(first, first + LEAVES_OF_GROUP)]
   }
 
-  /** Compares with the sums of another replica's leaves. */
-  differingLeaves(groups: readonly { group: number; sums: readonly number[] }[]): Set<number> {
-    const differing = new Set<number>()
+  /** Returns the sums of another replica's leaves that differ from ours, by leaf. */
+  differingLeaves(
+    groups: readonly { group: number; sums: readonly number[] }[],
+  ): Map<number, number> {
+    const differing = new Map<number, number>()
     for (const { group, sums } of groups) {
       for (const [place, sum] of sums.entries()) {
         const leaf = group * LEAVES_OF_GROUP + place
-        if (sum !== this.leaves[leaf]) differing.add(leaf)
+        if (sum !== this.leaves[leaf]) differing.set(leaf, sum)
       }
     }
     return differing

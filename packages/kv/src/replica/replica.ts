@@ -67,7 +67,7 @@ export class Replica {
       settings,
       { id: randomId(random), name: '' },
       {
-        changed: (type, write) => effects.emit({ type, write }),
+        changed: (type, write, isNewKey = false) => effects.emit({ type, write, isNewKey }),
         unsaved: () => this.batches.changed(),
         full: (isFull) => this.fullChanged(isFull),
       },

@@ -29,7 +29,7 @@ export interface OwnWrite {
 }
 
 export interface StateListener {
-  changed(type: 'put' | 'delete' | 'expire', write: Write): void
+  changed(type: 'put' | 'delete' | 'expire', write: Write, isNewKey?: boolean): void
   unsaved(): void
   full(isFull: boolean): void
 }
@@ -273,7 +273,7 @@ export class ReplicaState {
     if (!wasListed && write.hasValue) this.keys?.add(write.key)
     this.save(write.key, write)
     this.roomCame()
-    if (write.hasValue) this.listener.changed('put', write)
+    if (write.hasValue) this.listener.changed('put', write, !wasListed)
     else if (wasListed) this.listener.changed('delete', write)
   }
 

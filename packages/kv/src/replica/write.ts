@@ -32,36 +32,33 @@ export interface WriteFields {
 
 /** A typed array costs about 200 bytes besides its content, and a string 16. */
 const MAX_PACKED_BYTES = 512
+const IS_DELETE = 1 << 28
+const IS_HELD = 1 << 29
 
 /** A write of a key. It is the same on every replica, except that its value may be missing. */
 export class Write implements WriteFields, Stamp {
   readonly key: string
   readonly ms: number
-  readonly counter: number
   origin: Origin
   readonly number: number
-  readonly isDelete: boolean
   readonly expiresAt: number
   /** The value. A small one that the replica holds is packed into a Latin-1 string. */
   private content: Uint8Array | string | undefined
   /** Identifies this write: 48 bits of its key, stamp and origin. */
   readonly digest: number
-  /** Its place in the hash tree: 12 bits of its key. */
-  readonly leaf: number
-  isHeld = false
+  /** Counter, leaf and two flags share one field, because a replica holds millions of writes. */
+  private bits: number
   deadlinePlace = 0
 
   constructor(fields: WriteFields) {
     const { key, stamp, origin } = fields
     this.key = key
     this.ms = stamp.ms
-    this.counter = stamp.counter
     this.origin = origin
     this.number = fields.number
-    this.isDelete = fields.isDelete
     this.expiresAt = fields.expiresAt
     this.content = fields.value
-    this.leaf = leafOf(key)
+    this.bits = stamp.counter | (leafOf(key) << 16) | (fields.isDelete ? IS_DELETE : 0)
     // The digest continues the hash of the key.
     mix(stamp.ms | 0)
     mix(Math.floor(stamp.ms / 2 ** 32))
@@ -69,6 +66,27 @@ export class Write implements WriteFields, Stamp {
     mix(Number.parseInt(origin.id.slice(0, 8), 16))
     mix(Number.parseInt(origin.id.slice(8), 16))
     this.digest = (hash[1] & 0xffff) * 2 ** 32 + (hash[0] >>> 0)
+  }
+
+  get counter(): number {
+    return this.bits & MAX_COUNTER
+  }
+
+  /** Its place in the hash tree: 12 bits of its key. */
+  get leaf(): number {
+    return (this.bits >> 16) & 0xfff
+  }
+
+  get isDelete(): boolean {
+    return (this.bits & IS_DELETE) !== 0
+  }
+
+  get isHeld(): boolean {
+    return (this.bits & IS_HELD) !== 0
+  }
+
+  set isHeld(isHeld: boolean) {
+    this.bits = isHeld ? this.bits | IS_HELD : this.bits & ~IS_HELD
   }
 
   get stamp(): Stamp {
@@ -102,11 +120,10 @@ export class Write implements WriteFields, Stamp {
   keepValue(): void {
     const { content } = this
     if (typeof content !== 'object') return
-    const { buffer, byteOffset, length } = content
-    this.content =
-      length > MAX_PACKED_BYTES
-        ? new Uint8Array(content)
-        : Buffer.from(buffer, byteOffset, length).toString('latin1')
+    const { length } = content
+    if (length > MAX_PACKED_BYTES) this.content = new Uint8Array(content)
+    else
+      this.content = (content instanceof Buffer ? content : Buffer.from(content)).toString('latin1')
   }
 
   dropValue(): void {

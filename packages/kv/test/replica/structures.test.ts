@@ -165,3 +165,8 @@ describe('deadlines', () => {
     )
   })
 })
+
+it('A write has the leaf and the digest that members of 2609ca0 compute', () => {
+  const { leaf, digest } = write('中文/key', 1_700_000_000_000)
+  expect([leaf, digest]).toEqual([608, 72147456016046])
+})

@@ -35,10 +35,11 @@ export class MapIndex {
   }
 
   /** Notes that the key has a new value. Pass that if the application has seen it. */
-  put(prefix: string, key: string, value: unknown = NOT_READ): void {
+  put(prefix: string, key: string, isNewKey: boolean, value: unknown = NOT_READ): void {
     const values = this.byPrefix.get(prefix) ?? new SegmentedMap()
     if (values.size === 0) this.byPrefix.set(prefix, values)
-    values.set(key, value)
+    if (isNewKey) values.add(key, value)
+    else values.set(key, value)
   }
 
   /** Returns whether the key existed. */

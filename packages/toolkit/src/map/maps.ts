@@ -50,7 +50,7 @@ export class Maps implements Feature {
     this.store = await EmbeddedStore.open({
       clock: node.clock,
       random: node.random,
-      changed: (key, value) => this.changed(key, value),
+      changed: (key, value, isNewKey) => this.changed(key, value, isNewKey),
       warn: ({ text }) => node.logger.warn(text),
     })
     this.writer = new MapWriter(node, this.store)
@@ -118,7 +118,7 @@ export class Maps implements Feature {
     await this.store?.close()
   }
 
-  private changed(storedKey: string, bytes: Uint8Array | undefined): void {
+  private changed(storedKey: string, bytes: Uint8Array | undefined, isNewKey: boolean): void {
     // An agent can write keys that belong to no map, and values that cannot be decoded.
     const end = storedKey.indexOf('/') + 1
     if (end === 0) return
@@ -127,7 +127,7 @@ export class Maps implements Feature {
     const key = storedKey.slice(end)
     const map = this.opened.get(prefix)
     const isWatched = map?.isInUse === true
-    if (value !== undefined) this.index.put(prefix, key, isWatched ? value : undefined)
+    if (value !== undefined) this.index.put(prefix, key, isNewKey, isWatched ? value : undefined)
     else if (!this.index.delete(prefix, key)) return
     // Listeners may write, which the store does not allow in the middle of a change.
     if (map !== undefined) this.notifyLater(() => map.emit({ key, value }))

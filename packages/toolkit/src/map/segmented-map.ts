@@ -19,10 +19,15 @@ export class SegmentedMap<Value> {
   }
 
   set(key: string, value: Value): void {
-    const known = this.segmentOf(key)
-    if (known === undefined) this.size++
-    const segment = known ?? this.openSegment()
-    segment.set(key, value)
+    const segment = this.segmentOf(key)
+    if (segment === undefined) this.add(key, value)
+    else segment.set(key, value)
+  }
+
+  /** Sets a key that is known to be absent, which saves a lookup in every segment. */
+  add(key: string, value: Value): void {
+    this.openSegment().set(key, value)
+    this.size++
   }
 
   delete(key: string): boolean {

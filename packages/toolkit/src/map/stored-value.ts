@@ -1,12 +1,10 @@
-import { decodeValues, encodeValue, JSON_VALUES, share } from '../codec/values.ts'
+import { decodeOne, encodeValue, JSON_VALUES, share } from '../codec/values.ts'
 
 // A value as the replicas hold it: its JSON; or, where JSON does not have it all, the form and then the
 // data of `values.ts`. No JSON begins with a byte as low as a form. So what an agent is given as JSON by
 // HTTP, for the key MAP/KEY, is a value here, and the other way round.
 
 const HIGHEST_FORM = 8
-const OPENING = Buffer.from('[')
-const CLOSING = Buffer.from(']')
 
 /** @throws HearsayError ERR_DATA */
 export function encodeStored(value: unknown): Uint8Array {
@@ -18,9 +16,10 @@ export function encodeStored(value: unknown): Uint8Array {
 /** Undefined: it is no value of ours. */
 export function decodeStored(bytes: Uint8Array): unknown {
   const form = bytes.at(0) ?? JSON_VALUES
-  const run =
-    form <= HIGHEST_FORM
-      ? { form, data: bytes.subarray(1) }
-      : { form: JSON_VALUES, data: Buffer.concat([OPENING, bytes, CLOSING]) }
-  return share(decodeValues({ ...run, count: 1 })?.at(0))
+  if (form <= HIGHEST_FORM) return share(decodeOne({ form, data: bytes.subarray(1) }))
+  try {
+    return share(JSON.parse((Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes)).toString()))
+  } catch {
+    return undefined
+  }
 }
