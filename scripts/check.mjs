@@ -61,6 +61,7 @@ const untimed = [
   ['deployment', deployment],
   ['outputs of the simulator in its page', simulatorOutputs],
   ['evidence, short form', evidence],
+  ['random deployments', () => typeScriptTool('test/deployments/main.ts')],
   ['simulator: a thousand seeds', swarm],
 ]
 
