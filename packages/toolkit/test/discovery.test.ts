@@ -20,7 +20,7 @@ function searching(options, environment = {}) {
     clock: globalClock,
     logger: { info: vi.fn(), warn: vi.fn() },
     self: () => self,
-    members: () => [self],
+    members: () => [self, { name: 'b' }],
     isJoining: () => true,
     changed: vi.fn(),
     join: async (addresses) => {
@@ -56,6 +56,13 @@ describe('a search', () => {
     expect(search.reasons().map(({ code }) => code)).toEqual(codes)
     expect(search.isExhaustive).toBe(codes.length === 0)
     expect(host.logger.warn).toHaveBeenCalledTimes(codes.length)
+  })
+
+  it('has no evidence while a member answers that gossip has lost', async () => {
+    const { search, host, started } = searching({ join: () => ['a self', 'b joined'] })
+    await started
+    host.members = () => [host.self()]
+    expect(search).toMatchObject({ isExhaustive: false, hasFoundOthers: true })
   })
 
   it('drops a dead address as soon as it is withdrawn, and for good', async () => {
@@ -117,6 +124,15 @@ describe('the settings', () => {
   it('need no addresses with a coordinator', () => {
     const environment = { KUBERNETES_SERVICE_HOST: '1', HEARSAY_COORDINATOR: 'kubernetes' }
     expect(sourcesOf(settings({ key }, environment))).toEqual([])
+  })
+
+  it('register the private IPv6 address with a coordinator on Fly.io', () => {
+    const environment = {
+      FLY_APP_NAME: 'shop',
+      FLY_PRIVATE_IP: 'fdaa::2',
+      HEARSAY_COORDINATOR: 'postgres://db',
+    }
+    expect(settings({ key }, environment).advertise).toEqual({ host: 'fdaa::2' })
   })
 
   it('listen on the network with `insecure` alone, unless all peers are on this machine', () => {

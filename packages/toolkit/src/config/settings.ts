@@ -136,8 +136,14 @@ export function clusterSettings(
   const hosts = bind.host === undefined ? defaultHosts : [bind.host]
   if (!mayUseNetwork)
     checkLoopback([...(discovery.by === 'addresses' ? discovery.addresses : []), ...hosts])
+  // A coordinator lists only what processes advertise, so it cannot show the route to the peers.
+  const flyAddress =
+    discovery.by === 'coordinator' && hosts.includes('::')
+      ? environment['FLY_PRIVATE_IP']
+      : undefined
   const advertise =
-    given.advertise ?? readAddress('HEARSAY_ADVERTISE', environment['HEARSAY_ADVERTISE'])
+    given.advertise ??
+    readAddress('HEARSAY_ADVERTISE', environment['HEARSAY_ADVERTISE'] ?? flyAddress)
   const { logger = onConsole } = given
   const app = appName(given.app ?? environment['HEARSAY_LABEL'], found, folder)
   return {

@@ -9,7 +9,12 @@ export interface Round extends JoinReport {
 }
 
 export interface Reason {
-  readonly code: 'discovery-failed' | 'discovery-incomplete' | 'seeds-unreachable' | 'not-listed'
+  readonly code:
+    | 'discovery-failed'
+    | 'discovery-incomplete'
+    | 'seeds-unreachable'
+    | 'not-listed'
+    | 'address-unreachable'
   readonly message: string
 }
 
@@ -27,6 +32,11 @@ export function isConclusive({ failure, outcomes }: Round): boolean {
 export function isListed({ outcomes }: Round): boolean {
   if (outcomes.some(({ result }) => result === 'self' || result === 'joined')) return true
   return outcomes.length > 0 && outcomes.every(({ address }) => isLoopback(address))
+}
+
+/** Whether a member on the network has answered. */
+export function hasFoundOthers({ outcomes }: Round): boolean {
+  return outcomes.some(({ address, result }) => result === 'joined' && !isLoopback(address))
 }
 
 /**

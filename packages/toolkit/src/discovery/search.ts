@@ -3,7 +3,14 @@ import type { Logger } from '../config/settings.ts'
 import type { JoinReport } from '../runtime/member/messages.ts'
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
 import type { Discovery } from './discovery.ts'
-import { isConclusive, isListed, type Reason, type Round, reasonsOf } from './evidence.ts'
+import {
+  hasFoundOthers,
+  isConclusive,
+  isListed,
+  type Reason,
+  type Round,
+  reasonsOf,
+} from './evidence.ts'
 
 interface Peer {
   readonly name: string
@@ -69,17 +76,20 @@ export class Search {
   get isExhaustive(): boolean {
     const rounds = this.polls.map(({ round }) => round)
     if (!rounds.every((round) => round !== undefined)) return false
+    // A member with a wrong advertised address answers at the listed one, and then seems to fail.
+    if (this.hasFoundOthers && this.isAlone) return false
     return rounds.length === 0 || (rounds.every(isConclusive) && rounds.some(isListed))
   }
 
+  /** Whether another member is known to run, even if gossip cannot reach it. */
+  get hasFoundOthers(): boolean {
+    return this.polls.some(({ round }) => round !== undefined && hasFoundOthers(round))
+  }
+
   reasons(): Reason[] {
-    const { host, polls } = this
-    return polls.flatMap(({ source, round }) => {
-      if (round === undefined) return []
-      const { name } = host.self()
-      const isSearching = host.isJoining() || host.members().every((each) => each.name === name)
-      return reasonsOf(source, round, isSearching && !this.isExhaustive)
-    })
+    const message = this.polls.find(({ round }) => round?.addressProblem)?.round?.addressProblem
+    const reasons = this.sourceReasons()
+    return message === undefined ? reasons : [{ code: 'address-unreachable', message }, ...reasons]
   }
 
   /** Withdraws this process. Sources that can do so synchronously have done it on return. */
@@ -91,6 +101,18 @@ export class Search {
         cancel?.()
         await source.withdraw?.()
       }),
+    )
+  }
+
+  private get isAlone(): boolean {
+    const { name } = this.host.self()
+    return this.host.members().every((member) => member.name === name)
+  }
+
+  private sourceReasons(): Reason[] {
+    const isInDoubt = (this.host.isJoining() || this.isAlone) && !this.isExhaustive
+    return this.polls.flatMap(({ source, round }) =>
+      round === undefined ? [] : reasonsOf(source, round, isInDoubt),
     )
   }
 
@@ -136,12 +158,13 @@ export class Search {
   }
 
   private report(): void {
-    const reasons = this.reasons()
+    // The member itself warns about its address.
+    const reasons = this.sourceReasons()
     for (const { code, message } of reasons) {
       if (!this.warned.has(code)) this.host.logger.warn(message)
     }
     this.warned = new Set(reasons.map(({ code }) => code))
-    const state = JSON.stringify([this.isExhaustive, reasons])
+    const state = JSON.stringify([this.isExhaustive, this.reasons()])
     if (state === this.reported) return
     this.reported = state
     this.host.changed()

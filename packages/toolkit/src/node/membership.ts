@@ -34,6 +34,8 @@ const MAX_GONE = 1_000
 
 /** The present members, as reported by the member on its own thread. */
 export class Membership {
+  /** The gossip port on this machine. It differs from `self.port` if ports are mapped. */
+  boundPort = 0
   /** Emits when another member has joined or changed, before the application hears of it. */
   readonly present: Emitter<[member: PlainMember]>
   readonly absent: Emitter<[name: string, how: 'left' | 'failed']>
@@ -172,6 +174,7 @@ export class Membership {
       case 'opened':
         // This is stored at once, because the next message may be about this member.
         this.own = snapshotOf(message.self)
+        this.boundPort = message.boundPort
         this.byName.set(this.own.name, this.own)
         this.opened(message)
         return

@@ -172,13 +172,15 @@ export class ClusterNode {
     const { name, host, port } = await this.membership.open(request)
     const { hosts, security, messages } = options
     this.state.start(name)
+    // A link port that is not mapped is the same inside and outside, so it follows the outside.
+    const gossipPort = options.advertisePort === undefined ? port : this.membership.boundPort
     const opening = this.runtime.openLinks({
       name,
       host,
       hosts,
       security,
       instanceId: this.instanceId,
-      ports: linkPorts(options.port, port),
+      ports: linkPorts(options.port, gossipPort),
       deliver: (topic, from, run) => this.pubsub.deliver(topic, from, run),
       gap: (topic, from, reason) => this.pubsub.gap(topic, from, reason),
       warn: (_code, text) => this.logger.warn(text),

@@ -50,7 +50,11 @@ export class AddressJoiner {
     const outcomes = await mapBounded(limits.joinConcurrency, targets, (target) =>
       this.joinTarget(target, known),
     )
-    return { outcomes, nameTaken: list.nameTakenBy && this.nameTaken }
+    return {
+      outcomes,
+      nameTaken: list.nameTakenBy && this.nameTaken,
+      addressProblem: list.addressProblem,
+    }
   }
 
   private get isAlone(): boolean {

@@ -75,10 +75,7 @@ export class MemberHost {
         return
       case 'join': {
         const report = (await this.joiner?.join(message.addresses)) ?? { outcomes: [] }
-        const problem = report.nameTaken
-          ? { code: 'ERR_NAME_TAKEN', reason: report.nameTaken }
-          : undefined
-        this.tell({ type: 'joined', id: message.id ?? 0, report, problem })
+        this.tell({ type: 'joined', id: message.id, report })
         return
       }
       case 'here':
@@ -101,7 +98,7 @@ export class MemberHost {
       this.list = list
       this.joiner = new AddressJoiner(list, this.environment.clock, request?.port !== undefined)
       this.report(list)
-      this.tell({ type: 'opened', self: plain(list.local) })
+      this.tell({ type: 'opened', self: plain(list.local), boundPort: list.bound.port })
     } catch (error) {
       this.tell({ type: 'not-opened', problem: problemOf(error) })
     }
@@ -121,7 +118,11 @@ export class MemberHost {
     })
     // Whoever runs it hears its warnings already.
     if (this.given !== undefined) return
+    let hasWarnedOfUdp = false
     list.on('warning', ({ code, text, host }) => {
+      // Gossip works without UDP, so one warning is enough.
+      if (code === 'udp-blocked' && hasWarnedOfUdp) return
+      hasWarnedOfUdp ||= code === 'udp-blocked'
       // What gossip calls a label is `app` here.
       if (code.startsWith('label-')) this.tell({ type: 'other-app', host })
       else this.tell({ type: 'warning', text })

@@ -54,19 +54,21 @@ export interface JoinReport {
   readonly outcomes: readonly AddressOutcome[]
   /** The error message, if another process has our name. */
   readonly nameTaken?: string | undefined
+  /** Set while others cannot reach the address that this process advertises. */
+  readonly addressProblem?: string | undefined
 }
 
 export type ToMember =
   /** A member that the caller runs needs no request. */
   | { readonly type: 'open'; readonly request: OpenRequest | undefined }
   | { readonly type: 'take-links'; readonly port: number }
-  | { readonly type: 'join'; readonly id?: number; readonly addresses: readonly string[] }
+  | { readonly type: 'join'; readonly id: number; readonly addresses: readonly string[] }
   | { readonly type: 'leave'; readonly lastWords?: readonly LastWords[] }
   /** The application's thread runs. */
   | { readonly type: 'here' }
 
 export type FromMember =
-  | { readonly type: 'opened'; readonly self: PlainMember }
+  | { readonly type: 'opened'; readonly self: PlainMember; readonly boundPort: number }
   | { readonly type: 'not-opened'; readonly problem: Problem }
   /** One more, or one that changed. */
   | { readonly type: 'present'; readonly member: PlainMember }
@@ -76,7 +78,6 @@ export type FromMember =
       readonly type: 'joined'
       readonly id: number
       readonly report: JoinReport
-      readonly problem?: Problem | undefined
     }
   | { readonly type: 'warning'; readonly text: string }
   /** A process there talks to us and belongs to another application. */
