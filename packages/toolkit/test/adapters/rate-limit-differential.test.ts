@@ -19,12 +19,16 @@ type Replica = (
 const windowMs = 2_500
 const rounded = (ms: number) => (ms < 0 ? ms : Math.round(ms / 500))
 
+/** Version 6 resets all clients at once, a listed difference. Its window must outlast the test. */
+const hasOneWindow = 'resetTime' in new MemoryStore()
+
 const express: Replica = async (cluster) => {
   const store = cluster ? new ExpressStore('x'.repeat(5_000), { cluster }) : new MemoryStore()
-  store.init({ windowMs } as never)
+  store.init({ windowMs: hasOneWindow ? 2 ** 30 : windowMs } as never)
   const hit = async (key: string) => {
     const { totalHits, resetTime } = await store.increment(key)
-    return [totalHits, rounded(Number(resetTime) - Date.now()), (await store.get(key))?.totalHits]
+    const left = hasOneWindow ? undefined : rounded(Number(resetTime) - Date.now())
+    return [totalHits, left, (await store.get(key))?.totalHits]
   }
   return [
     hit,

@@ -43,9 +43,9 @@ const statuses = (responses: readonly { readonly status: number }[]) =>
 
 describe('express-rate-limit', () => {
   it('counts over all servers whose stores have one name', async () => {
-    const one = await expressServer({ limit: 3, store: new ExpressStore('api') })
-    const two = await expressServer({ limit: 3, store: new ExpressStore('api') })
-    const other = await expressServer({ limit: 3, store: new ExpressStore('other') })
+    const one = await expressServer({ max: 3, store: new ExpressStore('api') })
+    const two = await expressServer({ max: 3, store: new ExpressStore('api') })
+    const other = await expressServer({ max: 3, store: new ExpressStore('other') })
     const responses = [await one(), await two(), await one(), await two(), await other()]
     expect(statuses(responses)).toEqual([200, 200, 200, 429, 200])
     expect(responses[3].headers.get('x-ratelimit-remaining')).toBe('0')
@@ -60,7 +60,7 @@ describe('express-rate-limit', () => {
 
   it('gives back what does not count, and forgets a client', async () => {
     const store = new ExpressStore('api')
-    const get = await expressServer({ limit: 2, store, skipFailedRequests: true })
+    const get = await expressServer({ max: 2, store, skipFailedRequests: true })
     for (let index = 0; index < 5; index++) expect((await get('/missing')).status).toBe(404)
     expect(statuses([await get(), await get(), await get()])).toEqual([200, 200, 429])
     await store.resetKey('127.0.0.1')

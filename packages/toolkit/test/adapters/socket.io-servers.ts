@@ -19,11 +19,16 @@ export class Servers {
   private round = 0
   private readonly clients: Socket[] = []
 
-  async add(cluster: Cluster | undefined, options: Partial<ServerOptions> = {}): Promise<Namespace> {
+  async add(
+    cluster: Cluster | undefined,
+    options: Partial<ServerOptions> = {},
+  ): Promise<Namespace> {
     const http = createServer().listen(0, '127.0.0.1')
     await once(http, 'listening')
     const adapter = cluster && { adapter: createAdapter(cluster) }
-    const server = new Server(http, { serveClient: false, ...options, ...adapter }).of(`/${this.round}`)
+    const server = new Server(http, { serveClient: false, ...options, ...adapter }).of(
+      `/${this.round}`,
+    )
     server.on('flush', (answer) => answer())
     server.on('connection', (socket) => socket.on('flush', (answer) => answer()))
     this.all.push(server)

@@ -263,7 +263,8 @@ export function createAdapter(
   function adapterOf(namespace: { readonly name: string }): ClusterAdapter {
     // A client can cause this call, so it must not throw.
     const isFull = (namespaceCounts.get(cluster) ?? 0) >= MAX_NAMESPACES
-    if (isFull) return new Adapter(namespace) as ClusterAdapter
+    if (isFull || internalsOf(cluster).node.isClosed)
+      return new Adapter(namespace) as ClusterAdapter
     return new HearsayAdapter(namespace as Namespace, cluster)
   }
   return adapterOf

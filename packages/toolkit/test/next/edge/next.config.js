@@ -1,5 +1,7 @@
 module.exports = {
   cacheHandler: require.resolve('hearsay/next'),
-  outputFileTracingRoot: __dirname,
+  ...(!require('next/package.json').version.startsWith('14.') && {
+    outputFileTracingRoot: __dirname,
+  }),
   experimental: { cpus: 1 },
 }
