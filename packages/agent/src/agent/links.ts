@@ -38,9 +38,14 @@ export async function openCluster(
   list: Memberlist,
   linkPort: number | undefined,
   log: Log,
+  advertiseLinkPort?: number,
 ): Promise<Cluster & AgentCluster & Pick<ClusterNode, 'requests'>> {
   try {
-    const { cluster, node } = await connectCluster(list, { linkPort, logger: log })
+    const { cluster, node } = await connectCluster(list, {
+      linkPort,
+      advertiseLinkPort,
+      logger: log,
+    })
     const ofNode = { ending: node.drain.bind(node), said: node.state.list.bind(node.state) }
     return Object.assign(cluster, ofNode, { requests: node.requests })
   } catch (error) {

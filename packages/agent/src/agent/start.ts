@@ -54,7 +54,9 @@ export async function withAgent(
         `Port ${defaultGossipPort} is taken, so gossip is at ${gossip}. Give --bind to choose.`,
       )
     }
-    const cluster = configuration.noLinks ? undefined : await openCluster(list, linkPort, log)
+    const cluster = configuration.noLinks
+      ? undefined
+      : await openCluster(list, linkPort, log, configuration.advertiseLinkPort || undefined)
     closes.push(() => cluster?.leave())
     const peers = cluster === undefined ? noPeers : peersOf(list, cluster)
     if (kv !== 'none') await store.attach(list, storeLinks(peers))

@@ -17,7 +17,7 @@ export const agentFlags = {
     defaultText: '127.0.0.1:7946, or a free port if that is taken',
   }),
   advertise: single('HOST[:PORT]', 'the address at which others reach this member', readAddress, {
-    defaultText: 'the bound one; for 0.0.0.0 the first private one',
+    defaultText: 'the bound one; for 0.0.0.0 the one that leads to the peers',
   }),
   join: repeated('A,B,…', 'members to join; tries until one answers', readJoinAddress, {
     aliases: ['members'],
@@ -92,6 +92,9 @@ export const agentFlags = {
   insecure: toggle('allow addresses other than loopback without a key or token'),
   linkPort: single('N', 'TCP port for links: topics, questions and keys', readPort, {
     defaultText: 'gossip port + 1000, or a free one if that is taken',
+  }),
+  advertiseLinkPort: single('N', 'the link port that others use, if it is mapped', readPort, {
+    defaultText: 'the link port',
   }),
   forgetFailed: defaulted(
     'TIME',

@@ -115,7 +115,7 @@ function withoutUdp(picture: Picture): VerdictJson[] {
   const about = {
     code: 'udp-blocked' as const,
     text: `${namesText(members)} ${members.length === 1 ? 'answers' : 'answer'} over TCP, but not over UDP.`,
-    why: 'The members still find each other, but slowly: a crash is noticed late, and a member that is well may be taken for failed.',
+    why: 'Gossip uses TCP instead, which costs more connections. Go members and older releases cannot do that, and notice a crash late.',
     members,
     steps: steps.oneWay(first, figureOf(picture, first)),
   }

@@ -21,7 +21,7 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
   ],
   'udp-blocked': [
     '{names} 只应答 TCP，不应答 UDP。',
-    '成员仍能找到彼此，但比较慢：崩溃会更晚才被发现，正常的成员也可能被误判为失联。',
+    'gossip 已改走 TCP，连接数会增加。Go 成员和旧版本做不到这一点，会更晚发现崩溃。',
   ],
   overloaded: [
     '{names} 过载。',
