@@ -13,6 +13,7 @@ import { crash } from './check/crash.mjs'
 import { deployment } from './check/deploy.mjs'
 import { documents } from './check/documents.mjs'
 import { runExamples } from './check/examples.mjs'
+import { hosts } from './check/hosts.mjs'
 import { image } from './check/image.mjs'
 import { interop, migration } from './check/interop.mjs'
 import { next } from './check/next.mjs'
@@ -46,6 +47,7 @@ const suites = [
   ['image', image],
   ['interop', interop],
   ['kills under writes, short form', crash],
+  ['applications on several hosts', hosts],
   ['chaos, short form', chaos],
   ['runbook and alerts', runbook],
   ['report of the simulator in a browser', simulatorReport],
