@@ -199,6 +199,20 @@ it('sweeps old rows, and tokens still grow if the clock was set back', async () 
   expect(grant?.token).toBeGreaterThan(future)
 })
 
+it('finds a lease by its key, although the table was tiny when the plan was made', async () => {
+  const url = urlAt(server.port, await newDatabase())
+  const connection = await connect(postgres(url), 'shop')
+  const acquire = (n: number) => connection.leases.acquire([{ name: `${n}`, holder: 'x' }], never())
+  await acquire(0)
+  await sql(url, 'ANALYZE hearsay_leases')
+  for (let n = 1; n < 500; n++) await acquire(n)
+  // A session reports its statistics at the latest when it ends.
+  await connection.close()
+  const statistics = `SELECT n_tup_ins::int AS written, seq_tup_read + idx_tup_fetch < 5000 AS cheap
+    FROM pg_stat_user_tables WHERE relname = 'hearsay_leases'`
+  await expect.poll(() => sql(url, statistics)).toEqual([{ written: 500, cheap: true }])
+})
+
 it('gives up a blocked statement when the caller does, and renews meanwhile', async () => {
   const { leases, lease, client } = await holding(server.url)
   await client.query('BEGIN; LOCK TABLE hearsay_claims')

@@ -16,9 +16,13 @@ const CONFLICTS = ['40001', '40P01']
 const MAX_ATTEMPTS = 5
 
 // Without a timeout, abandoned statements would pile up on the server while a table is locked.
+// Plans are made once, perhaps while a table is still tiny, so they are told to use its index.
 // A pooler announces a process id of its own, and its shared sessions must stay as they are.
-const LIMIT_OWN_SESSION = `
-  SELECT set_config('statement_timeout', '5000', false) WHERE pg_backend_pid() = $1`
+const CONFIGURE_OWN_SESSION = `
+  SELECT set_config('statement_timeout', '5000', false), set_config('jit', 'off', false),
+    set_config('plan_cache_mode', 'force_generic_plan', false),
+    set_config('enable_seqscan', 'off', false)
+  WHERE pg_backend_pid() = $1`
 
 /** hearsay's own connections. Each statement is a transaction, as poolers need it. */
 export class Database {
@@ -90,7 +94,7 @@ export class Database {
   private async send(client: PoolClient, statement: Statement): Promise<Row<string>[]> {
     if (!this.isDirect.has(client)) {
       const { processID } = client as { processID?: number }
-      const { rows } = await client.query(LIMIT_OWN_SESSION, [processID])
+      const { rows } = await client.query(CONFIGURE_OWN_SESSION, [processID])
       this.isDirect.set(client, rows.length > 0)
     }
     const schema = this.schema ?? (await this.prepare(client))

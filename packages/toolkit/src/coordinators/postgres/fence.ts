@@ -59,7 +59,8 @@ export async function fence(
     const { rows } = await client.query(
       `SELECT set_config('idle_in_transaction_session_timeout', $4, true)
       FROM ${schema}.hearsay_leases
-      WHERE app = $1 AND name = $2 AND token = $3::text::bigint AND expires_at > clock_timestamp()
+      WHERE app = $1 AND name = $2 AND token = $3::text::bigint
+        AND holder IS NOT NULL AND expires_at > clock_timestamp()
       FOR KEY SHARE`,
       [app, name, String(lease.token), String(idleMs)],
     )

@@ -21,40 +21,40 @@ const claimSql = (schema: string): string => `
 // Tokens follow the clock, so that they also grow after a failover that lost the last writes.
 const CLOCK_TOKEN = '(extract(epoch FROM clock_timestamp()) * 1e6)::bigint'
 
-// FOR UPDATE conflicts with the row lock of an open fence, which a plain upsert would pass.
-const acquireSql = (schema: string): string => `
-  WITH wanted AS (SELECT * FROM unnest($2::text[], $3::text[]) AS wanted (name, holder)),
-  free AS (
-    SELECT name, wanted.holder FROM ${schema}.hearsay_leases lease JOIN wanted USING (name)
-    WHERE app = $1 AND name = ANY ($2)
-      AND (lease.holder IS NULL OR lease.holder = wanted.holder OR expires_at <= clock_timestamp())
-    FOR UPDATE OF lease SKIP LOCKED),
-  taken AS (
-    UPDATE ${schema}.hearsay_leases lease
-    SET holder = free.holder, expires_at = clock_timestamp() + $4 * interval '1 ms',
-      token = CASE WHEN lease.holder = free.holder THEN token
-        ELSE greatest(token + 1, ${CLOCK_TOKEN}) END
-    FROM free WHERE app = $1 AND lease.name = ANY ($2) AND lease.name = free.name
-    RETURNING lease.name, token),
-  created AS (
-    INSERT INTO ${schema}.hearsay_leases (app, name, holder, expires_at, token)
-    SELECT $1, name, holder, clock_timestamp() + $4 * interval '1 ms', greatest(${CLOCK_TOKEN},
-      (SELECT token + 1 FROM ${schema}.hearsay_leases WHERE (app, name) = (${TOKEN_FLOOR})))
-    FROM wanted
-    WHERE name NOT IN (SELECT name FROM ${schema}.hearsay_leases WHERE app = $1 AND name = ANY ($2))
-    ORDER BY name ON CONFLICT DO NOTHING
-    RETURNING name, token)
-  SELECT * FROM taken UNION ALL SELECT * FROM created`
+// An existing row must first be locked FOR UPDATE, which an open fence prevents and a plain upsert
+// would not do. A row that appeared during the statement was not locked, so it is left alone.
+function acquireSql(schema: string): string {
+  const tokenOf = (key: string): string =>
+    `SELECT token FROM ${schema}.hearsay_leases WHERE (app, name) = (${key})`
+  return `
+    INSERT INTO ${schema}.hearsay_leases AS lease (app, name, holder, expires_at, token)
+    SELECT $1::text, name, holder, clock_timestamp() + $4 * interval '1 ms',
+      greatest(${CLOCK_TOKEN}, (${tokenOf(TOKEN_FLOOR)}) + 1)
+    FROM unnest($2::text[], $3::text[]) AS wanted (name, holder)
+    WHERE (${tokenOf('$1, wanted.name')}) IS NULL
+      OR (${tokenOf('$1, wanted.name')}
+        AND (holder IS NULL OR holder = wanted.holder OR expires_at <= clock_timestamp())
+        FOR UPDATE SKIP LOCKED) IS NOT NULL
+    ORDER BY name
+    ON CONFLICT (app, name) DO UPDATE SET holder = excluded.holder, expires_at = excluded.expires_at,
+      token = CASE WHEN lease.holder = excluded.holder THEN lease.token
+        ELSE greatest(lease.token + 1, excluded.token) END
+    WHERE (${tokenOf('$1, excluded.name')}) IS NOT NULL
+    RETURNING name, token`
+}
 
 const renewSql = (schema: string): string => `
   UPDATE ${schema}.hearsay_leases lease SET expires_at = clock_timestamp() + $5 * interval '1 ms'
   FROM unnest($2::text[], $3::text[], $4::bigint[]) WITH ORDINALITY held (name, holder, token, place)
-  WHERE app = $1 AND (lease.name, lease.holder, lease.token) = (held.name, held.holder, held.token)
+  WHERE app = $1 AND lease.name = ANY ($2)
+    AND (lease.name, lease.holder, lease.token) = (held.name, held.holder, held.token)
   RETURNING place`
 
+// A release does not wait for the disk. If a crash undoes it, the lease merely has to expire.
 const releaseSql = (schema: string): string => `
   UPDATE ${schema}.hearsay_leases SET holder = NULL, expires_at = clock_timestamp()
-  WHERE app = $1 AND name = $2 AND holder = $3 AND token = $4`
+  WHERE app = $1 AND name = $2 AND holder = $3 AND token = $4
+  RETURNING set_config('synchronous_commit', 'off', true)`
 
 /** Every call is one statement, and only the database's clock decides what has expired. */
 export class PostgresLeases implements LeaseStore {
