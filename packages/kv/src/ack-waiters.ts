@@ -1,5 +1,5 @@
-import type { Clock } from '@hearsay/memberlist/internal'
 import type { Write } from './replica/write.ts'
+import type { Clock } from './runtime.ts'
 
 type Outcome = 'enough' | 'timeout' | 'aborted' | 'closed'
 

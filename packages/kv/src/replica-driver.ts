@@ -1,4 +1,3 @@
-import type { CancelTimer } from '@hearsay/memberlist/internal'
 import { KvError } from './errors.ts'
 import { migrate } from './migration.ts'
 import type { ReplicaBatch } from './replica/batches.ts'
@@ -12,7 +11,7 @@ import type {
 import { decodeMeta, type ReplicaMeta } from './replica/meta.ts'
 import { Replica } from './replica/replica.ts'
 import type { Write } from './replica/write.ts'
-import { type KvRuntime, systemRuntime } from './runtime.ts'
+import { type CancelTimer, type KvRuntime, systemRuntime } from './runtime.ts'
 import { type Saved, Saver } from './saver.ts'
 import type { KvSettings } from './settings.ts'
 import type { Storage, StorageBatch } from './storage/storage.ts'

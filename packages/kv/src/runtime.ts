@@ -1,5 +1,16 @@
 import { randomInt } from 'node:crypto'
-import { type Clock, systemClock } from '@hearsay/memberlist/internal'
+
+export type CancelTimer = () => void
+
+export interface Clock {
+  /** Monotonic milliseconds. */
+  now(): number
+  /** Milliseconds since the epoch. */
+  wallNow(): number
+  after(delayMs: number, task: () => void, keepsAlive?: boolean): CancelTimer
+  /** Runs the task at the end of this turn of the event loop. */
+  defer(task: () => void): void
+}
 
 /** Where a store gets time, timers and randomness: from the machine, or from a simulation. */
 export interface KvRuntime {
@@ -9,6 +20,15 @@ export interface KvRuntime {
 }
 
 export const systemRuntime: KvRuntime = {
-  clock: systemClock,
+  clock: {
+    now: () => performance.now(),
+    wallNow: () => Date.now(),
+    after: (delayMs, task, keepsAlive = false) => {
+      const timer = setTimeout(task, delayMs)
+      if (!keepsAlive) timer.unref()
+      return () => clearTimeout(timer)
+    },
+    defer: (task) => void setImmediate(task),
+  },
   random: () => randomInt(2 ** 47) / 2 ** 47,
 }

@@ -1,5 +1,5 @@
-import { type CancelTimer, type Clock, systemClock } from '@hearsay/memberlist/internal'
 import { KvError } from './errors.ts'
+import { type CancelTimer, type Clock, systemRuntime } from './runtime.ts'
 import type { Storage, StorageBatch } from './storage/storage.ts'
 
 const RETRY_MS = 1_000
@@ -47,7 +47,11 @@ export class Saver<Batch> {
   private cancelRetry: CancelTimer | undefined
   private isClosed = false
 
-  constructor(storage: Storage | undefined, replica: Saved<Batch>, clock: Clock = systemClock) {
+  constructor(
+    storage: Storage | undefined,
+    replica: Saved<Batch>,
+    clock: Clock = systemRuntime.clock,
+  ) {
     this.clock = clock
     this.storage = storage
     this.replica = replica

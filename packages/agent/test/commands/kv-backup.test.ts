@@ -7,7 +7,7 @@ import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
 import { decodeExport, encodeExport } from '../../src/backup/export-format.ts'
 import { listening } from './listening.ts'
 
-async function agentWith(keys = [], open = openNativeStore) {
+async function agentWith(keys: string[] = [], open = openNativeStore) {
   const store = await open()
   onTestFinished(() => store[Symbol.asyncDispose]())
   await Promise.all(keys.map((key) => store.put(key, Buffer.from(`of ${key}`))))

@@ -6,7 +6,6 @@ import { NativeStore } from '../../src/native-store.ts'
 import { ReplicaDriver } from '../../src/replica-driver.ts'
 import { checkSettings } from '../../src/settings.ts'
 import type { KeyValueStore } from '../../src/store.ts'
-import { followFakeTimers } from './fake-clock.ts'
 
 export interface StoreMember {
   readonly list: Memberlist
@@ -36,7 +35,6 @@ export class StoreCluster implements AsyncDisposable {
 
   async start(name: string, options: NativeStoreOptions = {}): Promise<StoreMember> {
     const { storage, ...settings } = options
-    followFakeTimers()
     const driver = await ReplicaDriver.open(checkSettings(settings), storage)
     const store = new NativeStore(driver, name)
     const list = await this.virtual.start(name, local())

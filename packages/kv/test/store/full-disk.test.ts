@@ -5,7 +5,6 @@ import { openGoExampleStore } from '../../src/go-example/go-example-store.ts'
 import { openNativeStore } from '../../src/native-store.ts'
 import type { KeyValueStore } from '../../src/store.ts'
 import { CommandedStorage } from '../storage/commanded-storage.ts'
-import { followFakeTimers } from './fake-clock.ts'
 
 const bytes = (value: string): Uint8Array => new TextEncoder().encode(value)
 
@@ -27,7 +26,6 @@ async function codeOf(write: Promise<unknown>): Promise<string> {
 /** Long enough for the disk to be tried again. */
 const untilTriedAgain = () => vi.advanceTimersByTimeAsync(1_500)
 
-beforeEach(followFakeTimers)
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
 afterEach(() => void vi.useRealTimers())
 
