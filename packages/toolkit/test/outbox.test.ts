@@ -22,6 +22,7 @@ function open(heard: (value: unknown) => void = () => undefined) {
           settled(2)
         }
       },
+      isSubscribed: () => true,
       deliver: ({ publication, settled }) => {
         for (const value of decodeValues(publication) ?? []) {
           ours.push(value)
@@ -81,11 +82,16 @@ it('what listeners publish while the process exits goes to the others', () => {
   expect(theirs).toEqual([0, 1, 2, 3])
 })
 
-it('bytes are sent as they were at the call, and arrive in a buffer of their own', async () => {
-  const { outbox, theirs, ours } = open()
-  const bytes = new Uint8Array(1)
-  await Promise.all([1, 2, 3].map((byte) => outbox.add('t', bytes.fill(byte), true)))
-  for (const got of [theirs, ours]) {
-    expect(got.map(({ buffer }) => [...new Uint8Array(buffer)])).toEqual([[1], [2], [3]])
-  }
-})
+it.each([1, 32_768])(
+  '%i bytes are sent as they were at the call, and arrive in a buffer of their own',
+  async (size) => {
+    const { outbox, theirs, ours } = open()
+    const bytes = new Uint8Array(size)
+    await Promise.all([1, 2, 3].map((byte) => outbox.add('t', bytes.fill(byte), true)))
+    for (const got of [theirs, ours]) {
+      expect(got.map(({ buffer }) => [buffer.byteLength, new Uint8Array(buffer)[0]])).toEqual(
+        [1, 2, 3].map((byte) => [size, byte]),
+      )
+    }
+  },
+)

@@ -54,7 +54,7 @@ export const linkLimits = {
   /** To connect, and for each step of the greeting. */
   greetingMs: 5_000,
   /** The first bytes of a connection, which prove the key, have to come within this. */
-  knockMs: 2_000,
+  knockMs: 5_000,
   /** Connections that have proved nothing yet; the oldest gives way. */
   unproven: 1_024,
   /** Attempts of ours to connect at the same time; the others wait until some are over. */

@@ -28,11 +28,11 @@ export class RunBuilder {
     return piece.form === this.form
   }
 
-  /** Copies the bytes of the application. */
+  /** Copies the application's bytes, unless they fill the run: then it must be sent at once. */
   add(piece: Piece): void {
     if ('text' in piece) this.text += (this.count === 0 ? '[' : ',') + piece.text
     else if (this.single === undefined) {
-      this.single = piece.form === BYTES ? Buffer.from(piece.data) : piece.data
+      this.single = piece.form === BYTES && !fillsRun(piece) ? Buffer.from(piece.data) : piece.data
     } else {
       this.list ??= new ByteWriter().bytes(this.single)
       this.list.bytes(piece.data)
@@ -46,6 +46,11 @@ export class RunBuilder {
     const data = this.list?.take() ?? this.single ?? Buffer.from(`${this.text}]`)
     return { count: this.count, form, data, unbatch: form > MARKED_JSON ? unbatch : undefined }
   }
+}
+
+/** Whether these are bytes of the application that a run would use without a copy. */
+export function fillsRun(piece: Piece): boolean {
+  return piece.form === BYTES && piece.data.length >= linkLimits.runBytes
 }
 
 /** For peers that speak version 1 of the links, which has runs only of plain JSON. */

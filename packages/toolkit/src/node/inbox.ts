@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer'
 import type { GapReason, Publication } from '@hearsay/memberlist/internal'
-import { decodeValues } from '../codec/values.ts'
+import { BYTES, decodeValues } from '../codec/values.ts'
 import type { Clock } from '../runtime/runtime.ts'
 
 /** Receives the messages of one topic. */
@@ -43,6 +43,7 @@ interface Entry {
   readonly since: number
   readonly bytes: number
   readonly done: (() => void) | undefined
+  /** It counts only while there are no `values`. */
   content: Publication | GapReason
   /** The messages, once they are decoded, and how many of them were delivered. */
   values: unknown[] | undefined
@@ -176,11 +177,7 @@ export class Inbox {
   }
 
   private enqueue(from: string, entry: Entry): void {
-    if (typeof entry.content !== 'string') {
-      // The data is a view of what the socket read.
-      const { form, count, data } = entry.content
-      entry.content = { form, count, data: Buffer.from(data) }
-    }
+    detach(entry)
     const queue = this.queues.get(from) ?? {
       first: undefined,
       last: entry,
@@ -227,4 +224,13 @@ export class Inbox {
         'give way to a gap. Make the listeners faster, or publish less.',
     )
   }
+}
+
+/** The data is a view of what the socket read, so an entry that waits needs a copy. */
+function detach(entry: Entry): void {
+  if (typeof entry.content === 'string') return
+  const { form, count, data } = entry.content
+  // Decoding bytes is a copy already. Other values would take more memory than their encoding.
+  if (form === BYTES) entry.values ??= decodeValues(entry.content)
+  entry.content = entry.values === undefined ? { form, count, data: Buffer.from(data) } : 'missed'
 }

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { linkLimits, type Publication } from '@hearsay/memberlist/internal'
-import { RunBuilder } from '../codec/runs.ts'
-import { encodePiece } from '../codec/values.ts'
+import { fillsRun, RunBuilder } from '../codec/runs.ts'
+import { encodePiece, encodeValue, type Piece } from '../codec/values.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import type { KeepAlive } from './keep-alive.ts'
@@ -16,6 +16,7 @@ export interface OutboxHost {
   readonly clock: Clock
   /** To the others. */
   send(batches: readonly Batch[]): void
+  isSubscribed(topic: string): boolean
   /** To this process. */
   deliver(batch: Batch): void
 }
@@ -60,6 +61,13 @@ export class Outbox {
     // No character takes more than three bytes.
     else if (piece.text.length * 3 > linkLimits.publicationBytes)
       checkSize(Buffer.byteLength(piece.text))
+    if (!self || !fillsRun(piece)) return this.append(topic, piece, self)
+    // The links copy the bytes at once, but this process would read them only after this turn.
+    const isHeardHere = this.host.isSubscribed(topic)
+    return this.append(topic, isHeardHere ? encodeValue(value) : piece, isHeardHere)
+  }
+
+  private append(topic: string, piece: Piece, self: boolean): Promise<Published> {
     const open = this.collecting.get(topic)
     const batch = open?.self === self && open.run.takes(piece) ? open : this.begin(topic, self)
     if (open !== undefined && open !== batch) this.close(open)

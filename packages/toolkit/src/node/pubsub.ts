@@ -33,6 +33,7 @@ export class PubSub {
           if (this.links !== undefined) this.links.publishAll(batches)
           else for (const { settled } of batches) settled(0)
         },
+        isSubscribed: (topic) => this.receivers.has(topic),
         deliver: ({ topic, publication, settled }) => {
           const receiver = this.receivers.get(topic)
           if (receiver === undefined) settled(0)

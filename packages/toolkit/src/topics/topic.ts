@@ -82,7 +82,7 @@ export class Topic<Data> {
       this.published++
       return publishing
     } catch (error) {
-      return Promise.reject(error as Error)
+      return Promise.reject(error)
     }
   }
 

@@ -1,8 +1,10 @@
 import { Buffer } from 'node:buffer'
 
 const LENGTH_BYTES = 4
+/** Frames are put together here, since a buffer for each one keeps the garbage collector busy. */
+const scratch = Buffer.allocUnsafeSlow(128 * 1024)
 
-/** Cuts what comes from a socket into frames, each without its length. */
+/** Cuts what comes from a socket into frames, each without its length and valid only during `take`. */
 export class FrameSplitter {
   private readonly maxBytes: number
   /** What came of a frame that is not whole. Bound: `maxBytes` and one read of the socket. */
@@ -27,7 +29,7 @@ export class FrameSplitter {
       this.hold(piece)
       if (this.held < this.needed) return true
       this.held = 0
-      if (!this.split(Buffer.concat(this.chunks.splice(0)), 0, take)) return false
+      if (!this.split(this.join(), 0, take)) return false
     }
     return this.split(chunk, start, take)
   }
@@ -42,6 +44,15 @@ export class FrameSplitter {
       else take(bytes.subarray(start + LENGTH_BYTES, start + this.needed))
     }
     return true
+  }
+
+  private join(): Buffer {
+    const chunks = this.chunks.splice(0)
+    // A bare length is held again, so it cannot stay in the shared buffer.
+    if (this.needed === LENGTH_BYTES || this.needed > scratch.length) return Buffer.concat(chunks)
+    let end = 0
+    for (const chunk of chunks) end += chunk.copy(scratch, end)
+    return scratch.subarray(0, end)
   }
 
   private hold(bytes: Buffer): void {

@@ -112,7 +112,21 @@ export class SocketPipe implements LinkPipe {
   }
 
   private flush(): void {
-    if (this.queuedBytes > 0) this.send(this.takeQueue())
+    const { socket, queue, queuedBytes } = this
+    if (queuedBytes === 0) return
+    this.isWriting = true
+    this.sentBytes += queuedBytes
+    if (queuedBytes < LARGE_FRAME_BYTES * queue.length) {
+      socket.write(this.takeQueue(), this.written)
+      return
+    }
+    this.queue = []
+    this.queuedBytes = 0
+    socket.cork()
+    for (const [index, frame] of queue.entries()) {
+      socket.write(frame, index === queue.length - 1 ? this.written : undefined)
+    }
+    socket.uncork()
   }
 
   private takeQueue(): Uint8Array {
@@ -120,12 +134,6 @@ export class SocketPipe implements LinkPipe {
     this.queue = []
     this.queuedBytes = 0
     return queue.length === 1 ? queue[0] : Buffer.concat(queue)
-  }
-
-  private send(bytes: Uint8Array): void {
-    this.isWriting = true
-    this.sentBytes += bytes.length
-    this.socket.write(bytes, this.written)
   }
 
   private readonly written = (error?: Error | null): void => {
@@ -153,6 +161,8 @@ export class SocketPipe implements LinkPipe {
 }
 
 const CLOSE_MS = 1_000
+/** From this average size on, a write for each frame costs less than copying them together. */
+const LARGE_FRAME_BYTES = 2_048
 const STALE_MS = 100
 
 function busyMs(): number {
