@@ -108,6 +108,7 @@ describe('Socket.IO servers of one cluster', () => {
     servers[0].of('/admin')
     servers[1].of('/admin')
     await heard(client, 'connect')
+    await until(() => servers[0].of('/admin').adapter.serverCount()).toBe(2)
     const got: string[] = []
     client.on('news', (text: string) => got.push(text))
     servers[0].emit('news', 'for all')

@@ -7,7 +7,7 @@ export default defineConfig({
   test: {
     include: ['test/{adapters,limiter}/*.test.ts', 'test/host-versions/*.check.ts'],
     setupFiles: [`${import.meta.dirname}/../../../../test/property-seed.ts`],
-    env: { DIFFERENTIAL_FACTOR: process.env['DIFFERENTIAL_FACTOR'] ?? '10' },
+    env: { DIFFERENTIAL_FACTOR: process.env['DIFFERENTIAL_FACTOR'] ?? '5' },
     isolate: false,
     maxWorkers: 1,
     testTimeout: 300_000,

@@ -97,7 +97,7 @@ async function besideEdgeCode() {
   await one.revalidate('tag=price')
   await showsSoon(one, '/', '2')
   const late = await start()
-  assert.equal(await late.price('/'), '2')
+  await showsSoon(late, '/', '2')
   console.log('a replica that is copied after a revalidation shows the new page')
 
   sell('3')

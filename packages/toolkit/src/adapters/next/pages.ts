@@ -37,9 +37,12 @@ export async function refreshTags(): Promise<void> {
   await (await revalidations())?.known()
 }
 
-async function apply(tag: string, durations: Durations | undefined): Promise<void> {
-  forgetTime(tag)
-  await new FileSystemCache(context).revalidateTag(tag, durations)
+async function apply(tags: string[], durations: Durations | undefined): Promise<void> {
+  const cache = new FileSystemCache(context)
+  for (const tag of tags) forgetTime(tag)
+  // Early releases of Next.js 14 take a single tag as their one parameter.
+  const batches = cache.revalidateTag.length === 1 ? tags : [tags]
+  for (const batch of batches) await cache.revalidateTag(batch, durations)
 }
 
 /** Next.js 15 lists only the time, and here the first one stays. Others list more, and replace it. */

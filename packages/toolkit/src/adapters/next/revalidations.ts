@@ -20,7 +20,7 @@ interface Revalidation {
 /** The tags that were revalidated at any process. They stay known for as long as any process runs. */
 export class Revalidations {
   private readonly by = randomUUID()
-  private readonly apply: (tag: string, durations: Durations | undefined) => Promise<void>
+  private readonly apply: (tags: string[], durations: Durations | undefined) => Promise<void>
   private joined: Promise<ReplicatedMap<Revalidation>> | undefined
 
   /** @param apply told what others revalidate */
@@ -56,11 +56,16 @@ export class Revalidations {
     })
     const map = internalsOf(cluster).map<Revalidation>('next')
     map.on('change', async ({ value }) => {
-      if (value !== undefined && value.by !== this.by) await this.apply(value.tag, left(value))
+      if (value !== undefined && value.by !== this.by) await this.apply([value.tag], left(value))
     })
     // All of them apply, because nothing says how old the content of this build is: copying changes
     // the times of its files, and a new build may reuse fetched data.
-    await Promise.all(Array.from(map, ([, each]) => this.apply(each.tag, left(each))))
+    const all = Array.from(map, ([, each]) => each)
+    const timed = all.filter(({ durations }) => durations !== undefined)
+    await Promise.all(timed.map((each) => this.apply([each.tag], left(each))))
+    // These go together, because Next.js 14 writes its whole list to disk at each call.
+    const others = all.flatMap(({ tag, durations }) => (durations === undefined ? tag : []))
+    await this.apply(others, undefined)
     return map
   }
 }

@@ -1,7 +1,15 @@
+const isOldest = require('next/package.json').version.startsWith('14.')
+
 module.exports = {
   cacheHandler: require.resolve('hearsay/next'),
-  ...(!require('next/package.json').version.startsWith('14.') && {
-    outputFileTracingRoot: __dirname,
-  }),
+  // The rest only makes the build faster.
+  ...(isOldest
+    ? { outputFileTracing: false }
+    : { outputFileTracingRoot: __dirname, turbopack: {} }),
   experimental: { cpus: 1 },
+  webpack: (config) => ({
+    ...config,
+    cache: false,
+    optimization: { ...config.optimization, minimize: false },
+  }),
 }
