@@ -41,6 +41,7 @@ const suites = [
   ['coordinators on real servers', coordinators],
   ['programs in documents', () => documents()],
   ['Next.js as several processes', next],
+  ['adapters on host versions', () => typeScriptTool('scripts/check/host-versions.ts')],
   ['examples', runExamples],
   ['dashboard in a browser', browser],
   ['web site', site],
