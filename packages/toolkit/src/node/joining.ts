@@ -56,6 +56,15 @@ export class Joining implements Feature {
     await within(clock, resolveAt - clock.now(), joined)
   }
 
+  /** Whether the process went on after the timeout although discovery shows that it is not alone. */
+  get isShutOut(): boolean {
+    return (
+      this.isUnconfirmed &&
+      this.search?.hasFoundOthers === true &&
+      this.node.membership.peers.length === 0
+    )
+  }
+
   reasons(): HealthReason[] {
     const { node } = this
     const reasons: HealthReason[] = [...(this.search?.reasons() ?? [])]

@@ -70,6 +70,24 @@ describe('a claim has one winner', () => {
     expect(all[2].warnings).toContainEqual(expect.stringMatching(/"report".*link port/))
   })
 
+  it.each([[[0]], [[2]], [[0, 1, 2]]])(
+    'at most, if processes %j advertise a wrong address',
+    async (wrong) => {
+      const { world, all } = await deploy(0)
+      for (const index of [0, 1, 2]) {
+        all.push(
+          await world.join(
+            wrong.includes(index) ? { advertise: { host: `10.9.9.${index + 1}` } } : {},
+          ),
+        )
+      }
+      for (let job = 0; job < 8; job++) {
+        expect(await winners(all, `job ${job}`, { ttlMs: 10_000 })).toBeLessThan(2)
+        await world.advance(10_000)
+      }
+    },
+  )
+
   it('in a long split, with a minimum above half', async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     world.partition([all[0]])
@@ -98,6 +116,24 @@ describe('a claim stays taken', () => {
       await world.advance(15_000)
     }
     expect([await winners([all[4]], 'report'), await winners([all[4]], 'new')]).toEqual([0, 1])
+  })
+
+  it('when the only process that knows it leaves while its links are cut for a while', async () => {
+    const { world, all } = await deploy(2)
+    for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
+    all[0].machine.resetConnections()
+    world.after(5_000, () => all[0].machine.filteredPorts.clear())
+    expect(await winners([all[0]], 'report')).toBe(1)
+    await all[0].stop()
+    expect(await winners([all[1]], 'report')).toBe(0)
+  })
+
+  it('or else the process that leaves with it warns', async () => {
+    const { world, all } = await deploy(2)
+    world.partition([all[0]])
+    await winners([all[0]], 'report')
+    await all[0].stop()
+    expect(all[0].warnings).toContainEqual(expect.stringContaining('won again'))
   })
 
   it('until its time is over', async () => {

@@ -22,10 +22,11 @@ const SHARDS = 32
 /** The committed claims, by key and in the order of writing, so that others can follow by a cursor. */
 export class ClaimLog {
   size = 0
+  /** The cursor of a reader that has everything. */
+  end = 0
   private readonly shards: (Map<string, ClaimRecord> | undefined)[] = []
   /** No page is empty. Replaced records stay until the sweep reaches them. */
   private readonly pages: ClaimRecord[][] = []
-  private end = 0
   private sweepIndex = 0
 
   get(key: string): ClaimRecord | undefined {

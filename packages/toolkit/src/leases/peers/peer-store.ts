@@ -1,5 +1,6 @@
 import { sleep } from '../../common/timing.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
+import { Joining } from '../../node/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { ClaimRequest, Grant, HeldLease, LeaseRequest, LeaseStore } from '../lease-store.ts'
 import { MAX_CLAIMS } from './acceptor.ts'
@@ -167,6 +168,9 @@ export class PeerStore implements LeaseStore {
       throw new Error(
         `Gossip lists ${listNames(unknown)}, but no link gets through; check the link port.`,
       )
+    }
+    if (this.node.use(Joining).isShutOut) {
+      throw new Error('Other processes run, but gossip with them fails; check HEARSAY_ADVERTISE.')
     }
     const { acceptors, view } = this.replica.epoch
     return this.send(acceptors, { lend: { key: name, id: holder, agoMs, view, instance, token } })

@@ -21,6 +21,8 @@ const TICK_MS = 500
 const STALL_MS = 1_400
 /** How long to wait for a transfer that makes no progress, if a majority does not need it. */
 const PATIENCE_MS = 1_000
+/** A leaving process with the only copy of a claim sits out an outage that gossip would not notice. */
+const OUTAGE_MS = 10_000
 const HAND_OVER_POLL_MS = 5
 
 /**
@@ -132,19 +134,24 @@ export class Replica implements Feature {
     const { clock } = node
     this.retiredAt ??= clock.now()
     const since = this.retiredAt
+    let isOnlyCopy = false
     while (!acceptor.isEmpty) {
       const successors = this.successors().map((name) => this.transfer(name))
+      // Successors that vanish at once are leaving too, as in a shutdown of all. Later ones failed.
+      if (successors.length === 0 && clock.now() < since + PATIENCE_MS) return
+      if (successors.length === 0) break
       const waiting = successors.filter(({ deliveredAt }) => deliveredAt < since)
       if (waiting.length === 0) return
-      const isOnlyCopy = waiting.length === successors.length && acceptor.claims.size > 0
+      isOnlyCopy = successors.every(({ sentCursor }) => sentCursor < acceptor.claims.end)
       const progressAt = Math.max(since, ...waiting.map((each) => each.progressAt))
-      if (clock.now() >= Math.min(deadline, progressAt + (isOnlyCopy ? 3 : 1) * PATIENCE_MS)) {
-        const text = `No other process confirmed that it has the ${acceptor.claims.size} claims of this one, which is leaving. Some may be won again.`
-        if (isOnlyCopy) node.logger.warn(text)
-        return
-      }
+      if (clock.now() >= Math.min(deadline, progressAt + (isOnlyCopy ? OUTAGE_MS : PATIENCE_MS)))
+        break
       await sleep(clock, HAND_OVER_POLL_MS)
     }
+    if (!isOnlyCopy) return
+    node.logger.warn(
+      'This process leaves with claims that it could not hand over. They may be won again.',
+    )
   }
 
   stop(): void {

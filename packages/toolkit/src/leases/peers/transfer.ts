@@ -31,6 +31,8 @@ export class Transfer {
   progressAt = Number.NEGATIVE_INFINITY
   /** When the other process last had all of our state. */
   deliveredAt = Number.NEGATIVE_INFINITY
+  /** How far the other process has been sent our claims. */
+  sentCursor = 0
   private readonly node: ClusterNode
   private readonly acceptor: Acceptor
   private readonly peer: string
@@ -79,6 +81,7 @@ export class Transfer {
     const released = copies.filter(
       ([key, , id]) => page.isLast && acceptor.holderOf(now, key) !== id,
     )
+    this.sentCursor = page.cursor
     if (!page.isLast) this.progressAt = now
     else if (reservations.length === 0 && released.length === copies.length) this.deliveredAt = now
     const { view } = this.epoch()
@@ -121,11 +124,11 @@ export class Transfer {
     const { clock } = this.node
     const { acceptors } = this.epoch()
     if (!acceptors.includes(this.peer)) return 'done'
-    const { claims, cursor, isLast } = this.acceptor.claims.after(clock.now(), this.cursor)
+    const { claims, cursor, isLast } = this.acceptor.claims.after(clock.now(), this.sentCursor)
     const isSent =
       claims.length === 0 || (await this.send(VOTE, { taken: claims, told: acceptors }))
     if (isSent !== true) return 'done'
-    this.cursor = cursor
+    this.sentCursor = cursor
     if (isLast) this.deliveredAt = clock.now()
     return isLast ? 'done' : 'more'
   }
