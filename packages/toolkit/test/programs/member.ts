@@ -67,6 +67,8 @@ createInterface(process.stdin).on('line', (line) => {
     say('blocks')
     // Nothing else runs here until that file is there.
     const clock = new Int32Array(new SharedArrayBuffer(4))
+    // The links count a thread as blocked from 100 ms on.
+    Atomics.wait(clock, 0, 0, 110)
     while (!existsSync(argument)) Atomics.wait(clock, 0, 0, 10)
     if (value === 'subscribe') cluster.topic('other').subscribe(() => undefined)
     say('blocked', owned())

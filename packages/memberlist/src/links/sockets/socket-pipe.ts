@@ -17,6 +17,8 @@ export class SocketPipe implements LinkPipe {
   private readonly splitter = new FrameSplitter(linkLimits.frameBytes)
   /** How long the thread had been busy in all at the last write. */
   private busyMs = busyMs()
+  /** Every turn takes long, so waiting for a short one would only delay the writes. */
+  private isAlwaysBusy = false
   private sentBytes = 0
   private receivedBytes = 0
   private rest: { readonly offset: number; readonly bytes: Buffer } | undefined
@@ -104,11 +106,26 @@ export class SocketPipe implements LinkPipe {
    * messages of a peer that exited while this thread was busy, so then the socket is read first.
    */
   private flushUnlessStale(): void {
+    const isStale = this.wasBusy()
+    this.isAlwaysBusy &&= isStale
+    if (!isStale || this.isAlwaysBusy) this.flush()
+    // Only from the end of this turn on is the event loop sure to poll before the next deferred task.
+    else systemClock.defer(() => this.flushAfterPoll(MOST_POLLS))
+  }
+
+  private flushAfterPoll(pollsLeft: number): void {
+    systemClock.defer(() => {
+      this.isAlwaysBusy = this.wasBusy()
+      if (this.isAlwaysBusy && pollsLeft > 1) this.flushAfterPoll(pollsLeft - 1)
+      else this.flush()
+    })
+  }
+
+  /** Whether the thread has been busy for long since the last call. */
+  private wasBusy(): boolean {
     const before = this.busyMs
     this.busyMs = busyMs()
-    if (this.busyMs - before < STALE_MS) this.flush()
-    // Only the second of these is sure to come after the event loop has polled.
-    else systemClock.defer(() => systemClock.defer(() => this.flush()))
+    return this.busyMs - before >= STALE_MS
   }
 
   private flush(): void {
@@ -163,6 +180,7 @@ export class SocketPipe implements LinkPipe {
 const CLOSE_MS = 1_000
 /** From this average size on, a write for each frame costs less than copying them together. */
 const LARGE_FRAME_BYTES = 2_048
+const MOST_POLLS = 3
 const STALE_MS = 100
 
 function busyMs(): number {
