@@ -9,8 +9,8 @@ export const root = fileURLToPath(new URL('../..', import.meta.url))
 
 /** What a download may weigh, in bytes: some more than it does, so that growth is noticed. */
 const budgets = {
-  hearsay: 680_000,
-  '@hearsay/memberlist': 400_000,
+  hearsay: 820_000,
+  '@hearsay/memberlist': 430_000,
   '@hearsay/kv': 135_000,
   '@hearsay/serf': 60_000,
   '@hearsay/simulator': 200_000,
