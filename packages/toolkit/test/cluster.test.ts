@@ -7,6 +7,7 @@ import { constants, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { test as base, describe, expect, vi } from 'vitest'
+import { hasSignals } from '../../../test/platform.ts'
 import { Machine, MEMBER, type Program, WORKERS } from './processes.ts'
 
 // Starting a process takes its time on a busy machine.
@@ -126,47 +127,53 @@ const endings = {
 
 // They wait for others to see it, so they do it together.
 describe.concurrent('a process that stops', () => {
-  it('has no keys while its thread is blocked, or once it is about to end', async ({ machine }) => {
-    const shop = machine.checkout('shop')
-    const one = machine.start(shop)
-    await one.says('ready')
-    const two = machine.start(shop)
-    await two.says('ready')
-    await one.says('join')
-    for (const each of [one, two]) {
-      each.tell('own')
-      await each.says('owns')
-    }
-    const freed = join(shop, 'freed')
-    one.tell(`block ${freed}`)
-    await two.says('owns 100')
-    writeFileSync(freed, '')
-    await one.says('blocked')
-    two.tell('drain')
-    await two.says('will drain')
-    two.child.kill('SIGTERM')
-    await two.says('owns 0')
-    await one.says('owns 100')
-  })
+  it.runIf(hasSignals)(
+    'has no keys while its thread is blocked, or once it is about to end',
+    async ({ machine }) => {
+      const shop = machine.checkout('shop')
+      const one = machine.start(shop)
+      await one.says('ready')
+      const two = machine.start(shop)
+      await two.says('ready')
+      await one.says('join')
+      for (const each of [one, two]) {
+        each.tell('own')
+        await each.says('owns')
+      }
+      const freed = join(shop, 'freed')
+      one.tell(`block ${freed}`)
+      await two.says('owns 100')
+      writeFileSync(freed, '')
+      await one.says('blocked')
+      two.tell('drain')
+      await two.says('will drain')
+      two.child.kill('SIGTERM')
+      await two.says('owns 0')
+      await one.says('owns 100')
+    },
+  )
 
-  it('is seen to leave when it is asked to end while it is still joining', async ({ machine }) => {
-    const shop = machine.checkout('shop')
-    const stays = machine.start(shop)
-    const port = /-(\d+) /.exec(await stays.says('ready'))?.[1]
-    // It takes connections and never answers, which is waited for.
-    const silent = createServer().listen(0, '127.0.0.1')
-    await once(silent, 'listening')
-    const silentPort = (silent.address() as AddressInfo).port
-    const joins = machine.start(shop, {
-      HEARSAY_JOIN: `127.0.0.1:${port},127.0.0.1:${silentPort}`,
-    })
-    const name = (await stays.says('join')).split(' ')[1]
-    joins.child.kill('SIGTERM')
-    expect(await joins.ended).toBe(143)
-    expect(joins.lines).toEqual([])
-    expect(await stays.says('leave')).toBe(`leave ${name}`)
-    silent.close()
-  })
+  it.runIf(hasSignals)(
+    'is seen to leave when it is asked to end while it is still joining',
+    async ({ machine }) => {
+      const shop = machine.checkout('shop')
+      const stays = machine.start(shop)
+      const port = /-(\d+) /.exec(await stays.says('ready'))?.[1]
+      // It takes connections and never answers, which is waited for.
+      const silent = createServer().listen(0, '127.0.0.1')
+      await once(silent, 'listening')
+      const silentPort = (silent.address() as AddressInfo).port
+      const joins = machine.start(shop, {
+        HEARSAY_JOIN: `127.0.0.1:${port},127.0.0.1:${silentPort}`,
+      })
+      const name = (await stays.says('join')).split(' ')[1]
+      joins.child.kill('SIGTERM')
+      expect(await joins.ended).toBe(143)
+      expect(joins.lines).toEqual([])
+      expect(await stays.says('leave')).toBe(`leave ${name}`)
+      silent.close()
+    },
+  )
 
   it('leaves its place to no process of another checkout when it crashed', async ({ machine }) => {
     const shop = machine.checkout('shop')
@@ -237,7 +244,10 @@ describe.concurrent('a process that stops', () => {
       stays.tell('subscribe')
       await stays.says('subscribed')
       const crashes = machine.start(shop, key)
-      const leaving = Object.values(endings).map((ending) => ({
+      const possible = Object.entries(endings).filter(
+        ([how]) => hasSignals || !how.startsWith('SIG'),
+      )
+      const leaving = possible.map(([, ending]) => ({
         ...ending,
         program: machine.start(shop, key),
       }))

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { needsSignals } from '../../../test/platform.ts'
 import { type Cluster, joinCluster, type MapChange, type ReplicatedMap } from '../src/index.ts'
 import { Machine, type Program } from './processes.ts'
 
@@ -143,6 +144,7 @@ describe('the maps of processes', () => {
     await two.ended
     const four = machine.start(shop)
     await expectAll(four)
+    needsSignals()
     three.child.kill('SIGTERM')
     await three.ended
     await expectAll(four)
