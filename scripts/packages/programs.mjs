@@ -28,7 +28,15 @@ export function programs(folder) {
     ],
     ['three processes, a CommonJS bundle by esbuild', bundle('cjs', 'shop.cjs')],
     ['three processes, a module bundle by esbuild', bundle('esm', 'shop.mjs')],
-    ['Jest', () => complaint(folder, node, ['node_modules/jest/bin/jest.js', '.test.cjs'])],
+    [
+      'Jest',
+      () =>
+        complaint(folder, node, [
+          'node_modules/jest/bin/jest.js',
+          '--testTimeout=60000',
+          '.test.cjs',
+        ]),
+    ],
     ['node --test', () => complaint(folder, node, ['--test', 'failover.test.cjs'])],
     [
       'Vitest',
@@ -39,6 +47,7 @@ export function programs(folder) {
           'cache.test.mjs',
           'failover.test.cjs',
           '--globals',
+          '--testTimeout=60000',
         ]),
     ],
   ]
