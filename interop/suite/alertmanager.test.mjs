@@ -126,6 +126,7 @@ clusterTest(
     await late.join(second)
     await late.log.waitFor('state', ({ type, length }) => type === 'state' && length > 100)
     await first.shows(node, late, { name: await nameOf(second), address: second.address })
+    cluster.expectFailures()
     await node.leave()
     await late.crash()
     await first.shows({ name: await nameOf(second), address: second.address })
@@ -140,6 +141,7 @@ clusterTest(
     const ours = await OurAgent.start(cluster, 'ours', '--join', alertmanager.address)
     await eventually('two', async () => assert.equal((await alertmanager.peers()).length, 2))
     await ours.writesForAWhile()
+    cluster.expectFailures()
     await ours.stop()
     await eventually('one', async () => assert.equal((await alertmanager.peers()).length, 1))
   },
@@ -149,6 +151,8 @@ clusterTest(
   'over TLS, the example reads and makes a silence, and an agent joins',
   { skip },
   async (cluster) => {
+    // Its frequent push/pulls may meet a member that is just closing.
+    cluster.expectLine(/Push\/Pull with .* failed: .*(reset|refused|EOF|broken pipe)/)
     const issue = authority(cluster.directory())
     const [theirs, ours] = [issue(), issue()]
     const pair = { cert_file: theirs.certFile, key_file: theirs.keyFile }
