@@ -41,7 +41,7 @@ function original<Name extends keyof typeof timers>(name: Name): (typeof timers)
 }
 
 /** These are read once, so that the fake timers of a test do not stop a member. */
-export const realTimers = {
+export const realTimers: Timers & Pick<typeof globalThis, 'setInterval' | 'clearInterval'> = {
   setTimeout: original('setTimeout'),
   clearTimeout: original('clearTimeout'),
   setInterval: original('setInterval'),
