@@ -11,7 +11,6 @@ export { clusterSettings } from './config/settings.ts'
 export { coordinatorFrom } from './coordinators/from-environment.ts'
 export { STATISTICS, TOPICS_TOLD } from './diagnostics/statistics.ts'
 export { SINGLETON } from './leases/singleton.ts'
-export { HEALTH } from './node/health.ts'
 export type { ClusterNode } from './node/node.ts'
 export { HANDLES } from './node/view.ts'
 

@@ -63,6 +63,14 @@ export const saidSchema = z.object({
       path: z.string().max(1_024).optional(),
     })
     .optional(),
+  /** What `health()` says in a process of the application. */
+  health: z
+    .object({
+      status: z.string(),
+      reasons: z.array(z.object({ message: z.string().max(4_096) })).max(64),
+    })
+    .optional()
+    .catch(undefined),
   /** Members whose map it cannot read. */
   unreadable: z.array(name).max(64).optional(),
   /** Processes that use the name of a member. */

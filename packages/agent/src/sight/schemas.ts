@@ -19,6 +19,8 @@ export const verdictCodes = [
   'store',
   'store-version',
   'data-gone',
+  'degraded',
+  'joining',
 ] as const
 
 export const verdictSchema = z.strictObject({

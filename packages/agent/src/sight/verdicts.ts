@@ -1,4 +1,5 @@
 import { namesText, steps } from './advice.ts'
+import { applicationHealth } from './application-health.ts'
 import { disagreements } from './disagreements.ts'
 import { type LostOne, lostMembers, together } from './lost-members.ts'
 import { overload, overloadedMembers } from './overload.ts'
@@ -36,6 +37,7 @@ export function verdictsOf(picture: Picture): VerdictJson[] {
     ...(isFirst ? [] : overload(picture)),
     ...disagreements(picture).filter((each) => !isExplained(each)),
     ...selfReports(picture),
+    ...applicationHealth(picture),
     ...flapping(picture).filter((each) => !isExplained(each)),
   ]
 }

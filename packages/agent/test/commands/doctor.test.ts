@@ -1,5 +1,6 @@
 import { createServer } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import type { FakeCluster } from '../fakes/fake-cluster.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
 import { listening } from './listening.ts'
@@ -25,6 +26,13 @@ describe('hearsay doctor', () => {
     const { exitCode, stdout } = await askOnTerminal(['doctor'])
     expect(exitCode).toBe(0)
     expect(stdout).toBe('All 2 members are heard. 1 of them cannot be asked what they see.\n')
+  })
+
+  test('says where each singleton runs', async () => {
+    const { agent, askOnTerminal } = await listening({ list: new FakeMemberlist([]) })
+    const { entries } = agent.cluster as unknown as FakeCluster
+    entries.push({ member: 'amy', id: 'singleton:outbox', value: 'runs' })
+    expect((await askOnTerminal(['doctor'])).stdout).toContain('"outbox" runs at amy.')
   })
 
   test('ends with 1 and says what to do when something is', async () => {

@@ -65,7 +65,8 @@ export class FakeCluster implements AgentCluster {
   }
 
   owner = () => self
-  said = () => [{ member: 'self', id: 'handles:stock', value: true }]
+  readonly entries = [{ member: 'self', id: 'handles:stock', value: true as unknown }]
+  said = (prefix: string) => this.entries.filter(({ id }) => id.startsWith(prefix))
   stats = () => ({
     members: 1,
     lagMs: 0,

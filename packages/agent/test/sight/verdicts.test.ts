@@ -343,3 +343,12 @@ test('A member that one has just lost is in doubt, not heard', () => {
   const view = { members: ['a', 'b', 'c'], sees, roundTrips: {}, http: {}, verdicts: [] }
   expect(calmLine(view)).toMatch(/^In doubt: b\./)
 })
+
+test('processes of the application that are degraded or joining are named, with their reasons', () => {
+  const is = (status: string) => ({ health: { status, reasons: [{ message: 'Open the port.' }] } })
+  const says = { a: is('leaving'), b: is('joining'), c: is('degraded') }
+  expect(verdicts({ failed: { a: {}, b: {}, c: {} }, says })).toMatchObject([
+    { code: 'degraded', members: ['c'], steps: [{ text: 'c: Open the port.' }] },
+    { code: 'joining', members: ['b'] },
+  ])
+})

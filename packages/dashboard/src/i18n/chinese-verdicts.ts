@@ -37,6 +37,11 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
     '时钟不一致：{names}。',
     '有存活时间的键可能过早或过晚失效，两次写入中也可能由错误的一次胜出。',
   ],
+  degraded: [
+    '{names} 处于降级状态。',
+    '降级的进程仍在处理请求，但它在集群中的部分工作可能需要等待。',
+  ],
+  joining: ['{names} 正在加入集群。', '加入完成前进程尚未就绪：不拥有任何键，认领和锁都会等待。'],
   'data-gone': ['{names} 的数据目录已被删除。', '它仍在运行，但结束时会丢失全部键值。'],
   'store-version': [
     '{names} 运行的是第一个发行版，新版成员无法读取其键值。',

@@ -7,8 +7,9 @@ const MAX_LOST = 1_000
 /** Up to this number of members are listed by name, as agents do. */
 const MAX_KNOWN = 256
 
-/** Tells agents which members this process hears and which it lost. That helps `hearsay doctor`. */
-export function reportVisibility({ clock, membership, requests }: ClusterNode): void {
+/** Tells agents which members this process hears, which it lost, and its health, for `hearsay doctor`. */
+export function reportVisibility(node: ClusterNode): void {
+  const { clock, membership, requests } = node
   /** When each lost member failed. */
   const lost = new Map<string, number>()
   membership.on('fail', ({ member }) => {
@@ -24,6 +25,7 @@ export function reportVisibility({ clock, membership, requests }: ClusterNode): 
       return { name, state: 'failed', sinceMs: now - since }
     })
     const knows = [...membership.members.map(({ name }) => name), ...lost.keys()]
-    return { now: clock.wallNow(), sees, ...(knows.length <= MAX_KNOWN && { knows }) }
+    const health = node.isStarted ? node.health() : undefined
+    return { now: clock.wallNow(), sees, health, ...(knows.length <= MAX_KNOWN && { knows }) }
   })
 }

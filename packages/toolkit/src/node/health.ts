@@ -17,9 +17,6 @@ export interface Health {
 
 export type Phase = 'joining' | 'ready' | 'leaving'
 
-/** The entry of the member state that shows agents the health of a process. */
-export const HEALTH = 'health'
-
 export function healthOf(phase: Phase, reasons: readonly HealthReason[]): Health {
   if (phase !== 'ready') return { ready: false, status: phase, reasons }
   return { ready: true, status: reasons.length > 0 ? 'degraded' : 'healthy', reasons }

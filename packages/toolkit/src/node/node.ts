@@ -12,7 +12,7 @@ import type { Logger } from '../config/settings.ts'
 import type { OpenRequest, PlainMember } from '../runtime/member/messages.ts'
 import type { CancelTimer, Clock, Runtime } from '../runtime/runtime.ts'
 import type { Feature } from './feature.ts'
-import { HEALTH, type Health, HealthChanges, healthOf, type Phase } from './health.ts'
+import { type Health, HealthChanges, healthOf, type Phase } from './health.ts'
 import { KeepAlive } from './keep-alive.ts'
 import { Lag } from './lag.ts'
 import type { MemberState } from './member-state.ts'
@@ -203,7 +203,6 @@ export class ClusterNode {
   async start(): Promise<void> {
     await Promise.all(this.all.map(async (each) => await each.start?.()))
     this.isStarted = true
-    this.healthChanges.add((health) => this.state.set(HEALTH, health))
     this.cancelHealthTimer = every(this.clock, HEALTH_INTERVAL_MS, () => this.updateHealth())
     this.updateHealth()
   }

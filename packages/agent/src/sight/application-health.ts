@@ -1,0 +1,27 @@
+import { namesText } from './advice.ts'
+import { type Picture, verdict } from './picture.ts'
+import type { VerdictJson } from './schemas.ts'
+
+const consequences = {
+  degraded:
+    'A degraded process still serves traffic, but some of its work in the cluster may wait.',
+  joining: 'A joining process is not ready: it owns no keys, and its claims and locks wait.',
+} as const
+
+const MAX_STEPS = 5
+
+/** Turns what the application's processes report in `health()` into one verdict for each status. */
+export function applicationHealth(picture: Picture): VerdictJson[] {
+  return (['degraded', 'joining'] as const).flatMap((code) => {
+    const reports = [...picture.said].filter(([, { health }]) => health?.status === code)
+    if (reports.length === 0) return []
+    const members = reports.map(([name]) => name).sort()
+    const steps = reports
+      .flatMap(([name, { health }]) =>
+        (health?.reasons ?? []).map(({ message }) => ({ text: `${name}: ${message}` })),
+      )
+      .slice(0, MAX_STEPS)
+    const text = `${namesText(members)} ${members.length === 1 ? 'is' : 'are'} ${code}.`
+    return verdict(picture, { code, text, why: consequences[code], members, steps }, { of: 1 })
+  })
+}
