@@ -61,7 +61,8 @@ export class Excuses {
 
   /** Whether the replica was cut off at that time, and ended before it could tell the other side. */
   endedCutOff(replica: Replica, at: number): boolean {
-    const hasEndedIn = ({ from, ended }: Split): boolean => at >= from - TICK_MS && ended.has(replica)
+    const hasEndedIn = ({ from, ended }: Split): boolean =>
+      at >= from - TICK_MS && ended.has(replica)
     return this.fleet.plan.minimum === 1 && this.splits.some(hasEndedIn)
   }
 
@@ -77,7 +78,14 @@ export class Excuses {
     const pairs = this.separatedPairs(isDiscoveryWrong)
     if (pairs.length > 0) {
       if (this.open === undefined) {
-        this.open = { from: now, seenAt: now, ended: new Set(), until: Infinity, pairs: new Set(), isDetected: isDiscoveryWrong }
+        this.open = {
+          from: now,
+          seenAt: now,
+          ended: new Set(),
+          until: Infinity,
+          pairs: new Set(),
+          isDetected: isDiscoveryWrong,
+        }
         this.splits.push(this.open)
       }
       for (const pair of pairs) this.open.pairs.add(pair)

@@ -22,10 +22,11 @@ test('a singleton moves when its process crashes', async () => {
   await network.advance(5_000)
   network.crash(holders[0])
   await network.advance(10_000)
-  assert.equal(holders.length, 2)
-  assert.notEqual(holders[0], holders[1])
-  await assert.rejects(holders[1].ask('nobody', 'question'), HearsayError)
+  const [first, second, ...more] = holders
   await network.close()
+  assert.notEqual(first, second)
+  assert.equal(more.length, 0)
+  await assert.rejects(second.ask('nobody', 'question'), HearsayError)
 })
 
 test('an ordinary member does not wait for fake timers', async () => {

@@ -35,18 +35,25 @@ function clockOf(source: Timers, now: () => number): Clock {
 }
 
 /** The fake timers of Vitest and Jest keep the function that they replace on their `clock`. */
-function original<Name extends keyof typeof timers>(name: Name): (typeof timers)[Name] {
-  const { clock } = timers[name] as { clock?: Record<string, (typeof timers)[Name] | undefined> }
-  return clock?.[`_${name}`] ?? timers[name]
+function original<Owner, Name extends keyof Owner & string>(owner: Owner, name: Name): Owner[Name] {
+  const { clock } = owner[name] as { clock?: Record<string, Owner[Name] | undefined> }
+  return clock?.[`_${name}`] ?? owner[name]
 }
 
-/** These are read once, so that the fake timers of a test do not stop a member. */
-export const realTimers: Timers & Pick<typeof globalThis, 'setInterval' | 'clearInterval'> = {
-  setTimeout: original('setTimeout'),
-  clearTimeout: original('clearTimeout'),
-  setInterval: original('setInterval'),
-  clearInterval: original('clearInterval'),
-  setImmediate: original('setImmediate'),
+type AllTimers = Timers &
+  Pick<typeof globalThis, 'setInterval' | 'clearInterval' | 'queueMicrotask'> & {
+    readonly nextTick: (task: () => void) => void
+  }
+
+/** These are read once, so that the fake timers of a test do not stop a member. Jest fakes them all. */
+export const realTimers: AllTimers = {
+  setTimeout: original(timers, 'setTimeout'),
+  clearTimeout: original(timers, 'clearTimeout'),
+  setInterval: original(timers, 'setInterval'),
+  clearInterval: original(timers, 'clearInterval'),
+  setImmediate: original(timers, 'setImmediate'),
+  queueMicrotask: original(globalThis, 'queueMicrotask').bind(globalThis),
+  nextTick: original(process, 'nextTick'),
 }
 
 export const systemClock: Clock = clockOf(realTimers, performance.now.bind(performance))

@@ -75,6 +75,21 @@ describe('a test network', () => {
     expect(running.size).toBe(0)
   })
 
+  it('aborts the lock of a crashed process at once, and gives it to another', async () => {
+    await using network = createTestNetwork()
+    const [a, b] = await three(network)
+    let abortedAfterMs = Infinity
+    const held = a.lock('invoice', async ({ signal }) => {
+      const crashedAt = network.now
+      network.crash(a)
+      while (!signal.aborted) await network.advance(1)
+      abortedAfterMs = network.now - crashedAt
+    })
+    await expect(held).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
+    expect(abortedAfterMs).toBeLessThan(5)
+    expect(await b.lock('invoice', () => 'sent')).toBe('sent')
+  })
+
   it('splits and heals', async () => {
     await using network = createTestNetwork()
     const [a, b, c] = await three(network)

@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events'
+import { realTimers } from '../clock.ts'
 import { channels } from '../diagnostics.ts'
 import { EventIterator } from './event-iterator.ts'
 import type { MemberlistEvent } from './events.ts'
@@ -49,7 +50,7 @@ export class Events {
 
   emit(event: MemberlistEvent): void {
     if (this.closed) return
-    if (this.queued.length === 0) queueMicrotask(this.flush)
+    if (this.queued.length === 0) realTimers.queueMicrotask(this.flush)
     this.queued.push(event)
   }
 

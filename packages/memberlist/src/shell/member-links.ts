@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer'
+import { realTimers } from '../clock.ts'
 import { LONGEST_TIMEOUT_MS } from '../limits.ts'
 import type { Request } from '../links/asks.ts'
 import { LinkNode, linkPorts } from '../links/sockets/link-node.ts'
@@ -136,7 +137,7 @@ function answerTo(
     return { outcome: 'value', ...answer({ form, data: Buffer.from(data) }, link.peer.name) }
   } catch (error) {
     // Uncaught, as from any listener, but not before the frames behind this one are read.
-    queueMicrotask(() => {
+    realTimers.queueMicrotask(() => {
       throw error
     })
     return { outcome: 'threw', form, data: new Uint8Array() }

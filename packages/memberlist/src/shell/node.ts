@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.ts'
+import { type Clock, realTimers } from '../clock.ts'
 import {
   type CoreEvent,
   type DirectPing,
@@ -287,7 +287,7 @@ export class MemberlistNode implements Effects, Parts {
     if (known === undefined) return
     const member = snapshots.of(known)
     const tell = (): void => delegate.pingComplete?.(member, roundTripMs, payload)
-    queueMicrotask(() => this.warnings.guarded('pingComplete', tell, undefined))
+    realTimers.queueMicrotask(() => this.warnings.guarded('pingComplete', tell, undefined))
   }
 
   /** Checked after a probe and not at the join, since members of ours add their record a moment later. */

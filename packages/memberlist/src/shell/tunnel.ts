@@ -1,3 +1,4 @@
+import { realTimers } from '../clock.ts'
 import type { NodeRecord } from '../core/index.ts'
 import { limits } from '../limits.ts'
 import { endpointText } from '../transport/address.ts'
@@ -174,7 +175,7 @@ export class Tunnel {
     const { clock, engine } = this.parts
     return new Promise((resolve) => {
       // The engine may be in the middle of a call.
-      queueMicrotask(() => {
+      realTimers.queueMicrotask(() => {
         if (this.parts.isClosed) return
         this.divert = divert
         engine.echo(clock.now(), to, resolve)

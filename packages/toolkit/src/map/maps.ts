@@ -135,7 +135,7 @@ export class Maps implements Feature {
 
   private notifyLater(notify: () => void): void {
     if (this.notifications.push(notify) > 1) return
-    queueMicrotask(() => {
+    void Promise.resolve().then(() => {
       for (const each of this.notifications.splice(0)) each()
     })
   }

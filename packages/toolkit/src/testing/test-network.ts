@@ -3,6 +3,7 @@ import { checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import { isObject, refuse } from '../config/readers.ts'
 import type { JoinClusterOptions } from '../config/settings.ts'
+import { Leases } from '../leases/leases.ts'
 import { CallOrder } from './call-order.ts'
 import { Deployment } from './deployment.ts'
 import type { VirtualProcess } from './virtual-process.ts'
@@ -86,6 +87,7 @@ class VirtualTestNetwork implements TestNetwork {
     machine.endProcess()
     runtime.setActivity('stopped')
     void node.stop()
+    void node.use(Leases).stop()
   }
 
   pause(cluster: Cluster, durationMs: number): void {

@@ -8,11 +8,7 @@ const LONGEST_SETTLE_MS = 250
 /** The real event loop gets a turn this often, so that the test runner can time a test out. */
 const EVENTS_PER_TURN = 4_096
 
-// Both are read once, so that fake timers that a test installs later have no effect. Jest can fake
-// nextTick before any module loads, and marks its fakes with `clock`.
-const { setImmediate } = realTimers
-const afterMicrotasks: (task: () => void) => unknown =
-  'clock' in process.nextTick ? setImmediate : process.nextTick.bind(process)
+const { setImmediate, nextTick } = realTimers
 
 /**
  * Virtual time for code that uses promises. It runs one event, lets all microtasks finish, and runs
@@ -66,12 +62,13 @@ export class Scheduler {
     // A tick that is requested from a microtask runs after all other microtasks.
     await Promise.resolve()
     for (let events = 1; this.isRunning; events++) {
-      await new Promise<void>(events % EVENTS_PER_TURN === 0 ? nextTurn : nextTick)
+      const wait = events % EVENTS_PER_TURN === 0 ? setImmediate : nextTick
+      await new Promise<void>((resolve) => void wait(resolve))
       try {
         this.step()
       } catch (error) {
         // As with a real timer, the exception is uncaught and other events still run.
-        afterMicrotasks(() => {
+        nextTick(() => {
           throw error
         })
       }
@@ -89,12 +86,4 @@ export class Scheduler {
       queue.take()()
     }
   }
-}
-
-function nextTurn(task: () => void): void {
-  setImmediate(task)
-}
-
-function nextTick(task: () => void): void {
-  afterMicrotasks(task)
 }
