@@ -1,6 +1,6 @@
 import type { settingDefinitions } from '@hearsay/memberlist'
 
-/** What each setting means, for the table in docs/zh/tuning.md. */
+/** What each setting means, for the table in docs/zh/operations/tuning.md. */
 export const settingsInChinese: Readonly<Record<keyof typeof settingDefinitions, string>> = {
   protocolVersion: '当前节点声明自己使用的协议版本。版本 1 会填充加密的内容。',
   delegateProtocolVersion: '应用自己的消息的版本。',

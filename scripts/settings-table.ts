@@ -13,8 +13,8 @@ const columns: Readonly<Record<Language, string>> = {
 
 /** The documents that have the table. */
 export const tuningDocuments: readonly (readonly [path: string, language: Language])[] = [
-  ['docs/tuning.md', 'en'],
-  ['docs/zh/tuning.md', 'zh'],
+  ['docs/operations/tuning.md', 'en'],
+  ['docs/zh/operations/tuning.md', 'zh'],
 ]
 
 /** A row for each setting, out of what the code itself checks by. */

@@ -1,4 +1,4 @@
-// Writes what docs/simulator.md shows of `hearsay sim` anew, on the built packages. Not part of
+// Writes what docs/operations/simulator.md shows of `hearsay sim` anew, on the built packages. Not part of
 // `npm run docs`, since it simulates for minutes.
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 
 const program = fileURLToPath(new URL('../packages/agent/bin/hearsay.js', import.meta.url))
-const page = fileURLToPath(new URL('../docs/simulator.md', import.meta.url))
+const page = fileURLToPath(new URL('../docs/operations/simulator.md', import.meta.url))
 const block = /```text\n\$ hearsay (sim [^\n]+)\n[\s\S]*?```/g
 
 /** The page as it is, and with every output in it as the commands print it today: their seeds are in them. */

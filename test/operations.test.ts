@@ -62,37 +62,40 @@ interface Dashboard {
   readonly templating: { readonly list: readonly { readonly name: string }[] }
 }
 
-describe.each(['docs/operations.md', 'docs/zh/operations.md'])('%s', (page) => {
-  const operations = read(page)
-  const spans = new Set([...operations.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span))
+describe.each(['docs/operations/monitoring.md', 'docs/zh/operations/monitoring.md'])(
+  '%s',
+  (page) => {
+    const operations = read(page)
+    const spans = new Set([...operations.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span))
 
-  it('has every metric', () => {
-    const documented = [...exposed].filter(
-      (name) => !/^(process|nodejs)_/.test(name) && !(name in deprecatedMetrics),
-    )
-    expect(documented.length).toBeGreaterThan(50)
-    expect(documented.filter((name) => !spans.has(name))).toEqual([])
-  })
+    it('has every metric', () => {
+      const documented = [...exposed].filter(
+        (name) => !/^(process|nodejs)_/.test(name) && !(name in deprecatedMetrics),
+      )
+      expect(documented.length).toBeGreaterThan(50)
+      expect(documented.filter((name) => !spans.has(name))).toEqual([])
+    })
 
-  it('has every warning and every reason of refusal', () => {
-    const agent = [...read('packages/agent/src/agent/run.ts').matchAll(/code: '([\w-]+)'/g)]
-    const codes = [
-      ...rejectionReasons,
-      ...Object.keys(ownWarnings),
-      ...storeWarnings(),
-      ...agent.map(([, code]) => code),
-    ]
-    expect(codes).toEqual(expect.arrayContaining(['events-missed', 'kv-clock', 'stalled']))
-    expect(codes.filter((code) => !spans.has(code))).toEqual([])
-  })
+    it('has every warning and every reason of refusal', () => {
+      const agent = [...read('packages/agent/src/agent/run.ts').matchAll(/code: '([\w-]+)'/g)]
+      const codes = [
+        ...rejectionReasons,
+        ...Object.keys(ownWarnings),
+        ...storeWarnings(),
+        ...agent.map(([, code]) => code),
+      ]
+      expect(codes).toEqual(expect.arrayContaining(['events-missed', 'kv-clock', 'stalled']))
+      expect(codes.filter((code) => !spans.has(code))).toEqual([])
+    })
 
-  it('has every alert', () => {
-    const rules = read('deploy/prometheus/hearsay.rules.yml')
-    const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name]) => name)
-    expect(alerts.length).toBeGreaterThan(15)
-    expect(alerts.filter((name) => !spans.has(name))).toEqual([])
-  })
-})
+    it('has every alert', () => {
+      const rules = read('deploy/prometheus/hearsay.rules.yml')
+      const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name]) => name)
+      expect(alerts.length).toBeGreaterThan(15)
+      expect(alerts.filter((name) => !spans.has(name))).toEqual([])
+    })
+  },
+)
 
 describe('deploy/', () => {
   const rules = read('deploy/prometheus/hearsay.rules.yml')

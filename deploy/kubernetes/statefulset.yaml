@@ -104,7 +104,7 @@ spec:
             requests:
               cpu: 50m
               memory: 128Mi
-            # See "Sizing" in docs/operations.md: four times HEARSAY_KV_MAX_BYTES, and room beside it.
+            # See "Sizing" in docs/operations/agent.md: four times HEARSAY_KV_MAX_BYTES, and room beside it.
             limits:
               memory: 512Mi
           securityContext:

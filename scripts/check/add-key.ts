@@ -1,4 +1,4 @@
-// Adds a key to a running cluster by the three rolling restarts of docs/security.md, on real sockets.
+// Adds a key to a running cluster by the three rolling restarts of docs/operations/security.md, on real sockets.
 // Meanwhile every request must be answered, every message arrive, and every claim have one winner.
 //   node --import ./scripts/typescript.mjs scripts/check/add-key.ts
 import assert from 'node:assert/strict'

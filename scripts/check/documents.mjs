@@ -1,5 +1,5 @@
 // Runs every program in the documents, on the built packages: `node scripts/check/documents.mjs`, or with
-// some pages, `… README.md docs/kv.md`.
+// some pages, `… README.md docs/internals/kv.md`.
 //
 // A block of ```js is plain JavaScript, one of ```ts is TypeScript. A block that imports something
 // begins a program; the blocks after it that import nothing belong to the same program.

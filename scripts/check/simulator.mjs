@@ -18,19 +18,19 @@ export async function simulatorReport() {
   return testReport(report)
 }
 
-/** The short form of what docs/evidence.md claims. */
+/** The short form of what docs/internals/evidence.md claims. */
 export async function evidence() {
   const { code } = await run('npm', ['run', 'evidence', '--', '--short'])
   return outcome(code === 0)
 }
 
-/** What docs/simulator.md shows is what the commands print. */
+/** What docs/operations/simulator.md shows is what the commands print. */
 export async function simulatorOutputs() {
   const { shown, today } = await simulatorPage()
   const isSo = shown === today
   if (!isSo) {
     console.error(
-      'docs/simulator.md shows other outputs than today: node scripts/simulator-outputs.mjs',
+      'docs/operations/simulator.md shows other outputs than today: node scripts/simulator-outputs.mjs',
     )
   }
   return outcome(isSo)

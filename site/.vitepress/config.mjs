@@ -65,9 +65,9 @@ export default defineConfig({
       lang: 'en',
       themeConfig: {
         nav: [
-          { text: 'Start', link: '/start' },
-          { text: 'Toolkit', link: '/toolkit/topic', activeMatch: '^/toolkit/' },
-          { text: 'Operations', link: '/operations' },
+          { text: 'Start', link: '/guides/start' },
+          { text: 'Toolkit', link: '/guides/topics', activeMatch: '^/guides/(?!start)' },
+          { text: 'Operations', link: '/operations/agent' },
           { text: 'Reference', link: '/reference/toolkit', activeMatch: '^/reference/' },
         ],
         sidebar: englishSidebar(),
@@ -82,9 +82,9 @@ export default defineConfig({
       description: '让你的 Node 进程彼此相识。不需要 Redis，也不需要消息中间件。',
       themeConfig: {
         nav: [
-          { text: '上手', link: '/zh/start' },
-          { text: '工具包', link: '/zh/toolkit/topic', activeMatch: '^/zh/toolkit/' },
-          { text: '运维', link: `/${addressOf(inChinese('docs/operations.md'))}` },
+          { text: '上手', link: '/zh/guides/start' },
+          { text: '工具包', link: '/zh/guides/topics', activeMatch: '^/zh/guides/(?!start)' },
+          { text: '运维', link: `/${addressOf(inChinese('docs/operations/agent.md'))}` },
           { text: '参考', link: '/reference/toolkit' },
         ],
         sidebar: chineseSidebar(),

@@ -30,7 +30,7 @@ export function resolveLink(document, link) {
   const file = target === '' ? document : posix.join(posix.dirname(document), target)
   const home = { 'README.md': '/', 'README.zh-CN.md': '/zh/' }[file]
   // The first page has no places of the README. Who is sent to one wants to install it.
-  if (home !== undefined) return hash === '' ? home : `${home}start.md`
+  if (home !== undefined) return hash === '' ? home : `${home}guides/start.md`
   const isPage =
     /^(?:docs\/.*|site\/reference\/[^/]+|packages\/[^/]+\/README|[A-Z]+)\.md$/.test(file) &&
     existsSync(root + file)

@@ -86,10 +86,10 @@ describe.each(['light', 'dark'] as const)('In the %s theme', (colorScheme) => {
   const shown = [
     'index',
     'zh/index',
-    'start',
-    'zh/toolkit/topic',
-    'zh/tuning',
-    'failure-detection',
+    'guides/start',
+    'zh/guides/topics',
+    'zh/operations/tuning',
+    'internals/failure-detection',
     'reference/toolkit',
   ]
   it.each(shown)('%s fits a phone, and can be used by all', async (name) => {

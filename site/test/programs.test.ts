@@ -46,7 +46,7 @@ describe('The program on', () => {
   })
 
   it('"Start in five minutes" clears a price in both processes', async () => {
-    const [one, other] = await twice('start.md')
+    const [one, other] = await twice('guides/start.md')
     await other.says('Type tea')
     other.tell('tea')
     for (const each of [one, other]) {
@@ -55,14 +55,14 @@ describe('The program on', () => {
   })
 
   it('topics tells both, and says how many it told', async () => {
-    const [one, other] = await twice('toolkit/topic.md')
+    const [one, other] = await twice('guides/topics.md')
     other.tell('tea')
     await Promise.all([one.says('forgot tea'), other.says('forgot tea')])
     await other.says('2 processes were told')
   })
 
   it('asking has one process write for both', async () => {
-    const [one, other] = await twice('toolkit/ask.md')
+    const [one, other] = await twice('guides/requests.md')
     const lengths = (each: Program): number[] =>
       each.lines.flatMap((line) => /^doc-7 has (\d+) lines/.exec(line)?.slice(1).map(Number) ?? [])
     const write = async (each: Program): Promise<number> => {
@@ -81,13 +81,13 @@ describe('The program on', () => {
   })
 
   it('claims sends the report at one of two', async () => {
-    const [one, other] = await twice('toolkit/once.md')
+    const [one, other] = await twice('guides/run-once.md')
     await expect.poll(() => one.lines.join()).toMatch(/: this process sends it/)
     await expect.poll(() => other.lines.join()).toMatch(/: (?:another one does|this process)/)
   })
 
   it('singletons runs at one, and at the other when that one is killed', async () => {
-    const both = await twice('toolkit/once.md', 1)
+    const both = await twice('guides/run-once.md', 1)
     const running = 'this process sends what waits'
     await either(both, running)
     const [first, second] = both[0].lines.includes(running) ? both : both.toReversed()
@@ -97,19 +97,19 @@ describe('The program on', () => {
   })
 
   it('presence shows at both who came', async () => {
-    const both = await twice('toolkit/presence.md')
+    const both = await twice('guides/presence.md')
     both[1].tell('ann')
     await Promise.all(both.map((each) => each.says('online: ann')))
   })
 
   it('maps switches a feature at both', async () => {
-    const both = await twice('toolkit/map.md')
+    const both = await twice('guides/maps.md')
     both[1].tell('dark-mode')
     await Promise.all(both.map((each) => each.says('dark-mode is on')))
   })
 
   it('limiters counts for both together', async () => {
-    const both = await twice('toolkit/limiter.md')
+    const both = await twice('guides/limiter.md')
     const said = (each: Program): string[] => each.lines.filter((line) => /left$|^wait/.test(line))
     for (const each of both) {
       while (!said(each).at(-1)?.startsWith('wait')) {

@@ -1,4 +1,4 @@
-// Real agents under random faults, in rounds: npm run chaos [-- --seed N --for 2h], see docs/chaos.md
+// Real agents under random faults, in rounds: npm run chaos [-- --seed N --for 2h], see docs/internals/chaos.md
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'

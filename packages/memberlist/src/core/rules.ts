@@ -14,7 +14,7 @@ export interface Rules {
   readonly localHealthSuspicion: boolean
   /** Tell a suspected member about the suspicion when pinging it (Lifeguard, IV-C). */
   readonly buddySystem: boolean
-  /** Everything that `docs/protocol.md` lists as different from Go's memberlist. */
+  /** Everything that `docs/internals/protocol.md` lists as different from Go's memberlist. */
   readonly beyondGo: boolean
 }
 

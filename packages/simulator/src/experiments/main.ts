@@ -7,7 +7,7 @@ import { experiments } from './all.ts'
 import type { Context, Evidence, Experiment, MeasureTask } from './experiment.ts'
 import { evidenceMarkdown, withEvidence } from './page.ts'
 
-// Every table and plot of docs/evidence.md:
+// Every table and plot of docs/internals/evidence.md:
 //   npm run evidence                  all of them, three hours of processor time
 //   npm run evidence -- NAME …        some
 //   npm run evidence -- --full        as many runs as published: many hours
@@ -87,7 +87,7 @@ function keep(experiment: Experiment, evidence: Evidence, cpuSeconds: number): v
     const svg = chartSvg(chart, { standalone: true })
     writeFileSync(new URL(`docs/images/${name}.svg`, root), `${svg}\n`)
   }
-  const page = new URL('docs/evidence.md', root)
+  const page = new URL('docs/internals/evidence.md', root)
   const text = evidenceMarkdown(experiment, evidence, { cpuSeconds, isFull: values.full })
   writeFileSync(page, withEvidence(readFileSync(page, 'utf8'), experiment.name, text))
 }

@@ -24,7 +24,7 @@ export function evidenceMarkdown(
     line(headings.map(() => '---')),
     ...rows.map(line),
     '',
-    ...charts.flatMap(({ name: file, chart }) => [`![${chart.title}](images/${file}.svg)`, '']),
+    ...charts.flatMap(({ name: file, chart }) => [`![${chart.title}](../images/${file}.svg)`, '']),
     ...claims.map(({ text, holds }) => `- ${holds ? 'Reached' : '**Missed**'}: ${text}.`),
     ...remarks.map((remark) => `- ${remark}`),
     '',
