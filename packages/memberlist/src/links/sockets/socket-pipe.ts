@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import type { Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
-import { systemClock } from '../../clock.ts'
+import { realTimers, systemClock } from '../../clock.ts'
 import { linkLimits } from '../limits.ts'
 import type { LinkPipe, PipeHandler, Rest } from './environment.ts'
 import { FrameSplitter } from './frame-splitter.ts'
@@ -64,7 +64,7 @@ export class SocketPipe implements LinkPipe {
     if (!this.isWriting) {
       this.isWriting = true
       if (this.name === undefined) this.flushUnlessStale()
-      else process.nextTick(this.written)
+      else realTimers.nextTick(this.written)
     }
     this.wasFull ||= this.waitingBytes >= linkLimits.waitingBytes
   }
