@@ -27,6 +27,9 @@ export class Excuses {
   private readonly fleet: Fleet
   private readonly splits: Split[] = []
   private readonly majorityRestarts: number[] = []
+  /** One of two processes that ended while their link ports were closed, and since when they were. */
+  private readonly endedUnlinked = new Map<Replica, number>()
+  private linkedAt = 0
   private open: Split | undefined
 
   constructor(fleet: Fleet) {
@@ -34,12 +37,15 @@ export class Excuses {
     fleet.on('running', (replica) => {
       replica.cluster.on('fail', ({ member: { name } }) => {
         const { open } = this
-        const failed = fleet.alive.find(({ process }) => process.name === name)
+        const failed = fleet.replicas.findLast(({ process }) => process.name === name)
         if (failed && open?.pairs.has(pairOf(replica, failed))) open.isDetected = true
       })
     })
     fleet.on('ended', (ended) => {
       for (const replica of ended) this.open?.ended.add(replica)
+      if (hasClosedPorts(ended[0]) && fleet.alive.filter(hasClosedPorts).length <= 1) {
+        this.endedUnlinked.set(ended[0], this.linkedAt)
+      }
       const isMajority = ended[0].state === 'crashed' && ended.length > fleet.alive.length
       if (isMajority || !fleet.alive.some(isReady)) this.majorityRestarts.push(fleet.now)
     })
@@ -63,7 +69,9 @@ export class Excuses {
   endedCutOff(replica: Replica, at: number): boolean {
     const hasEndedIn = ({ from, ended }: Split): boolean =>
       at >= from - TICK_MS && ended.has(replica)
-    return this.fleet.plan.minimum === 1 && this.splits.some(hasEndedIn)
+    // The older of two processes is a quorum by itself, so it may have had the only copy.
+    const wasUnlinked = at >= (this.endedUnlinked.get(replica) ?? Infinity)
+    return this.fleet.plan.minimum === 1 && (wasUnlinked || this.splits.some(hasEndedIn))
   }
 
   /** Whether a split began after `at` and lasted until `since`, so that one side may not know of `at`. */
@@ -74,6 +82,7 @@ export class Excuses {
   tick(): void {
     const { fleet } = this
     const { alive, now, plan } = fleet
+    if (!alive.some(hasClosedPorts)) this.linkedAt = now
     const isDiscoveryWrong = now >= BOOTSTRAP_MS && now < plan.dnsOutageMs
     const pairs = this.separatedPairs(isDiscoveryWrong)
     if (pairs.length > 0) {
@@ -118,6 +127,10 @@ export class Excuses {
       return alive.filter((each) => !reached.has(each)).map((each) => pairOf(origin, each))
     })
   }
+}
+
+function hasClosedPorts({ process }: Replica): boolean {
+  return process.machine.filteredPorts.size > 0
 }
 
 function pairOf(one: Replica, other: Replica): string {
