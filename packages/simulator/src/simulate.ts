@@ -9,6 +9,7 @@ import { endFaults, perform } from './faults/perform.ts'
 import type { RunResult, SimulateOptions } from './run.ts'
 import { hasTopic, type Scenario } from './scenario.ts'
 import { writeAtRandom } from './world/random-writes.ts'
+import { TopicMember } from './world/topic-member.ts'
 import { settingsOf, World } from './world/world.ts'
 
 /** How often the checkers look, and we test whether all agree, in virtual ms. */
@@ -72,6 +73,7 @@ export class Run {
     const capacity = scenario.nodes + joinersOf(scenario)
     const { observe } = options
     this.world = new World({ scenario, seed, capacity, lengthMs: this.endMs, observe })
+    if (hasTopic(scenario)) this.world.startTopic = (member) => new TopicMember(this.world, member)
     this.world.now = -scenario.settleMs
     this.world.checkers.push(...makeCheckers(this.world, scenario.checkers))
     this.director = new Director(this.world)

@@ -13,4 +13,6 @@ export interface NetworkWorld {
   readonly now: number
   readonly network: VirtualNetwork
   after(delayMs: number, run: () => void): void
+  /** Counts what is written to a socket. */
+  streamBytes?(from: Pick<Host, 'index'>, to: Pick<Host, 'index'>, bytes: number): void
 }

@@ -111,10 +111,7 @@ export class VirtualMachine {
 
   /** Open connections break, and both ends notice it. */
   resetConnections(): void {
-    for (const socket of [...this.sockets]) {
-      socket.reset()
-      socket.peer.reset()
-    }
+    for (const socket of [...this.sockets]) resetBothEnds(socket)
   }
 
   /** Returns the machine at which a packet arrives, unless the packet is lost. */
@@ -134,7 +131,23 @@ export class VirtualMachine {
     const theirs = new VirtualSocket(this.world, to, listener.reader)
     ours.peer = theirs
     theirs.peer = ours
+    this.applyFate(ours)
     listener.reader.whenAwake(() => listener.accepted(theirs))
     return ours
   }
+
+  private applyFate(socket: VirtualSocket): void {
+    const { network } = this.world
+    const fate = network.streamFate()
+    if (fate === 'hangs') socket.forget()
+    if (fate !== 'breaks') return
+    this.world.after(network.lifetimeMs(), () => {
+      if (network.conditions.streamBreak > 0) resetBothEnds(socket)
+    })
+  }
+}
+
+function resetBothEnds(socket: VirtualSocket): void {
+  socket.reset()
+  socket.peer.reset()
 }

@@ -10,6 +10,7 @@ import type { LinkFault } from './link-fault.ts'
  */
 const CONNECT_RETRY_MS = 1_000
 const DATA_RETRY_MS = 200
+const BREAKS_WITHIN_MS = 30_000
 
 /**
  * Decides what happens to packets and streams between two members: how long they take, and whether
@@ -89,6 +90,11 @@ export class VirtualNetwork {
     const { streamHang, streamBreak } = this.conditions
     if (this.streams.chance(streamHang)) return 'hangs'
     return this.streams.chance(streamBreak) ? 'breaks' : undefined
+  }
+
+  /** How long a kept connection lasts if its fate is to break. */
+  lifetimeMs(): number {
+    return this.streams.between(0, BREAKS_WITHIN_MS)
   }
 
   /**

@@ -62,6 +62,7 @@ export class VirtualSocket {
 
   write(bytes: Uint8Array): void {
     if (!this.isOpen) return
+    this.world.streamBytes?.(this.machine, this.peer.machine, bytes.length)
     this.unsent.push(new Uint8Array(bytes))
     this.unsentBytes += bytes.length
     this.reader.whenAwake(this.send)

@@ -14,9 +14,10 @@ import {
 import type { Checked, Checker } from '../checkers/checker.ts'
 import { currentRules } from '../deprecated.ts'
 import type { Observer, Violation } from '../run.ts'
-import { type CheckerName, hasTopic, type Scenario } from '../scenario.ts'
+import type { CheckerName, Scenario } from '../scenario.ts'
 import { EventQueue } from '../virtual/event-queue.ts'
 import type { Host } from '../virtual/host.ts'
+import type { VirtualMachine } from '../virtual/machine.ts'
 import { VirtualNetwork } from '../virtual/network.ts'
 import type { UserMessage } from './application.ts'
 import { EventHash } from './event-hash.ts'
@@ -25,7 +26,7 @@ import { type MemberWorld, SimulatedMember } from './member.ts'
 import { Disks, MemberApplication } from './member-application.ts'
 import type { StreamContent } from './state-message.ts'
 import { type StreamKind, Streams } from './streams.ts'
-import { TopicMember, type TopicWorld } from './topic-member.ts'
+import type { TopicMember, TopicWorld } from './topic-member.ts'
 import type { TopicRecord } from './topic-record.ts'
 import { TrafficCounters } from './traffic.ts'
 import { ActionEvent, PacketEvent, TimerEvent, type WorldEvent } from './world-event.ts'
@@ -72,6 +73,9 @@ export class World implements Checked, MemberWorld, TopicWorld {
   readonly disks = new Disks()
   readonly topicRecords: TopicRecord[] = []
   readonly topicMembers = new Map<string, TopicMember>()
+  readonly machines = new Map<string, VirtualMachine>()
+  /** Is set in runs with a topic. The world does not import the links, which no browser can load. */
+  startTopic: ((member: SimulatedMember) => TopicMember) | undefined
   now = 0
   events = 0
   /**
@@ -121,7 +125,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
   }
 
   newApplication(member: SimulatedMember): MemberApplication {
-    if (hasTopic(this.scenario)) this.topicMembers.set(member.name, new TopicMember(this, member))
+    if (this.startTopic !== undefined) this.topicMembers.set(member.name, this.startTopic(member))
     const disk = this.scenario.keyValue === true ? this.disks.of(member) : undefined
     return new MemberApplication(this, member, disk)
   }
@@ -225,7 +229,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
     this.observe({ type: 'stream', at: now, from: from.index, to: to.index, kind, phase, bytes })
   }
 
-  streamBytes(from: Host, to: Host, bytes: number): void {
+  streamBytes(from: Pick<Host, 'index'>, to: Pick<Host, 'index'>, bytes: number): void {
     this.measuring.traffic.stream(from.index, to.index, this.now, bytes)
   }
 
