@@ -1,3 +1,4 @@
+export type { AdapterOptions } from './adapters/support/options.ts'
 export type { Cluster } from './cluster.ts'
 export type { Stop } from './common/emitter.ts'
 export { type ErrorCode, errorCodes, HearsayError } from './common/errors.ts'
