@@ -223,6 +223,11 @@ export class Connector {
   }
 
   private open(now: number, connection: Connection, peer: Peer): void {
+    // A replacement that was being greeted during the goodbye would deliver the whole log again.
+    if (connection.life === peer.departedInstance) {
+      this.close(now, connection)
+      return
+    }
     this.greeting.delete(connection)
     for (const other of this.greeting) if (other.peer === peer) this.close(now, other)
     const ours = peer.dialling?.connection

@@ -10,6 +10,8 @@ const PROBE_ANSWER = encodeFrame({ ...EMPTY, type: 'answer', outcome: 'no-handle
 
 /** A member as the links see it: present or not, and on the way to a link or with one. */
 export class Peer {
+  /** The instance id of the process that last said goodbye under this name. */
+  departedInstance: string | undefined
   readonly name: string
   /** Gossip says that it is there, and speaks links. */
   isPresent = false

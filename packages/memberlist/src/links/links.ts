@@ -297,7 +297,10 @@ export class Links {
         this.topics.settle(now)
         return true
       case 'bye':
-        if (frame.reason === 'leaving') this.topics.subscriber.saidBye(now, peer)
+        if (frame.reason === 'leaving') {
+          peer.departedInstance = link.life
+          this.topics.subscriber.saidBye(now, peer)
+        }
         this.connector.drop(now, link, frame.reason === 'limit')
         return true
       case 'welcome':
