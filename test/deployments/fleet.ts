@@ -82,6 +82,9 @@ export class Fleet extends EventEmitter<Events> {
         ...clocks,
       },
     )
+    // Fixed addresses stay in DNS. A stale answer that lists only a predecessor at the same address
+    // would count as evidence of being first, which is a limit of discovery.
+    if (plan.keeps === 'name and address') process.runtime.onStopped = undefined
     const { cluster, name, machine } = process
     const startedAt = this.now
     const replica: Replica = { id, process, cluster, startedAt, state: 'starting', frozenUntil: 0 }
