@@ -1,5 +1,4 @@
 import { defaultNetwork } from '../../../simulator/src/virtual/conditions.ts'
-import { type ConnectionEnd, dial } from '../../../simulator/src/virtual/connection.ts'
 import { Generator } from '../../../simulator/src/virtual/generator.ts'
 import type { Host, NetworkWorld } from '../../../simulator/src/virtual/host.ts'
 import { CutLinks } from '../../../simulator/src/virtual/link-fault.ts'
@@ -13,6 +12,7 @@ import { type LinkLimits, linkLimits } from '../../src/links/limits.ts'
 import type { Connection, Dialling } from '../../src/links/link.ts'
 import { Links } from '../../src/links/links.ts'
 import type { GapReason } from '../../src/links/subscriber.ts'
+import { type ConnectionEnd, dial } from './connection.ts'
 
 /** What a process heard on a topic, in order. */
 export type Heard =
