@@ -50,10 +50,15 @@ export class LockQueue {
     this.node.state.set(this.id, undefined)
   }
 
-  /** Ends the turn of the call that `local` has admitted. */
-  leave(): void {
+  /** Lets other processes go on. Calls of this process still wait for `leave`. */
+  stepAside(): void {
     this.isHeld = false
     this.dropTicket()
+  }
+
+  /** Ends the turn of the call that `local` has admitted. */
+  leave(): void {
+    this.stepAside()
     this.local.leave()
   }
 

@@ -32,6 +32,8 @@ const FIRST_POLL_MS = 5
 const LONGEST_POLL_MS = 500
 /** The others poll too, in case those ahead of them cannot reach the store. */
 const BEHIND_POLL_MS = 2_000
+/** `ifAvailable` does not overtake waiters, but a ticket may have been given up a moment ago. */
+const TICKET_LAG_MS = 20
 
 /** One call of `lock` until it has the lease. */
 class Waiter {
@@ -85,7 +87,10 @@ export class Locks implements Feature {
     counts.acquired++
     counts.held++
     node.keepAlive.hold()
-    const run = async (): Promise<Awaited<Result>> => await work(holding.toLease(name))
+    const lease = holding.toLease(name)
+    // Work that outlasts its lease must not keep other processes waiting.
+    lease.signal.addEventListener('abort', () => this.queues.get(name)?.stepAside())
+    const run = async (): Promise<Awaited<Result>> => await work(lease)
     const [outcome] = await Promise.allSettled([run()])
     const { lost } = holding
     await node.keepAlive.during(this.release(name, holding))
@@ -156,7 +161,8 @@ export class Locks implements Feature {
     if (!(await queue.local.enter(waiter.ended))) return undefined
     const request = { name: `${RESERVED}lock:${name}`, holder: this.backend.newHolder() }
     let pollMs = FIRST_POLL_MS
-    while (!waiter.isOver) {
+    const yields = ifAvailable && !(await queue.turn.until(() => queue.isFirst, TICKET_LAG_MS))
+    while (!waiter.isOver && !yields) {
       if (!ifAvailable && !queue.isFirst && !this.backend.isFailing) {
         queue.drawTicket()
         await queue.turn.until(() => queue.isFirst || waiter.isOver, BEHIND_POLL_MS)

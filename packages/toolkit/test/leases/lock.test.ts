@@ -96,4 +96,27 @@ describe('a lock', () => {
     ])
     expect(await all[1].cluster.lock('job', () => 1, { timeoutMs: 1_000 })).toBe(1)
   })
+
+  it('reaches a waiter although another process keeps taking it if available', async () => {
+    const { world, all } = await deploy(3)
+    const take = () => all[0].cluster.lock('job', () => world.advance(50), { ifAvailable: true })
+    const taking = (async () => {
+      for (let turn = 0; turn < 30; turn++) await take()
+    })()
+    expect(await codeOf(all[1].cluster.lock('job', () => 'ran', { timeoutMs: 1_000 }))).toBe('ran')
+    await taking
+  })
+
+  it('is not held up by work that goes on after its lease was lost', async () => {
+    const { world, all } = await deploy(3)
+    await all[2].cluster
+      .lock('job', async () => {
+        await codeOf(all[1].cluster.lock('job', () => 'ran', { timeoutMs: 100 }))
+        all[2].block(7_000)
+        await world.advance(10_000)
+        return await all[1].cluster.lock('job', () => 'ran', { timeoutMs: 1_000 })
+      })
+      .catch(() => undefined)
+    expect(all[1].cluster.stats().locks.acquired).toBe(1)
+  })
 })
