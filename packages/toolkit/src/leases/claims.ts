@@ -3,9 +3,10 @@ import { HearsayError, messageOf } from '../common/errors.ts'
 import { Condition } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
+import type { CancelTimer } from '../runtime/runtime.ts'
 import { Backend } from './backend.ts'
 import { CLAIM_RETENTION_MS } from './lease-store.ts'
-import { ClaimsFullError } from './peers/peer-store.ts'
+import { ClaimsFullError, UnconfirmedClaimError } from './peers/peer-store.ts'
 import { Semaphore } from './semaphore.ts'
 
 export interface ClaimOptions {
@@ -83,35 +84,61 @@ export class Claims implements Feature {
     return this.settled.until(() => this.counts.waiting === 0, graceMs)
   }
 
-  /** Rejects with the reason if there is no decision in time. */
+  /**
+   * Rejects with the reason if there is no decision in time. A call keeps its place through its
+   * retries, so that a backlog costs nothing while the store cannot decide.
+   */
   private async decide(name: string, ttlMs: number, timeoutMs: number): Promise<boolean> {
+    const { clock } = this.node
+    const calledAt = clock.now()
+    let cancel: CancelTimer | undefined
+    const timedOut = new Promise<void>((resolve) => {
+      if (this.inFlight.inUse === MAX_IN_FLIGHT) cancel = clock.after(timeoutMs, resolve)
+    })
+    const isAdmitted = await this.inFlight.enter(timedOut)
+    cancel?.()
+    if (!isAdmitted) throw new Error(this.backend.obstacle ?? 'Too many earlier claims wait.')
+    try {
+      return await this.retry(name, calledAt, { ttlMs, timeoutMs })
+    } finally {
+      this.inFlight.leave()
+    }
+  }
+
+  private async retry(
+    name: string,
+    calledAt: number,
+    { ttlMs, timeoutMs }: Required<ClaimOptions>,
+  ): Promise<boolean> {
     const { node, backend } = this
-    const calledAt = node.clock.now()
     const holder = backend.newHolder()
     const leftMs = (): number => calledAt + timeoutMs - node.clock.now()
-    let problem: unknown
-    for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, LONGEST_RETRY_MS)) {
-      await this.inFlight.enter()
-      try {
-        const ageMs = Math.floor(node.clock.now() - calledAt)
-        const obstacle =
-          ageMs > timeoutMs + SHORTEST_WAIT_MS ? 'This process is overloaded.' : backend.obstacle
-        if (obstacle !== undefined) throw new Error(obstacle)
-        const request = {
-          name,
-          holder,
-          ageMs: Math.min(ageMs, CLAIM_RETENTION_MS),
-          ttlMs: Math.max(1, ttlMs - ageMs),
-        }
-        // An attempt that is cut short may take the key without anyone running the job.
-        const attemptMs = Math.max(leftMs(), SHORTEST_ATTEMPT_MS)
-        return await backend.decide((store, signal) => store.claim(request, signal), attemptMs)
-      } catch (error) {
-        if (leftMs() > 0 || problem === undefined) problem = error
-      } finally {
-        this.inFlight.leave()
+    const attempt = async (): Promise<boolean> => {
+      const ageMs = Math.floor(node.clock.now() - calledAt)
+      const obstacle =
+        ageMs > timeoutMs + SHORTEST_WAIT_MS ? 'This process is overloaded.' : backend.obstacle
+      if (obstacle !== undefined) throw new Error(obstacle)
+      const request = {
+        name,
+        holder,
+        ageMs: Math.min(ageMs, CLAIM_RETENTION_MS),
+        ttlMs: Math.max(1, ttlMs - ageMs),
       }
-      if (problem instanceof ClaimsFullError) throw problem
+      // An attempt that is cut short may take the key without anyone running the job.
+      const attemptMs = Math.max(leftMs(), SHORTEST_ATTEMPT_MS)
+      return await backend.decide((store, signal) => store.claim(request, signal), attemptMs)
+    }
+    let problem: unknown
+    let doubt: UnconfirmedClaimError | undefined
+    for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, LONGEST_RETRY_MS)) {
+      const isWon = await attempt().catch((error: unknown) => {
+        if (error instanceof ClaimsFullError) throw error
+        if (error instanceof UnconfirmedClaimError) doubt = error
+        if (leftMs() > 0 || problem === undefined) problem = error
+        return undefined
+      })
+      if (isWon === false && doubt !== undefined) throw doubt
+      if (isWon !== undefined) return isWon
       if (node.phase !== 'leaving') await node.changed.wait(Math.min(retryMs, Math.ceil(leftMs())))
       if (leftMs() <= 0 || node.phase === 'leaving') throw problem
     }

@@ -7,6 +7,8 @@ import { Replica } from './replica.ts'
 const TIMEOUT = { timeoutMs: 1_500 }
 /** How long to wait for an acceptor that the quorum does not need, in case it objects. */
 const STRAGGLER_MS = 250
+/** Callers that go on without the oldest acceptor split the votes, so this covers a slow network. */
+const OLDEST_MS = 700
 
 /** One request to the acceptors, and their replies. */
 export class Ballot<Reply> {
@@ -16,15 +18,15 @@ export class Ballot<Reply> {
   readonly replies = new Map<string, Reply | undefined>()
   private readonly node: ClusterNode
   private readonly request: VoteRequest
-  private readonly slow: Set<string>
+  private readonly slow: Map<string, number>
   private readonly replied: Condition
 
-  /** @param slow the acceptors that were late last time, shared by all ballots of the node */
+  /** @param slow how long each silent acceptor was waited for in vain, shared by all ballots of the node */
   constructor(
     node: ClusterNode,
     acceptors: readonly string[],
     request: VoteRequest,
-    slow: Set<string>,
+    slow: Map<string, number>,
   ) {
     this.node = node
     this.acceptors = acceptors
@@ -34,12 +36,17 @@ export class Ballot<Reply> {
   }
 
   /** Asks those that were not asked yet, and waits briefly for the ones that are usually prompt. */
-  async ask(names = this.acceptors): Promise<void> {
+  async ask(names = this.acceptors, waitMs = STRAGGLER_MS): Promise<void> {
     const { replies, slow, asked } = this
     for (const name of names) if (!asked.includes(name)) this.send(name)
-    const isOver = (name: string): boolean => replies.has(name) || slow.has(name)
-    await this.replied.until(() => names.every(isOver), STRAGGLER_MS)
-    for (const name of names) if (!replies.has(name)) slow.add(name)
+    const isOver = (name: string): boolean => replies.has(name) || this.isSlow(name, waitMs)
+    await this.replied.until(() => names.every(isOver), waitMs)
+    for (const name of names) if (!isOver(name)) slow.set(name, waitMs)
+  }
+
+  askOldest(): Promise<void> {
+    const prompt = this.acceptors.filter((name) => !this.isSlow(name, OLDEST_MS))
+    return this.ask(prompt.slice(0, 1), OLDEST_MS)
   }
 
   /** Waits until a quorum has given such a reply, or no more replies can come. */
@@ -53,6 +60,10 @@ export class Ballot<Reply> {
     const agrees = (name: string): boolean => matches(this.replies.get(name))
     const { acceptors } = this
     return acceptors.filter(agrees).length >= this.node.minimum && isMajority(acceptors, agrees)
+  }
+
+  private isSlow(name: string, waitMs: number): boolean {
+    return (this.slow.get(name) ?? 0) >= waitMs
   }
 
   private send(name: string): void {

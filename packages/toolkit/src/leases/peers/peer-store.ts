@@ -15,6 +15,12 @@ const LONGEST_PAUSE_MS = 100
 /** The acceptors have no room for another claim, so asking again soon is pointless. */
 export class ClaimsFullError extends Error {}
 
+/**
+ * The claim may be committed at some acceptors. A later refusal then does not show that another call
+ * has won: version 0.1 forgets who holds a claim, and two such calls can refuse each other.
+ */
+export class UnconfirmedClaimError extends Error {}
+
 const isYes = (vote: Vote | undefined): boolean => vote?.type === 'lent' && vote.abstains !== true
 const isNo = (vote: Vote | undefined): boolean => vote?.type === 'lent-to' || vote?.type === 'taken'
 const votesOf = (ballot: Ballot<Vote>): (Vote | undefined)[] => [...ballot.replies.values()]
@@ -26,7 +32,7 @@ const votesOf = (ballot: Ballot<Vote>): (Vote | undefined)[] => [...ballot.repli
 export class PeerStore implements LeaseStore {
   private readonly node: ClusterNode
   private readonly replica: Replica
-  private readonly slow = new Set<string>()
+  private readonly slow = new Map<string, number>()
   /** The leases that were granted to this process. Their holder releases each one, even a lost one. */
   private readonly granted = new Map<string, HeldLease & { until: number }>()
   private highestToken = 0
@@ -129,7 +135,7 @@ export class PeerStore implements LeaseStore {
 
   /** The oldest acceptor is asked first, so that simultaneous callers do not split the votes. */
   private async compete(ballot: Ballot<Vote>): Promise<boolean> {
-    await ballot.ask(ballot.acceptors.filter((name) => !this.slow.has(name)).slice(0, 1))
+    await ballot.askOldest()
     if (!votesOf(ballot).some(isNo)) await ballot.ask()
     const isWon = !votesOf(ballot).some(isNo) && (await ballot.quorum(isYes))
     // A loop of calls that this process decides by itself must not starve the event loop.
@@ -146,7 +152,8 @@ export class PeerStore implements LeaseStore {
     const ballot = this.send(acceptors, { taken: [[name, leftMs, holder]], told: acceptors })
     // All of them should have it before the job begins, which may block or end this process.
     await ballot.ask()
-    if (!(await ballot.quorum((reply) => reply === true))) throw noQuorum(acceptors)
+    if (await ballot.quorum((reply) => reply === true)) return
+    throw new UnconfirmedClaimError(noQuorum(acceptors).message)
   }
 
   private withdraw(ballot: Ballot<Vote>, { name, holder }: LeaseRequest): void {
