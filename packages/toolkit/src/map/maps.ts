@@ -2,6 +2,7 @@ import { EmbeddedStore } from '@hearsay/kv/internal'
 import { Named } from '../common/named.ts'
 import type { Feature } from '../node/feature.ts'
 import type { HealthReason } from '../node/health.ts'
+import { Joining } from '../node/joining.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { MapHandover } from './map-handover.ts'
 import { MapIndex, prefixOf } from './map-index.ts'
@@ -56,6 +57,7 @@ export class Maps implements Feature {
     this.writer = new MapWriter(node, this.store)
     this.handover = new MapHandover(node, this.store)
     replicate(node, this.store)
+    node.use(Joining).watchCopy(() => (this.isSynced() ? 0 : this.stats().bytes))
   }
 
   /** A full store cannot catch up, and says so in `reasons`. */

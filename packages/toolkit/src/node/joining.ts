@@ -9,6 +9,11 @@ import type { ClusterNode } from './node.ts'
 const RESOLVE_MS = 4_500
 const FAST_POLL_MS = 10
 const SLOW_POLL_MS = 100
+const LATE_TIMER_MS = 1_000
+/** A copy of the others' state that has not grown for this long has stalled. */
+const STALLED_MS = 5_000
+/** New writes look like progress too, so the extra time for a copy has a limit. */
+const LONGEST_EXTENSION_MS = 300_000
 
 /**
  * Decides when a process has joined. Not knowing is not being alone: it must have met the others and
@@ -17,6 +22,10 @@ const SLOW_POLL_MS = 100
 export class Joining implements Feature {
   private readonly node: ClusterNode
   private readonly createdAt: number
+  private readonly copies: { readonly measure: () => number; size: number }[] = []
+  private progressAt = Number.NEGATIVE_INFINITY
+  /** What remains of `bootstrapTimeoutMs`. */
+  private leftMs = 0
   private search: Search | undefined
   /** The process went on without evidence, and has found none since. */
   private isUnconfirmed = false
@@ -50,10 +59,18 @@ export class Joining implements Feature {
     // A slow start leaves at least half of the time for meeting the others.
     const waitMs = Math.max(RESOLVE_MS / 2, this.createdAt + RESOLVE_MS - clock.now())
     const resolveAt = clock.now() + waitMs
-    const giveUpAt = clock.now() + bootstrapTimeoutMs
-    await within(clock, Math.min(waitMs / 2, bootstrapTimeoutMs), search.start())
-    const joined = this.untilJoined(resolveAt, giveUpAt)
+    this.leftMs = bootstrapTimeoutMs
+    await this.wait(Math.min(waitMs / 2, bootstrapTimeoutMs), search.start())
+    const joined = this.untilJoined(resolveAt)
     await within(clock, resolveAt - clock.now(), joined)
+  }
+
+  /**
+   * Joining outlasts its timeout while this size grows. A deploy takes readiness as the sign that it
+   * may stop the processes from which the state is being copied.
+   */
+  watchCopy(measure: () => number): void {
+    this.copies.push({ measure, size: 0 })
   }
 
   /** Whether the process went on after the timeout although discovery shows that it is not alone. */
@@ -90,11 +107,11 @@ export class Joining implements Feature {
     void this.stop()
   }
 
-  private async untilJoined(resolveAt: number, giveUpAt: number): Promise<void> {
+  private async untilJoined(resolveAt: number): Promise<void> {
     const { node } = this
     const { clock } = node
     while (node.phase === 'joining' && !this.isComplete()) {
-      if (clock.now() >= giveUpAt) {
+      if (this.leftMs + (this.isCopying() ? LONGEST_EXTENSION_MS : 0) <= 0) {
         this.isUnconfirmed = true
         const outcome = node.view.joined.length === 0 ? 'goes on alone' : 'goes on with what it has'
         node.logger.warn(
@@ -102,9 +119,27 @@ export class Joining implements Feature {
         )
         break
       }
-      await sleep(clock, clock.now() < resolveAt ? FAST_POLL_MS : SLOW_POLL_MS)
+      await this.wait(clock.now() < resolveAt ? FAST_POLL_MS : SLOW_POLL_MS)
     }
     node.becomeReady()
+  }
+
+  /** A process that was paused or blocked could not look for the others, so that time is not counted. */
+  private async wait(timeoutMs: number, event?: Promise<unknown>): Promise<void> {
+    const { clock } = this.node
+    const since = clock.now()
+    await (event === undefined ? sleep(clock, timeoutMs) : within(clock, timeoutMs, event))
+    this.leftMs -= Math.min(clock.now() - since, timeoutMs + LATE_TIMER_MS)
+  }
+
+  private isCopying(): boolean {
+    const now = this.node.clock.now()
+    for (const copy of this.copies) {
+      const size = copy.measure()
+      if (size > copy.size) this.progressAt = now
+      copy.size = Math.max(size, copy.size)
+    }
+    return now < this.progressAt + STALLED_MS
   }
 
   private isComplete(): boolean {

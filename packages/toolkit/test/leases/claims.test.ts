@@ -1,7 +1,8 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { leaseStoreChecks } from '../../src/coordinators/conformance.ts'
 import { PeerStore } from '../../src/leases/peers/peer-store.ts'
 import { PULL, VOTE } from '../../src/leases/peers/protocol.ts'
+import { Replica } from '../../src/leases/peers/replica.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
 import { anHour, codesOf, deploy, LINK_PORT, winners } from './support.ts'
 
@@ -88,6 +89,17 @@ describe('a claim has one winner', () => {
     },
   )
 
+  it('when a joining process is paused past its bootstrap timeout', async () => {
+    const { world, all } = await deploy(1)
+    await winners(all, 'report')
+    const heal = world.partition(all)
+    const next = await world.join()
+    const claim = winners([next], 'report')
+    next.pause(61_000)
+    heal()
+    expect([await claim, next.cluster.stats().claims.lost]).toEqual([0, 1])
+  })
+
   it('in a long split, with a minimum above half', async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     world.partition([all[0]])
@@ -150,6 +162,19 @@ it('a claim that cannot be decided gives false after timeoutMs, with a warning',
   expect(await all[0].cluster.claim('job', { ...anHour, timeoutMs: 3_000 })).toBe(false)
   expect(world.now - since).toBeCloseTo(3_000, -2)
   expect(all[0].warnings).toContainEqual(expect.stringMatching(/"job".*`minimum`/))
+})
+
+it('a claim that is refused by its own unconfirmed commit is not skipped silently', async () => {
+  const { all } = await deploy(2)
+  const { acceptor } = all[0].node.use(Replica)
+  // Like version 0.1, this acceptor does not record the holder. Its confirmation does not arrive.
+  vi.spyOn(acceptor, 'commit').mockImplementationOnce((now, [key, leftMs]) => {
+    acceptor.merge(now, [key, leftMs])
+    return false
+  })
+  expect(await winners([all[1]], 'job')).toBe(0)
+  expect(all[1].cluster.stats().claims).toMatchObject({ lost: 0, undecided: 1 })
+  expect(all[1].warnings).toContainEqual(expect.stringContaining('"job"'))
 })
 
 it.each([0, Number.NaN, Number.POSITIVE_INFINITY])('a claim refuses ttlMs %d', async (ttlMs) => {

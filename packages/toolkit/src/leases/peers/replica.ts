@@ -1,5 +1,6 @@
 import { every, sleep } from '../../common/timing.ts'
 import type { Feature } from '../../node/feature.ts'
+import { Joining } from '../../node/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Process } from '../../node/view.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
@@ -60,6 +61,7 @@ export class Replica implements Feature {
     node.requests.handle(PULL, (request: unknown, { from }) =>
       isPullRequest(request) ? this.transfer(from).serve(request) : node.countMalformed(),
     )
+    node.use(Joining).watchCopy(() => (this.isSynced() ? 0 : acceptor.claims.size))
     node.view.changes.add(() => this.replicate())
     node.departures.add((name, instanceId, how) => {
       this.transfers.delete(name)
@@ -159,9 +161,10 @@ export class Replica implements Feature {
   }
 
   private get keepsCopy(): boolean {
-    const { phase, minimum, self } = this.node
+    const { phase, minimum, self, view } = this.node
     const { acceptors } = this.current
-    const hasRoom = acceptors.length < acceptorCount(minimum)
+    // A member whose state has yet to arrive may be an acceptor.
+    const hasRoom = acceptors.length + view.unknown.length < acceptorCount(minimum)
     return acceptors.includes(self.name) || (phase === 'joining' && hasRoom)
   }
 
@@ -198,13 +201,16 @@ export class Replica implements Feature {
       name === node.self.name ||
       this.transfer(name).agreedIn === epoch ||
       this.transfer(name).isLegacy
+    const { predecessors } = this
+    const sources = [...predecessors, ...this.leaving]
+    // The long log of a new acceptor is mostly a copy of ours, and its own vote defends the rest.
+    const progressAt = (name: string): number =>
+      sources.includes(name) ? this.transfer(name).progressAt : epoch.since
     const isAwaited = (name: string): boolean =>
       !agrees(name) &&
       node.canReach(name) &&
-      now < Math.max(epoch.since, this.transfer(name).progressAt) + PATIENCE_MS
-    const { predecessors } = this
-    const sources = [...predecessors, ...epoch.acceptors, ...this.leaving]
-    return isMajority(predecessors, agrees) && !sources.some(isAwaited)
+      now < Math.max(epoch.since, progressAt(name)) + PATIENCE_MS
+    return isMajority(predecessors, agrees) && ![...sources, ...epoch.acceptors].some(isAwaited)
   }
 
   private replicate(): void {

@@ -1,0 +1,112 @@
+import { describe, expect, it, vi } from 'vitest'
+import { Backend } from '../../src/leases/backend.ts'
+import { Replica } from '../../src/leases/peers/replica.ts'
+import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
+import { anHour, deploy, Runs, winners } from './support.ts'
+
+function fill({ node }: VirtualProcess, count: number) {
+  const { acceptor } = node.use(Replica)
+  for (let index = 0; index < count; index++)
+    acceptor.merge(node.clock.now(), [`old ${index}`, anHour.ttlMs, 'holder'])
+}
+
+describe.each([
+  [3, 300],
+  [5, 300],
+])('%i processes that are %i ms apart', (count, delayMs) => {
+  async function slow() {
+    const deployed = await deploy(count)
+    deployed.world.network.change({ delayMs: [delayMs, delayMs + 5] })
+    return deployed
+  }
+
+  it('decide on claims that all make at once', async () => {
+    const { all } = await slow()
+    const keys = ['a', 'b', 'c']
+    for (const key of keys) expect(await winners(all, key, { ttlMs: 5_000 })).toBe(1)
+    expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
+  })
+
+  it('give a free lock to one of those that do not wait', async () => {
+    const { world, all } = await slow()
+    const work = () => world.advance(2_000).then(() => 'ran')
+    for (const name of ['a', 'b']) {
+      const calls = all.map(({ cluster }) => cluster.lock(name, work, { ifAvailable: true }))
+      expect((await Promise.all(calls)).filter(Boolean)).toEqual(['ran'])
+    }
+  })
+
+  it('all get a lock that they wait for', async () => {
+    const { all } = await slow()
+    const calls = all.map(({ cluster, name }) =>
+      cluster.lock('job', () => name, { timeoutMs: 25_000 }),
+    )
+    expect(await Promise.all(calls)).toEqual(all.map(({ name }) => name))
+  })
+})
+
+it.each(['claims', 'maps'])('joining outlasts its timeout while %s still arrive', async (kind) => {
+  const { world, all } = await deploy(1)
+  const map = all[0].cluster.map('large')
+  if (kind === 'claims') fill(all[0], 30_000)
+  else
+    await Promise.all(
+      Array.from({ length: 300 }, (_, key) => map.set(`${key}`, 'x'.repeat(30_000))),
+    )
+  world.network.change({ delayMs: [100, 100] })
+  const since = world.now
+  const next = await world.join({ bootstrapTimeoutMs: 4_000 })
+  await next.cluster.ready({ members: 2 })
+  expect(world.now - since).toBeGreaterThan(4_000)
+  expect([next.cluster.map('large').size, next.warnings]).toEqual([map.size, []])
+})
+
+it('a singleton goes on through a rolling deploy that has many claims to copy', async () => {
+  const { world, all } = await deploy(3)
+  fill(all[0], 30_000)
+  await world.advance(2_000)
+  const next = [await world.join(), await world.join(), await world.join()]
+  const runs = new Runs()
+  runs.add(next[0])
+  await world.advance(1_000)
+  world.network.change({ delayMs: [100, 100] })
+  for (const each of all) await each.stop()
+  expect(await winners(next, 'old 29999')).toBe(0)
+  expect([runs.started.length, runs.running.length]).toEqual([1, 1])
+})
+
+it('a singleton goes on while a second process copies many claims', async () => {
+  const { world, all } = await deploy(1)
+  const runs = new Runs()
+  runs.add(all[0])
+  fill(all[0], 40_000)
+  world.network.change({ delayMs: [50, 150] })
+  await world.join()
+  await world.advance(25_000)
+  expect([runs.started.length, runs.running.length]).toEqual([1, 1])
+})
+
+describe('a backlog of claims', () => {
+  const burst = ({ cluster }: VirtualProcess) =>
+    Promise.all(Array.from({ length: 2_000 }, (_, index) => cluster.claim(`job ${index}`, anHour)))
+
+  it('does not make a later claim overstay its timeout', async () => {
+    const { world, all } = await deploy(2)
+    world.network.change({ delayMs: [100, 100] })
+    const backlog = burst(all[1])
+    const since = world.now
+    expect(await all[1].cluster.claim('late', { ...anHour, timeoutMs: 500 })).toBe(false)
+    expect(world.now - since).toBeLessThan(1_000)
+    expect(await backlog).not.toContain(false)
+  })
+
+  it('is not retried claim by claim while nothing can be decided', async () => {
+    const { world, all } = await deploy(1, { minimum: 2 })
+    const attempts = vi.spyOn(all[0].node.use(Backend), 'obstacle', 'get')
+    const backlog = burst(all[0])
+    await world.advance(1_000)
+    expect(attempts.mock.calls.length).toBeLessThan(4_000)
+    await world.join({ minimum: 2 })
+    expect(await backlog).not.toContain(false)
+  })
+})
