@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { realTimers } from '../../src/clock.ts'
 import { local, MemberLinks, Memberlist, type MemberlistOptions } from '../../src/index.ts'
 
 const text = (data: Uint8Array | undefined) => data && new TextDecoder().decode(data)
@@ -48,7 +49,7 @@ describe('links of members', () => {
     const uncaught: (() => void)[] = []
     atB.answer('throws', ({ data }) => {
       kept.push(data)
-      vi.spyOn(globalThis, 'queueMicrotask').mockImplementationOnce((run) => uncaught.push(run))
+      vi.spyOn(realTimers, 'queueMicrotask').mockImplementationOnce((run) => uncaught.push(run))
       throw new Error('of the application')
     })
     await a.join([`127.0.0.1:${b.bound.port}`])
