@@ -144,6 +144,8 @@ export class Joining implements Feature {
 
   private isComplete(): boolean {
     const { node } = this
+    // Nothing is copied from a stuck process, so the claims would be lost if no other has them.
+    if (node.view.joined.length > 0 && node.view.active.length === 0) return false
     const isAwaited = (name: string): boolean =>
       node.state.instanceOf(name) === undefined && !node.isLost(name)
     const hasStates = node.membership.peers.every(

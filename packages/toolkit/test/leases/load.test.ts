@@ -110,3 +110,13 @@ describe('a backlog of claims', () => {
     expect(await backlog).not.toContain(false)
   })
 })
+
+it('a newcomer waits for the claims of the only other process while that is blocked', async () => {
+  const { world, all } = await deploy(1)
+  fill(all[0], 5_000)
+  world.network.change({ delayMs: [20, 20] })
+  const next = world.start()
+  while (next.node.view.joined.length === 0) await world.advance(10)
+  all[0].block(8_000)
+  expect([await winners([next], 'old 4999'), await winners([next], 'new')]).toEqual([0, 1])
+})
