@@ -1,3 +1,4 @@
+import { HearsayError } from '../common/errors.ts'
 import { Condition } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -5,8 +6,19 @@ import { Backend } from './backend.ts'
 import { Holding } from './holding.ts'
 import type { HeldLease, LeaseRequest } from './lease-store.ts'
 
+/** All leases are renewed at once, and a link takes only so many requests. */
+const MAX_NAMES = 5_000
 const RETRY_MS = 100
 const RELEASE_RETRY_MS = 500
+
+/** @throws HearsayError ERR_OVERLOAD if a process with this many locks or singletons gets no more */
+export function checkRoom(count: number, what: string): void {
+  if (count < MAX_NAMES) return
+  throw new HearsayError(
+    'ERR_OVERLOAD',
+    `A process can have ${MAX_NAMES} ${what} at once. Nothing ran.`,
+  )
+}
 
 /** Acquires, renews and releases the leases of this process. One call renews all of them. */
 export class Leases implements Feature {

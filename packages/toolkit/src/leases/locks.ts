@@ -7,7 +7,7 @@ import type { ClusterNode } from '../node/node.ts'
 import { Backend } from './backend.ts'
 import type { Holding } from './holding.ts'
 import type { Lease } from './lease-store.ts'
-import { Leases } from './leases.ts'
+import { checkRoom, Leases } from './leases.ts'
 import { LockQueue, TICKET } from './lock-queue.ts'
 
 export interface LockOptions {
@@ -55,6 +55,8 @@ export class Locks implements Feature {
   private readonly backend: Backend
   private readonly leases: Leases
   private readonly queues = new Map<string, LockQueue>()
+  /** The names that calls of this process hold or wait for. */
+  private readonly wanted = new Set<string>()
   private readonly waiters = new Set<Waiter>()
   private readonly released: Condition
   private readonly counts = { held: 0, acquired: 0, lost: 0 }
@@ -129,6 +131,8 @@ export class Locks implements Feature {
       new HearsayError('ERR_ABORTED', `Waiting for the lock "${name}" was aborted.`, signal?.reason)
     if (this.hasStopped) throw closed()
     if (signal?.aborted) throw aborted()
+    if (!this.wanted.has(name)) checkRoom(this.wanted.size, 'different locks')
+    this.wanted.add(name)
     const waiter = new Waiter()
     const abort = (): void => waiter.end(aborted())
     const timeOut = (): void => {
@@ -193,6 +197,7 @@ export class Locks implements Feature {
   private leave(name: string): void {
     const queue = this.queueOf(name)
     queue.leave()
+    if (queue.local.inUse === 0) this.wanted.delete(name)
     if (queue.isUnused) this.queues.delete(name)
   }
 

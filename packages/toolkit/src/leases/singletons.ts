@@ -5,7 +5,7 @@ import { oncePerTurn, within } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
-import { Leases } from './leases.ts'
+import { checkRoom, Leases } from './leases.ts'
 import { type Run, SINGLETON, Singleton } from './singleton.ts'
 
 export interface SingletonStats {
@@ -43,7 +43,7 @@ export class Singletons implements Feature {
     node.state.watch(SINGLETON, this.pollSoon)
   }
 
-  /** @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_SINGLETON, ERR_CLOSED */
+  /** @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_SINGLETON, ERR_OVERLOAD, ERR_CLOSED */
   add(name: string, run: Run): Stop {
     const { node } = this
     checkName(name)
@@ -58,6 +58,7 @@ export class Singletons implements Feature {
         `This process has a singleton "${name}" already. Stop that one, and let its run end, before you start another.`,
       )
     }
+    if (known === undefined) checkRoom(this.byName.size, 'singletons')
     const singleton = new Singleton(node, name, run)
     this.byName.set(name, singleton)
     singleton.update()

@@ -120,3 +120,14 @@ describe('a lock', () => {
     expect(all[1].cluster.stats().locks.acquired).toBe(1)
   })
 })
+
+it('one lock or singleton beyond 5,000 is refused, and the others go on', async () => {
+  const { cluster } = (await deploy(1)).all[0]
+  const names = Array.from({ length: 5_001 }, (_, index) => `job ${index}`)
+  const results = await Promise.all(names.map((name) => codeOf(cluster.lock(name, () => 'ran'))))
+  expect(results.slice(-2)).toEqual(['ran', 'ERR_OVERLOAD'])
+  expect(await cluster.lock('next', () => 'ran')).toBe('ran')
+  expect(() => names.map((name) => cluster.singleton(name, untilAborted))).toThrow(
+    '5000 singletons',
+  )
+})
