@@ -1,4 +1,4 @@
-// Holds docs/guides/migration-from-go.md against the Go package: `node interop/check-migration.mjs`. Fails when
+// Holds docs/reference/go-api.md against the Go package: `node interop/check-migration.mjs`. Fails when
 // an exported name has no row, a row is about no exported name, a name has two rows, a setting that says
 // which field of Go's Config it is stands in another field's row, or a row names a method or property
 // of ours that is not there. Needs Go.
@@ -11,7 +11,7 @@ const read = (path) => readFileSync(new URL(`../${path}`, import.meta.url), 'utf
 
 const rows = new Map()
 const problems = []
-for (const line of read('docs/guides/migration-from-go.md').split('\n')) {
+for (const line of read('docs/reference/go-api.md').split('\n')) {
   const [, name, counterpart] = /^\| `([A-Z][\w.]*)` +\|([^|]*)\|/.exec(line) ?? []
   if (name === undefined) continue
   if (rows.has(name)) problems.push(`${name} has two rows`)
@@ -59,7 +59,7 @@ for (const [object, file] of [
 }
 
 if (problems.length > 0) {
-  process.stderr.write(`docs/guides/migration-from-go.md:\n  ${problems.join('\n  ')}\n`)
+  process.stderr.write(`docs/reference/go-api.md:\n  ${problems.join('\n  ')}\n`)
   process.exit(1)
 }
 process.stdout.write(`${names.size} exported names, ${fields.length} settings: each has its row\n`)

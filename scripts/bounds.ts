@@ -3,7 +3,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defaultKvSettings, kvLimits } from '@hearsay/kv'
 import { lan, limits } from '@hearsay/memberlist'
+import { linkLimits } from '@hearsay/memberlist/internal'
 import { httpLimits } from '../packages/agent/src/http/limits.ts'
+import { MAX_CLAIMS } from '../packages/toolkit/src/leases/peers/acceptor.ts'
+import { MAX_KEYS } from '../packages/toolkit/src/limiter/counts.ts'
 
 /**
  * Bounds that documents may name. There the value stands with its source behind it, which readers
@@ -15,6 +18,8 @@ const sources: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   settings: lan(),
   kv: { ...kvLimits, ...defaultKvSettings },
   http: httpLimits,
+  links: linkLimits,
+  toolkit: { claims: MAX_CLAIMS, limiterKeys: MAX_KEYS },
 }
 
 const units: Readonly<Record<string, number>> = {

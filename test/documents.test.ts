@@ -29,6 +29,15 @@ function links(text: string): string[] {
   return [...text.matchAll(/\]\(([^)\s]+)\)/g)].map(([, target]) => target)
 }
 
+function anchors(text: string): string[] {
+  return [...text.matchAll(/^#+ (.+)$/gm)].map(([, heading]) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\p{L}\p{N}_ -]/gu, '')
+      .replaceAll(' ', '-'),
+  )
+}
+
 /** Bold text that Markdown shows with its asterisks: punctuation inside of one, and a letter outside. */
 function brokenBold(text: string): string[] {
   const prose = text.replace(/^```.*?^```/gms, '')
@@ -51,6 +60,15 @@ describe.each(documents)('%s', (document) => {
       .filter((target) => !/^https?:/.test(target))
       .map((target) => target.split('#')[0])
       .filter((target) => !existsSync(join(root, dirname(document), target)))
+    expect(broken).toEqual([])
+  })
+
+  it('links to headings that exist', () => {
+    const broken = links(text).filter((link) => {
+      const [file, anchor] = link.split('#')
+      if (anchor === undefined || /^https?:/.test(file)) return false
+      return !anchors(file === '' ? text : read(join(dirname(document), file))).includes(anchor)
+    })
     expect(broken).toEqual([])
   })
 

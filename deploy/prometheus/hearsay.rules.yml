@@ -1,5 +1,5 @@
 # Alerts on hearsay agents, for one cluster in the job `hearsay`. What each means and what to do about
-# it is in docs/operations/monitoring.md, below the name of the alert. Go's names of metrics are Go's: the rules
+# it is in docs/operations/monitoring.md, beside the name of the alert. Go's names of metrics are Go's: the rules
 # that use `memberlist_` alone work for Go members that export them, too.
 groups:
   # One for each verdict of `hearsay doctor`, which also says what to do. All agents find the same

@@ -1,6 +1,6 @@
 import { loadCommands } from '../../packages/agent/src/commands/all.ts'
 import type { NamedCommand } from '../../packages/agent/src/commands/command.ts'
-import { flagName } from '../../packages/agent/src/configuration/flag.ts'
+import { flagsTable } from '../../scripts/flags-table.ts'
 import { prose } from './exports.ts'
 
 /** Every command with its flags, as `--help` has them. */
@@ -15,16 +15,6 @@ export async function commandPage(): Promise<string[]> {
 function section(command: NamedCommand): string[] {
   const { name, summary, description = '', operands = [], flags, examples } = command
   const usage = ['hearsay', name, '[flags]', ...operands.map(({ form }) => form)].join(' ')
-  const rows = Object.entries(flags).map(([key, flag]) => {
-    const value = flag.placeholder === undefined ? '' : ` <${flag.placeholder}>`
-    const facts = [
-      ...(flag.choices === undefined ? [] : [flag.choices.join(', ')]),
-      ...(flag.repeatable ? ['may be repeated'] : []),
-      ...(flag.defaultText === undefined ? [] : [`default: ${flag.defaultText}`]),
-    ]
-    const more = facts.length === 0 ? '' : ` (${facts.join('; ')})`
-    return `| \`--${flagName(key)}${value}\` | ${cell(flag.meaning + more)} |`
-  })
   return [
     `## ${name}`,
     prose(
@@ -32,9 +22,7 @@ function section(command: NamedCommand): string[] {
     ),
     `\`\`\`sh\n${usage}\n\`\`\``,
     ...operands.map(({ form, meaning }) => `- \`${form}\`: ${prose(meaning)}`),
-    ['| flag | meaning |', '| --- | --- |', ...rows].join('\n'),
+    flagsTable(flags),
     `\`\`\`sh\n${examples.map(([line, meaning]) => `# ${meaning}\n${line}`).join('\n\n')}\n\`\`\``,
   ]
 }
-
-const cell = (text: string): string => prose(text).replaceAll('|', '\\|').replace(/\s+/g, ' ')

@@ -1,11 +1,9 @@
 // Writes the reference pages of the site out of the source:
 //   node --import ./scripts/typescript.mjs site/generate/main.ts
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { settingsTable } from '../../scripts/settings-table.ts'
 import { agentPages } from './agent.ts'
 import { commandPage } from './commands.ts'
-import { errorPage } from './errors.ts'
 import { type Door, Exports } from './exports.ts'
 
 const folder = fileURLToPath(new URL('../reference/', import.meta.url))
@@ -31,8 +29,12 @@ function doorsOf(folder: string): Door[] {
   })
 }
 
+// A page left by an earlier build could hide the page of that name in docs/reference.
+rmSync(folder, { recursive: true, force: true })
 mkdirSync(folder, { recursive: true })
-const packages = ['toolkit', 'memberlist', 'kv'].map((each) => [each, doorsOf(each)] as const)
+const packages = ['toolkit', 'memberlist', 'kv', 'serf'].map(
+  (each) => [each, doorsOf(each)] as const,
+)
 const exported = new Exports(packages.flatMap(([, doors]) => doors))
 for (const [page, doors] of packages) {
   const [main, ...plugs] = doors
@@ -41,11 +43,6 @@ for (const [page, doors] of packages) {
     write(plug.name.replace(/^.*\//, ''), plug.name, exported.page(plug))
   }
 }
-write('settings', 'Settings', [
-  'For `Memberlist.create`, for `joinCluster({ settings })`, and for the agent: `--set probeIntervalMs=500`. Times are in milliseconds, sizes in bytes.',
-  settingsTable('en'),
-])
-write('errors', 'Error codes', errorPage())
 write('commands', 'Commands', await commandPage())
 const { metrics, http } = await agentPages()
 write('metrics', 'Metrics', metrics)

@@ -1,4 +1,4 @@
-// Breaks a real cluster in every way that the runbook of docs/operations/runbook.md tells of, and writes there
+// Breaks a real cluster in the ways that the runbook describes, and records in transcripts.md
 // what one sees: `npm run runbook`. With --check it writes nothing, but fails where the page says
 // something else, or where an alert of deploy/prometheus does not fire. --only NAME,… for some of them.
 import { spawn } from 'node:child_process'

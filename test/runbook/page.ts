@@ -1,16 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
-const pathOf = (page: string) => fileURLToPath(new URL(`../../docs/${page}`, import.meta.url))
-const path = pathOf('operations/runbook.md')
+const path = fileURLToPath(new URL('transcripts.md', import.meta.url))
 /** What the runbook shows of a scene stands below a comment with its name. */
 const shown = /<!-- scene ([\w-]+): npm run runbook -->\n```text\n([\s\S]*?)\n```/g
 
-/** In English and in Chinese: a test holds the two to the same outputs. */
-export function writePages(outputs: ReadonlyMap<string, string>): void {
-  for (const each of [path, pathOf('zh/operations/runbook.md')]) {
-    writeFileSync(each, withOutputs(readFileSync(each, 'utf8'), outputs))
-  }
+export function writePage(outputs: ReadonlyMap<string, string>): void {
+  writeFileSync(path, withOutputs(readFileSync(path, 'utf8'), outputs))
 }
 
 function withOutputs(page: string, outputs: ReadonlyMap<string, string>): string {
@@ -33,7 +29,7 @@ export function differences(outputs: ReadonlyMap<string, string>): string[] {
     const before = page.get(name)
     if (before !== undefined && isSame(output, before)) return []
     return [
-      `docs/operations/runbook.md is not what one sees when ${name}: run npm run runbook.\n${output}`,
+      `test/runbook/transcripts.md is not what one sees when ${name}: run npm run runbook.\n${output}`,
     ]
   })
 }

@@ -9,7 +9,7 @@ import { settle } from '../chaos/settle.ts'
 import { World } from '../chaos/world/world.ts'
 import { Alerts } from './alerts.ts'
 import { Operator } from './operator.ts'
-import { differences, writePages } from './page.ts'
+import { differences, writePage } from './page.ts'
 import { type Line, names, operator, type Scene, scenesIn } from './scenes.ts'
 
 const patienceMs = 75_000
@@ -62,7 +62,7 @@ for (const name of wanted) {
   }
 }
 if (values.check) failures.push(...differences(outputs))
-else writePages(outputs)
+else writePage(outputs)
 for (const failure of failures) console.log(failure)
 const passed = Math.max(0, outputs.size - (values.check ? failures.length : 0))
 console.log(`${passed} passed, ${failures.length} failed, ${skipped} skipped`)

@@ -62,13 +62,15 @@ for (const experiment of experiments) {
   const cpuSeconds = (user + system) / 1e6
   show(experiment, evidence, cpuSeconds)
   missed += evidence.claims.filter(({ holds, isRequired }) => isRequired && !holds).length
-  if (!values.short || values.keep) keep(experiment, evidence, cpuSeconds)
+  if (!values.short || values.keep) keep(experiment, evidence)
 }
 process.exitCode = missed === 0 ? 0 : 1
 
-function show({ name, title }: Experiment, evidence: Evidence, cpuSeconds: number): void {
-  const { headings, rows, claims, size } = evidence
+function show(experiment: Experiment, evidence: Evidence, cpuSeconds: number): void {
+  const { name, title, published, assumptions } = experiment
+  const { headings, rows, claims, size, remarks } = evidence
   console.log(`\n${title} (${name}; ${size}; ${cpuSeconds.toFixed(0)} s of processor time)\n`)
+  if (!values.short) console.log([published, ...assumptions, ...remarks, ''].join('\n'))
   const widths = headings.map((heading, column) =>
     Math.max(heading.length, ...rows.map((row) => row[column]?.length ?? 0)),
   )
@@ -81,13 +83,13 @@ function show({ name, title }: Experiment, evidence: Evidence, cpuSeconds: numbe
   }
 }
 
-function keep(experiment: Experiment, evidence: Evidence, cpuSeconds: number): void {
+function keep(experiment: Experiment, evidence: Evidence): void {
   mkdirSync(new URL('docs/images/', root), { recursive: true })
   for (const { name, chart } of evidence.charts) {
     const svg = chartSvg(chart, { standalone: true })
     writeFileSync(new URL(`docs/images/${name}.svg`, root), `${svg}\n`)
   }
   const page = new URL('docs/internals/evidence.md', root)
-  const text = evidenceMarkdown(experiment, evidence, { cpuSeconds, isFull: values.full })
+  const text = evidenceMarkdown(experiment, evidence, values.full)
   writeFileSync(page, withEvidence(readFileSync(page, 'utf8'), experiment.name, text))
 }

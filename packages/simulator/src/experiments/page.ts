@@ -1,34 +1,22 @@
 import type { Evidence, Experiment } from './experiment.ts'
 
-export interface Effort {
-  readonly cpuSeconds: number
-  readonly isFull: boolean
-}
-
 /** The section of the evidence page about an experiment, from its last run. */
 export function evidenceMarkdown(
   experiment: Experiment,
   evidence: Evidence,
-  { cpuSeconds, isFull }: Effort,
+  isFull: boolean,
 ): string {
-  const { name, published, assumptions } = experiment
-  const { headings, rows, charts, claims, size, remarks } = evidence
+  const { name } = experiment
+  const { headings, rows, charts, size } = evidence
   const line = (cells: readonly string[]) =>
     `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
   return [
-    `Published: ${published}`,
-    '',
-    ...assumptions.map((each) => `- ${each}`),
-    '',
     line(headings),
     line(headings.map(() => '---')),
     ...rows.map(line),
     '',
     ...charts.flatMap(({ name: file, chart }) => [`![${chart.title}](../images/${file}.svg)`, '']),
-    ...claims.map(({ text, holds }) => `- ${holds ? 'Reached' : '**Missed**'}: ${text}.`),
-    ...remarks.map((remark) => `- ${remark}`),
-    '',
-    `Made by \`npm run evidence -- ${name}${isFull ? ' --full' : ''}\`: ${size}; ${Math.round(cpuSeconds)} s of processor time.`,
+    `\`npm run evidence -- ${name}${isFull ? ' --full' : ''}\`: ${size}.`,
   ].join('\n')
 }
 
