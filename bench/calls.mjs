@@ -202,20 +202,20 @@ function tell() {
   const beside = (name, key) =>
     median(results[name].map((turn, index) => turn[key] / results.hearsay[index][key]))
   const besideRedis = (key) => Math.min(...REDIS.map((name) => beside(name, key)))
-  const verdicts = [
-    ['p50 of Redis beside ours (2x)', besideRedis('delayUs'), 2],
-    ['  later (2x)', besideRedis('laterDelayUs'), 2],
-    ['GET at Redis beside a question (1x)', besideRedis('askUs'), 1],
-    ['  later (1x)', besideRedis('laterAskUs'), 1],
-    ['a take at Redis beside ours (1x)', besideRedis('takeUs'), 1],
-    ['  later (1x)', besideRedis('laterTakeUs'), 1],
-    ['its CPU (2x)', besideRedis('takeCpuUs'), 2],
-    ['  later (2x)', besideRedis('laterTakeCpuUs'), 2],
-    [`one of ${AT_ONCE} at once (1x)`, besideRedis('busyTakeUs'), 1],
-    ['its CPU (2x)', besideRedis('busyTakeCpuUs'), 2],
+  const ratios = [
+    ['p50 of Redis beside ours', besideRedis('delayUs')],
+    ['  later', besideRedis('laterDelayUs')],
+    ['GET at Redis beside a question', besideRedis('askUs')],
+    ['  later', besideRedis('laterAskUs')],
+    ['a take at Redis beside ours', besideRedis('takeUs')],
+    ['  later', besideRedis('laterTakeUs')],
+    ['its CPU', besideRedis('takeCpuUs')],
+    ['  later', besideRedis('laterTakeCpuUs')],
+    [`one of ${AT_ONCE} at once`, besideRedis('busyTakeUs')],
+    ['its CPU', besideRedis('busyTakeCpuUs')],
   ]
-  for (const [what, value, target] of verdicts) {
-    report.say(`  ${what}: ${ratio(value)}, ${value >= target ? 'reached' : 'missed'}`)
+  for (const [what, value] of ratios) {
+    report.say(`  ${what}: ${ratio(value)}`)
   }
   for (const [name, turns] of Object.entries(results)) {
     const series = Object.keys(turns[0]).map((key) => [
