@@ -1,4 +1,4 @@
-// Breaks a real cluster in the ways that the runbook describes, and records in transcripts.md
+// Breaks a real cluster in eight ways, and records in docs/operations/incidents.md
 // what one sees: `npm run runbook`. With --check it writes nothing, but fails where the page says
 // something else, or where an alert of deploy/prometheus does not fire. --only NAME,… for some of them.
 import { spawn } from 'node:child_process'

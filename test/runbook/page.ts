@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
-const path = fileURLToPath(new URL('transcripts.md', import.meta.url))
+const path = fileURLToPath(new URL('../../docs/operations/incidents.md', import.meta.url))
 /** What the runbook shows of a scene stands below a comment with its name. */
 const shown = /<!-- scene ([\w-]+): npm run runbook -->\n```text\n([\s\S]*?)\n```/g
 
@@ -29,7 +29,7 @@ export function differences(outputs: ReadonlyMap<string, string>): string[] {
     const before = page.get(name)
     if (before !== undefined && isSame(output, before)) return []
     return [
-      `test/runbook/transcripts.md is not what one sees when ${name}: run npm run runbook.\n${output}`,
+      `docs/operations/incidents.md is not what one sees when ${name}: run npm run runbook.\n${output}`,
     ]
   })
 }
