@@ -1,6 +1,9 @@
 import { checkEvent, Emitter, type Stop, stopOf } from '../common/emitter.ts'
 import { oncePerTurn } from '../common/timing.ts'
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
+import { type Online, Roster } from './roster.ts'
+
+export type { Online }
 
 export interface PresenceChange {
   /** Keys that came online. */
@@ -9,25 +12,12 @@ export interface PresenceChange {
   readonly left: readonly string[]
 }
 
-export interface Online<Meta> {
-  readonly key: string
-  /** One for each `track` of this key, at any process. */
-  readonly metas: readonly Meta[]
-}
-
 export interface PresenceOptions {
   /**
    * How long a key stays online after nobody tracks it any more. Default 5,000. The first call with a
    * name decides for this process.
    */
   readonly graceMs?: number
-}
-
-interface Tracked<Meta> {
-  /** By the process and call that track it. */
-  readonly metas: Map<string, Meta>
-  /** The metadata that is shown during the grace period, when nobody tracks the key. */
-  last: Meta
 }
 
 /** What a presence needs of its cluster. */
@@ -48,7 +38,7 @@ export class Presence<Meta = unknown> {
   readonly name: string
   private readonly graceMs: number
   private readonly host: PresenceHost<Meta>
-  private readonly keys = new Map<string, Tracked<Meta>>()
+  private keys = new Roster<Meta>()
   private readonly changes: Emitter<[change: PresenceChange]>
   private joined = new Set<string>()
   /** Keys that nobody tracks, in the order in which they go. */
@@ -74,10 +64,7 @@ export class Presence<Meta = unknown> {
   }
 
   list(): Online<Meta>[] {
-    return Array.from(this.keys, ([key, { metas, last }]) => ({
-      key,
-      metas: metas.size > 0 ? [...metas.values()] : [last],
-    }))
+    return this.keys.list()
   }
 
   on(event: 'change', listener: (change: PresenceChange) => unknown): Stop {
@@ -92,16 +79,17 @@ export class Presence<Meta = unknown> {
     return this.keys.size + this.changes.size > 0
   }
 
+  /** @internal Starts with those who came online before this presence was opened. */
+  adopt(keys: Roster<Meta>): void {
+    this.keys = keys
+    this.joined = new Set(keys.keys())
+    this.emitSoon()
+  }
+
   /** @internal Somebody tracks the key. `by` identifies that call. */
   came(key: string, by: string, meta: Meta): void {
-    const known = this.keys.get(key)
     this.leaving.delete(key)
-    if (known !== undefined) {
-      known.metas.set(by, meta)
-      known.last = meta
-      return
-    }
-    this.keys.set(key, { metas: new Map([[by, meta]]), last: meta })
+    if (!this.keys.track(key, by, meta)) return
     this.host.used()
     this.joined.add(key)
     this.emitSoon()
@@ -109,8 +97,7 @@ export class Presence<Meta = unknown> {
 
   /** @internal */
   went(key: string, by: string): void {
-    const known = this.keys.get(key)
-    if (known?.metas.delete(by) !== true || known.metas.size > 0) return
+    if (!this.keys.untrack(key, by)) return
     this.leaving.set(key, this.host.clock.now() + this.graceMs)
     this.timer ??= this.scheduleExpiry()
   }

@@ -2,6 +2,7 @@ import { checkTracked } from '../common/checks.ts'
 import { Named } from '../common/named.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { Presence, type PresenceOptions } from './presence.ts'
+import { Roster } from './roster.ts'
 
 const TRACKS = 'tracks:'
 
@@ -9,8 +10,8 @@ const TRACKS = 'tracks:'
 export class Presences {
   private readonly byName = new Named<Presence>()
   private readonly node: ClusterNode
-  /** Who is online by names that this process has not asked for: each by the call that tracks it. */
-  private readonly unread = new Map<string, Map<string, readonly [key: string, meta: unknown]>>()
+  /** Who is online by names that this process has not asked for. */
+  private readonly unread = new Map<string, Roster>()
   private tracked = 0
 
   constructor(node: ClusterNode) {
@@ -41,7 +42,8 @@ export class Presences {
       },
     })
     this.byName.keep(name, presence)
-    for (const [by, [key, meta]] of this.unread.get(name) ?? []) presence.came(key, by, meta)
+    const roster = this.unread.get(name)
+    if (roster !== undefined) presence.adopt(roster)
     this.unread.delete(name)
     return presence as Presence<Meta>
   }
@@ -54,15 +56,15 @@ export class Presences {
       return
     }
     const presence = this.byName.get(name)
-    if (presence === undefined) this.note(name, by, value === undefined ? undefined : [key, meta])
+    if (presence === undefined) this.note(name, key, by, value === undefined ? undefined : { meta })
     else if (value === undefined) presence.went(key, by)
     else presence.came(key, by, meta)
   }
 
-  private note(name: string, by: string, online: readonly [string, unknown] | undefined): void {
-    const all = this.unread.get(name) ?? new Map<string, readonly [string, unknown]>()
-    if (online === undefined) all.delete(by)
-    else all.set(by, online)
+  private note(name: string, key: string, by: string, online: { meta: unknown } | undefined): void {
+    const all = this.unread.get(name) ?? new Roster()
+    if (online !== undefined) all.track(key, by, online.meta)
+    else if (all.untrack(key, by)) all.delete(key)
     if (all.size > 0) this.unread.set(name, all)
     else this.unread.delete(name)
   }
