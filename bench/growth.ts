@@ -1,16 +1,21 @@
 // Each feature at its usual size and at ten times that: CPU, memory and the longest stall.
 //   npm run bench -- growth
-//   npm run bench -- growth --row 1
+//   npm run bench -- growth --row 6      a map of a million keys
 import { features } from './growth/features.ts'
 import type { Usage } from './growth/process.ts'
 import { startChild } from './support/child.mjs'
 import { Report, ratio, readFlags, whole } from './support/report.mjs'
+
+interface Result extends Usage {
+  readonly newcomerMs: number
+}
 
 const TITLE = 'Each feature at 1x and 10x'
 const flags = readFlags(TITLE, { row: [0, 'only this row of the table, from 1'] })
 const report = new Report(TITLE, flags, {
   processes: 'one of two fills the feature, then a third joins and uses it; with a key, by TCP',
   figures: 'CPU of all three; peak resident memory and longest event loop delay of the worst one',
+  newcomer: 'from the start of its join until it has found or used everything',
   'CPU ratio': 'without the CPU of a run of size 1, which is that of starting and joining',
 })
 const rows: string[][] = []
@@ -18,17 +23,22 @@ const base = await measure(0, 1)
 for (const [row, { name, size }] of features.entries()) {
   if (flags.row !== 0 && flags.row !== row + 1) continue
   const [small, large] = [await measure(row, size), await measure(row, 10 * size)]
-  const both = (key: keyof Usage): string => `${whole(small[key])} → ${whole(large[key])}`
+  const both = (key: keyof Result): string => `${whole(small[key])} → ${whole(large[key])}`
   const isAboveNoise = small.cpuMs > 1.3 * base.cpuMs
   const growth = isAboveNoise ? ratio((large.cpuMs - base.cpuMs) / (small.cpuMs - base.cpuMs)) : ''
   const label = `${whole(size)} → ${whole(10 * size)} ${name}`
-  rows.push([label, both('cpuMs'), growth, both('memoryMb'), both('stallMs')])
+  rows.push([label, both('cpuMs'), growth, both('memoryMb'), both('stallMs'), both('newcomerMs')])
 }
-rows.push(['size 1', whole(base.cpuMs), '', whole(base.memoryMb), whole(base.stallMs)])
-report.table(['', 'CPU, ms', 'CPU ratio', 'memory, MiB', 'longest stall, ms'], rows)
+rows.push([
+  'size 1',
+  whole(base.cpuMs),
+  '',
+  ...[base.memoryMb, base.stallMs, base.newcomerMs].map((each) => whole(each)),
+])
+report.table(['', 'CPU, ms', 'CPU ratio', 'memory, MiB', 'longest stall, ms', 'newcomer, ms'], rows)
 report.finish()
 
-async function measure(row: number, size: number): Promise<Usage> {
+async function measure(row: number, size: number): Promise<Result> {
   const program = new URL('./growth/process.ts', import.meta.url)
   const all = await Promise.all(
     [1, 2, 3].map(() => startChild(program, [`${row}`, `${size}`], { NODE_ENV: 'production' })),
@@ -38,10 +48,13 @@ async function measure(row: number, size: number): Promise<Usage> {
     const port = await first.call<number>('join', { port: 0 })
     await second.call('join', { port })
     await first.call('fill')
+    const joinedAt = performance.now()
     await newcomer.call('join', { port })
     await newcomer.call('check')
+    const newcomerMs = performance.now() - joinedAt
     const usages = await Promise.all(all.map((each) => each.call<Usage>('usage')))
     return {
+      newcomerMs,
       cpuMs: usages.reduce((sum, { cpuMs }) => sum + cpuMs, 0),
       memoryMb: Math.max(...usages.map(({ memoryMb }) => memoryMb)),
       stallMs: Math.max(...usages.map(({ stallMs }) => stallMs)),

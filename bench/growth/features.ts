@@ -49,7 +49,7 @@ export const features: readonly Feature[] = [
   },
   {
     name: 'keys in a map',
-    size: 30_000,
+    size: 100_000,
     fill: (cluster, size) => repeat(size, (n) => cluster.map('m').set(`k${n}`, TEXT)),
     check: (cluster, size) => until(() => cluster.map('m').size === size),
   },
