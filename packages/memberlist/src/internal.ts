@@ -33,6 +33,7 @@ export type {
 export { type LastWords, sendLastWords } from './links/sockets/last-words.ts'
 export { LinkNode, type LinkNodeOptions, linkPorts } from './links/sockets/link-node.ts'
 export type { GapReason } from './links/subscriber.ts'
+export { SegmentedMap } from './segmented-map.ts'
 export { defaultMemberEnvironment, type MemberEnvironment } from './shell/environment.ts'
 export { DEFAULT_PORT } from './shell/preparation.ts'
 export { within } from './shell/timeout.ts'

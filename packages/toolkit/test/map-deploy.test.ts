@@ -1,5 +1,5 @@
+import { SegmentedMap } from '@hearsay/memberlist/internal'
 import { describe, expect, test } from 'vitest'
-import { SegmentedMap } from '../src/map/segmented-map.ts'
 import { Deployment } from '../src/testing/deployment.ts'
 
 const KEYS = 200
@@ -125,7 +125,7 @@ test('A segmented map behaves like a Map across its segments', () => {
     map.set('7', 'again')
     for (const key of map.keys()) if (key !== '7' && Number(key) < 2 ** 17 + 2) map.delete(key)
     map.set('0', 'back')
-    return [map.size, Array.from(map.keys(), (key) => [key, map.get(key)])]
+    return [map.size, [...map.values()], Array.from(map.keys(), (key) => [key, map.get(key)])]
   })
   expect(segmented).toEqual(model)
 })

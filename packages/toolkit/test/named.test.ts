@@ -13,10 +13,25 @@ it('of many things with a name, those that nobody uses are let go, but not from 
   const held = { isInUse: false }
   named.keep('used', used)
   named.keep('held', held)
-  for (let user = 0; user < 10_050; user++) named.keep(`user-${user}`, { isInUse: false })
-  expect([...named.values()].length).toBeLessThan(100)
+  for (let user = 0; user < 11_500; user++) named.keep(`user-${user}`, { isInUse: false })
+  expect([...named.values()].length).toBeLessThan(1_600)
   expect([named.get('used'), named.get('held')]).toEqual([used, held])
   expect(named.get('held')).toBe(held)
+})
+
+it('no call checks more than a few things, and the unused ones stay bounded', () => {
+  const named = new Named()
+  const checks = new Uint32Array(50_000)
+  let call = 0
+  const thing = {
+    get isInUse() {
+      checks[call]++
+      return false
+    },
+  }
+  for (; call < checks.length; call++) named.keep(`user-${call}`, thing)
+  expect(checks.reduce((most, each) => Math.max(most, each))).toBe(8)
+  expect([...named.values()].length).toBeLessThan(14_000)
 })
 
 it('a presence is in use while somebody is online there or listens', async () => {
@@ -37,11 +52,19 @@ it('a presence has those who came before it was asked for, and have not gone', a
   const { world, all } = await deploy(2)
   const [{ cluster }, other] = all
   const untrack = other.cluster.presence('room').track('ann', 1)
-  other.cluster.presence('room').track('bob', 2)
+  const untrackBob = other.cluster.presence('room').track('bob', 2)
   await world.advance(10)
   untrack()
   await world.advance(10)
   expect(cluster.presence('room', {}).list()).toEqual([{ key: 'bob', metas: [2] }])
+  const changes: unknown[] = []
+  cluster.presence('room').on('change', (change) => changes.push(change))
+  untrackBob()
+  await world.advance(6_000)
+  expect(changes).toEqual([
+    { joined: ['bob'], left: [] },
+    { joined: [], left: ['bob'] },
+  ])
 })
 
 it('maps and limiters that nobody uses any more are let go, but not a map that somebody listens to', async () => {

@@ -1,3 +1,4 @@
+import { SegmentedMap } from '../segmented-map.ts'
 import type { Chores } from './chores.ts'
 import { decodeFrame, encodeFrame, type Run, type Wish } from './frame.ts'
 import type { LinkLimits } from './limits.ts'
@@ -13,7 +14,7 @@ export interface Publication extends Omit<Run, 'topicId' | 'first'> {
 
 /** What one peer listens to. */
 interface Audience {
-  readonly byTicket: Map<number, Listener>
+  readonly byTicket: SegmentedMap<number, Listener>
   readonly overrun: Set<Listener>
 }
 
@@ -33,7 +34,7 @@ const SWEEP_PER_TRIM = 5_000
 export class Publisher {
   readonly log: Log
   private readonly limits: LinkLimits
-  private readonly topics = new Map<string, Topic>()
+  private readonly topics = new SegmentedMap<string, Topic>()
   private sweep: Iterator<Topic, undefined> | undefined
   private readonly audiences = new WeakMap<Link, Audience>()
   private readonly chores: Chores
@@ -141,7 +142,7 @@ export class Publisher {
   private audienceOf(link: Link): Audience {
     const known = this.audiences.get(link)
     if (known !== undefined) return known
-    const audience: Audience = { byTicket: new Map(), overrun: new Set() }
+    const audience: Audience = { byTicket: new SegmentedMap(), overrun: new Set() }
     this.audiences.set(link, audience)
     return audience
   }
@@ -168,7 +169,7 @@ export class Publisher {
     if (known !== undefined) return known
     this.forgetIdle(SWEEP_PER_TOPIC)
     const topic = new Topic(name, ++this.lastTopicId, this.published, this.forgottenAt)
-    this.topics.set(name, topic)
+    this.topics.add(name, topic)
     return topic
   }
 

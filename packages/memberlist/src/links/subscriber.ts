@@ -1,4 +1,5 @@
 import { MemberlistError } from '../errors.ts'
+import { SegmentedMap } from '../segmented-map.ts'
 import { Announcer } from './announcer.ts'
 import { checkName } from './checks.ts'
 import type { Chores } from './chores.ts'
@@ -45,9 +46,9 @@ export class Subscriber {
   private readonly chores: Chores
   private readonly subscriptions = new Subscriptions()
   /** How far we are with the life in `peer.publisher`. It outlasts the links. */
-  private readonly progress = new Map<Peer, Map<Subscription, Heard>>()
+  private readonly progress = new Map<Peer, SegmentedMap<Subscription, Heard>>()
   /** For each open link: what the peer sends us, by its number for the topic. */
-  private readonly incoming = new Map<Link, Map<number, Heard>>()
+  private readonly incoming = new Map<Link, SegmentedMap<number, Heard>>()
   /** Of each open link. That of an outgrown peer stays, for the gaps when the peer fails. */
   private readonly announcers = new WeakMap<Peer, Announcer>()
   /** Peers that could not be told of all subscriptions. */
@@ -92,7 +93,7 @@ export class Subscriber {
         this.effects.outgrown?.(peer.name)
       },
     })
-    this.incoming.set(link, new Map())
+    this.incoming.set(link, new SegmentedMap())
     this.announcers.set(peer, announcer)
     announcer.advance(now)
   }
@@ -116,7 +117,7 @@ export class Subscriber {
     // Of a subscription that is over: the answer to an old wish.
     if (subscription === undefined) return
     const { peer, life } = link
-    const progress = this.progress.get(peer) ?? new Map<Subscription, Heard>()
+    const progress = this.progress.get(peer) ?? new SegmentedMap<Subscription, Heard>()
     const former = progress.get(subscription)
     const isMissing =
       former === undefined
@@ -125,7 +126,8 @@ export class Subscriber {
     peer.publisher ??= { life, isSilent: false }
     const heard = { subscription, topicId, number }
     this.release(peer, former)
-    this.progress.set(peer, progress.set(subscription, heard))
+    progress.set(subscription, heard)
+    this.progress.set(peer, progress)
     this.incoming.get(link)?.set(topicId, heard)
     if (isMissing) this.effects.gap(subscription.topic, peer.name, 'missed')
   }

@@ -1,3 +1,5 @@
+import { SegmentedMap } from '../segmented-map.ts'
+
 /** What this process wants to hear: one for each topic, however many listeners it has. */
 export interface Subscription {
   readonly topic: string
@@ -9,7 +11,7 @@ export interface Subscription {
 
 /** The subscriptions of this process, by topic and in the order of their tickets. */
 export class Subscriptions {
-  private readonly byTopic = new Map<string, Subscription>()
+  private readonly byTopic = new SegmentedMap<string, Subscription>()
   /** Ended ones stay until they are the majority. */
   private ordered: Subscription[] = []
   private lastTicket = 0

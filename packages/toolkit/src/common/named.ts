@@ -1,5 +1,9 @@
+import { SegmentedMap } from '@hearsay/memberlist/internal'
+
 /** So many are kept although nobody uses them. */
 const MAX_IDLE = 10_000
+/** A sweep checks so many at each `keep`, so that no call pays for all of them. */
+const SWEEP_STEP = 8
 
 /**
  * Topics, presences, maps or limiters by name. An application may have one for each of its users, and each of them
@@ -7,12 +11,14 @@ const MAX_IDLE = 10_000
  * again.
  */
 export class Named<Thing extends { readonly isInUse: boolean }> {
-  private readonly kept = new Map<string, Thing>()
-  private readonly idle = new Map<string, WeakRef<Thing>>()
+  private readonly kept = new SegmentedMap<string, Thing>()
+  private readonly idle = new SegmentedMap<string, WeakRef<Thing>>()
   private readonly collected = new FinalizationRegistry<string>((name) => {
     if (this.idle.get(name)?.deref() === undefined) this.idle.delete(name)
   })
   private sweepAt = MAX_IDLE
+  /** The running sweep. It ends before those that came after its start. */
+  private sweep: { readonly names: Iterator<string, undefined>; left: number } | undefined
 
   get(name: string): Thing | undefined {
     return this.kept.get(name) ?? this.idle.get(name)?.deref()
@@ -20,7 +26,9 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
 
   /** For as long as it is in use, and a while longer. */
   keep(name: string, thing: Thing): void {
-    if (this.kept.size >= this.sweepAt) this.sweep()
+    if (this.kept.size >= this.sweepAt)
+      this.sweep ??= { names: this.kept.keys(), left: this.kept.size }
+    this.advanceSweep()
     this.kept.set(name, thing)
   }
 
@@ -28,13 +36,23 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
     return this.kept.values()
   }
 
-  private sweep(): void {
-    for (const [name, thing] of this.kept) {
-      if (thing.isInUse) continue
-      this.kept.delete(name)
-      this.idle.set(name, new WeakRef(thing))
-      this.collected.register(thing, name)
+  private advanceSweep(): void {
+    const { sweep } = this
+    if (sweep === undefined) return
+    for (let step = 0; step < SWEEP_STEP && sweep.left > 0; step++, sweep.left--) {
+      const name = sweep.names.next().value
+      if (name !== undefined) this.releaseIfUnused(name)
     }
+    if (sweep.left > 0) return
+    this.sweep = undefined
     this.sweepAt = MAX_IDLE + 2 * this.kept.size
+  }
+
+  private releaseIfUnused(name: string): void {
+    const thing = this.kept.get(name)
+    if (thing === undefined || thing.isInUse) return
+    this.kept.delete(name)
+    this.idle.set(name, new WeakRef(thing))
+    this.collected.register(thing, name)
   }
 }

@@ -42,20 +42,17 @@ export class Statistics {
   constructor(node: ClusterNode) {
     this.node = node
     reportVisibility(node)
-    node.requests.handle(STATISTICS, () => {
-      const stats = this.read()
-      return { ...stats, topics: stats.topics.slice(0, TOPICS_TOLD) }
-    })
+    node.requests.handle(STATISTICS, () => this.read(TOPICS_TOLD))
   }
 
-  read(): ClusterStats {
+  read(mostTopics = Number.POSITIVE_INFINITY): ClusterStats {
     const { node } = this
     return {
       members: node.membership.members.length,
       lagMs: node.lag.ms,
       links: node.linkStates,
       malformed: node.malformed,
-      topics: node.use(Topics).stats(),
+      topics: node.use(Topics).stats(mostTopics),
       claims: node.use(Claims).stats(),
       singletons: node.use(Singletons).stats(),
       locks: node.use(Locks).stats(),

@@ -1,4 +1,4 @@
-import { SegmentedMap } from './segmented-map.ts'
+import { SegmentedMap } from '@hearsay/memberlist/internal'
 import { decodeStored } from './stored-value.ts'
 
 const NOT_READ = Symbol('not read')
@@ -8,7 +8,7 @@ const NOT_READ = Symbol('not read')
  * decoded copy is kept only of those that the application has read.
  */
 export class MapIndex {
-  private readonly byPrefix = new SegmentedMap<SegmentedMap<unknown>>()
+  private readonly byPrefix = new SegmentedMap<string, SegmentedMap<string, unknown>>()
   private readonly read: (storedKey: string) => Uint8Array | undefined
 
   constructor(read: (storedKey: string) => Uint8Array | undefined) {
@@ -20,7 +20,7 @@ export class MapIndex {
     return this.byPrefix.size
   }
 
-  keysOf(prefix: string): Pick<SegmentedMap<unknown>, 'size' | 'has' | 'keys'> | undefined {
+  keysOf(prefix: string): Pick<SegmentedMap<string, unknown>, 'size' | 'has' | 'keys'> | undefined {
     return this.byPrefix.get(prefix)
   }
 

@@ -3,6 +3,7 @@ import {
   type LinkNode,
   linkLimits,
   type Publication,
+  SegmentedMap,
 } from '@hearsay/memberlist/internal'
 import { decodeValues } from '../codec/values.ts'
 import { HearsayError } from '../common/errors.ts'
@@ -14,7 +15,7 @@ import { Outbox, type Published } from './outbox.ts'
 
 /** Publishes to all processes, and routes what arrives to the subscription of its topic. */
 export class PubSub {
-  private readonly receivers = new Map<string, Receiver & { readonly isUrgent: boolean }>()
+  private readonly receivers = new SegmentedMap<string, Receiver & { readonly isUrgent: boolean }>()
   private readonly outbox: Outbox
   private readonly inbox: Inbox
   private links: LinkNode | undefined

@@ -54,10 +54,14 @@ export class Topics implements Feature {
     return topic as Topic<Data>
   }
 
-  stats(): TopicStats[] {
-    return Array.from(this.byName.values(), (topic) => topic.stats()).filter(
-      ({ listeners, published, received }) => listeners + published + received > 0,
-    )
+  stats(most: number): TopicStats[] {
+    const all: TopicStats[] = []
+    for (const topic of this.byName.values()) {
+      if (all.length >= most) break
+      const stats = topic.stats()
+      if (stats.listeners + stats.published + stats.received > 0) all.push(stats)
+    }
+    return all
   }
 
   stop(): void {

@@ -6,31 +6,35 @@ const MAX_SEGMENTS = 32
  * A Map, in insertion order, that is split into segments. A single Map rehashes all its entries when
  * it grows, which blocks the event loop for too long with a million of them.
  */
-export class SegmentedMap<Value> {
+export class SegmentedMap<Key, Value> {
   size = 0
-  private segments: Map<string, Value>[] = []
+  private segments: Map<Key, Value>[] = []
 
-  has(key: string): boolean {
+  has(key: Key): boolean {
     return this.segmentOf(key) !== undefined
   }
 
-  get(key: string): Value | undefined {
-    return this.segmentOf(key)?.get(key)
+  get(key: Key): Value | undefined {
+    for (const segment of this.segments) {
+      const value = segment.get(key)
+      if (value !== undefined) return value
+    }
+    return undefined
   }
 
-  set(key: string, value: Value): void {
+  set(key: Key, value: Value): void {
     const segment = this.segmentOf(key)
     if (segment === undefined) this.add(key, value)
     else segment.set(key, value)
   }
 
   /** Sets a key that is known to be absent, which saves a lookup in every segment. */
-  add(key: string, value: Value): void {
+  add(key: Key, value: Value): void {
     this.openSegment().set(key, value)
     this.size++
   }
 
-  delete(key: string): boolean {
+  delete(key: Key): boolean {
     const segment = this.segmentOf(key)
     if (segment === undefined) return false
     segment.delete(key)
@@ -40,20 +44,24 @@ export class SegmentedMap<Value> {
     return true
   }
 
-  *keys(): Generator<string> {
+  *keys(): Generator<Key, undefined> {
     for (const segment of this.segments) yield* segment.keys()
   }
 
-  private segmentOf(key: string): Map<string, Value> | undefined {
+  *values(): Generator<Value, undefined> {
+    for (const segment of this.segments) yield* segment.values()
+  }
+
+  private segmentOf(key: Key): Map<Key, Value> | undefined {
     for (const segment of this.segments) if (segment.has(key)) return segment
     return undefined
   }
 
-  private openSegment(): Map<string, Value> {
+  private openSegment(): Map<Key, Value> {
     const { segments } = this
     const last = segments.at(-1)
     if (last && (last.size < SEGMENT_ENTRIES || segments.length >= MAX_SEGMENTS)) return last
-    const segment = new Map<string, Value>()
+    const segment = new Map<Key, Value>()
     segments.push(segment)
     return segment
   }
