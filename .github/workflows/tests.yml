@@ -30,5 +30,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: stable
+      # Consul and kube-apiserver come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
       # Hosts of its own and packages of Debian need root.
       - run: sudo env "PATH=$PATH" .ci/run

@@ -16,11 +16,14 @@ export function applicationHealth(picture: Picture): VerdictJson[] {
     const reports = [...picture.said].filter(([, { health }]) => health?.status === code)
     if (reports.length === 0) return []
     const members = reports.map(([name]) => name).sort()
-    const steps = reports
-      .flatMap(([name, { health }]) =>
-        (health?.reasons ?? []).map(({ message }) => ({ text: `${name}: ${message}` })),
-      )
+    const namesByMessage = new Map<string, string[]>()
+    for (const [name, { health }] of reports) {
+      for (const { message } of health?.reasons ?? [])
+        namesByMessage.set(message, [...(namesByMessage.get(message) ?? []), name])
+    }
+    const steps = [...namesByMessage]
       .slice(0, MAX_STEPS)
+      .map(([message, names]) => ({ text: `${namesText(names)}: ${message}` }))
     const text = `${namesText(members)} ${members.length === 1 ? 'is' : 'are'} ${code}.`
     return verdict(picture, { code, text, why: consequences[code], members, steps }, { of: 1 })
   })

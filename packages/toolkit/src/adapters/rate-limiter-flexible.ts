@@ -58,3 +58,6 @@ export class RateLimiterHearsay extends Store {
     return count({ cluster: this.cluster, name: 'flexible', key, windowMs }, operation, points)
   }
 }
+
+// The declarations of a subclass name this type.
+export type { Counted }

@@ -67,7 +67,8 @@ export class Search {
     await Promise.all(
       this.polls.map(async (poll) => {
         const { nameTaken } = await this.run(poll)
-        if (nameTaken !== undefined) throw new HearsayError('ERR_NAME_TAKEN', nameTaken)
+        if (nameTaken !== undefined)
+          throw new HearsayError('ERR_NAME_TAKEN', `${nameTaken} Set \`name\` (HEARSAY_NAME).`)
       }),
     )
   }

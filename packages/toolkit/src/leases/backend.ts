@@ -1,10 +1,10 @@
 import { HearsayError, messageOf } from '../common/errors.ts'
 import type { Discovery } from '../discovery/discovery.ts'
 import type { Feature } from '../node/feature.ts'
-import type { HealthReason } from '../node/health.ts'
+import { type HealthReason, listNames } from '../node/health.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { attempt } from './attempt.ts'
-import { CoordinatedStore } from './coordinated-store.ts'
+import { CoordinatedStore, processesWith, usesPeers } from './coordinated-store.ts'
 import type { Coordinator } from './coordinator.ts'
 import type { LeaseStore } from './lease-store.ts'
 import { ClaimsFullError, PeerStore } from './peers/peer-store.ts'
@@ -65,7 +65,7 @@ export class Backend implements Feature {
           this.lookupProblem = messageOf(error)
           throw error
         })
-        this.lookupProblem = undefined
+        this.recovered()
         return addresses
       },
       withdraw,
@@ -107,7 +107,7 @@ export class Backend implements Feature {
     try {
       const result = await attempt(clock, (signal) => call(this.store, signal), timeoutMs)
       this.failure = undefined
-      this.lookupProblem = undefined
+      this.recovered()
       return result
     } catch (error) {
       this.failure = { error, since: this.recentFailure?.since ?? beganAt, at: clock.now() }
@@ -123,7 +123,7 @@ export class Backend implements Feature {
       const text = `Claims, singletons and locks wait for ${coordinator.name}. ${lookupProblem ?? message}`
       return isFailing || lookupProblem !== undefined
         ? [{ code: 'coordinator-unavailable', message: text }]
-        : []
+        : this.mixedReasons(coordinator.name)
     }
     const obstacle = this.node.phase === 'ready' ? this.peers.obstacle : undefined
     if (obstacle !== undefined) return [obstacle]
@@ -132,6 +132,20 @@ export class Backend implements Feature {
 
   async stop(): Promise<void> {
     await this.coordinator?.close()
+  }
+
+  private recovered(): void {
+    if (this.lookupProblem === undefined) return
+    this.lookupProblem = undefined
+    this.node.logger.info(`${this.coordinator?.name} answers again.`)
+  }
+
+  /** A misspelt variable in one process would otherwise weaken the guarantee unnoticed. */
+  private mixedReasons(engine: string): HealthReason[] {
+    const without = processesWith(this.node, usesPeers)
+    if (without.length === 0) return []
+    const message = `Jobs are not strict until every process uses ${engine}. Set HEARSAY_COORDINATOR for ${listNames(without)}.`
+    return [{ code: 'coordinator-mixed', message }]
   }
 
   private get recentFailure(): Backend['failure'] {

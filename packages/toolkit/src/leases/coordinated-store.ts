@@ -9,6 +9,8 @@ import { Replica } from './peers/replica.ts'
 
 const TICK_MS = 500
 const COPIES_AT_ONCE = 16
+/** Marks the holder of a claim at the peers that the coordinator has already. */
+const COORDINATED = '+'
 
 /**
  * A coordinator's store, made safe for the rolling deploy that switches it on. While any process still
@@ -77,14 +79,7 @@ export class CoordinatedStore implements LeaseStore {
   }
 
   private get isSwitching(): boolean {
-    return this.hasProcess((store) => store !== 'coordinator')
-  }
-
-  private hasProcess(matches: (store: unknown) => boolean): boolean {
-    const { view, state } = this.node
-    return view.joined.some(
-      ({ name }) => state.instanceOf(name) !== undefined && matches(state.get(name, STORE)),
-    )
+    return processesWith(this.node, (store) => store !== 'coordinator').length > 0
   }
 
   private async holdAtPeers({ name, holder }: LeaseRequest): Promise<boolean> {
@@ -95,7 +90,7 @@ export class CoordinatedStore implements LeaseStore {
   private update(): void {
     const { clock, state, isStarted } = this.node
     if (!isStarted) return
-    if (this.hasProcess((store = 'peers') => store === 'peers')) {
+    if (processesWith(this.node, usesPeers).length > 0) {
       this.mixedUntil = clock.now() + LEASE_MS + TICK_MS
     }
     if (this.isCopying) return
@@ -134,5 +129,17 @@ export class CoordinatedStore implements LeaseStore {
   }
 }
 
-/** Marks the holder of a claim at the peers that the coordinator has already. */
-const COORDINATED = '+'
+/** Version 0.1 announces no store. */
+export function usesPeers(store: unknown): boolean {
+  return store === undefined || store === 'peers'
+}
+
+/** Names the processes that are known to use such a store. */
+export function processesWith(
+  { view, state }: ClusterNode,
+  matches: (store: unknown) => boolean,
+): string[] {
+  return view.joined
+    .map(({ name }) => name)
+    .filter((name) => state.instanceOf(name) !== undefined && matches(state.get(name, STORE)))
+}

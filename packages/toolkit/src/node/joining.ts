@@ -26,6 +26,7 @@ export class Joining implements Feature {
   private progressAt = Number.NEGATIVE_INFINITY
   /** What remains of `bootstrapTimeoutMs`. */
   private leftMs = 0
+  private sourceNames = ''
   private search: Search | undefined
   /** The process went on without evidence, and has found none since. */
   private isUnconfirmed = false
@@ -56,6 +57,7 @@ export class Joining implements Feature {
       sources,
     )
     this.search = search
+    this.sourceNames = sources.map(({ description }) => description).join(' and ')
     // A slow start leaves at least half of the time for meeting the others.
     const waitMs = Math.max(RESOLVE_MS / 2, this.createdAt + RESOLVE_MS - clock.now())
     const resolveAt = clock.now() + waitMs
@@ -170,6 +172,6 @@ export class Joining implements Feature {
     }
     return this.hasEvidence()
       ? 'It is still copying the state of the others.'
-      : 'Discovery has neither found the others nor shown that it is the first; check `join` (HEARSAY_JOIN) and DNS.'
+      : `Discovery has neither found the others nor shown that it is the first; check ${this.sourceNames}.`
   }
 }

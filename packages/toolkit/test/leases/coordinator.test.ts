@@ -47,12 +47,14 @@ it('switching a coordinator on by a rolling deploy doubles nothing, and keeps th
   for (const step of ['a', 'b', 'c']) {
     all.push(await world.join({ coordinator }))
     runs.add(all[3])
+    expect(codesOf(all[3])).toContain('coordinator-mixed')
     expect([await winners(all, step), await winners(all, 'before')]).toEqual([1, 0])
     await all.shift()?.stop()
     expect(await winners(all, step)).toBe(0)
   }
   await world.advance(10_000)
   expect([runs.running.length, runs.overlaps]).toEqual([1, 0])
+  expect(all.flatMap(codesOf)).toEqual([])
   for (const each of all) each.crash()
   const next = await world.join({ coordinator })
   for (const key of ['before', 'a', 'b', 'c']) expect(await winners([next], key)).toBe(0)
