@@ -4,7 +4,7 @@ import { performance } from 'node:perf_hooks'
 import { realTimers, systemClock } from '../../clock.ts'
 import { linkLimits } from '../limits.ts'
 import type { LinkPipe, PipeHandler, Rest } from './environment.ts'
-import { FrameSplitter } from './frame-splitter.ts'
+import { FrameReader } from './frame-reader.ts'
 import { secretNameOf } from './tls.ts'
 
 /** A link's connection on a socket, encrypted or not. */
@@ -14,7 +14,7 @@ export class SocketPipe implements LinkPipe {
   private readonly socket: Socket
   /** Undefined: it is not encrypted. */
   private readonly name: string | undefined
-  private readonly splitter = new FrameSplitter(linkLimits.frameBytes)
+  private readonly reader: FrameReader
   /** How long the thread had been busy in all at the last write. */
   private busyMs = busyMs()
   /** Every turn takes long, so waiting for a short one would only delay the writes. */
@@ -34,6 +34,7 @@ export class SocketPipe implements LinkPipe {
 
   constructor(socket: Socket, keyId: string) {
     this.socket = socket
+    this.reader = new FrameReader(socket, this.take)
     this.keyId = keyId
     this.name = secretNameOf(socket)
   }
@@ -45,8 +46,12 @@ export class SocketPipe implements LinkPipe {
     socket.setNoDelay(true)
     socket.unref()
     this.handler = handler
-    socket.on('error', () => undefined)
-    socket.on('close', () => handler.closed())
+    socket.on('end', () => this.reader.finish())
+    socket.on('error', () => this.reader.finish())
+    socket.on('close', () => {
+      this.isClosing = true
+      handler.closed()
+    })
   }
 
   get waitingBytes(): number {
@@ -87,8 +92,8 @@ export class SocketPipe implements LinkPipe {
 
   private readonly read = (chunk: Buffer): void => {
     this.receivedBytes += chunk.length
-    if (this.splitter.push(chunk, this.take)) this.readRest()
-    else this.socket.destroy()
+    this.reader.push(chunk)
+    this.readRest()
   }
 
   private readRest(): void {
@@ -97,8 +102,10 @@ export class SocketPipe implements LinkPipe {
   }
 
   private readonly take = (frame: Buffer): void => {
-    // One that closes the link may have others behind it.
-    if (!this.socket.destroyed && !this.isClosing) this.handler?.frame(frame)
+    // One that closes the link may have others behind it. What came before an error still counts.
+    const { socket } = this
+    if (this.isClosing || (socket.destroyed && socket.errored === null)) return
+    this.handler?.frame(frame)
   }
 
   /**
@@ -166,8 +173,9 @@ export class SocketPipe implements LinkPipe {
   /** What was written still goes out, if the peer reads it soon. */
   close(): void {
     const { socket } = this
-    if (socket.destroyed || this.isClosing) return
+    if (this.isClosing) return
     this.isClosing = true
+    if (socket.destroyed) return
     this.flush()
     socket.end()
     socket.once(

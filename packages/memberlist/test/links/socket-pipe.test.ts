@@ -1,0 +1,56 @@
+import { Buffer } from 'node:buffer'
+import { PassThrough } from 'node:stream'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { describe, expect, it } from 'vitest'
+import { SocketPipe } from '../../src/links/sockets/socket-pipe.ts'
+
+/** A pipe whose socket has just read so many thousand numbered frames. */
+async function flooded(thousands: number) {
+  const ignore = () => undefined
+  const methods = { setTimeout: ignore, setNoDelay: ignore, unref: ignore }
+  const socket = Object.assign(new PassThrough(), methods)
+  const pipe = new SocketPipe(socket, '')
+  let inOrder = 0
+  const closed = new Promise((resolve) => {
+    pipe.start({
+      frame: (bytes) => {
+        inOrder = bytes.readUInt32BE() === inOrder ? inOrder + 1 : Number.NaN
+      },
+      drained: ignore,
+      closed: () => resolve(inOrder),
+    })
+  })
+  await nextTurn()
+  for (let number = 0; number < 1_000 * thousands; ) {
+    const chunk = Buffer.alloc(8_000)
+    for (let at = 0; at < chunk.length; )
+      at = chunk.writeUInt32BE(number++, chunk.writeUInt32BE(4, at))
+    socket.push(chunk)
+  }
+  return { socket, pipe, closed, count: () => inOrder }
+}
+
+describe('a flood of small frames', () => {
+  it('is handled in order over many turns, and pauses the socket meanwhile', async () => {
+    const { socket, count } = await flooded(300)
+    expect([count(), socket.isPaused()]).toEqual([4_000, true])
+    for (let expected = 8_000; expected <= 300_000; expected += 4_000) {
+      await nextTurn()
+      expect(count()).toBe(expected)
+    }
+    expect(socket.isPaused()).toBe(false)
+  })
+
+  it.each([
+    ['whole if the peer ends the connection', ({ socket }) => socket.end(), 20_000],
+    ['whole if the socket fails', ({ socket }) => socket.destroy(new Error('EPIPE')), 20_000],
+    ['no further once we close the pipe', ({ pipe }) => pipe.close(), 4_000],
+    ['no further once we destroy the socket', ({ socket }) => socket.destroy(), 4_000],
+  ])('is handled %s', async (_how, end, expected) => {
+    const flood = await flooded(20)
+    end(flood)
+    expect(await flood.closed).toBe(expected)
+    await nextTurn()
+    expect(flood.count()).toBe(expected)
+  })
+})
