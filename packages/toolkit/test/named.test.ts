@@ -34,6 +34,16 @@ it('no call checks more than a few things, and the unused ones stay bounded', ()
   expect([...named.values()].length).toBeLessThan(14_000)
 })
 
+it('the names of collected things are forgotten as others come', async () => {
+  const named = new Named()
+  for (let round = 0; round < 4; round++) {
+    for (let user = 0; user < 12_000; user++) named.keep(`${round} ${user}`, { isInUse: false })
+    await new Promise((resolve) => setImmediate(resolve))
+    collect()
+  }
+  expect(named.idle.size).toBeLessThan(25_000)
+})
+
 it('a presence is in use while somebody is online there or listens', async () => {
   const { world, all } = await deploy(2)
   const [{ cluster }, other] = all

@@ -13,9 +13,7 @@ const SWEEP_STEP = 8
 export class Named<Thing extends { readonly isInUse: boolean }> {
   private readonly kept = new SegmentedMap<string, Thing>()
   private readonly idle = new SegmentedMap<string, WeakRef<Thing>>()
-  private readonly collected = new FinalizationRegistry<string>((name) => {
-    if (this.idle.get(name)?.deref() === undefined) this.idle.delete(name)
-  })
+  private idleNames = this.idle.keys()
   private sweepAt = MAX_IDLE
   /** The running sweep. It ends before those that came after its start. */
   private sweep: { readonly names: Iterator<string, undefined>; left: number } | undefined
@@ -52,7 +50,19 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
     const thing = this.kept.get(name)
     if (thing === undefined || thing.isInUse) return
     this.kept.delete(name)
+    this.forgetCollected()
     this.idle.set(name, new WeakRef(thing))
-    this.collected.register(thing, name)
+  }
+
+  /**
+   * Checks two idle names for each new one. A FinalizationRegistry would report all that a garbage
+   * collection found in a single turn of the event loop.
+   */
+  private forgetCollected(): void {
+    for (let step = 0; step < 2; step++) {
+      const name = this.idleNames.next().value
+      if (name === undefined) this.idleNames = this.idle.keys()
+      else if (this.idle.get(name)?.deref() === undefined) this.idle.delete(name)
+    }
   }
 }
