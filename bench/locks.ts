@@ -85,6 +85,7 @@ report.table(
 const free: Candidate[] = [
   { name: 'bare SQL', children: [await startChild(program, ['sql', postgres.url])] },
   { name: 'hearsay on PostgreSQL', children: onPostgres.slice(0, 1) },
+  { name: 'hearsay on the peers', children: contended[0].children.slice(-1) },
 ]
 const costs = (await compare(free, 0)).map(({ turns }) => 1e6 / turns)
 report.table(
