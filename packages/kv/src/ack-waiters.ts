@@ -1,3 +1,4 @@
+import { PendingMap } from './replica/pending-map.ts'
 import type { Write } from './replica/write.ts'
 import type { Clock } from './runtime.ts'
 
@@ -11,7 +12,7 @@ interface Waiting {
 
 /** Callers that wait until other members have stored their write. Bound: `limits.askedWrites`. */
 export class AckWaiters {
-  private readonly waiting = new Map<Write, Waiting>()
+  private readonly waiting = new PendingMap<Write, Waiting>()
   private readonly clock: Clock
 
   constructor(clock: Clock) {

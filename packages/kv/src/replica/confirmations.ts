@@ -3,6 +3,7 @@ import type { Spread } from '../store.ts'
 import type { MessageOf } from '../wire/message.ts'
 import { type ReplicaCore, ROUND_MS } from './core.ts'
 import type { Peer } from './peers.ts'
+import { PendingMap } from './pending-map.ts'
 import { versionText, type Write } from './write.ts'
 
 const ASKED_AT_ONCE = 1_024
@@ -33,7 +34,7 @@ interface Asked {
 export class Confirmations {
   private readonly core: ReplicaCore
   /** By the write's digest, the oldest first. */
-  private readonly open = new Map<number, Asked>()
+  private readonly open = new PendingMap<number, Asked>()
   private readonly spreads = new Map<string, Asked>()
 
   constructor(core: ReplicaCore) {
