@@ -17,9 +17,11 @@ interface Result {
   readonly cpuUs: number
 }
 
+/** The compiler is still at work in the second turn. */
+const WARM_UP_TURNS = 2
 const TITLE = 'Throughput with a key, one publisher and three subscribers'
 const flags = readFlags(TITLE, {
-  turns: [3, 'measured turns, after one to warm up'],
+  turns: [3, 'measured turns, after two to warm up'],
   row: [0, 'only this row of the table, from 1'],
 })
 const contenders: Contender[] = []
@@ -69,12 +71,12 @@ async function start(name: string, driver: string[], server?: Server): Promise<v
 /** The contenders take turns, so that noise hits all alike. Returns the best result of each name. */
 async function compare(row: number): Promise<Result[]> {
   const series = contenders.map((): Result[] => [])
-  for (let turn = 0; turn <= flags.turns; turn++) {
+  for (let turn = 0; turn < WARM_UP_TURNS + flags.turns; turn++) {
     for (const [index, each] of contenders.entries()) series[index].push(await measure(each, row))
   }
   const best = new Map<string, Result>()
   for (const [index, { name }] of contenders.entries()) {
-    const turns = series[index].slice(1)
+    const turns = series[index].slice(WARM_UP_TURNS)
     const perSecond = median(turns.map((each) => each.perSecond))
     const cpuUs = median(turns.map((each) => each.cpuUs))
     if (perSecond > (best.get(name)?.perSecond ?? 0)) best.set(name, { perSecond, cpuUs })
