@@ -95,8 +95,10 @@ describe('a cluster', () => {
     const held = one.topic<number>('held')
     const got: number[] = []
     one.topic<number>('heard').subscribe((data) => got.push(data))
-    for (let user = 0; user < 10_050; user++) void one.topic(`user-${user}`).publish(user)
-    expect(one.stats().topics.length).toBeLessThan(100)
+    // The sweep starts at 10,000 topics and checks eight for each new one.
+    for (let user = 0; user < 11_300; user++) void one.topic(`user-${user}`).publish(user)
+    const oldest = one.stats().topics.slice(0, 2)
+    expect(oldest.map(({ name }) => name)).toEqual(['heard', 'user-9998'])
     expect(one.topic('held')).toBe(held)
     held.subscribe((data) => got.push(data))
     await Promise.all([held.publish(1), one.topic('heard').publish(2)])
