@@ -64,10 +64,14 @@ it('doubles nothing while a rolling deploy switches the coordinator on', async (
   const app = newApp()
   const seeds = { HEARSAY_JOIN: [1, 2, 3, 4].map(hostOf).join() }
   const live = await startAll([1, 2], { ...app, ...seeds, HEARSAY_COORDINATOR: '' })
+  const old = [...live]
   const all = [...live]
   const claimed: string[] = []
   const check = async () => {
-    await untilTogether(live)
+    const isMixed = live.some((each) => old.includes(each))
+    await untilTogether(live, (each) =>
+      isMixed && !old.includes(each) ? ['coordinator-mixed'] : [],
+    )
     for (const name of claimed) expect(await winnersOf(live, name)).toBe(0)
     claimed.unshift(unique())
     expect(await winnersOf(live, claimed[0])).toBe(1)

@@ -51,11 +51,16 @@ export async function startReplica(
   return { name, child, call, cut, singletonChanges }
 }
 
-export async function untilTogether(replicas: Replica[]) {
+/** Waits until all know each other, and `health()` gives only the expected reasons at each. */
+export async function untilTogether(
+  replicas: Replica[],
+  codesAt: (replica: Replica) => string[] = () => [],
+) {
   const names = replicas.map(({ name }) => name).sort()
-  for (const { call } of replicas) {
-    await expect.poll(() => call('members')).toEqual(names)
-    await expect.poll(() => call('health')).toMatchObject({ status: 'healthy' })
+  for (const replica of replicas) {
+    const codes = async () => (await replica.call('health')).reasons.map(({ code }) => code)
+    await expect.poll(() => replica.call('members')).toEqual(names)
+    await expect.poll(codes).toEqual(codesAt(replica))
   }
 }
 
