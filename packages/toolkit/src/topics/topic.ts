@@ -82,7 +82,7 @@ export class Topic<Data> {
       this.published++
       return publishing
     } catch (error) {
-      return Promise.reject(error)
+      return Promise.reject(error instanceof Error ? error : new Error(String(error)))
     }
   }
 

@@ -84,7 +84,7 @@ async function observe(members: (Cluster | undefined)[], turns: Turn[], recovers
     const io = socket.nsp
     for (const { name, value, ...rooms } of turn.calls) {
       const data = [value]
-      calls[name as keyof typeof calls]({ io, socket, data, ...rooms })
+      void calls[name as keyof typeof calls]({ io, socket, data, ...rooms })
       // With recovery the built-in adapter would replay the changed object.
       if (!recovers) data.length = 0
     }
