@@ -47,9 +47,14 @@ export function checkKey(key: unknown): void {
   throw new HearsayError('ERR_CONFIG', `A key must be text, not: ${String(key).slice(0, 50)}`)
 }
 
+/** No UTF-16 code unit takes more than three bytes, so most names need no counting. */
+export function fitsName(text: string): boolean {
+  return 3 * text.length <= linkLimits.nameBytes || Buffer.byteLength(text) <= linkLimits.nameBytes
+}
+
 export function checkName(name: unknown): void {
   const isText = typeof name === 'string' && name !== ''
-  if (!isText || Buffer.byteLength(name) > linkLimits.nameBytes) {
+  if (!isText || !fitsName(name)) {
     throw new HearsayError(
       'ERR_NAME',
       `A name must be text of 1 to ${linkLimits.nameBytes} bytes, not: ${inspect(name).slice(0, 50)}`,

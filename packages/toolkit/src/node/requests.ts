@@ -1,4 +1,3 @@
-import { Buffer } from 'node:buffer'
 import {
   type Answer,
   type GivenAnswer,
@@ -8,6 +7,7 @@ import {
   type Request,
 } from '@hearsay/memberlist/internal'
 import { decodeOne, encodeOne } from '../codec/values.ts'
+import { fitsName } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import { Condition, sleep } from '../common/timing.ts'
 import type { Clock } from '../runtime/runtime.ts'
@@ -255,10 +255,6 @@ export class Requests {
     if (key === undefined || this.host.owns(key, handler)) return responder(request, asking)
     return { ...NO_HANDLER, outcome: 'not-owner' }
   }
-}
-
-function fitsName(text: string): boolean {
-  return 3 * text.length <= linkLimits.nameBytes || Buffer.byteLength(text) <= linkLimits.nameBytes
 }
 
 /** Query builders and promises of other realms are no instances of `Promise`. */
