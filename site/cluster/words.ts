@@ -29,16 +29,16 @@ export const english: Words = {
           return `All others know: ${who} failed. It took ${seconds(doneMs)} s.`
         if (know > 0) return `${know} of ${of} have declared ${who} failed.`
         if (suspect === 0) return `${who} is dead, and nobody knows it yet.`
-        return `${suspect} of ${of} suspect ${who}. It has ${seconds(countdownMs ?? 0)} s to object.`
+        return `${suspect} of ${of} suspect ${who}. It has ${seconds(countdownMs ?? 0)} s to refute that.`
       }
       case 'start':
         if (doneMs === undefined) return `${name(deed.who)} starts, and says hello.`
-        return `${name(deed.who)} is back. All know it after ${seconds(doneMs)} s.`
+        return `${name(deed.who)} is back. Everyone knew within ${seconds(doneMs)} s.`
       case 'freeze': {
         const who = name(deed.who)
-        if (doneMs !== undefined) return `${who} goes on, and all trust it.`
-        if (suspect > 0) return `${who} stands still. ${suspect} of ${of} suspect it.`
-        return `${who} stands still.`
+        if (doneMs !== undefined) return `${who} has resumed, and nobody suspects it.`
+        if (suspect > 0) return `${who} is paused. ${suspect} of ${of} suspect it.`
+        return `${who} is paused.`
       }
       case 'block': {
         const [who, by] = [name(deed.who), name(deed.by)]
@@ -47,9 +47,9 @@ export const english: Words = {
       }
       case 'cut':
         if (doneMs !== undefined)
-          return `Each side goes on by itself, sure after ${seconds(doneMs)} s.`
+          return `Each side goes on by itself. Detection took ${seconds(doneMs)} s.`
         if (know === 0) return 'The network is cut in two. Nothing gets through.'
-        return `The network is cut in two. ${know} of ${of} have given up the other side.`
+        return `The network is cut in two. ${know} of ${of} have given up on the other side.`
       case 'heal':
         if (doneMs === undefined) return 'The network is whole again. They look for each other.'
         return `One cluster again, after ${seconds(doneMs)} s.`
@@ -61,13 +61,13 @@ export const english: Words = {
       case 'asks-others':
         return `${who} gets no answer from ${whom}, and asks others to try`
       case 'suspect':
-        return `Nobody gets one: ${who} suspects ${whom}, and tells everyone`
+        return `Still no answer: ${who} suspects ${whom}, and tells everyone`
       case 'confirms':
         return `${who} gets no answer either, so the wait gets shorter`
       case 'fail':
-        return `${whom} did not object: ${who} declares it failed`
+        return `${whom} did not refute it: ${who} declares it failed`
       case 'refuted':
-        return `${whom} objects: ${who} trusts it again`
+        return `${whom} refutes it: ${who} trusts it again`
       case 'join':
         return `${who} sees ${whom} again`
       case 'all-know':
@@ -80,12 +80,12 @@ export const english: Words = {
   startAll: 'Start it again',
   cut: 'Cut the network in two',
   block: (one, other) => `Keep ${one} from reaching ${other}`,
-  freeze: (name) => `Stop ${name} for 3 s`,
+  freeze: (name) => `Pause ${name} for 3 s`,
   heal: 'Repair the network',
   legend: {
     probe: '“Are you there?”, and the answer',
     alive: 'knows that it is alive',
-    suspect: 'suspects it: a thick line got no answer, a thin one heard of it',
+    suspect: 'suspects it: thick if its own probe failed, thin if it was told',
     failed: 'has failed',
   },
   picture: 'A simulated cluster',
