@@ -21,7 +21,7 @@ export const settingDefinitions = {
     default: 2,
     min: 1,
     max: 5,
-    meaning: 'Protocol version that this member says it speaks. Version 1 pads what it encrypts.',
+    meaning: 'Protocol version that this member announces. Version 1 pads what it encrypts.',
     go: 'ProtocolVersion',
   },
   delegateProtocolVersion: {
@@ -49,7 +49,7 @@ export const settingDefinitions = {
     default: 10_000,
     min: 1,
     max: hour,
-    meaning: 'Time for a stream to connect, and again for everything on it.',
+    meaning: 'Timeout for connecting a stream, and again for the whole exchange.',
     go: 'TCPTimeout',
   },
   indirectChecks: {
@@ -63,14 +63,14 @@ export const settingDefinitions = {
     default: 4,
     min: 1,
     max: 255,
-    meaning: 'A broadcast is sent this many times ceil(log10(n + 1)).',
+    meaning: 'Each broadcast is sent this number × ceil(log10(n + 1)) times.',
     go: 'RetransmitMult',
   },
   suspicionMultiplier: {
     default: 4,
     min: 1,
     max: 1_000,
-    meaning: 'Shortest suspicion: this many times max(1, log10 n) probe intervals (alpha).',
+    meaning: 'Shortest suspicion: this number × max(1, log10 n) probe intervals (alpha).',
     go: 'SuspicionMult',
   },
   suspicionMaxTimeoutMultiplier: {
@@ -98,7 +98,7 @@ export const settingDefinitions = {
     default: 500,
     min: 1,
     max: hour,
-    meaning: 'Time for an ack before others are asked. Below the probe interval.',
+    meaning: 'Time to wait for an ack before asking others. Must be below the probe interval.',
     go: 'ProbeTimeout',
   },
   disableTcpPings: {
@@ -163,7 +163,7 @@ export const settingDefinitions = {
     min: 512,
     max: 10_485_760,
     meaning:
-      'Largest packet to send. It must hold the longest alive message, which takes 852, and more with a label or a key.',
+      'Largest packet to send. It must fit the longest alive message: 852 bytes, plus label and encryption.',
     go: 'UDPBufferSize',
   },
   deadNodeReclaimMs: {
@@ -171,7 +171,7 @@ export const settingDefinitions = {
     min: 0,
     max: 24 * hour,
     meaning:
-      'A member that is dead for longer can come back at another address at once. 0: always ask both addresses first.',
+      'A member that has been dead this long can return at another address at once. 0: always ask both addresses first.',
     go: 'DeadNodeReclaimTime',
   },
   requireNodeNames: {
@@ -203,7 +203,7 @@ export const settingDefinitions = {
     default: 24 * hour,
     min: 0,
     max: 7 * 24 * hour,
-    meaning: 'How long a failed member is tried again before it is given up.',
+    meaning: 'How long to keep retrying a failed member.',
   },
   maxIncarnationJump: {
     default: 1 << 20,
@@ -222,31 +222,31 @@ export const settingDefinitions = {
     default: 25,
     min: 0,
     max: 100,
-    meaning: "Per cent of each packet kept for the application's messages while they wait.",
+    meaning: "Percentage of each packet reserved for the application's queued messages.",
   },
   maxMembers: {
     default: 1 << 20,
     min: 2,
     max: 1 << 20,
-    meaning: 'Most members to remember. More are refused and counted.',
+    meaning: 'Maximum number of members. More are refused and counted.',
   },
   maxQueuedBroadcasts: {
     default: 65_536,
     min: 16,
     max: 1 << 20,
-    meaning: 'Most broadcasts of the application that may wait. Then the oldest is dropped.',
+    meaning: 'Maximum number of queued application broadcasts. Beyond it, the oldest is dropped.',
   },
   maxQueuedBytes: {
     default: 16 << 20,
     min: 65_536,
     max: 2 ** 31,
-    meaning: 'Most bytes of such broadcasts. Then the oldest is dropped.',
+    meaning: 'Maximum bytes of those broadcasts. Beyond it, the oldest is dropped.',
   },
   maxStreams: {
     default: 256,
     min: 1,
     max: 65_536,
-    meaning: 'Most streams that peers may have open. When more come, silent ones are closed.',
+    meaning: 'Maximum number of incoming streams. Beyond it, idle ones are closed.',
   },
 } as const satisfies Readonly<Record<string, SettingDefinition>>
 

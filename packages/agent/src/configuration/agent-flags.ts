@@ -90,7 +90,7 @@ export const agentFlags = {
     { commas: true },
   ),
   insecure: toggle('allow addresses other than loopback without a key or token'),
-  linkPort: single('N', 'TCP port for links: topics, questions and keys', readPort, {
+  linkPort: single('N', 'TCP port for links: topics, requests and keys', readPort, {
     defaultText: 'gossip port + 1000, or a free one if that is taken',
   }),
   advertiseLinkPort: single('N', 'the link port that others use, if it is mapped', readPort, {
