@@ -1,9 +1,15 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import ts from 'typescript'
+import { constructorsOf, type Flow, factsOf } from './signatures.ts'
 
 /** How many properties, parameters and results deep a type is followed. */
 const DEPTH = 3
+const GIVEN: Flow = { isGiven: true, isGot: false }
+const GOT: Flow = { isGiven: false, isGot: true }
+
+const isParameter = (step: string): boolean => /\(\d+\)$/.test(step)
+const reversed = ({ isGiven, isGot }: Flow): Flow => ({ isGiven: isGot, isGot: isGiven })
 
 interface Manifest {
   readonly name: string
@@ -31,32 +37,72 @@ export class Exports {
     })
   }
 
-  /** Every name, by every path that leads to it. */
+  /** Every name and every fact of its type, by every path that leads to it. */
   all(): string[] {
-    return this.names(new Set())
+    return this.lines(new Set(), () => [GIVEN, GOT])
   }
 
-  /** The same, but the members of an exported type are listed under its own name only. */
-  withoutRepeats(): string[] {
-    return this.names(new Set(this.exported.flatMap(({ types }) => types)))
+  /**
+   * What programs can rely on, given how each type is used. The members of an exported type are
+   * listed under its own name only.
+   */
+  promises(): string[] {
+    const { given, got } = this.uses()
+    return this.lines(new Set(this.exported.flatMap(({ types }) => types)), (type) => [
+      { isGiven: given.has(type), isGot: got.has(type) },
+    ])
   }
 
-  private names(skipped: ReadonlySet<ts.Type>): string[] {
-    const below = (type: ts.Type, path: string, depth: number): string[] => {
-      if (depth > 0 && skipped.has(this.checker.getNonNullableType(type))) return []
+  private lines(skipped: ReadonlySet<ts.Type>, flowsOf: (type: ts.Type) => Flow[]): string[] {
+    const { checker } = this
+    const below = (type: ts.Type, path: string, depth: number, flows: Flow[]): string[] => {
+      const isListed = (each: ts.Type): boolean => depth > 0 && skipped.has(each)
+      return [
+        ...flows.flatMap((flow) => factsOf(checker, type, path, flow, isListed)),
+        ...inside(type, path, depth, flows),
+      ]
+    }
+    const inside = (type: ts.Type, path: string, depth: number, flows: Flow[]): string[] => {
+      if (depth > 0 && skipped.has(checker.getNonNullableType(type))) return []
       if (type.isStringLiteral()) return [`${path} = ${JSON.stringify(type.value)}`]
-      if (type.isUnion()) return type.types.flatMap((each) => below(each, path, depth))
+      if (type.isUnion()) return type.types.flatMap((each) => inside(each, path, depth, flows))
       if (depth === DEPTH) return []
       return this.partsOf(type).flatMap(([step, part]) => [
         ...(step.startsWith('.') ? [path + step] : []),
-        ...below(part, path + step, depth + 1),
+        ...below(part, path + step, depth + 1, isParameter(step) ? flows.map(reversed) : flows),
       ])
     }
     return this.exported.flatMap(({ path, isValue, types }) => [
       path,
       ...(isValue ? [`${path} (value)`] : []),
-      ...types.flatMap((type) => below(type, path, 0)),
+      ...types.flatMap((type) => below(type, path, 0, flowsOf(type))),
     ])
+  }
+
+  /** The types that programs give to the exported values, and those that they get from them. */
+  private uses(): Record<'given' | 'got', Set<ts.Type>> {
+    const uses = { given: new Set<ts.Type>(), got: new Set<ts.Type>() }
+    let level = this.exported.flatMap(({ isValue, types }) =>
+      isValue ? types.map((type) => ({ type, isGiven: false })) : [],
+    )
+    // Generic types can expand without end.
+    for (let depth = 0; depth < 4 * DEPTH; depth++) {
+      level = level.flatMap(({ type, isGiven }) => {
+        const seen = isGiven ? uses.given : uses.got
+        // A program implements no class of ours; it hands back an instance.
+        if (seen.has(type) || (isGiven && type.isClass())) return []
+        seen.add(type)
+        if (type.isUnion()) {
+          const choices = [this.checker.getNonNullableType(type), ...type.types]
+          return choices.map((choice) => ({ type: choice, isGiven }))
+        }
+        return this.partsOf(type).map(([step, part]) => ({
+          type: part,
+          isGiven: isGiven !== isParameter(step),
+        }))
+      })
+    }
+    return uses
   }
 
   private describe(exported: ts.Symbol): { isValue: boolean; types: ts.Type[] } {
@@ -87,6 +133,11 @@ export class Exports {
       parts.push(['()', checker.getAwaitedType(result) ?? result])
       for (const [index, parameter] of signature.parameters.entries()) {
         parts.push([`(${index})`, checker.getTypeOfSymbol(parameter)])
+      }
+    }
+    for (const { parameters } of constructorsOf(type)) {
+      for (const [index, parameter] of parameters.entries()) {
+        parts.push([` new(${index})`, checker.getTypeOfSymbol(parameter)])
       }
     }
     return parts

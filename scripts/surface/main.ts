@@ -1,6 +1,6 @@
-// Compares the public surface with test/surface.txt, and fails if a name of that report is gone.
+// Compares the public surface with test/surface.txt, and fails if a line of it no longer holds.
 //   npm run surface -- [--write] [--from BUILT_CHECKOUT]
-// --write adds the new names. It never takes one out, so regenerating cannot hide a removal.
+// --write adds the new lines. It never takes one out, so regenerating cannot hide a removal.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -8,6 +8,7 @@ import ts from 'typescript'
 import { agentSurface } from './agent.ts'
 import { Exports } from './exports.ts'
 import { fieldsOf, type Schema } from './schema.ts'
+import { brokenPromises } from './signatures.ts'
 
 const root = resolve(import.meta.dirname, '../..')
 const report = join(root, 'test/surface.txt')
@@ -31,17 +32,17 @@ const others = [
 const exported = new Exports(checkout)
 const present = new Set([...others, ...exported.all()])
 const promised = new Set(readFileSync(report, 'utf8').match(/.+/g))
-const gone = [...promised].filter((name) => !present.has(name))
-const next = new Set([...promised, ...others, ...exported.withoutRepeats()])
+const gone = brokenPromises(promised, present)
+const next = new Set([...promised, ...others, ...exported.promises()])
 
 if (values.write) writeFileSync(report, `${[...next].sort().join('\n')}\n`)
 for (const name of gone) console.log(`gone: ${name}`)
 console.log(
-  `${promised.size} names in the report, ${gone.length} gone, ${next.size - promised.size} new.`,
+  `${promised.size} lines in the report, ${gone.length} gone, ${next.size - promised.size} new.`,
 )
 if (gone.length > 0) {
-  console.error('Programs may use what is gone: bring it back, and mark it @deprecated.')
+  console.error('Programs may rely on what is gone: bring it back, and mark it @deprecated.')
   process.exitCode = 1
 } else if (next.size > promised.size && !values.write) {
-  console.log('`npm run surface -- --write` adds the new names. A release does that too.')
+  console.log('`npm run surface -- --write` adds the new lines. A release does that too.')
 }
