@@ -1,7 +1,7 @@
 // Both transports with TLS, on certificates that openssl issues for each run.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect as connectPlain } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -92,7 +92,26 @@ test('serverName stands in for the address in certificates', async (t) => {
   assert.equal((await one.list.join([two.address])).joined, 1)
 })
 
+for (const encoding of ['utf8', 'utf16le']) {
+  test(`files in ${encoding} with byte order marks work, also when they are joined`, async (t) => {
+    const saved = (name, ...sources) => {
+      const texts = sources.map((file) => `\uFEFF${readFileSync(file, 'utf8')}`)
+      const path = join(folder, `${encoding}-${name}.pem`)
+      writeFileSync(path, texts.join('').replaceAll('\n', '\r\n'), encoding)
+      return path
+    }
+    const one = await member(t, {
+      certFile: saved('cert', valid.certFile),
+      keyFile: saved('key', valid.keyFile),
+      caFile: saved('ca', foreign.caFile, valid.caFile),
+    })
+    assert.equal((await one.list.join([(await member(t, valid)).address])).joined, 1)
+  })
+}
+
 test('a transport does not open with files that cannot work', async () => {
+  const large = join(folder, 'large.pem')
+  writeFileSync(large, Buffer.alloc(2 ** 20 + 1))
   for (const [tls, message] of [
     [expired, /expired on/],
     [{ ...valid, keyFile: foreign.keyFile }, /does not belong to the key/],
@@ -102,6 +121,7 @@ test('a transport does not open with files that cannot work', async () => {
       { ...valid, keyFile: String(pemOf(valid).key) },
       /^The TLS key must be given as the path of a PEM file.$/,
     ],
+    [{ ...valid, caFile: large }, /larger than the limit of 1 MiB/],
     [undefined, /needs tls/],
   ]) {
     await assert.rejects(openTlsTransport({ ...loopback, tls }), { code: 'ERR_CONFIG', message })

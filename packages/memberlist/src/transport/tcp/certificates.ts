@@ -1,5 +1,6 @@
 import { constants, createPrivateKey, X509Certificate } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
+import { createReadStream } from 'node:fs'
+import { buffer } from 'node:stream/consumers'
 import {
   createSecureContext,
   type SecureContext,
@@ -7,7 +8,10 @@ import {
   type TLSSocket,
 } from 'node:tls'
 import { MemberlistError } from '../../errors.ts'
+import { encodingOf } from '../../input/text.ts'
 import { systemCode } from '../errors.ts'
+
+const MAX_PEM_MIB = 1
 
 /** Mutual TLS from PEM files. The files are read again every five seconds. */
 export interface TlsOptions {
@@ -79,13 +83,27 @@ async function readPem<Parsed>(
       `The TLS ${what} must be given as the path of a PEM file.`,
     )
   }
+  const refusal = (reason: string, cause?: unknown): MemberlistError =>
+    new MemberlistError('ERR_CONFIG', `The TLS ${what} ${file} ${reason}.`, {
+      data: { file },
+      cause,
+    })
   try {
-    const pem = await readFile(file, 'utf8')
-    return [pem, parse(pem)]
+    const pem = await readText(file)
+    if (pem !== undefined) return [pem, parse(pem)]
   } catch (cause) {
-    const text = `The TLS ${what} ${file} cannot be read as a PEM file: ${systemCode(cause)}.`
-    throw new MemberlistError('ERR_CONFIG', text, { data: { file }, cause })
+    throw refusal(`cannot be read as a PEM file: ${systemCode(cause)}`, cause)
   }
+  throw refusal(`is larger than the limit of ${MAX_PEM_MIB} MiB`)
+}
+
+/** Undefined if the file is too large. Only its blocks of ASCII count, so Latin-1 does no harm. */
+async function readText(file: string): Promise<string | undefined> {
+  const maxBytes = MAX_PEM_MIB * 2 ** 20
+  const bytes = await buffer(createReadStream(file, { end: maxBytes }))
+  if (bytes.length > maxBytes) return undefined
+  // A chain made of several files has several marks, and OpenSSL skips a block that follows one.
+  return new TextDecoder(encodingOf(bytes)).decode(bytes).replaceAll('\uFEFF', '')
 }
 
 /** Why a client must be refused after its handshake. Undefined if it is authenticated. */
