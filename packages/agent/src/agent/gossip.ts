@@ -14,17 +14,22 @@ import { tagsFromMetadata } from './serf.ts'
 
 export const defaultGossipPort = 7_946
 
-/** Starts the agent's member on the configured transport, with Serf's layer if it is asked for. */
+/**
+ * Starts the agent's member, with Serf's layer if it is asked for.
+ * @param instead takes the place of the configured transport
+ */
 export async function openGossip(
   configuration: AgentConfiguration,
   { keyring, save }: Keys,
   delegate: Delegate,
+  instead?: Transport,
 ): Promise<{ readonly list: Memberlist; readonly serf?: Serf }> {
   const { advertise, bind, label, meta = new Uint8Array(), name, settings } = configuration
+  const transport = instead ?? (await openTransport(configuration))
   const options: MemberlistOptions = {
     ...settings,
     bind,
-    ...(configuration.transport !== 'udp' && { transport: await openTransport(configuration) }),
+    ...(transport !== undefined && { transport }),
     ...(name !== undefined && { name }),
     ...(label !== undefined && { label }),
     ...(keyring !== undefined && { keyring }),
@@ -36,12 +41,14 @@ export async function openGossip(
   return { list: serf.memberlist, serf }
 }
 
+/** Memberlist opens its usual transport by itself. */
 async function openTransport({
   bind,
   settings,
   tls,
   transport,
-}: AgentConfiguration): Promise<Transport> {
+}: AgentConfiguration): Promise<Transport | undefined> {
+  if (transport === 'udp') return undefined
   const { thing } = await place(bind.port, defaultGossipPort, (port) => {
     const maxStreams = settings.maxStreams + limits.closingStreams
     const options = { host: bind.host, port, maxStreams, streamTimeoutMs: settings.tcpTimeoutMs }

@@ -38,8 +38,8 @@ export const agent = command({
       const { runAgent } = await import('../agent/run.ts')
       return runAgent({ configuration, report, notes, output, surroundings })
     }
-    const { checkFiles } = await import('../agent/check.ts')
-    await checkFiles(configuration)
+    const { checkAgent } = await import('../agent/check.ts')
+    await checkAgent(configuration)
     const { coordinatorOf } = await import('../agent/coordinator.ts')
     await coordinatorOf(configuration)
     for (const note of notes) output.narrate(note)

@@ -1,6 +1,8 @@
-import type { Settings } from '@hearsay/memberlist'
+import { limits, type Settings } from '@hearsay/memberlist'
 import { dskitSettings, type TlsOptions } from '@hearsay/memberlist/transport'
-import { serfSettings } from '@hearsay/serf'
+import { SPEAKS_BYTES } from '@hearsay/memberlist/wire'
+import { encodeTags, serfSettings } from '@hearsay/serf'
+import { tagsFromMetadata } from '../agent/serf.ts'
 import { usageFailure } from '../failure.ts'
 import type { agentFlags } from './agent-flags.ts'
 import type { Values } from './flag.ts'
@@ -33,12 +35,25 @@ export function gossipConfiguration(resolved: ResolvedFlags): GossipConfiguratio
     values.kv !== 'go-example' &&
     settings.delegateProtocolMin === serfSettings.delegateProtocolMin &&
     settings.delegateProtocolMax === serfSettings.delegateProtocolMax
-  return {
-    settings,
-    speaksSerf: values.serf || impliesSerf,
-    tls: tlsOf(resolved),
-    kv: kvOf(resolved),
-  }
+  const speaksSerf = values.serf || impliesSerf
+  checkMetaSize(resolved, speaksSerf)
+  return { settings, speaksSerf, tls: tlsOf(resolved), kv: kvOf(resolved) }
+}
+
+function checkMetaSize(
+  { values: { meta, noLinks }, origins }: ResolvedFlags,
+  asTags: boolean,
+): void {
+  if (meta === undefined) return
+  const { length } = asTags ? encodeTags(tagsFromMetadata(meta)) : meta
+  const room = limits.metaBytes - (noLinks ? 0 : SPEAKS_BYTES)
+  if (length <= room) return
+  throw usageFailure(
+    `${origins.meta.label} is ${length} bytes${asTags ? ' as tags' : ''}; expected at most ${room}.`,
+    noLinks
+      ? undefined
+      : `Shorten it, or give --no-links: links take ${SPEAKS_BYTES} bytes of the metadata.`,
+  )
 }
 
 function kvOf({ values, origins }: ResolvedFlags): GossipConfiguration['kv'] {

@@ -94,6 +94,18 @@ it('checks the data directory and the coordinator, and hides its password', asyn
   expect([exitCode, stdout.includes('secret')]).toEqual([0, false])
 })
 
+it.each([
+  [{ HEARSAY_META: 'x'.repeat(504) }, undefined],
+  [{ HEARSAY_META: 'x'.repeat(505) }, 'HEARSAY_META is 505 bytes; expected at most 504.'],
+  [{ HEARSAY_META: 'x'.repeat(512), HEARSAY_NO_LINKS: 'true' }, undefined],
+  [{ HEARSAY_META: 'x'.repeat(498), HEARSAY_SERF: 'true' }, '508 bytes as tags'],
+  [{ HEARSAY_SET: 'udpBufferSize=860' }, undefined],
+  [{ HEARSAY_SET: 'udpBufferSize=860', HEARSAY_KEY: KEY }, 'with this label and encryption'],
+])('checks that metadata and packets have room (%#)', async (environment, reason) => {
+  const { failure } = await check(environment)
+  expect(failure?.message).toEqual(reason && expect.stringContaining(reason))
+})
+
 describe('toolkit and agent', () => {
   const read = async (name: string, text: string | undefined) => {
     const environment = text === undefined ? {} : { [`HEARSAY_${name}`]: text }
