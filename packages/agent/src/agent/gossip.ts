@@ -29,7 +29,8 @@ export async function openGossip(
   const options: MemberlistOptions = {
     ...settings,
     bind,
-    ...(transport !== undefined && { transport }),
+    // A join address without a port gets that of `bind`, or else the transport's, which may be random.
+    ...(transport !== undefined && { transport, bind: { port: bind.port || defaultGossipPort } }),
     ...(name !== undefined && { name }),
     ...(label !== undefined && { label }),
     ...(keyring !== undefined && { keyring }),
