@@ -1,9 +1,14 @@
+import { execFile } from 'node:child_process'
+import { resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
 import { untilNone } from '../until-none.ts'
 import { type Event, nameOf } from './history.ts'
 import { Replica } from './replica.ts'
+
+const command = resolve(import.meta.dirname, '../../packages/agent/bin/hearsay.js')
 
 /** An agent, and a client that uses it while it is ready. */
 export class AgentReplica extends Replica {
@@ -39,19 +44,16 @@ export class AgentReplica extends Replica {
     await super.stop()
   }
 
+  /** Today's `kv export` must work against the agents of the last release too. */
   async contents() {
-    const map = {}
-    for (let after = ''; after !== undefined; ) {
-      const page = JSON.parse((await this.call('GET', `/v1/kv${after}`)).text)
-      await Promise.all(
-        page.entries.map(async ({ key }) => {
-          const { ok, text } = await this.call('GET', `/v1/kv/${key}`)
-          if (ok) map[key] = text
-        }),
-      )
-      after = page.next ? `?after=${page.next}` : undefined
-    }
-    return map
+    const args = [command, 'kv', 'export', '--http', this.http]
+    const { stdout } = await promisify(execFile)(process.execPath, args, { maxBuffer: 2 ** 28 })
+    const lines = stdout
+      .trim()
+      .split('\n')
+      .slice(1, -1)
+      .map((line) => JSON.parse(line))
+    return Object.fromEntries(lines.map(({ key, base64 }) => [key, atob(base64)]))
   }
 
   missingWork(recent: Event[], peers: string[]) {
