@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -61,6 +61,17 @@ for (const [installer, install] of Object.entries(installers)) {
     })
   }
 }
+
+await test('the toolkit has neither Serf nor the transports over TCP in it', () => {
+  const has = (folder: string, text: string) => {
+    const dist = join(root, 'packages', folder, 'dist')
+    const files = readdirSync(dist, { recursive: true }).filter((name) => /\.c?js$/.test(name))
+    return files.some((name) => readFileSync(join(dist, name), 'utf8').includes(text))
+  }
+  for (const [folder, text] of Object.entries({ serf: '_serf_', memberlist: 'streamReady' })) {
+    assert.deepEqual([has(folder, text), has('toolkit', text)], [true, false], text)
+  }
+})
 
 await test('hearsay installs beside old hosts of adapters that are not used', async () => {
   const project = newProject()
