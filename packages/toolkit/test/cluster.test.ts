@@ -31,20 +31,19 @@ describe('processes of one checkout', () => {
   it('find each other with no option at all, and tell everyone', async ({ machine }) => {
     const shop = machine.checkout('shop')
     const one = machine.start(shop)
-    const first = await one.says('ready')
+    const name = (await one.says('ready')).split(' ')[1]
+    one.tell('subscribe')
+    await one.says('subscribed')
     const two = machine.start(shop)
     expect(await two.says('ready')).toMatch(/ 2$/)
     await one.says('join')
-    for (const each of [one, two]) {
-      each.tell('subscribe')
-      await each.says('subscribed')
-    }
+    // A message may cross a new subscription and become a gap. This one arrives behind it.
+    two.tell('subscribe')
+    two.tell('publish subscribed')
+    await one.says('got subscribed')
     one.tell('publish hello')
-    const name = first.split(' ')[1]
-    expect(await two.says('got')).toBe(`got hello ${name}`)
-    expect(await one.says('got')).toBe(`got hello ${name}`)
-    // Now it knows for sure who listens.
-    one.tell('publish again')
+    expect(await two.says('got hello')).toBe(`got hello ${name}`)
+    expect(await one.says('got hello')).toBe(`got hello ${name}`)
     await one.says('published 2')
   })
 
@@ -198,9 +197,11 @@ describe.concurrent('a process that stops', () => {
     'sends what it published in the turn of process.exit: %s',
     async ([, key], { machine }) => {
       const shop = machine.checkout('shop')
-      const [stays, exits] = [machine.start(shop, key), machine.start(shop, key)]
+      const stays = machine.start(shop, key)
       stays.tell('subscribe')
       await stays.says('subscribed')
+      // It starts later, so that its first message cannot cross the subscription.
+      const exits = machine.start(shop, key)
       exits.tell('publish zero')
       await stays.says('got zero')
       exits.tell('last-words')
