@@ -105,6 +105,24 @@ describe('a host whose process is on a fallback port', () => {
     await Promise.all([a.shutdown(), b.shutdown()])
     expect(outcomes).toMatchObject([{ result }])
   })
+
+  it('is found by a process that has a neighbour already, which looks every 30 s', async () => {
+    const network = new MemoryNetwork()
+    const start = async (host, port) =>
+      Memberlist.create({ name: host + port, transport: await network.transport({ host, port }) })
+    await using a = await start('10.0.0.1', 7946)
+    await using neighbour = await start('10.0.0.1', 7947)
+    await a.join(['10.0.0.1:7947'])
+    const joiner = new AddressJoiner(a, globalClock, false)
+    const round = async () => (await joiner.join(['10.0.0.2'])).outcomes[0].result
+    const results = [await round()]
+    await using b = await start('10.0.0.2', 7948)
+    results.push(await round())
+    await vi.advanceTimersByTimeAsync(30_000)
+    results.push(await round())
+    await Promise.all([a, neighbour, b].map((each) => each.shutdown()))
+    expect(results).toEqual(['refused', 'refused', 'joined'])
+  })
 })
 
 describe('the settings', () => {

@@ -29,6 +29,8 @@ export class AddressJoiner {
   private readonly joining = new Map<string, Promise<AddressOutcome>>()
   /** Each entry is kept for `REJOIN_MS`. */
   private readonly reached = new Map<string, AddressOutcome>()
+  /** Hosts whose fallback ports were tried within `REJOIN_MS`. */
+  private readonly searched = new Set<string>()
   private isFirstRound = true
   private hasSearchedOwnHost = false
   private nameTaken: string | undefined
@@ -73,12 +75,25 @@ export class AddressJoiner {
     if (known.has(address)) return { address, result: 'joined' }
     const outcome = await this.joinEndpoint(host, port, name)
     const isAnyPort = !this.hasFixedPort && port === DEFAULT_PORT && !listed.endsWith(`:${port}`)
-    if (!isAnyPort || !this.isAlone || outcome.result === 'failed') return outcome
+    if (!isAnyPort || outcome.result === 'failed') return outcome
+    if (!this.isAlone && !(outcome.result === 'refused' && this.takeSearchOf(host))) return outcome
     if (host !== this.list.local.host) return (await this.joinFallbackPorts(host)) ?? outcome
     // Once is enough on our own host, since a process that starts there later finds us.
     if (!this.hasSearchedOwnHost) await this.joinFallbackPorts(host)
     this.hasSearchedOwnHost = true
     return { address, result: 'self' }
+  }
+
+  /**
+   * The workers of one machine meet each other first, so having company does not show that a host
+   * without a known member is empty. It usually is, and is therefore searched seldom.
+   */
+  private takeSearchOf(host: string): boolean {
+    const hasMember = this.list.members.some((each) => each.host === host)
+    if (hasMember || this.searched.has(host)) return false
+    this.searched.add(host)
+    this.clock.after(REJOIN_MS, () => this.searched.delete(host))
+    return true
   }
 
   /** After `pm2 reload` nobody has the default port: the old process held it at the start. */
