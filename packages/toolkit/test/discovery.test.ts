@@ -2,6 +2,7 @@ import { Memberlist, MemoryNetwork } from '@hearsay/memberlist'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { globalClock } from '../../memberlist/src/clock.ts'
 import { clusterSettings } from '../src/config/settings.ts'
+import { reasonsOf } from '../src/discovery/evidence.ts'
 import { Search } from '../src/discovery/search.ts'
 import { sourcesOf } from '../src/discovery/sources.ts'
 import { AddressJoiner } from '../src/runtime/member/address-joiner.ts'
@@ -82,6 +83,16 @@ describe('a search', () => {
     await search.stop()
     await vi.advanceTimersByTimeAsync(0)
     expect(vi.getTimerCount()).toBe(0)
+  })
+
+  it.each([
+    ['a registry', { withdraw: () => undefined }, true],
+    ['a list', {}, false],
+  ])('names HEARSAY_ADVERTISE for a silent address only in a registry: %s', (_, more, isNamed) => {
+    const source = { description: 'it', lookup: async () => [], ...more }
+    const outcomes = [{ address: '10.0.0.2:7946', result: 'failed', problem: 'No answer.' }]
+    const [{ code, message }] = reasonsOf(source, { outcomes }, true)
+    expect([code, message.includes('HEARSAY_ADVERTISE')]).toEqual(['seeds-unreachable', isNamed])
   })
 
   it('does not let a function lead it onto the network without a key', async () => {

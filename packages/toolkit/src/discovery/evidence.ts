@@ -57,7 +57,10 @@ export function reasonsOf(source: Discovery, round: Round, isInDoubt: boolean): 
   }
   if (!isInDoubt) return []
   if (unsettled.length > 0) {
-    const message = `Some addresses could not be joined: ${problemsOf(unsettled)} Check ${description} and the firewall; this process keeps trying.`
+    // A registry lists what processes advertise, and one that nobody reaches never learns of it.
+    const suspect =
+      source.withdraw === undefined ? description : 'the HEARSAY_ADVERTISE of those processes'
+    const message = `Some addresses could not be joined: ${problemsOf(unsettled)} Check ${suspect} and the firewall; this process keeps trying.`
     return [{ code: 'seeds-unreachable', message }]
   }
   if (isListed(round)) return []
