@@ -79,6 +79,22 @@ export const platforms: Record<string, Scenario> = {
     await world.deploy(others, { HEARSAY_JOIN: seed.address })
   },
 
+  'a process advertises an address that nobody reaches': async (world) => {
+    const hosts = world.hosts(3)
+    const [wrong, ...others] = hosts
+    addDecoyAddress(wrong, 0)
+    await world.deploy(others)
+    const starting = world.start(wrong, { HEARSAY_ADVERTISE: '172.19.0.2' })
+    await world.within(10_000, 'the setting is named', async () =>
+      (await starting).reports('HEARSAY_ADVERTISE'),
+    )
+    await (await starting).stop()
+  },
+
+  '`insecure` alone replaces the key': async (world) => {
+    await world.deploy(world.hosts(2), { HEARSAY_KEY: undefined, HEARSAY_INSECURE: 'true' })
+  },
+
   'ECS: ports are mapped, and a plain name has SRV records': async (world) => {
     const hosts = world.hosts(2)
     world.zone.services['shop.ecs.test'] = hosts.map(({ name }) => [1, 1, 17946, `${name}.test`])
