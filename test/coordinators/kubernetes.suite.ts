@@ -90,7 +90,7 @@ it('finds the Service of a pod, its gossip port, and pods that are not ready', a
   await addSlice('other', ['192.0.2.9'])
   await expect(discovery.lookup(pod('192.0.2.1'))).rejects.toThrow('selects this pod (192.0.2.1)')
   await addSlice('web', ['192.0.2.1'], { ports: [{ name: 'http', port: 80 }] })
-  await addSlice('web', ['192.0.2.2'], { ports: [{ name: 'gossip', port: 7000 }] })
+  await addSlice('web', ['192.0.2.2'], { ports: [{ name: 'tcp-gossip', port: 7000 }] })
   await addSlice('web', ['2001:db8::1'], { addressType: 'IPv6' })
   await addSlice('web', [])
   const pods = ['192.0.2.1:7946', '192.0.2.2:7000']

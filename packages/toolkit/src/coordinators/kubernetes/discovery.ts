@@ -34,7 +34,7 @@ export class KubernetesDiscovery implements Discovery {
     const family = host.includes(':') ? 'IPv6' : 'IPv4'
     const ofFamily = slices.filter(({ addressType }) => addressType === family)
     const addresses = (ofFamily.length > 0 ? ofFamily : slices).flatMap((slice) => {
-      const gossipPort = slice.ports?.find(({ name }) => name?.startsWith('gossip'))?.port ?? port
+      const gossipPort = slice.ports?.find(({ name }) => name?.includes('gossip'))?.port ?? port
       return hostsOf(slice).map((each) => endpointText(each, gossipPort))
     })
     return [...new Set(addresses)]
