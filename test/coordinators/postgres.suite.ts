@@ -1,5 +1,6 @@
 import type { ChildProcess } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
+import { Socket } from 'node:net'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { fence, postgres } from 'hearsay/postgres'
@@ -178,6 +179,36 @@ it('lists the processes of one application until they withdraw or expire', async
   await two.lookup(at('::1', 3))
   await sql(server.url, 'UPDATE hearsay_members SET expires_at = now()')
   expect(await list()).toEqual(['127.0.0.1:1'])
+})
+
+it.each([
+  ['127.0.0.1', 'HEARSAY_KEY'],
+  ['172.17.0.2', 'HEARSAY_ADVERTISE'],
+])('warns once if a running process also registers %s', async (host, setting) => {
+  const [app, warn] = [unique(), vi.fn()]
+  const { discovery: ours } = await connect(postgres(server.url), app, warn)
+  const { discovery: theirs } = await connect(postgres(server.url), app, vi.fn())
+  const self = { name: 'web', host, port: 7946, signal: never() }
+  // So far the other may be a predecessor that has crashed.
+  for (const each of [theirs, ours, ours]) expect(await each.lookup(self)).toEqual([`${host}:7946`])
+  expect(warn).not.toHaveBeenCalled()
+  for (const each of [theirs, ours, theirs, ours]) await each.lookup(self)
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(setting))
+})
+
+it('closes the connection of a login that has no password', async () => {
+  const user = unique()
+  await sql(server.url, `CREATE ROLE ${user} LOGIN PASSWORD '${PASSWORD}'`)
+  const socket = new Socket()
+  const options = { host: '127.0.0.1', port: server.port, user, stream: () => socket }
+  await expect(firstClaim(postgres(options))).rejects.toThrow('password')
+  expect(socket.destroyed).toBe(true)
+})
+
+it('keeps the password out of a dump of its objects', async () => {
+  const connection = await connect(postgres(server.url.replace('@', `:${PASSWORD}@`)))
+  await connection.leases.claim(job, never())
+  expect(inspect(connection, { depth: null })).not.toContain(PASSWORD)
 })
 
 it('sweeps old rows, and tokens still grow if the clock was set back', async () => {

@@ -30,7 +30,7 @@ export function postgresCoordinator(
       return startEngine(
         {
           leases: new PostgresLeases(database, context.app, leaseMs),
-          discovery: new PostgresDiscovery(database, context.app),
+          discovery: new PostgresDiscovery(database, context),
           verify: (signal) => database.query(() => ({ text: 'SELECT' }), signal),
           sweep: (signal) => sweep(database, signal),
           close: () => database.close(),

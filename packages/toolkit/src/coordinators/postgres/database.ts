@@ -2,7 +2,7 @@ import type { Pool, PoolClient, PoolConfig, QueryConfig } from 'pg'
 import { HearsayError } from '../../common/errors.ts'
 import type { CoordinatorContext } from '../../leases/coordinator.ts'
 import { failureOf, isCertificateError, SetupError, withDeadline } from '../engine.ts'
-import type { Driver } from './driver.ts'
+import { closingClient, type Driver } from './driver.ts'
 import { prepareTables } from './schema.ts'
 
 /** Builds a statement at the moment when it is sent, for the schema that has the tables. */
@@ -26,7 +26,8 @@ const CONFIGURE_OWN_SESSION = `
 
 /** hearsay's own connections. Each statement is a transaction, as poolers need it. */
 export class Database {
-  private readonly pools: Readonly<Record<'general' | 'renewals', Pool>>
+  /** A closure hides them from `inspect` and error reporters: a pool holds the URL and its password. */
+  private readonly pools: () => Readonly<Record<'general' | 'renewals', Pool>>
   private readonly context: CoordinatorContext
   private readonly isDirect = new WeakMap<PoolClient, boolean>()
   private schema: string | undefined
@@ -36,6 +37,7 @@ export class Database {
       new driver.Pool({
         application_name: 'hearsay',
         ...config,
+        Client: closingClient(driver),
         min: 0,
         max,
         connectionTimeoutMillis: 10_000,
@@ -47,7 +49,8 @@ export class Database {
         .on('error', () => undefined)
         .on('connect', (client) => client.on('error', () => undefined))
     // Renewals must not wait behind a burst of claims.
-    this.pools = { general: pool(3), renewals: pool(1) }
+    const pools = { general: pool(3), renewals: pool(1) }
+    this.pools = () => pools
     this.context = context
   }
 
@@ -57,7 +60,9 @@ export class Database {
     pool: 'general' | 'renewals' = 'general',
   ): Promise<Row<Column>[]> {
     try {
-      return await withDeadline(signal, (limited) => this.run(this.pools[pool], statement, limited))
+      return await withDeadline(signal, (limited) =>
+        this.run(this.pools()[pool], statement, limited),
+      )
     } catch (error) {
       if (failureOf(error).code === UNDEFINED_TABLE) this.schema = undefined
       throw explained(error)
@@ -66,7 +71,7 @@ export class Database {
 
   close(): Promise<void> {
     // Leaving does not wait for a database that is away.
-    for (const pool of Object.values(this.pools)) pool.end().catch(() => undefined)
+    for (const pool of Object.values(this.pools())) pool.end().catch(() => undefined)
     return Promise.resolve()
   }
 

@@ -1,10 +1,11 @@
 import { realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
-import type { Pool, PoolConfig } from 'pg'
+import type { Client, Pool, PoolConfig } from 'pg'
 import { HearsayError } from '../../common/errors.ts'
 import { SetupError } from '../engine.ts'
 
 export interface Driver {
+  readonly Client: typeof Client
   readonly Pool: typeof Pool
 }
 
@@ -19,16 +20,32 @@ export async function loadDriver(importDriver?: () => Promise<unknown>): Promise
   ]
   for (const load of ways) {
     try {
-      const driver = (await load()) as { Client: { prototype: object } } & Driver
+      const driver = (await load()) as Driver
       // Older releases cannot let a process with an idle connection exit.
       if ('unref' in driver.Client.prototype) return driver
     } catch {
       // The next way may find it.
     }
   }
+  // 8.7 and 8.8 work too, but end the process if the password is missing.
   throw new SetupError(
-    'PostgreSQL as a coordinator needs the package pg, 8.7 or later: npm install pg',
+    'PostgreSQL as a coordinator needs the package pg, 8.9 or later: npm install pg',
   )
+}
+
+/**
+ * If a login fails on our side, as without a password, pg leaves the socket open. It would keep the
+ * process alive, and occupy the server for a minute at each attempt.
+ */
+export function closingClient(driver: Driver): typeof Client {
+  return class extends driver.Client {
+    constructor(...given: ConstructorParameters<typeof Client>) {
+      super(...given)
+      // pg's native binding has none.
+      const { connection } = this as Partial<Client>
+      connection?.on('error', () => connection.stream.destroy())
+    }
+  }
 }
 
 /** No message repeats what was given, because it may hold a password. */
