@@ -1,7 +1,7 @@
 import { checkEvent, Emitter, type Stop, stopOf } from '../common/emitter.ts'
 import { oncePerTurn } from '../common/timing.ts'
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
-import { type Online, Roster } from './roster.ts'
+import { type Online, OnlineKeys } from './online-keys.ts'
 
 export type { Online }
 
@@ -38,7 +38,7 @@ export class Presence<Meta = unknown> {
   readonly name: string
   private readonly graceMs: number
   private readonly host: PresenceHost<Meta>
-  private keys = new Roster<Meta>()
+  private keys = new OnlineKeys<Meta>()
   private readonly changes: Emitter<[change: PresenceChange]>
   private joined = new Set<string>()
   /** Keys that nobody tracks, in the order in which they go. */
@@ -80,7 +80,7 @@ export class Presence<Meta = unknown> {
   }
 
   /** @internal Starts with those who came online before this presence was opened. */
-  adopt(keys: Roster<Meta>): void {
+  adopt(keys: OnlineKeys<Meta>): void {
     this.keys = keys
     this.joined = new Set(keys.keys())
     this.emitSoon()

@@ -1,8 +1,8 @@
 import { checkTracked } from '../common/checks.ts'
 import { Named } from '../common/named.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { OnlineKeys } from './online-keys.ts'
 import { Presence, type PresenceOptions } from './presence.ts'
-import { Roster } from './roster.ts'
 
 const TRACKS = 'tracks:'
 
@@ -11,7 +11,7 @@ export class Presences {
   private readonly byName = new Named<Presence>()
   private readonly node: ClusterNode
   /** Who is online by names that this process has not asked for. */
-  private readonly unread = new Map<string, Roster>()
+  private readonly unread = new Map<string, OnlineKeys>()
   private tracked = 0
 
   constructor(node: ClusterNode) {
@@ -42,8 +42,8 @@ export class Presences {
       },
     })
     this.byName.keep(name, presence)
-    const roster = this.unread.get(name)
-    if (roster !== undefined) presence.adopt(roster)
+    const keys = this.unread.get(name)
+    if (keys !== undefined) presence.adopt(keys)
     this.unread.delete(name)
     return presence as Presence<Meta>
   }
@@ -62,7 +62,7 @@ export class Presences {
   }
 
   private note(name: string, key: string, by: string, online: { meta: unknown } | undefined): void {
-    const all = this.unread.get(name) ?? new Roster()
+    const all = this.unread.get(name) ?? new OnlineKeys()
     if (online !== undefined) all.track(key, by, online.meta)
     else if (all.untrack(key, by)) all.delete(key)
     if (all.size > 0) this.unread.set(name, all)

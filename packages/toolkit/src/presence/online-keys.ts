@@ -12,7 +12,7 @@ interface Tracked<Meta> {
 }
 
 /** The keys that are online in one presence, and the calls of `track` that keep them there. */
-export class Roster<Meta = unknown> {
+export class OnlineKeys<Meta = unknown> {
   private readonly byKey = new Map<string, Tracked<Meta>>()
 
   get size(): number {
