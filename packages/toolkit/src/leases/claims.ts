@@ -21,7 +21,7 @@ export interface ClaimOptions {
 
 export interface ClaimStats {
   readonly won: number
-  /** Another call had the key, or this process was leaving. */
+  /** Another call had the key, or this process was leaving and another stayed. */
   readonly lost: number
   /** There was no decision in time, so the job may not have run anywhere. */
   readonly undecided: number
@@ -60,10 +60,10 @@ export class Claims implements Feature {
     const { ttlMs, timeoutMs } = checked({ ...options })
     counts.waiting++
     try {
-      // A process that is about to end leaves the work to the others.
       const isWon =
-        node.phase !== 'leaving' &&
-        (await node.keepAlive.during(this.decide(key, ttlMs, timeoutMs)))
+        node.phase === 'leaving'
+          ? this.leaveToOthers()
+          : await node.keepAlive.during(this.decide(key, ttlMs, timeoutMs))
       counts[isWon ? 'won' : 'lost']++
       return isWon
     } catch (error) {
@@ -82,6 +82,13 @@ export class Claims implements Feature {
 
   drain(graceMs: number): Promise<unknown> {
     return this.settled.until(() => this.counts.waiting === 0, graceMs)
+  }
+
+  /** A process that is about to end wins nothing. It throws if the job is then left to nobody. */
+  private leaveToOthers(): false {
+    const { view, self } = this.node
+    if (view.active.some(({ name, isLeaving }) => name !== self.name && !isLeaving)) return false
+    throw new Error('This process is leaving, and no other is ready to run it.')
   }
 
   /**

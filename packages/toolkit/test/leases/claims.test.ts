@@ -164,6 +164,17 @@ it('a claim that cannot be decided gives false after timeoutMs, with a warning',
   expect(all[0].warnings).toContainEqual(expect.stringMatching(/"job".*`minimum`/))
 })
 
+it('a leaving process leaves a job to the others, and warns if there are none', async () => {
+  const { world, all } = await deploy(2)
+  for (const { node, cluster } of all) {
+    await node.drain(100)
+    await world.advance(100)
+    expect(await cluster.claim('report', anHour)).toBe(false)
+  }
+  expect(all.map(({ cluster }) => cluster.stats().claims.undecided)).toEqual([0, 1])
+  expect(all.map(({ warnings }) => warnings)).toEqual([[], [expect.stringContaining('"report"')]])
+})
+
 it('a claim that is refused by its own unconfirmed commit is not skipped silently', async () => {
   const { all } = await deploy(2)
   const { acceptor } = all[0].node.use(Replica)
