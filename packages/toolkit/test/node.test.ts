@@ -39,6 +39,17 @@ describe('a process', () => {
     expect(newcomers.map(({ cluster }) => cluster.health().status)).toEqual(['healthy', 'healthy'])
   })
 
+  it('is not held up in leaving by a peer that is blocked', async () => {
+    const { world, all } = await deploy(2)
+    all[1].cluster.topic('news').subscribe(() => undefined)
+    await world.advance(100)
+    all[1].block(30_000)
+    const since = world.now
+    await all[0].cluster.topic('news').publish('last')
+    await all[0].stop()
+    expect(world.now - since).toBeLessThan(3_000)
+  })
+
   it('owns nothing while it is stuck, or leaving beside others', async () => {
     const { world, all } = await deploy(2)
     const owning = () => all.map(({ cluster }) => keys.some((key) => cluster.owns(key)))
