@@ -12,7 +12,8 @@ interface Split {
   /** When the network was last seen split. */
   seenAt: number
   until: number
-  readonly ended: Set<Replica>
+  /** The processes that ended during it, and when. */
+  readonly ended: Map<Replica, number>
   /** The pairs that had no path between them. */
   readonly pairs: Set<string>
   /** It has outlasted failure detection, or a newcomer's wait for the others. */
@@ -27,7 +28,7 @@ export class Excuses {
   private readonly fleet: Fleet
   private readonly splits: Split[] = []
   private readonly majorityRestarts: number[] = []
-  /** One of two processes that ended while their link ports were closed, and since when they were. */
+  /** One of two processes that ended without a link between them, and since when there was none. */
   private readonly endedUnlinked = new Map<Replica, number>()
   private linkedAt = 0
   private open: Split | undefined
@@ -42,9 +43,12 @@ export class Excuses {
       })
     })
     fleet.on('ended', (ended) => {
-      for (const replica of ended) this.open?.ended.add(replica)
+      const { open } = this
+      for (const replica of ended) open?.ended.set(replica, fleet.now)
       if (hasClosedPorts(ended[0]) && fleet.alive.filter(hasClosedPorts).length <= 1) {
         this.endedUnlinked.set(ended[0], this.linkedAt)
+      } else if (open && ended[0].state === 'crashed' && fleet.alive.length <= 1) {
+        this.endedUnlinked.set(ended[0], open.from - TICK_MS)
       }
       const isMajority = ended[0].state === 'crashed' && ended.length > fleet.alive.length
       if (isMajority || !fleet.alive.some(isReady)) this.majorityRestarts.push(fleet.now)
@@ -65,10 +69,12 @@ export class Excuses {
     )
   }
 
-  /** Whether the replica was cut off at that time, and ended before it could tell the other side. */
+  /** Whether those that knew of the replica's claim of that time ended before the network healed. */
   endedCutOff(replica: Replica, at: number): boolean {
-    const hasEndedIn = ({ from, ended }: Split): boolean =>
-      at >= from - TICK_MS && ended.has(replica)
+    const hasEndedIn = ({ from, ended, isDetected }: Split): boolean =>
+      isDetected &&
+      ((at >= from - TICK_MS && ended.has(replica)) ||
+        [...ended].some(([each, endedAt]) => endedAt >= at && hasLeftWithClaims(each)))
     // The older of two processes is a quorum by itself, so it may have had the only copy.
     const wasUnlinked = at >= (this.endedUnlinked.get(replica) ?? Infinity)
     return this.fleet.plan.minimum === 1 && (wasUnlinked || this.splits.some(hasEndedIn))
@@ -90,7 +96,7 @@ export class Excuses {
         this.open = {
           from: now,
           seenAt: now,
-          ended: new Set(),
+          ended: new Map(),
           until: Infinity,
           pairs: new Set(),
           isDetected: isDiscoveryWrong,
@@ -131,6 +137,10 @@ export class Excuses {
 
 function hasClosedPorts({ process }: Replica): boolean {
   return process.machine.filteredPorts.size > 0
+}
+
+function hasLeftWithClaims({ process }: Replica): boolean {
+  return process.warnings.some((text) => text.includes('claims that it could not hand over'))
 }
 
 function pairOf(one: Replica, other: Replica): string {

@@ -7,7 +7,7 @@ const TIMEOUT_MS = 88_000
 
 interface Call {
   readonly replica: Replica
-  /** A call may give up at its timeout, below `minimum`, or because its process leaves. */
+  /** A call may give up at its timeout, or because its process leaves. */
   result?: 'won' | 'refused' | 'may have given up'
 }
 
@@ -21,8 +21,7 @@ export function claimsNotLost(context: Context): Checker {
     const askedAt = fleet.now
     jobs.set(job, [...(jobs.get(job) ?? []), call])
     const hasWon = await replica.cluster.claim(`report ${job}`, { ttlMs: 3_600_000 })
-    const mayGiveUp =
-      replica.state !== 'running' || fleet.plan.minimum > 1 || fleet.now - askedAt >= TIMEOUT_MS
+    const mayGiveUp = replica.state !== 'running' || fleet.now - askedAt >= TIMEOUT_MS
     call.result = hasWon ? 'won' : mayGiveUp ? 'may have given up' : 'refused'
   }
 
