@@ -4,8 +4,9 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { availableParallelism } from 'node:os'
+import { setImmediate } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { runSeed } from './run.ts'
+import { type Outcome, runSeed } from './run.ts'
 
 const text = { type: 'string' } as const
 const { values } = parseArgs({
@@ -23,8 +24,20 @@ const from = numberOf('from', 1)
 const seeds = numberOf('seeds', 500)
 const jobs = numberOf('jobs', Math.min(availableParallelism(), 8))
 
-async function replay(seed: number): Promise<void> {
+/** An error that nobody catches would end a real process, so it is a violation too. */
+async function runCatching(seed: number): Promise<Outcome> {
+  const uncaught = new Set<string>()
+  const note = ({ stack }: Error): void => void uncaught.add(`uncaught: ${stack}`)
+  process.on('uncaughtException', note)
   const { trace, violations } = await runSeed(seed)
+  // Node reports a rejection only when the event loop turns, which could be during the next seed.
+  await setImmediate()
+  process.off('uncaughtException', note)
+  return { trace, violations: [...violations, ...uncaught] }
+}
+
+async function replay(seed: number): Promise<void> {
+  const { trace, violations } = await runCatching(seed)
   console.log([...trace, '', ...violations].join('\n'))
   process.exitCode = violations.length === 0 ? 0 : 1
 }
@@ -32,13 +45,10 @@ async function replay(seed: number): Promise<void> {
 async function runShare(job: number): Promise<void> {
   // Refused connections and the like make many errors. A replay shows their stacks.
   Error.stackTraceLimit = 0
-  const uncaught: string[] = []
-  process.on('uncaughtException', (error) => uncaught.push(`uncaught: ${String(error)}`))
   for (let seed = from + job - 1; seed < from + seeds; seed += jobs) {
-    const { violations } = await runSeed(seed)
-    const all = new Set([...violations, ...uncaught.splice(0)])
-    for (const violation of all) console.log(`seed ${seed}: ${violation}`)
-    if (all.size === 0) process.send?.('passed')
+    const { violations } = await runCatching(seed)
+    for (const violation of violations) console.log(`seed ${seed}: ${violation}`)
+    if (violations.length === 0) process.send?.('passed')
   }
 }
 
