@@ -1,7 +1,12 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { Holding } from '../../packages/toolkit/src/leases/holding.ts'
+import { Ballot } from '../../packages/toolkit/src/leases/peers/ballot.ts'
+import { Joining } from '../../packages/toolkit/src/node/joining.ts'
 import { Deployment } from '../../packages/toolkit/src/testing/deployment.ts'
 import { checkers } from './checkers/all.ts'
+import { drawPlan } from './draw-plan.ts'
 import { Fleet } from './fleet.ts'
+import type { Plan } from './plan.ts'
 import { runSeed } from './run.ts'
 
 afterEach(() => {
@@ -64,5 +69,37 @@ describe('random deployments', () => {
     fleet.emit('failover', [], 10_000)
     await fleet.world.advance(10_000)
     expect(fail).toHaveBeenCalledOnce()
+  })
+})
+
+describe('the seeds that CI runs find the faults of version 0.1, if they are put back', () => {
+  /** Skipping other sizes, and seeds that lack the situation, only saves time. */
+  async function finds(violation: RegExp, hasSituation: (plan: Plan) => boolean) {
+    for (let seed = 1; seed <= 500; seed++) {
+      const drawn = drawPlan(seed)
+      if (drawn.size !== 3 || !hasSituation(drawn)) continue
+      if ((await runSeed(seed)).violations.some((text) => violation.test(text))) return true
+    }
+    return false
+  }
+  const has = (wanted: string, { episodes }: Plan) => episodes.some(({ fault }) => fault === wanted)
+
+  it('a process that finds nobody takes itself for the first', async () => {
+    vi.spyOn(Joining.prototype, 'hasEvidence').mockReturnValue(true)
+    const isLate = ({ minimum, dnsLagMs }: Plan) => minimum === 1 && dnsLagMs > 5_000
+    expect(await finds(/^claimsOnce.*cold start/, isLate)).toBe(true)
+  })
+
+  it('a claim skips the acceptors that are silent', async () => {
+    vi.spyOn(Ballot.prototype, 'hasQuorum').mockImplementation(function (matches) {
+      return [...this.replies.values()].every((reply) => reply === undefined || matches(reply))
+    })
+    expect(await finds(/^claimsOnce/, (drawn) => has('closed link ports', drawn))).toBe(true)
+  })
+
+  it('a singleton that is cut off goes on until gossip tells it', async () => {
+    vi.spyOn(Holding.prototype, 'lose').mockReturnValue(undefined)
+    const isSplit = (drawn: Plan) => drawn.minimum > 1 && has('split', drawn)
+    expect(await finds(/^singleton.*both hold/, isSplit)).toBe(true)
   })
 })
