@@ -6,6 +6,8 @@ export const TICK_MS = 250
 const BOOTSTRAP_MS = 59_000
 /** Once all members see each other again, one of two holders has this long to give way. */
 const MERGE_MS = 5_000
+/** Acceptors copy each other's claims this often. */
+const COPY_MS = 500
 
 interface Split {
   readonly from: number
@@ -14,6 +16,8 @@ interface Split {
   until: number
   /** The processes that ended during it, and when. */
   readonly ended: Map<Replica, number>
+  /** The processes that were alive when the sides had merged, or are alive now. */
+  survivors: readonly Replica[]
   /** The pairs that had no path between them. */
   readonly pairs: Set<string>
   /** It has outlasted failure detection, or a newcomer's wait for the others. */
@@ -31,6 +35,7 @@ export class Excuses {
   /** One of two processes that ended without a link between them, and since when there was none. */
   private readonly endedUnlinked = new Map<Replica, number>()
   private linkedAt = 0
+  private silence = { from: 0, until: 0 }
   private open: Split | undefined
 
   constructor(fleet: Fleet) {
@@ -42,13 +47,17 @@ export class Excuses {
         if (failed && open?.pairs.has(pairOf(replica, failed))) open.isDetected = true
       })
     })
+    fleet.on('silent', (durationMs) => {
+      this.silence = { from: fleet.now, until: fleet.now + durationMs + COPY_MS }
+    })
     fleet.on('ended', (ended) => {
-      const { open } = this
+      const { open, silence } = this
       for (const replica of ended) open?.ended.set(replica, fleet.now)
       if (hasClosedPorts(ended[0]) && fleet.alive.filter(hasClosedPorts).length <= 1) {
         this.endedUnlinked.set(ended[0], this.linkedAt)
-      } else if (open && ended[0].state === 'crashed' && fleet.alive.length <= 1) {
-        this.endedUnlinked.set(ended[0], open.from - TICK_MS)
+      } else if (ended[0].state === 'crashed' && fleet.alive.length <= 1) {
+        if (open) this.endedUnlinked.set(ended[0], open.from - TICK_MS)
+        else if (fleet.now < silence.until) this.endedUnlinked.set(ended[0], silence.from)
       }
       const isMajority = ended[0].state === 'crashed' && ended.length > fleet.alive.length
       if (isMajority || !fleet.alive.some(isReady)) this.majorityRestarts.push(fleet.now)
@@ -75,9 +84,20 @@ export class Excuses {
       isDetected &&
       ((at >= from - TICK_MS && ended.has(replica)) ||
         [...ended].some(([each, endedAt]) => endedAt >= at && hasLeftWithClaims(each)))
-    // The older of two processes is a quorum by itself, so it may have had the only copy.
+    // One of two processes can be a quorum by itself, so it may have had the only copy.
     const wasUnlinked = at >= (this.endedUnlinked.get(replica) ?? Infinity)
     return this.fleet.plan.minimum === 1 && (wasUnlinked || this.splits.some(hasEndedIn))
+  }
+
+  /** Whether the replica was behind a long split at that time, and its whole side ended there. */
+  hasSideEnded(replica: Replica, at: number): boolean {
+    return this.splits.some(({ from, ended, survivors, pairs, isDetected }) => {
+      const endedAt = ended.get(replica)
+      if (!isDetected || at < from - TICK_MS || endedAt === undefined) return false
+      const isBeside = (each: Replica): boolean =>
+        each.startedAt <= endedAt && !pairs.has(pairOf(replica, each))
+      return !survivors.some(isBeside)
+    })
   }
 
   /** Whether a split began after `at` and lasted until `since`, so that one side may not know of `at`. */
@@ -91,12 +111,14 @@ export class Excuses {
     if (!alive.some(hasClosedPorts)) this.linkedAt = now
     const isDiscoveryWrong = now >= BOOTSTRAP_MS && now < plan.dnsOutageMs
     const pairs = this.separatedPairs(isDiscoveryWrong)
+    if (this.open !== undefined) this.open.survivors = alive
     if (pairs.length > 0) {
       if (this.open === undefined) {
         this.open = {
           from: now,
           seenAt: now,
           ended: new Map(),
+          survivors: alive,
           until: Infinity,
           pairs: new Set(),
           isDetected: isDiscoveryWrong,

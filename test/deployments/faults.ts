@@ -4,6 +4,8 @@ import { type Fleet, ids, type Replica } from './fleet.ts'
 export const LINK_PORT = 8946
 /** With `minimum`, a singleton has to move to the larger side of a split within this time. */
 const SPLIT_FAILOVER_MS = 15_000
+/** A connection that a firewall has forgotten is replaced within this time. */
+const RECONNECT_MS = 3_000
 
 type Inject = (fleet: Fleet, victim: Replica, durationMs: number) => Heal | undefined
 
@@ -27,7 +29,11 @@ export const faults: Readonly<Record<string, Inject>> = {
   'inbound loss': ({ world }, { process }) => world.drop((_from, to) => to === process),
   'outbound loss': ({ world }, { process }) => world.drop((from) => from === process),
   'lossy network': ({ world }) => world.drop(() => true, 0.05),
-  'forgotten connections': (_fleet, { process }) => void process.machine.forgetConnections(),
+  'forgotten connections': (fleet, { process }) => {
+    process.machine.forgetConnections()
+    fleet.emit('silent', RECONNECT_MS)
+    return undefined
+  },
   'reset connections': (_fleet, { process }) => void process.machine.resetConnections(),
   'closed link ports': ({ running }) => {
     const machines = running.map(({ process }) => process.machine)
@@ -80,8 +86,9 @@ function split(fleet: Fleet, victim: Replica, durationMs: number): Heal {
 }
 
 function freeze(how: 'block' | 'pause'): Inject {
-  return ({ now }, victim, durationMs) => {
-    victim.frozenUntil = now + durationMs
+  return (fleet, victim, durationMs) => {
+    victim.frozenUntil = fleet.now + durationMs
+    fleet.emit('silent', durationMs)
     victim.process[how](durationMs)
     return undefined
   }

@@ -26,6 +26,8 @@ interface Events {
   singleton: [replica: Replica, signal: AbortSignal]
   /** These have just crashed or left together. */
   ended: [replicas: readonly Replica[]]
+  /** One process answers nothing on its links for this long, although no route is cut. */
+  silent: [durationMs: number]
   /** These are out of service, and their singletons have to move within the time. */
   failover: [replicas: readonly Replica[], withinMs: number]
 }

@@ -1,10 +1,16 @@
 import type { Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 
+interface Write {
+  readonly replica: Replica
+  readonly at: number
+  readonly isSet: boolean
+}
+
 /** All copies of a map become equal, and keep every write and delete that another process confirmed. */
 export function maps(context: Context): Checker {
   const { fleet, excuses, draws } = context
-  const confirmed = new Map<string, { readonly at: number; readonly isSet: boolean }>()
+  const confirmed = new Map<string, Write>()
   let count = 0
   /** When a process last left with the warning that it could not hand its maps over. */
   let warnedAt = -1
@@ -13,7 +19,8 @@ export function maps(context: Context): Checker {
     if (hasWarned && fleet.episode.fault !== undefined) warnedAt = fleet.now
   })
 
-  const write = async ({ id, cluster }: Replica): Promise<void> => {
+  const write = async (replica: Replica): Promise<void> => {
+    const { id, cluster } = replica
     const map = cluster.map<number>('flags')
     const at = fleet.now
     const key = `${id} at ${Math.round(at)}`
@@ -21,7 +28,7 @@ export function maps(context: Context): Checker {
     await map.set(key, ++count, { acks: 1 })
     const isSet = draws.chance(0.7)
     if (!isSet) await map.delete(key, { acks: 1 })
-    confirmed.set(key, { at, isSet })
+    confirmed.set(key, { replica, at, isSet })
   }
 
   const contentOf = ({ cluster }: Replica): string =>
@@ -36,8 +43,9 @@ export function maps(context: Context): Checker {
       const other = others.find((each) => contentOf(each) !== content)
       if (other) return `the maps of ${first.id} and ${other.id} differ`
       const map = first.cluster.map('flags')
-      for (const [key, { at, isSet }] of confirmed) {
+      for (const [key, { replica, at, isSet }] of confirmed) {
         if (map.has(key) === isSet || at < warnedAt || excuses.hasForgotten(at)) continue
+        if (excuses.hasSideEnded(replica, at)) continue
         return `the confirmed ${isSet ? 'write' : 'delete'} of "${key}" is lost`
       }
       return undefined
