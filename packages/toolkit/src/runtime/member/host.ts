@@ -46,6 +46,7 @@ export class MemberHost {
   private joiner: AddressJoiner | undefined
   private linkPort = 0
   private isStuck = false
+  private isLeaving = false
   private heardAt: number
   private stopAsking: CancelTimer | undefined
 
@@ -83,6 +84,7 @@ export class MemberHost {
         this.setStuck(false)
         return
       case 'leave':
+        this.isLeaving = true
         this.stopAsking?.()
         if (this.given === undefined && this.list !== undefined) {
           await leave(this.environment.clock, this.list, message.lastWords ?? [])
@@ -140,7 +142,8 @@ export class MemberHost {
   }
 
   private setStuck(isStuck: boolean): void {
-    if (this.isStuck === isStuck) return
+    // An answer of the application's thread can arrive after its request to leave.
+    if (this.isStuck === isStuck || this.isLeaving) return
     this.isStuck = isStuck
     this.announce()
   }
