@@ -60,6 +60,9 @@ export class Backend implements Feature {
     this.coordinator = { name: coordinator.name, close }
     return {
       description: discovery.description,
+      get warning() {
+        return discovery.warning
+      },
       lookup: async (context) => {
         const addresses = await discovery.lookup(context).catch((error: unknown) => {
           this.lookupProblem = messageOf(error)

@@ -102,3 +102,18 @@ it('a release is repeated after a short outage, and an idle process reports a lo
   await world.advance(6_000)
   expect(codesOf(one)).toContain('coordinator-unavailable')
 })
+
+it("shows the warning of a coordinator's discovery in health()", async () => {
+  const { world } = await deploy(1)
+  const { coordinator } = engineIn(world)
+  const connect: Coordinator['connect'] = async (context) => {
+    const connection = await coordinator.connect(context)
+    return { ...connection, discovery: { ...connection.discovery, warning: 'It lists one zone.' } }
+  }
+  const { cluster } = await world.join({ coordinator: { ...coordinator, connect } })
+  await world.advance(6_000)
+  expect(cluster.health().reasons).toContainEqual({
+    code: 'discovery-incomplete',
+    message: 'It lists one zone.',
+  })
+})
