@@ -37,7 +37,7 @@ const suites = [
   ['rolling deploy from the last release', () => typeScriptTool('test/upgrade/main.ts')],
   ['topics over real processes', () => tool('scripts/check/topics.mjs')],
   ['adding a key to a running cluster', () => typeScriptTool('scripts/check/add-key.ts')],
-  ['plugs over real processes', () => tool('scripts/check/plugs.mjs')],
+  ['adapters over real processes', () => tool('scripts/check/plugs.mjs')],
   ['coordinators on real servers', coordinators],
   ['programs in documents', () => documents()],
   ['Next.js as several processes', next],

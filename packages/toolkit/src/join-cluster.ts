@@ -47,8 +47,8 @@ export async function joinCluster(options: JoinClusterOptions = {}): Promise<Clu
 }
 
 /**
- * Warns if a later call has other options: they have no effect. The first call may have been a
- * plug's.
+ * Warns if a later call has other options: they have no effect. The first call may have been an
+ * adapter's.
  */
 function warnOfOthers(options: JoinClusterOptions, first: JoinClusterOptions): void {
   const { name: _, ...given } = options

@@ -287,7 +287,7 @@ export class LinkNode {
 const MOST = linkLimits.links.toLocaleString('en')
 const CROWDED =
   `This cluster has more members than the ${MOST} connections that each one keeps, so these take turns: ` +
-  `messages may come 10 s late, and questions may time out. Split it into clusters of up to ${MOST} members.`
+  `messages may come 10 s late, and requests may time out. Split it into clusters of up to ${MOST} members.`
 
 function outgrownText(peer: string): string {
   const most = linkLimits.firstVersionWishes.toLocaleString('en')
@@ -300,7 +300,7 @@ function outgrownText(peer: string): string {
 function blockedText(peer: string, host: string, port: number): string {
   return (
     `${peer} is in the cluster, but TCP port ${port} at ${host} cannot be reached. ` +
-    'Topics and questions do not get there. Has one of the two machines just lost its network? If ' +
+    'Messages and requests do not get there. Has one of the two machines just lost its network? If ' +
     'not: is the port closed by a firewall, does that member advertise a wrong address or port, ' +
     'does the network lose large packets (a wrong MTU), or is that process overloaded?'
   )

@@ -1,4 +1,4 @@
-// What this plug uses of Next.js, which is too large to install for its types.
+// What this adapter uses of Next.js, which is too large to install for its types.
 
 declare module 'next/dist/server/lib/incremental-cache/file-system-cache.js' {
   /** Keeps pages and fetched data: in memory, and on disk from the build on. */
