@@ -4,6 +4,11 @@ export function sleep(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((resolve) => clock.after(delayMs, resolve))
 }
 
+/** Resolves at the end of this turn of the event loop. */
+export function nextTurn(clock: Clock): Promise<void> {
+  return new Promise((resolve) => clock.defer(resolve))
+}
+
 /** Resolves like the promise, or with undefined if that takes longer than the timeout. */
 export function within<Result>(
   clock: Clock,

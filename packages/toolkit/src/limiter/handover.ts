@@ -1,4 +1,4 @@
-import { Condition } from '../common/timing.ts'
+import { Condition, nextTurn } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { MAX_BATCH } from './batcher.ts'
 import type { Copy, Counts, Take } from './counts.ts'
@@ -127,7 +127,7 @@ export class Handover {
     for (const key of keys) {
       if (slice.push(key) < MAX_BATCH) continue
       await this.sendSlice(slice, silent)
-      await new Promise<void>((resolve) => this.node.clock.defer(resolve))
+      await nextTurn(this.node.clock)
       slice = []
       if (this.checkedView === this.peers.view && !this.node.isClosed) continue
       this.checkedView = undefined

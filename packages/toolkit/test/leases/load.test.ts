@@ -1,5 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { Backend } from '../../src/leases/backend.ts'
+import { PeerStore } from '../../src/leases/peers/peer-store.ts'
 import { Replica } from '../../src/leases/peers/replica.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
 import { anHour, deploy, Runs, winners } from './support.ts'
@@ -119,4 +120,18 @@ it('a newcomer waits for the claims of the only other process while that is bloc
   while (next.node.view.joined.length === 0) await world.advance(10)
   all[0].block(8_000)
   expect([await winners([next], 'old 4999'), await winners([next], 'new')]).toEqual([0, 1])
+})
+
+it('acquires and renews many leases over several turns of the event loop', async () => {
+  const { world, all } = await deploy(1)
+  const store = all[0].node.use(PeerStore)
+  const votes = vi.spyOn(all[0].node.use(Replica), 'vote')
+  const requests = Array.from({ length: 350 }, (_, index) => ({ name: `${index}`, holder: 'one' }))
+  const acquiring = store.acquire(requests)
+  expect(votes).toHaveBeenCalledTimes(100)
+  const grants = await world.during(acquiring)
+  votes.mockClear()
+  const renewing = store.renew(requests.map((request, index) => ({ ...request, ...grants[index] })))
+  expect(votes).toHaveBeenCalledTimes(100)
+  expect(await world.during(renewing)).toEqual(requests.map(() => true))
 })

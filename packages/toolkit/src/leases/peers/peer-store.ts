@@ -1,4 +1,4 @@
-import { sleep } from '../../common/timing.ts'
+import { nextTurn, sleep } from '../../common/timing.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
 import { Joining } from '../../node/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
@@ -11,6 +11,7 @@ import { Replica } from './replica.ts'
 
 const FIRST_PAUSE_MS = 2
 const LONGEST_PAUSE_MS = 100
+const BALLOTS_PER_TURN = 100
 
 /** The acceptors have no room for another claim, so asking again soon is pointless. */
 export class ClaimsFullError extends Error {}
@@ -75,14 +76,13 @@ export class PeerStore implements LeaseStore {
   }
 
   acquire(requests: readonly LeaseRequest[]): Promise<(Grant | undefined)[]> {
-    return Promise.all(requests.map((request) => this.acquireOne(request)))
+    return this.forEach(requests, (request) => this.acquireOne(request))
   }
 
   renew(leases: readonly HeldLease[]): Promise<boolean[]> {
-    return Promise.all(
-      leases.map(
-        async (lease) => this.grantOf(lease)?.token === lease.token && (await this.extend(lease)),
-      ),
+    return this.forEach(
+      leases,
+      async (lease) => this.grantOf(lease)?.token === lease.token && (await this.extend(lease)),
     )
   }
 
@@ -96,6 +96,23 @@ export class PeerStore implements LeaseStore {
     const { acceptors } = this.replica.epoch
     if (isMajority(acceptors, (name) => !this.node.isLost(name))) return undefined
     return { code: 'no-quorum', message: noQuorum(acceptors).message }
+  }
+
+  /** Each name needs its own ballot. Starting thousands at once would stall the event loop. */
+  private forEach<Request, Result>(
+    requests: readonly Request[],
+    decide: (request: Request) => Promise<Result>,
+  ): Promise<Result[]> {
+    let turn: Promise<void> | undefined
+    return Promise.all(
+      requests.map((request, index) => {
+        if (index > 0 && index % BALLOTS_PER_TURN === 0) {
+          const next = (): Promise<void> => nextTurn(this.node.clock)
+          turn = turn?.then(next) ?? next()
+        }
+        return turn?.then(() => decide(request)) ?? decide(request)
+      }),
+    )
   }
 
   private async acquireOne(request: LeaseRequest): Promise<Grant | undefined> {
@@ -139,8 +156,7 @@ export class PeerStore implements LeaseStore {
     if (!votesOf(ballot).some(isNo)) await ballot.ask()
     const isWon = !votesOf(ballot).some(isNo) && (await ballot.quorum(isYes))
     // A loop of calls that this process decides by itself must not starve the event loop.
-    if (ballot.replies.size === 1)
-      await new Promise<void>((resolve) => this.node.clock.defer(resolve))
+    if (ballot.replies.size === 1) await nextTurn(this.node.clock)
     return isWon && !votesOf(ballot).some(isNo)
   }
 
