@@ -18,6 +18,7 @@ const TITLE = 'Locks'
 const flags = readFlags(TITLE, {
   contenders: [8, 'processes that want the same lock'],
   seconds: [2, 'length of one measurement'],
+  warmup: [15, 'seconds that each candidate runs before it is measured'],
   rounds: [5, 'measurements of each candidate, in turn'],
   hold: [0, 'milliseconds of work under a contended lock'],
 })
@@ -29,16 +30,20 @@ async function startGroup(kind: string, port: number | undefined, env = {}): Pro
   return [first, ...(await Promise.all(Array.from({ length: flags.contenders - 1 }, start)))]
 }
 
-async function measure({ children, retryMs }: Candidate, holdMs: number): Promise<Figures> {
-  const round = { forMs: flags.seconds * 1_000, holdMs, retryMs }
+async function measure(
+  { children, retryMs }: Candidate,
+  holdMs: number,
+  seconds: number,
+): Promise<Figures> {
+  const round = { forMs: seconds * 1_000, holdMs, retryMs }
   const all = await Promise.all(children.map((child) => child.call<Turns>('contend', round)))
   const turns = all
     .flatMap(({ times }, holder) => times.map((at) => ({ at, holder })))
     .sort((one, other) => one.at - other.at)
   const handOvers = turns.slice(1).filter(({ holder }, index) => holder !== turns[index].holder)
   return {
-    turns: turns.length / flags.seconds,
-    handOvers: handOvers.length / flags.seconds,
+    turns: turns.length / seconds,
+    handOvers: handOvers.length / seconds,
     longestWaitMs: Math.max(...all.map((each) => each.longestWaitMs)),
   }
 }
@@ -47,8 +52,9 @@ async function measure({ children, retryMs }: Candidate, holdMs: number): Promis
 async function compare(candidates: readonly Candidate[], holdMs: number): Promise<Figures[]> {
   const results = candidates.map((): Figures[] => [])
   for (let round = 0; round <= flags.rounds; round++) {
+    const seconds = round === 0 ? flags.warmup : flags.seconds
     for (const [index, each] of candidates.entries())
-      results[index].push(await measure(each, holdMs))
+      results[index].push(await measure(each, holdMs, seconds))
   }
   return results.map(([, ...rounds]) => {
     const of = (figure: keyof Figures): number => median(rounds.map((each) => each[figure]))
