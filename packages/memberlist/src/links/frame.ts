@@ -37,6 +37,11 @@ export interface Run extends Content {
   readonly count: number
 }
 
+/** A run to be sent. Its data may be text, which is then encoded right into the frame. */
+export interface OutgoingRun extends Omit<Run, 'data'> {
+  readonly data: Uint8Array | string
+}
+
 export interface Ask extends Content {
   readonly id: number
   readonly handler: string
@@ -86,6 +91,7 @@ export type FrameOf<Type extends keyof Bodies> = {
   [Each in Type]: { readonly type: Each } & Readonly<Bodies[Each]>
 }[Type]
 export type Frame = FrameOf<keyof Bodies>
+type OutgoingFrame = Frame | ({ readonly type: 'messages' } & OutgoingRun)
 
 /** Frames of a type from here on may be passed over; an unknown one below closes the link. */
 export const FIRST_OPTIONAL_TYPE = 128
@@ -95,7 +101,7 @@ const logged = new ByteWriter(8_192)
 const brief = new ByteWriter(8_192)
 
 /** With its length before it, as it goes on the wire. */
-export function encodeFrame(frame: Frame): Uint8Array {
+export function encodeFrame(frame: OutgoingFrame): Uint8Array {
   const writer = frame.type === 'messages' ? logged : brief
   return writeBody(writer.beginFrame(), frame).takeFrame()
 }
@@ -114,7 +120,7 @@ export function decodeFrame(bytes: Uint8Array): Frame | 'unknown' | undefined {
 
 // Both directions are spelt out. A table of fields is shorter, but Node cannot compile it to fast code.
 
-function writeBody(out: ByteWriter, frame: Frame): ByteWriter {
+function writeBody(out: ByteWriter, frame: OutgoingFrame): ByteWriter {
   switch (frame.type) {
     case 'hello':
       out.byte(1).text(frame.from).text(frame.to)
@@ -132,8 +138,8 @@ function writeBody(out: ByteWriter, frame: Frame): ByteWriter {
       out.byte(6).uint(frame.topicId).uint(frame.ticket).uint(frame.number)
       return writeOptional(out, frame.ageMs)
     case 'messages':
-      out.byte(7).uint(frame.topicId).uint(frame.first).uint(frame.count)
-      return out.byte(frame.form).raw(frame.data)
+      out.byte(7).uint(frame.topicId).uint(frame.first).uint(frame.count).byte(frame.form)
+      return typeof frame.data === 'string' ? out.utf8(frame.data) : out.raw(frame.data)
     case 'ask':
       out.byte(8).uint(frame.id).text(frame.handler)
       if (frame.key === undefined) out.byte(0)

@@ -1,13 +1,13 @@
 import { SegmentedMap } from '../segmented-map.ts'
 import type { Chores } from './chores.ts'
-import { decodeFrame, encodeFrame, type Run, type Wish } from './frame.ts'
+import { decodeFrame, encodeFrame, type OutgoingRun, type Wish } from './frame.ts'
 import type { LinkLimits } from './limits.ts'
 import type { Link } from './link.ts'
 import { Log } from './log.ts'
 import { type Listener, type LogEntry, Topic, type Unbatch } from './topic.ts'
 
 /** Messages of one topic, to be numbered. */
-export interface Publication extends Omit<Run, 'topicId' | 'first'> {
+export interface Publication extends Omit<OutgoingRun, 'topicId' | 'first'> {
   /** Given if peers of version 1 cannot read the form. */
   readonly unbatch?: Unbatch | undefined
 }

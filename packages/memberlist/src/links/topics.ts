@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer'
 import type { Alarm } from './alarm.ts'
 import { checkBytes, checkName } from './checks.ts'
 import { Chores } from './chores.ts'
@@ -39,7 +40,7 @@ export class Topics {
     settled: (receivers: number) => void,
   ): void {
     checkName('The name of a topic', topic)
-    checkBytes('A publication', publication.data.length, this.limits.questionBytes)
+    checkBytes('A publication', Buffer.byteLength(publication.data), this.limits.questionBytes)
     if (publication.count < 1) settled(0)
     else this.receipts.add(this.publisher.publish(now, topic, publication), settled)
   }

@@ -3,7 +3,6 @@ import { EMPTY } from './span.ts'
 
 /** Up to this length, a loop over the characters is faster than a call into Node. */
 const SHORT_TEXT = 64
-const NO_ROOM = Buffer.allocUnsafeSlow(0)
 
 /**
  * Writes bytes, text with its length, and numbers. It goes on behind what was taken, so many small
@@ -15,10 +14,14 @@ export class ByteWriter {
   /** What is before it was taken. */
   private start = 0
   private end = 0
+  /** Where small pieces go on after a large one. */
+  private shared: Buffer
+  private sharedEnd = 0
 
   constructor(capacity = 256) {
     this.capacity = capacity
     this.buffer = Buffer.allocUnsafeSlow(capacity)
+    this.shared = this.buffer
   }
 
   get length(): number {
@@ -64,7 +67,11 @@ export class ByteWriter {
   text(text: string): this {
     if (text.length <= SHORT_TEXT && this.ascii(text)) return this
     const length = Buffer.byteLength(text)
-    this.uint(length)
+    return this.uint(length).utf8(text, length)
+  }
+
+  /** UTF-8 without its length. */
+  utf8(text: string, length = Buffer.byteLength(text)): this {
     this.reserve(length)
     this.end += this.buffer.write(text, this.end, 'utf8')
     return this
@@ -89,8 +96,8 @@ export class ByteWriter {
     const bytes = this.buffer.subarray(this.start, this.end)
     // Memory that grew for one large piece goes with that piece.
     if (this.buffer.length > this.capacity) {
-      this.buffer = NO_ROOM
-      this.end = 0
+      this.buffer = this.shared
+      this.end = this.sharedEnd
     }
     this.start = this.end
     return bytes
@@ -117,6 +124,10 @@ export class ByteWriter {
 
   private grow(bytes: number): void {
     const { length } = this
+    if (this.buffer.length <= this.capacity) {
+      this.shared = this.buffer
+      this.sharedEnd = this.start
+    }
     const grown = Buffer.allocUnsafeSlow(Math.max(2 * length + bytes, this.capacity))
     grown.set(this.buffer.subarray(this.start, this.end))
     this.buffer = grown

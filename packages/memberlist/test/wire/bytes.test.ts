@@ -35,3 +35,13 @@ it('a small piece does not keep the memory of a large one before it', () => {
   writer.raw(new Uint8Array(10_000)).byte(1).take()
   expect(writer.byte(2).take().buffer.byteLength).toBe(64)
 })
+
+it('small pieces before and after a large one share their memory, and stay as they were', () => {
+  const writer = new ByteWriter(64)
+  const before = writer.byte(1).take()
+  const large = writer.byte(2).utf8('é'.repeat(5_000)).take()
+  const after = writer.byte(3).take()
+  expect([[...before], [...after]]).toEqual([[1], [3]])
+  expect(Buffer.from(large).toString()).toBe(`\x02${'é'.repeat(5_000)}`)
+  expect(after.buffer).toBe(before.buffer)
+})

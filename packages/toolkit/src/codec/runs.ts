@@ -43,7 +43,7 @@ export class RunBuilder {
 
   finish(): Publication {
     const form = this.list === undefined ? this.form : BYTES_LIST
-    const data = this.list?.take() ?? this.single ?? Buffer.from(`${this.text}]`)
+    const data = this.list?.take() ?? this.single ?? `${this.text}]`
     return { count: this.count, form, data, unbatch: form > MARKED_JSON ? unbatch : undefined }
   }
 }

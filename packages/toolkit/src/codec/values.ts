@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer'
-import { ByteReader, ByteWriter, type Run } from '@hearsay/memberlist/internal'
+import { ByteReader, ByteWriter, type Publication, type Run } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
 
 // How values of the application are encoded. The `form` of a run of messages is one of these:
@@ -63,12 +63,16 @@ export function decodeValues({
   form,
   count,
   data,
-}: Pick<Run, 'form' | 'count' | 'data'>): unknown[] | undefined {
+}: Pick<Publication, 'form' | 'count' | 'data'>): unknown[] | undefined {
+  if (typeof data === 'string') return decodeText(form, count, data)
   if (form === BYTES) return count === 1 ? [copyOf(data)] : undefined
   if (form === MARKED_JSON) return count === 1 ? decodeMarked(data) : undefined
   if (form === BYTES_LIST) return readByteArrays(new ByteReader(data), count)
+  return decodeText(form, count, (Buffer.isBuffer(data) ? data : Buffer.from(data)).toString())
+}
+
+function decodeText(form: number, count: number, text: string): unknown[] | undefined {
   if (form !== JSON_VALUES && form !== MARKED_VALUES) return undefined
-  const text = (Buffer.isBuffer(data) ? data : Buffer.from(data)).toString()
   const values = parse(text, form === MARKED_VALUES ? [] : undefined)
   return Array.isArray(values) && values.length === count ? values : undefined
 }
