@@ -32,7 +32,7 @@ const redis = async (env) => ({
 })
 const contenders = {
   hearsay: { kind: 'hearsay' },
-  'hearsay with a key': { kind: 'hearsay', env: { HEARSAY_KEY: KEY } },
+  'hearsay with a key': { kind: 'hearsay', env: { HEARSAY_KEY: KEY, HEARSAY_BIND: '127.0.0.1' } },
   Redis: await redis(),
   'Redis, pipelining': await redis({ PIPELINING: 'true' }),
   NATS: { kind: 'nats', server: await startNats() },
