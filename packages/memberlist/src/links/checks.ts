@@ -23,13 +23,16 @@ export function checkRequest(
 
 /** @throws MemberlistError ERR_TOO_LARGE */
 export function checkName(what: string, name: string): void {
-  // No UTF-16 code unit takes more than three bytes.
-  if (3 * name.length <= linkLimits.nameBytes) return
-  checkBytes(what, Buffer.byteLength(name), linkLimits.nameBytes)
+  checkSize(what, name, linkLimits.nameBytes)
 }
 
 /** @throws MemberlistError ERR_TOO_LARGE */
-export function checkBytes(what: string, bytes: number, limit: number): void {
+export function checkSize(what: string, data: Uint8Array | string, limit: number): void {
+  // No UTF-16 code unit takes more than three bytes, so most text needs no counting.
+  if (3 * data.length > limit) checkBytes(what, Buffer.byteLength(data), limit)
+}
+
+function checkBytes(what: string, bytes: number, limit: number): void {
   if (bytes <= limit) return
   const text = `${what} may have ${limit} bytes, not ${bytes}. Nothing was sent.`
   throw new MemberlistError('ERR_TOO_LARGE', text)

@@ -1,6 +1,5 @@
-import { Buffer } from 'node:buffer'
 import type { Alarm } from './alarm.ts'
-import { checkBytes, checkName } from './checks.ts'
+import { checkName, checkSize } from './checks.ts'
 import { Chores } from './chores.ts'
 import type { Connector } from './connector.ts'
 import type { FrameOf, Wish } from './frame.ts'
@@ -40,7 +39,7 @@ export class Topics {
     settled: (receivers: number) => void,
   ): void {
     checkName('The name of a topic', topic)
-    checkBytes('A publication', Buffer.byteLength(publication.data), this.limits.questionBytes)
+    checkSize('A publication', publication.data, this.limits.questionBytes)
     if (publication.count < 1) settled(0)
     else this.receipts.add(this.publisher.publish(now, topic, publication), settled)
   }
