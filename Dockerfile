@@ -15,11 +15,13 @@ WORKDIR /app
 COPY package.json package-lock.json ./
 COPY packages/agent/package.json packages/agent/
 COPY packages/dashboard/package.json packages/dashboard/
+COPY packages/input/package.json packages/input/
 COPY packages/kv/package.json packages/kv/
 COPY packages/serf/package.json packages/serf/
 COPY packages/memberlist/package.json packages/memberlist/
 COPY packages/simulator/package.json packages/simulator/
 COPY packages/toolkit/package.json packages/toolkit/
+COPY packages/virtual/package.json packages/virtual/
 
 FROM sources AS build
 RUN npm ci --no-audit --no-fund --ignore-scripts

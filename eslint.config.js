@@ -178,7 +178,8 @@ export default tseslint.config(
   },
   {
     // Virtual time and network: the tests of all layers run in them, so they know none.
-    files: ['packages/simulator/src/virtual/**/*.ts'],
+    files: ['packages/virtual/src/**/*.ts'],
+    ignores: ['packages/virtual/src/links.ts'],
     rules: {
       ...layer('^(?!\\./)'),
       'no-restricted-syntax': ['error', ...asynchronous],

@@ -34,7 +34,7 @@ function sourcesOf(folder) {
     .filter(([, files]) => files.default !== undefined)
     .map(([path, files]) => [
       name + path.slice(1),
-      files.default.replace('./dist', `../packages/${folder}/src`).replace(/cjs$/, 'ts'),
+      files.default.replace(/^\.\/(dist|src)/, `../packages/${folder}/src`).replace(/cjs$/, 'ts'),
     ])
 }
 

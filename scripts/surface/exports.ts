@@ -13,6 +13,7 @@ const reversed = ({ isGiven, isGot }: Flow): Flow => ({ isGiven: isGot, isGot: i
 
 interface Manifest {
   readonly name: string
+  readonly private?: boolean
   readonly exports?: Readonly<Record<string, { readonly default?: string }>>
 }
 
@@ -159,9 +160,9 @@ function entryPoints(checkout: string): Map<string, string> {
   const files = new Map<string, string>()
   for (const folder of readdirSync(join(checkout, 'packages'))) {
     const path = (file: string): string => join(checkout, 'packages', folder, file)
-    const { name, exports = {} } = JSON.parse(
-      readFileSync(path('package.json'), 'utf8'),
-    ) as Manifest
+    const manifest = JSON.parse(readFileSync(path('package.json'), 'utf8')) as Manifest
+    if (manifest.private) continue
+    const { name, exports = {} } = manifest
     for (const [subpath, { default: built }] of Object.entries(exports)) {
       if (built === undefined || ['./internal', './wire'].includes(subpath)) continue
       files.set(name + subpath.slice(1), path(built.replace(/dist(.*)\.c?js$/, 'src$1.ts')))

@@ -1,15 +1,15 @@
+import {
+  columnOf,
+  defaultNetwork,
+  type LinkFault,
+  partialPartition,
+  wholePartition,
+} from '@hearsay/virtual'
 import { ourRules } from '../../packages/memberlist/src/core/rules.ts'
 import { textFromBytes } from '../../packages/memberlist/src/wire/text.ts'
 import { crash, restart, startAll } from '../../packages/simulator/src/faults/lives.ts'
 import type { RunEvent } from '../../packages/simulator/src/run.ts'
 import type { Scenario } from '../../packages/simulator/src/scenario.ts'
-import { defaultNetwork } from '../../packages/simulator/src/virtual/conditions.ts'
-import {
-  columnOf,
-  type LinkFault,
-  partialPartition,
-  wholePartition,
-} from '../../packages/simulator/src/virtual/link-fault.ts'
 import type { SimulatedMember } from '../../packages/simulator/src/world/member.ts'
 import { World } from '../../packages/simulator/src/world/world.ts'
 import { type Cargo, cargoOf } from './cargo.ts'

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Generator } from '../../packages/simulator/src/virtual/generator.ts'
+import type { Generator } from '@hearsay/virtual'
 import { contentOf, type Ledger, type Line } from './ledger.ts'
 import type { Member } from './world/member.ts'
 import type { World } from './world/world.ts'

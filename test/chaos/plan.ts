@@ -1,4 +1,4 @@
-import { Generator } from '../../packages/simulator/src/virtual/generator.ts'
+import { Generator } from '@hearsay/virtual'
 import { type FaultName, faults } from './faults/all.ts'
 import type { Strike } from './faults/fault.ts'
 

@@ -1,4 +1,4 @@
-import { Generator } from '@hearsay/simulator/internal'
+import { Generator } from '@hearsay/virtual'
 import { changes } from './changes.ts'
 import { faults } from './faults.ts'
 import type { Episode, Plan } from './plan.ts'

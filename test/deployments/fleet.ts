@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events'
-import { Generator } from '@hearsay/simulator/internal'
+import { Generator } from '@hearsay/virtual'
 import type { Cluster } from '../../packages/toolkit/src/index.ts'
 import { Deployment } from '../../packages/toolkit/src/testing/deployment.ts'
 import type { VirtualProcess } from '../../packages/toolkit/src/testing/virtual-process.ts'

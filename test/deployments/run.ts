@@ -1,4 +1,4 @@
-import { Generator } from '@hearsay/simulator/internal'
+import { Generator } from '@hearsay/virtual'
 import { changes, coldStart } from './changes.ts'
 import { checkers } from './checkers/all.ts'
 import type { Checker } from './checkers/checker.ts'

@@ -1,4 +1,4 @@
-import { printableWithStack } from '@hearsay/memberlist/internal'
+import { printableWithStack } from '@hearsay/input'
 import { CommanderError } from 'commander'
 import { CommandFailure, type ExitCode, exitCodes, failureOf } from './failure.ts'
 import { flushed, type Surroundings } from './output/streams.ts'

@@ -1,4 +1,4 @@
-import { cleanEnvironment } from '@hearsay/memberlist/internal'
+import { cleanEnvironment } from '@hearsay/input'
 import { Command, Option } from 'commander'
 import { commands, groups, loadCommands } from './commands/all.ts'
 import type { AnyCommand, NamedCommand } from './commands/command.ts'

@@ -1,7 +1,4 @@
-import { defaultNetwork } from '../../simulator/src/virtual/conditions.ts'
-import { Generator } from '../../simulator/src/virtual/generator.ts'
-import { VirtualNetwork } from '../../simulator/src/virtual/network.ts'
-import { VirtualTime } from '../../simulator/src/virtual/virtual-time.ts'
+import { defaultNetwork, Generator, VirtualNetwork, VirtualTime } from '@hearsay/virtual'
 import type { ReplicaTimer, SendToken } from '../src/replica/effects.ts'
 import { checkSettings, type KvSettings } from '../src/settings.ts'
 import { type ReplicaWorld, WorldNode } from './world-node.ts'

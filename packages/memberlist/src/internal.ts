@@ -3,19 +3,8 @@
 export { type CancelTimer, type Clock, realTimers, systemClock, timeoutSignal } from './clock.ts'
 export { badSetting, resolveSettings } from './config.ts'
 export * from './core/index.ts'
+export { encodingOf } from './encoding.ts'
 export * from './index.ts'
-export { readInputFile, readJsonFile } from './input/file.ts'
-export { parseJsonInput } from './input/json.ts'
-export { isPrintable, printable, printableWithStack, unprintable } from './input/printable.ts'
-export { decodeText, encodingOf, TextReader } from './input/text.ts'
-export {
-  cleanEnvironment,
-  cleanJoinAddress,
-  isServiceLink,
-  splitList,
-  splitPairs,
-  withoutScheme,
-} from './input/variables.ts'
 export { LONGEST_TIMEOUT_MS } from './limits.ts'
 export type { Answer, GivenAnswer, Question, Request } from './links/asks.ts'
 export type { Run } from './links/frame.ts'

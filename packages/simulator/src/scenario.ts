@@ -1,8 +1,8 @@
 import type { Settings } from '@hearsay/memberlist/internal'
+import type { Network, Range } from '@hearsay/virtual'
 import type { ScenarioRules } from './deprecated.ts'
-import type { Network, Range } from './virtual/conditions.ts'
 
-export type { Burst, Delay, Network, Range } from './virtual/conditions.ts'
+export type { Burst, Delay, Network, Range } from '@hearsay/virtual'
 
 /** Which members: by index, a number of random ones, a share of them, or all. */
 export type Choice =

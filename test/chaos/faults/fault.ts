@@ -1,4 +1,4 @@
-import type { Generator } from '../../../packages/simulator/src/virtual/generator.ts'
+import type { Generator } from '@hearsay/virtual'
 import type { World } from '../world/world.ts'
 
 /** How long it lasts, in ms, and whom it strikes. */

@@ -1,4 +1,4 @@
-import type { Generator } from '@hearsay/simulator/internal'
+import type { Generator } from '@hearsay/virtual'
 import type { Excuses } from '../excuses.ts'
 import type { Fleet, Replica } from '../fleet.ts'
 

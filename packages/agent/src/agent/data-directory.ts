@@ -8,10 +8,10 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { readJsonFile } from '@hearsay/input'
 import type { KeyValueStore } from '@hearsay/kv'
 import { diskRefuses, makeDirectory } from '@hearsay/kv/internal'
 import type { Member } from '@hearsay/memberlist'
-import { readJsonFile } from '@hearsay/memberlist/internal'
 import { z } from 'zod'
 import { addressText, readJoinAddress } from '../configuration/address.ts'
 import { CommandFailure, reasonOf, usageFailure } from '../failure.ts'

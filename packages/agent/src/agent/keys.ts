@@ -1,5 +1,5 @@
+import { decodeText, parseJsonInput } from '@hearsay/input'
 import { Keyring } from '@hearsay/memberlist'
-import { decodeText, parseJsonInput } from '@hearsay/memberlist/internal'
 import { z } from 'zod'
 import type { AgentConfiguration } from '../configuration/agent-configuration.ts'
 import { keyId, keyText, readKey } from '../configuration/key.ts'

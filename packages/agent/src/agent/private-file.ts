@@ -1,7 +1,7 @@
 import { renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { readInputFile } from '@hearsay/input'
 import { makeDirectory } from '@hearsay/kv/internal'
-import { readInputFile } from '@hearsay/memberlist/internal'
 import { CommandFailure, exitCodes, reasonOf, usageFailure } from '../failure.ts'
 
 /** Writes all or nothing, for the owner's eyes only. */

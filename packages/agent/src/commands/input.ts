@@ -1,11 +1,6 @@
 import { addAbortSignal, type Readable } from 'node:stream'
-import {
-  decodeText,
-  limits,
-  parseJsonInput,
-  readInputFile,
-  TextReader,
-} from '@hearsay/memberlist/internal'
+import { decodeText, parseJsonInput, readInputFile, TextReader } from '@hearsay/input'
+import { limits } from '@hearsay/memberlist/internal'
 import { CommandFailure, exitCodes, failureOf, reasonOf, usageFailure } from '../failure.ts'
 import type { Surroundings } from '../output/streams.ts'
 

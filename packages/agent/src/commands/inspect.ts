@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
+import { decodeText, readInputFile } from '@hearsay/input'
 import { Keyring } from '@hearsay/memberlist'
-import { decodeText, readInputFile } from '@hearsay/memberlist/internal'
 import { readPort } from '../configuration/address.ts'
 import { commonFlags } from '../configuration/common-flags.ts'
 import { choice, repeated, single } from '../configuration/flag.ts'

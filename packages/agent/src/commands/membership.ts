@@ -1,4 +1,5 @@
-import { parseJoinAddress, splitList } from '@hearsay/memberlist/internal'
+import { splitList } from '@hearsay/input'
+import { parseJoinAddress } from '@hearsay/memberlist/internal'
 import { namePath } from '../client/api-client.ts'
 import { readDuration } from '../configuration/duration.ts'
 import { defaulted } from '../configuration/flag.ts'

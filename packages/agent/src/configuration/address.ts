@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
-import { cleanJoinAddress, endpointText, withoutScheme } from '@hearsay/memberlist/internal'
+import { cleanJoinAddress, withoutScheme } from '@hearsay/input'
+import { endpointText } from '@hearsay/memberlist/internal'
 import { Refusal } from './refusal.ts'
 
 export { endpointText as addressText }

@@ -1,5 +1,5 @@
+import { splitPairs } from '@hearsay/input'
 import { limits } from '@hearsay/memberlist'
-import { splitPairs } from '@hearsay/memberlist/internal'
 import { readAddress, readJoinAddress, readPort } from './address.ts'
 import { readByteSize } from './byte-size.ts'
 import { commonFlags, readToken } from './common-flags.ts'

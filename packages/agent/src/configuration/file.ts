@@ -1,4 +1,4 @@
-import { readJsonFile } from '@hearsay/memberlist/internal'
+import { readJsonFile } from '@hearsay/input'
 import { reasonOf, usageFailure } from '../failure.ts'
 import { flagName } from './flag.ts'
 import type { Given } from './resolve.ts'

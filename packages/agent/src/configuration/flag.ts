@@ -1,4 +1,4 @@
-import { splitList } from '@hearsay/memberlist/internal'
+import { splitList } from '@hearsay/input'
 import { Refusal } from './refusal.ts'
 
 /**

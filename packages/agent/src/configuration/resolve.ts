@@ -1,4 +1,4 @@
-import { isServiceLink, splitList } from '@hearsay/memberlist/internal'
+import { isServiceLink, splitList } from '@hearsay/input'
 import { usageFailure } from '../failure.ts'
 import { environmentName, type Flag, type Flags, flagName, type Values } from './flag.ts'
 import { Refusal, readOr } from './refusal.ts'

@@ -1,4 +1,4 @@
-import { decodeText, parseJsonInput } from '@hearsay/memberlist/internal'
+import { decodeText, parseJsonInput } from '@hearsay/input'
 import { reasonOf } from '../failure.ts'
 import { brokenOff, type Exchange } from './exchange.ts'
 import { HttpProblem } from './problem.ts'

@@ -1,5 +1,5 @@
+import { parseJsonInput } from '@hearsay/input'
 import { Keyring } from '@hearsay/memberlist'
-import { parseJsonInput } from '@hearsay/memberlist/internal'
 import { z } from 'zod'
 import { addressText } from '../configuration/address.ts'
 import { readKey } from '../configuration/key.ts'

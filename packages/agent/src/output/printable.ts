@@ -1,6 +1,6 @@
-import { unprintable } from '@hearsay/memberlist/internal'
+import { unprintable } from '@hearsay/input'
 
-export { isPrintable, printable } from '@hearsay/memberlist/internal'
+export { isPrintable, printable } from '@hearsay/input'
 
 /**
  * JSON of the same meaning as `JSON.stringify` makes, which does nothing to a terminal: that leaves

@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os'
-import { splitList } from '@hearsay/memberlist/internal'
+import { splitList } from '@hearsay/input'
 import { namedScenarios, type Range, ruleSets } from '@hearsay/simulator'
 import { commonFlags } from '../configuration/common-flags.ts'
 import { readDuration, withUnit } from '../configuration/duration.ts'

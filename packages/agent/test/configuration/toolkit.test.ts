@@ -1,4 +1,4 @@
-import { splitList, splitPairs } from '@hearsay/memberlist/internal'
+import { splitList, splitPairs } from '@hearsay/input'
 import { clusterSettings } from 'hearsay/internal'
 import { expect, test } from 'vitest'
 import { readAddress } from '../../src/configuration/address.ts'

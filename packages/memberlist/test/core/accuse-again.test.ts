@@ -1,5 +1,5 @@
+import { columnOf, lossyMembers } from '@hearsay/virtual'
 import { describe, expect, it } from 'vitest'
-import { columnOf, lossyMembers } from '../../../simulator/src/virtual/link-fault.ts'
 import { goRules, type Rules } from '../../src/core/rules.ts'
 import { limits } from '../../src/limits.ts'
 import { ack, alive, suspect } from './messages.ts'

@@ -1,5 +1,5 @@
+import { Generator } from '@hearsay/virtual'
 import { describe, expect, it } from 'vitest'
-import { Generator } from '../../../simulator/src/virtual/generator.ts'
 import { Keyring } from '../../src/wire/keyring.ts'
 import {
   ack,

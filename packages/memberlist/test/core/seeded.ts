@@ -1,4 +1,4 @@
-import { Generator } from '../../../simulator/src/virtual/generator.ts'
+import { Generator } from '@hearsay/virtual'
 import type { Draw, Random } from '../../src/core/random.ts'
 
 /** Draws that a test decides itself; the others come from the seed. */

@@ -1,6 +1,4 @@
-import type { Generator } from '../../../simulator/src/virtual/generator.ts'
-import type { Host } from '../../../simulator/src/virtual/host.ts'
-import type { VirtualTime } from '../../../simulator/src/virtual/virtual-time.ts'
+import type { Generator, Host, VirtualTime } from '@hearsay/virtual'
 import { resolveSettings, type Settings } from '../../src/config.ts'
 import type { Admission } from '../../src/core/admission.ts'
 import type { Core, Hooks } from '../../src/core/core.ts'

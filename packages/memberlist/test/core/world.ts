@@ -1,10 +1,12 @@
-import { defaultNetwork } from '../../../simulator/src/virtual/conditions.ts'
-import { Exchange } from '../../../simulator/src/virtual/exchange.ts'
-import { Generator } from '../../../simulator/src/virtual/generator.ts'
-import type { NetworkWorld } from '../../../simulator/src/virtual/host.ts'
-import { CutLinks } from '../../../simulator/src/virtual/link-fault.ts'
-import { VirtualNetwork } from '../../../simulator/src/virtual/network.ts'
-import { VirtualTime } from '../../../simulator/src/virtual/virtual-time.ts'
+import {
+  CutLinks,
+  defaultNetwork,
+  Exchange,
+  Generator,
+  type NetworkWorld,
+  VirtualNetwork,
+  VirtualTime,
+} from '@hearsay/virtual'
 import type { StreamRequest } from '../../src/core/effects.ts'
 import { Registry } from '../../src/core/registry.ts'
 import type { StateEncoder } from '../../src/core/state-encoder.ts'

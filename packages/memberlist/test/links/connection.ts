@@ -1,4 +1,4 @@
-import type { Host, NetworkWorld } from '../../../simulator/src/virtual/host.ts'
+import type { Host, NetworkWorld } from '@hearsay/virtual'
 
 /** How long a SYN is sent again, and after how long a segment that was lost is. */
 const CONNECT_TIMEOUT_MS = 8_000

@@ -1,9 +1,12 @@
-import { defaultNetwork } from '../../../simulator/src/virtual/conditions.ts'
-import { Generator } from '../../../simulator/src/virtual/generator.ts'
-import type { Host, NetworkWorld } from '../../../simulator/src/virtual/host.ts'
-import { CutLinks } from '../../../simulator/src/virtual/link-fault.ts'
-import { VirtualNetwork } from '../../../simulator/src/virtual/network.ts'
-import { VirtualTime } from '../../../simulator/src/virtual/virtual-time.ts'
+import {
+  CutLinks,
+  defaultNetwork,
+  Generator,
+  type Host,
+  type NetworkWorld,
+  VirtualNetwork,
+  VirtualTime,
+} from '@hearsay/virtual'
 import { LONGEST_TIMEOUT_MS } from '../../src/limits.ts'
 import type { Request } from '../../src/links/asks.ts'
 import { decodeFrame, type Run } from '../../src/links/frame.ts'

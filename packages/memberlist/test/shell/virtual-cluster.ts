@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers'
+import { Generator } from '@hearsay/virtual'
 import { vi } from 'vitest'
-import { Generator } from '../../../simulator/src/virtual/generator.ts'
 import {
   type Endpoint,
   Memberlist,

@@ -1,5 +1,5 @@
+import type { Generator } from '@hearsay/virtual'
 import type { Choice, Range, Time } from '../scenario.ts'
-import type { Generator } from '../virtual/generator.ts'
 import type { SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
 

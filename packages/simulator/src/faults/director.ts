@@ -1,6 +1,5 @@
+import { columnOf, Generator, type LinkFault } from '@hearsay/virtual'
 import type { Network, Standstill, Step, Time } from '../scenario.ts'
-import { Generator } from '../virtual/generator.ts'
-import { columnOf, type LinkFault } from '../virtual/link-fault.ts'
 import type { SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
 import { choose, drawTime, indicesOf, namesOf } from './choosing.ts'

@@ -1,4 +1,4 @@
-import { Generator } from '../virtual/generator.ts'
+import { Generator } from '@hearsay/virtual'
 import type { SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
 import type { Director, Perform } from './director.ts'

@@ -12,7 +12,7 @@ import {
   writeSuspect,
   writeUserPacket,
 } from '@hearsay/memberlist/internal'
-import type { Generator } from '../virtual/generator.ts'
+import type { Generator } from '@hearsay/virtual'
 import { hostOf, PORT, type SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
 

@@ -4,7 +4,7 @@ import {
   oneWayPartition,
   partialPartition,
   wholePartition,
-} from '../virtual/link-fault.ts'
+} from '@hearsay/virtual'
 import { namesOf } from './choosing.ts'
 import type { Perform } from './director.ts'
 

@@ -1,22 +1,22 @@
+import { parseJsonInput } from '@hearsay/input'
 import {
   goRules,
   lan,
   local,
   MemberlistError,
   ourRules,
-  parseJsonInput,
   type Rules,
   resolveSettings,
   type Settings,
   swimRules,
   wan,
 } from '@hearsay/memberlist/internal'
+import { defaultNetwork } from '@hearsay/virtual'
 import type { z } from 'zod'
 import { currentRules, type ScenarioRules } from '../deprecated.ts'
 import type { Network, Scenario } from '../scenario.ts'
 import { namedScenarios } from '../scenarios/all.ts'
 import type { ScenarioRequest } from '../scenarios/named-scenario.ts'
-import { defaultNetwork } from '../virtual/conditions.ts'
 import { explain } from './explain.ts'
 import { fileSchema, type ScenarioFile, type VariantFile, variantSchema } from './schema.ts'
 import { checkTogether } from './together.ts'

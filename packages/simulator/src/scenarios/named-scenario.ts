@@ -1,7 +1,7 @@
 import { ourRules, type Settings } from '@hearsay/memberlist/internal'
+import { defaultNetwork } from '@hearsay/virtual'
 import type { ScenarioRules } from '../deprecated.ts'
 import type { Network, Scenario } from '../scenario.ts'
-import { defaultNetwork } from '../virtual/conditions.ts'
 
 /** The parameters of a named scenario. */
 export interface ScenarioRequest {

@@ -1,6 +1,6 @@
 import { ourRules, type Settings } from '@hearsay/memberlist/internal'
+import { Generator } from '@hearsay/virtual'
 import type { Delay, Network, Scenario, Step } from '../scenario.ts'
-import { Generator } from '../virtual/generator.ts'
 import { drawSteps } from './draw-steps.ts'
 
 /** The length of a run, in virtual ms: five minutes, or longer if the settings need it. */

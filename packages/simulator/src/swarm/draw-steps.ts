@@ -1,5 +1,5 @@
+import type { Generator } from '@hearsay/virtual'
 import type { Choice, Standstill, Step } from '../scenario.ts'
-import type { Generator } from '../virtual/generator.ts'
 
 type What = Step extends infer Each ? (Each extends Step ? Omit<Each, 'at'> : never) : never
 

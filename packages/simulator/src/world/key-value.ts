@@ -11,7 +11,7 @@ import {
   type SendToken,
 } from '@hearsay/kv/internal'
 import { isGone } from '@hearsay/memberlist/internal'
-import { Generator } from '../virtual/generator.ts'
+import { Generator } from '@hearsay/virtual'
 import type { Base } from './application.ts'
 
 /** The member that a store runs on top of. */

@@ -15,9 +15,9 @@ import {
   type StreamRequest,
   type Timer,
 } from '@hearsay/memberlist/internal'
+import { Generator } from '@hearsay/virtual'
 import { memberName } from '../run.ts'
 import type { Scenario, Standstill } from '../scenario.ts'
-import { Generator } from '../virtual/generator.ts'
 import { Backlog } from './backlog.ts'
 import type { MemberApplication } from './member-application.ts'
 import type { StateMessage } from './state-message.ts'

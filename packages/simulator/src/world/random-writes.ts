@@ -1,4 +1,4 @@
-import { Generator } from '../virtual/generator.ts'
+import { Generator } from '@hearsay/virtual'
 import type { World } from './world.ts'
 
 const KEYS = 20

@@ -7,8 +7,7 @@ import {
   Writer,
   writeUserStreamHeader,
 } from '@hearsay/memberlist/internal'
-import { type Ending, Exchange } from '../virtual/exchange.ts'
-import type { NetworkWorld } from '../virtual/host.ts'
+import { type Ending, Exchange, type NetworkWorld } from '@hearsay/virtual'
 import type { SimulatedMember } from './member.ts'
 import { PlainContent, StateMessage, type StreamContent } from './state-message.ts'
 import { type Received, type Sealing, StreamLayers } from './stream-layers.ts'

@@ -7,12 +7,10 @@ import {
   type PacketSecurity,
   type Run,
 } from '@hearsay/memberlist/internal'
+import { Generator, type Host, type MachineWorld, VirtualMachine } from '@hearsay/virtual'
+import { VirtualLinkSockets } from '@hearsay/virtual/links'
 import type { TopicMeasure } from '../run.ts'
-import { Generator } from '../virtual/generator.ts'
-import type { Host } from '../virtual/host.ts'
-import { type MachineWorld, VirtualMachine } from '../virtual/machine.ts'
 import type { StoreBase } from './key-value.ts'
-import { VirtualLinkSockets } from './link-sockets.ts'
 import { TopicRecord } from './topic-record.ts'
 
 const TOPIC = 'news'

@@ -11,14 +11,11 @@ import {
   type Timer,
   wan,
 } from '@hearsay/memberlist/internal'
+import { EventQueue, type Host, type VirtualMachine, VirtualNetwork } from '@hearsay/virtual'
 import type { Checked, Checker } from '../checkers/checker.ts'
 import { currentRules } from '../deprecated.ts'
 import type { Observer, Violation } from '../run.ts'
 import type { CheckerName, Scenario } from '../scenario.ts'
-import { EventQueue } from '../virtual/event-queue.ts'
-import type { Host } from '../virtual/host.ts'
-import type { VirtualMachine } from '../virtual/machine.ts'
-import { VirtualNetwork } from '../virtual/network.ts'
 import type { UserMessage } from './application.ts'
 import { EventHash } from './event-hash.ts'
 import { Measuring } from './measuring.ts'

@@ -1,7 +1,6 @@
+import { drawDelay, drawExponential, exponentialOf, Generator, logarithmOf } from '@hearsay/virtual'
 import { describe, expect, it } from 'vitest'
 import type { Delay } from '../../src/scenario.ts'
-import { drawDelay, drawExponential, exponentialOf, logarithmOf } from '../../src/virtual/delay.ts'
-import { Generator } from '../../src/virtual/generator.ts'
 import { EventHash } from '../../src/world/event-hash.ts'
 
 /** Pinned: another value means that every seed ever written down is another run. */

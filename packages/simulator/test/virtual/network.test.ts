@@ -1,14 +1,14 @@
-import { describe, expect, it } from 'vitest'
-import type { Network } from '../../src/scenario.ts'
 import {
   columnOf,
   lossyLink,
   lossyMembers,
   oneWayPartition,
   partialPartition,
+  VirtualNetwork,
   wholePartition,
-} from '../../src/virtual/link-fault.ts'
-import { VirtualNetwork } from '../../src/virtual/network.ts'
+} from '@hearsay/virtual'
+import { describe, expect, it } from 'vitest'
+import type { Network } from '../../src/scenario.ts'
 import { smallScenario } from '../small-scenario.ts'
 
 const quiet = smallScenario().network

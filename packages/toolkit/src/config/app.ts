@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { encodingOf, parseJsonInput, readInputFile } from '@hearsay/memberlist/internal'
+import { parseJsonInput, readInputFile } from '@hearsay/input'
+import { encodingOf } from '@hearsay/memberlist/internal'
 
 const MAX_PACKAGE_BYTES = 8 * 1_048_576
 

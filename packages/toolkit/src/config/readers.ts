@@ -1,5 +1,3 @@
-import type { Settings } from '@hearsay/memberlist'
-import { settingDefinitions } from '@hearsay/memberlist'
 import {
   cleanEnvironment,
   cleanJoinAddress,
@@ -9,7 +7,9 @@ import {
   splitList,
   splitPairs,
   withoutScheme,
-} from '@hearsay/memberlist/internal'
+} from '@hearsay/input'
+import type { Settings } from '@hearsay/memberlist'
+import { settingDefinitions } from '@hearsay/memberlist'
 import { HearsayError } from '../common/errors.ts'
 
 // Readers for options and environment variables that are text. The agent uses the same variables.

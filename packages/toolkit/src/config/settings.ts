@@ -1,5 +1,6 @@
+import { printableWithStack, splitList } from '@hearsay/input'
 import type { Settings } from '@hearsay/memberlist'
-import { LONGEST_TIMEOUT_MS, printableWithStack, splitList } from '@hearsay/memberlist/internal'
+import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
 import { addressText, customSource } from '../discovery/custom.ts'
 import type { JoinAddress, Lookup } from '../discovery/discovery.ts'

@@ -1,4 +1,4 @@
-import { type ClockError, VirtualMachine } from '@hearsay/simulator/internal'
+import { type ClockError, VirtualMachine } from '@hearsay/virtual'
 import type { Cluster } from '../cluster.ts'
 import { checkOptions } from '../config/options.ts'
 import { clusterSettings, type JoinClusterOptions } from '../config/settings.ts'

@@ -7,8 +7,8 @@ import {
   type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls'
+import { encodingOf } from '../../encoding.ts'
 import { MemberlistError } from '../../errors.ts'
-import { encodingOf } from '../../input/text.ts'
 import { systemCode } from '../errors.ts'
 
 const MAX_PEM_MIB = 1

@@ -1,4 +1,5 @@
-import { decodeText, endpointText, readInputFile } from '@hearsay/memberlist/internal'
+import { decodeText, readInputFile } from '@hearsay/input'
+import { endpointText } from '@hearsay/memberlist/internal'
 import { failureOf, SetupError } from '../engine.ts'
 
 export interface AccessOptions {

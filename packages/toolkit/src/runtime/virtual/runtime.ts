@@ -1,12 +1,7 @@
 import { Memberlist } from '@hearsay/memberlist'
 import { LinkNode, type LinkNodeOptions, Registry } from '@hearsay/memberlist/internal'
-import {
-  type ClockError,
-  Generator,
-  VirtualLinkSockets,
-  type VirtualMachine,
-  VirtualThread,
-} from '@hearsay/simulator/internal'
+import { type ClockError, Generator, type VirtualMachine, VirtualThread } from '@hearsay/virtual'
+import { VirtualLinkSockets } from '@hearsay/virtual/links'
 import { type HostEnvironment, MemberHost } from '../member/host.ts'
 import type { MemberThread } from '../member/member-thread.ts'
 import type { FromMember, ToMember } from '../member/messages.ts'

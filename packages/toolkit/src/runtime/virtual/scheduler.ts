@@ -1,5 +1,5 @@
 import { realTimers } from '@hearsay/memberlist/internal'
-import { EventQueue } from '@hearsay/simulator/internal'
+import { EventQueue } from '@hearsay/virtual'
 
 /** Messages take less than this. If nothing is due so soon, none is in flight. */
 const QUIET_MS = 2

@@ -1,6 +1,6 @@
 import { MemberlistError } from '@hearsay/memberlist'
 import type { Endpoint, StreamConnection } from '@hearsay/memberlist/transport'
-import type { VirtualSocket } from '@hearsay/simulator/internal'
+import type { VirtualSocket } from '@hearsay/virtual'
 import type { CancelTimer, Clock } from '../runtime.ts'
 
 /** A gossip stream on a virtual socket. */

@@ -9,7 +9,7 @@ import {
   timeoutError,
   unreachableError,
 } from '@hearsay/memberlist/transport'
-import type { VirtualMachine, VirtualThread } from '@hearsay/simulator/internal'
+import type { VirtualMachine, VirtualThread } from '@hearsay/virtual'
 import { VirtualStream } from './stream.ts'
 
 const REFUSED = Object.assign(new Error('Connection refused'), { code: 'ECONNREFUSED' })

@@ -3,7 +3,7 @@ import {
   type MachineWorld,
   type VirtualMachine,
   VirtualNetwork,
-} from '@hearsay/simulator/internal'
+} from '@hearsay/virtual'
 import { VirtualDns } from './dns.ts'
 import { Scheduler } from './scheduler.ts'
 

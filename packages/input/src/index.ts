@@ -1,0 +1,14 @@
+// Environment variables, files and text as people write them.
+
+export { readInputFile, readJsonFile } from './file.ts'
+export { parseJsonInput } from './json.ts'
+export { isPrintable, printable, printableWithStack, unprintable } from './printable.ts'
+export { decodeText, TextReader } from './text.ts'
+export {
+  cleanEnvironment,
+  cleanJoinAddress,
+  isServiceLink,
+  splitList,
+  splitPairs,
+  withoutScheme,
+} from './variables.ts'

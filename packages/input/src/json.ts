@@ -1,0 +1,62 @@
+import { MemberlistError } from '@hearsay/memberlist'
+
+/** Code that walks a value recursively has enough stack for this many levels. */
+export const MAX_JSON_DEPTH = 1_000
+
+/**
+ * @param source Names the input in messages.
+ * @throws MemberlistError ERR_CONFIG, with a SyntaxError as its cause if the text is not JSON
+ */
+export function parseJsonInput(text: string, source: string): unknown {
+  if (isTooDeep(text)) {
+    const message = `${source} is nested deeper than the limit of ${MAX_JSON_DEPTH} levels.`
+    throw new MemberlistError('ERR_CONFIG', message)
+  }
+  try {
+    return JSON.parse(text.replace(/^\uFEFF/, ''))
+  } catch (cause) {
+    const reason = text.trim() === '' ? 'it is empty' : reasonOf(cause as SyntaxError, text)
+    throw new MemberlistError('ERR_CONFIG', `${source} is not JSON: ${reason}.`, { cause })
+  }
+}
+
+/** Names the usual slips of editing by hand. V8's excerpt is left out, since it may hold a key. */
+function reasonOf({ message }: SyntaxError, text: string): string {
+  let comma = -1
+  for (let at = 0; at < text.length; at++) {
+    const character = text[at]
+    if (character <= ' ') continue
+    if (comma >= 0 && ']}'.includes(character))
+      return `${placeOf(text, comma)} has a trailing comma`
+    if ('/#'.includes(character)) return `${placeOf(text, at)} has a comment, or lacks quotes`
+    if ("'“”".includes(character)) return `${placeOf(text, at)} has ${character} in place of "`
+    comma = character === ',' ? at : -1
+    if (character === '"') at = endOfString(text, at)
+  }
+  return message
+    .replace(/, (?:\.\.\.)?".*/s, '')
+    .replace(/(?:in JSON )?at position (\d+).*/, (_, at) => `in ${placeOf(text, Number(at))}`)
+}
+
+function placeOf(text: string, at: number): string {
+  if (!text.includes('\n')) return `column ${at + 1}`
+  return `line ${text.slice(0, at).split('\n').length}`
+}
+
+function isTooDeep(text: string): boolean {
+  if (text.length <= MAX_JSON_DEPTH) return false
+  let depth = 0
+  for (let at = 0; at < text.length && depth <= MAX_JSON_DEPTH; at++) {
+    const character = text[at]
+    if (character === '"') at = endOfString(text, at)
+    else if (character === '[' || character === '{') depth++
+    else if (character === ']' || character === '}') depth--
+  }
+  return depth > MAX_JSON_DEPTH
+}
+
+function endOfString(text: string, start: number): number {
+  let at = start + 1
+  while (at < text.length && text[at] !== '"') at += text[at] === '\\' ? 2 : 1
+  return at
+}

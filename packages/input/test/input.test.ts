@@ -1,0 +1,65 @@
+import { existsSync } from 'node:fs'
+import { describe, expect, it } from 'vitest'
+import { readInputFile } from '../src/file.ts'
+import { parseJsonInput } from '../src/json.ts'
+import { decodeText, TextReader } from '../src/text.ts'
+import { cleanJoinAddress, splitPairs } from '../src/variables.ts'
+
+describe.each(['', '\uFEFF'])('text that begins with %j', (mark) => {
+  const text = '{"café": "🌍"}'
+  it.each([
+    ['UTF-8', Buffer.from(mark + text)],
+    ['UTF-16LE', Buffer.from(mark + text, 'utf16le')],
+    ['UTF-16BE', Buffer.from(mark + text, 'utf16le').swap16()],
+  ])('is read from %s, wherever it is cut', (_, bytes) => {
+    for (let at = 0; at <= bytes.length; at++) {
+      const reader = new TextReader('stdin')
+      expect(reader.read(bytes.subarray(0, at)) + reader.read(bytes.subarray(at), true)).toBe(text)
+    }
+  })
+})
+
+it('refuses Latin-1, also in the last byte', () => {
+  expect(() => decodeText(Buffer.from('café', 'latin1'), 'file')).toThrow('save it as UTF-8')
+})
+
+it.each([
+  ['[\n"secret",\n]', 'line 2 has a trailing comma'],
+  ['{"url": "a//b,]"\n// why\n}', 'line 2 has a comment, or lacks quotes'],
+  ["['secret']", `column 2 has ' in place of "`],
+  ['[secret]', "Unexpected token 's'"],
+  [' \n', 'it is empty'],
+])('says why %j is not JSON, without quoting it', (text, reason) => {
+  expect(() => parseJsonInput(text, 'file')).toThrow(`file is not JSON: ${reason}.`)
+})
+
+it('takes 1,000 levels of JSON, and does not count brackets in strings', () => {
+  const nested = (levels: number) => `${'['.repeat(levels)}"\\"[["${']'.repeat(levels)}`
+  expect(parseJsonInput(nested(1_000), 'file')).toHaveLength(1)
+  expect(() => parseJsonInput(nested(1_001), 'file')).toThrow('limit of 1000 levels')
+})
+
+it.runIf(existsSync('/dev/zero'))('stops reading a file that has no size and no end', () => {
+  expect(() => readInputFile('/dev/zero')).toThrow('larger than the limit of 1 MiB')
+})
+
+it.each([
+  ['a=1 b=2;c=3', ['a=1', 'b=2', 'c=3']],
+  ['city=New York, b=2', ['city=New York', 'b=2']],
+  ['dsn=host=a;port=1', ['dsn=host=a;port=1']],
+  ['{"a": 1, "b": 2}', ['{"a": 1, "b": 2}']],
+])('splits the pairs of %s', (text, pairs) => {
+  expect(splitPairs(text)).toEqual(pairs)
+})
+
+it.each([
+  'web',
+  'my_app.internal.:1',
+  '::1',
+  '[::1]:1',
+  'a/10.0.0.1',
+  '_gossip._tcp.a',
+  'bücher.de',
+])('leaves the join address %s as it is', (address) =>
+  expect(cleanJoinAddress(address)).toBe(address),
+)

@@ -1,0 +1,14 @@
+// Virtual time and network, for the simulator, `hearsay/testing` and the tests of every layer.
+
+export * from './conditions.ts'
+export * from './delay.ts'
+export * from './event-queue.ts'
+export * from './exchange.ts'
+export * from './generator.ts'
+export * from './host.ts'
+export * from './link-fault.ts'
+export * from './machine.ts'
+export * from './network.ts'
+export * from './socket.ts'
+export * from './thread.ts'
+export * from './virtual-time.ts'

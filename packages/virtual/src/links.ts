@@ -1,0 +1,90 @@
+import {
+  type Clock,
+  type LinkEnvironment,
+  type LinkPipe,
+  type LinkSockets,
+  linkLimits,
+  type PipeHandler,
+} from '@hearsay/memberlist/internal'
+import type { VirtualMachine } from './machine.ts'
+import type { SocketReader, VirtualSocket } from './socket.ts'
+
+type Secrets = Parameters<LinkEnvironment['sockets']>[0]
+type Thread = SocketReader & Pick<Clock, 'defer'>
+
+const LENGTH_BYTES = 4
+const FIRST_FREE_PORT = 32_768
+
+/** The sockets of a `LinkNode` on a virtual machine. Keys are compared, but nothing is encrypted. */
+export class VirtualLinkSockets implements LinkSockets {
+  private readonly machine: VirtualMachine
+  private readonly thread: Thread
+  private readonly secrets: Secrets
+  private readonly pipes = new Set<LinkPipe>()
+  private port = 0
+  private isClosed = false
+
+  constructor(machine: VirtualMachine, thread: Thread, secrets: Secrets) {
+    this.machine = machine
+    this.thread = thread
+    this.secrets = secrets
+  }
+
+  listen(_host: string, wanted: number, accepted: (pipe: LinkPipe) => void): Promise<number> {
+    return new Promise((resolve) => {
+      const port = wanted === 0 ? this.machine.freePort(FIRST_FREE_PORT) : wanted
+      this.machine.listen(port, {
+        reader: this.thread,
+        admits: (id) => this.secrets.accepted.some(({ keyId }) => keyId.toString('hex') === id),
+        accepted: (socket) => (this.isClosed ? socket.close() : accepted(this.pipeOf(socket))),
+      })
+      this.port = port
+      resolve(port)
+    })
+  }
+
+  dial(host: string, port: number, attempt: number, done: (pipe?: LinkPipe) => void): void {
+    const { offered } = this.secrets
+    const credential = offered[attempt % offered.length].keyId.toString('hex')
+    const timeoutMs = linkLimits.greetingMs
+    this.machine.connect({ host, port, timeoutMs, reader: this.thread, credential }, (outcome) => {
+      if (typeof outcome === 'string') done()
+      else if (this.isClosed) outcome.close()
+      else done(this.pipeOf(outcome))
+    })
+  }
+
+  close(): Promise<void> {
+    this.isClosed = true
+    this.machine.listeners.delete(this.port)
+    for (const pipe of this.pipes) pipe.close()
+    return Promise.resolve()
+  }
+
+  private pipeOf(socket: VirtualSocket): LinkPipe {
+    let handler: PipeHandler | undefined
+    const closed = (): void => {
+      if (this.pipes.delete(pipe)) handler?.closed()
+    }
+    const pipe: LinkPipe = {
+      get waitingBytes() {
+        return socket.waitingBytes
+      },
+      start: (given) => {
+        handler = given
+        socket.start({
+          received: (frame) => given.frame(frame.subarray(LENGTH_BYTES)),
+          drained: () => given.drained(),
+          closed,
+        })
+      },
+      write: (frame) => socket.write(frame),
+      close: () => {
+        socket.close()
+        this.thread.defer(closed)
+      },
+    }
+    this.pipes.add(pipe)
+    return pipe
+  }
+}
