@@ -8,9 +8,9 @@ const aboutMaps = ({ warnings }) => warnings.filter((text) => /\bmaps?\b/.test(t
 
 /** Lets a process send one megabyte of its map a second. */
 function throttle({ node }) {
-  const send = node.requests.send.bind(node.requests)
+  const send = node.requests.requestBytes.bind(node.requests)
   let freeAt = 0
-  node.requests.send = (member, request, answered) => {
+  node.requests.requestBytes = (member, request, answered) => {
     if (request.handler !== 'hearsay:map') return send(member, request, answered)
     freeAt = Math.max(freeAt, node.clock.now()) + request.data.length / 1_000
     return node.clock.after(freeAt - node.clock.now(), () => send(member, request, answered))

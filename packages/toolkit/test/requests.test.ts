@@ -84,7 +84,7 @@ describe('a question to this process', () => {
     const clock = { after: vi.fn(() => () => undefined), defer: vi.fn() }
     const answered = vi.fn()
     const request = { ...value, handler: 'h', timeoutMs: 10 }
-    const cancel = new Requests({ ...host, clock }).send('self', request, answered)
+    const cancel = new Requests({ ...host, clock }).requestBytes('self', request, answered)
     clock.after.mock.calls[0][1]()
     cancel()
     clock.defer.mock.calls[0][0]()

@@ -10,6 +10,7 @@ import { type Listener, type LogEntry, Topic, type Unbatch } from './topic.ts'
 export interface Publication extends Omit<OutgoingRun, 'topicId' | 'first'> {
   /** Given if peers of version 1 cannot read the form. */
   readonly unbatch?: Unbatch | undefined
+  readonly headers?: string | undefined
 }
 
 /** What one peer listens to. */

@@ -71,7 +71,7 @@ export class Peers {
   ): Promise<Uint8Array | undefined> {
     return new Promise((resolve) => {
       const request = { handler, key: undefined, timeoutMs, form: BYTES, data }
-      this.node.requests.send(member, request, (answer) => {
+      this.node.requests.requestBytes(member, request, (answer) => {
         // The link reuses its buffer once this callback has returned.
         resolve(answer.outcome === 'value' ? Buffer.from(answer.data) : undefined)
       })

@@ -11,7 +11,7 @@ export function replicate({ requests, membership, self }: ClusterNode, store: Em
     // A large value gets the time that it takes at one megabyte a second.
     const timeoutMs = 5_000 + Math.ceil(data.length / 1_000)
     const request = { handler: MAP_QUESTION, key: undefined, timeoutMs, form: BYTES, data }
-    return new Promise((resolve) => requests.send(member, request, resolve))
+    return new Promise((resolve) => requests.requestBytes(member, request, resolve))
   })
   requests.respond(MAP_QUESTION, ({ data }, { from }) => {
     replica.heard(from, data)

@@ -52,7 +52,7 @@ export class PubSub {
   }
 
   /** @throws HearsayError ERR_DATA, ERR_TOO_LARGE */
-  publish(topic: string, value: unknown, self: boolean): Promise<Published> {
+  publish(topic: string, value: unknown, self: boolean, _headers?: string): Promise<Published> {
     return this.outbox.add(topic, value, self)
   }
 

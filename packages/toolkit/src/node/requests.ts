@@ -11,6 +11,7 @@ import { fitsName } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import { Condition, sleep } from '../common/timing.ts'
 import type { Clock } from '../runtime/runtime.ts'
+import { abortedError, requestError } from './request-errors.ts'
 
 /** What a handler gets besides the data. */
 export interface Asking {
@@ -18,6 +19,8 @@ export interface Asking {
   readonly from: string
   /** Aborts when the caller no longer waits for the answer. */
   readonly signal: AbortSignal
+  /** @internal */
+  readonly headers?: string | undefined
 }
 
 /** Answers what other processes ask. */
@@ -128,6 +131,7 @@ export class Requests {
     handler: string,
     value: unknown,
     { timeoutMs = 5_000, signal }: AskOptions = {},
+    _headers?: string,
   ): Promise<unknown> {
     const { clock } = this.host
     const route: Route = typeof to === 'string' ? { pick: () => to, key: undefined } : to
@@ -136,7 +140,7 @@ export class Requests {
     const deadline = clock.now() + leftMs
     for (;;) {
       const member = route.pick()
-      if (member === undefined || !fitsName(handler)) throw refusal(`"${handler}"`, NO_HANDLER)
+      if (member === undefined || !fitsName(handler)) throw requestError(`"${handler}"`, NO_HANDLER)
       const request = {
         handler,
         // A longer key still chooses the member, but that member cannot check it.
@@ -151,7 +155,7 @@ export class Requests {
       const isMoving =
         answer.outcome === 'not-owner' || (answer.outcome === 'unsent' && route.pick() !== member)
       leftMs = deadline - clock.now() - AGAIN_MS
-      if (!isMoving || leftMs <= 0) throw refusal(`"${handler}" at ${member}`, answer)
+      if (!isMoving || leftMs <= 0) throw requestError(`"${handler}" at ${member}`, answer)
       await sleep(clock, AGAIN_MS)
     }
   }
@@ -161,29 +165,40 @@ export class Requests {
     request: EncodedRequest,
     signal: AbortSignal | undefined,
   ): Promise<Answer> {
-    if (signal === undefined) return new Promise((resolve) => this.send(member, request, resolve))
+    if (signal === undefined)
+      return new Promise((resolve) => this.requestBytes(member, request, resolve))
     const aborted = (): HearsayError =>
-      new HearsayError(
-        'ERR_ABORTED',
-        `Asking "${request.handler}" at ${member} was given up.`,
-        signal.reason,
-      )
-    if (signal.aborted) return Promise.reject(aborted())
+      abortedError(`"${request.handler}" at ${member}`, signal, true)
+    if (signal.aborted)
+      return Promise.reject(abortedError(`"${request.handler}" at ${member}`, signal, false))
     return new Promise((resolve, reject) => {
       const abort = (): void => {
         giveUp()
         reject(aborted())
       }
       signal.addEventListener('abort', abort, { once: true })
-      const giveUp = this.send(member, request, (answer) => {
+      const giveUp = this.requestBytes(member, request, (answer) => {
         signal.removeEventListener('abort', abort)
         resolve(answer)
       })
     })
   }
 
+  /**
+   * Sends a one-way message to a handler: at most once, and in order with the others to that member.
+   * It is dropped if the member cannot be reached.
+   */
+  send(member: string, handler: string, value: unknown): void {
+    const request = { handler, key: undefined, timeoutMs: 1_000, ...encodeSmall(value) }
+    this.requestBytes(member, request, () => undefined)
+  }
+
   /** Sends one request that is encoded already. Returns a function that cancels it. */
-  send(member: string, request: EncodedRequest, answered: (answer: Answer) => void): () => void {
+  requestBytes(
+    member: string,
+    request: EncodedRequest,
+    answered: (answer: Answer) => void,
+  ): () => void {
     const { handler, key, timeoutMs, form, data } = request
     const outgoing = { handler, key, timeoutMs, form, data, answered }
     if (member === this.host.self()) return this.sendToSelf(member, outgoing)
@@ -300,36 +315,4 @@ function described(error: unknown): {
   if (!(error instanceof Error)) return { message, code: undefined }
   const code = 'code' in error && typeof error.code === 'string' ? error.code : undefined
   return { message, code }
-}
-
-function refusal(what: string, answer: Answer): HearsayError {
-  switch (answer.outcome) {
-    case 'threw': {
-      const thrown = decodeOne(answer)
-      const { message = '', code } = (thrown ?? {}) as { message?: string; code?: string }
-      return new HearsayError('ERR_HANDLER', `${what} failed: ${message}`, { message, code })
-    }
-    case 'no-handler':
-    case 'not-owner':
-      return new HearsayError('ERR_NO_HANDLER', `Nothing handles ${what}. Nothing ran.`)
-    case 'overload':
-      return new HearsayError(
-        'ERR_OVERLOAD',
-        `Too many requests are in flight to ask ${what}. Nothing ran.`,
-      )
-    case 'late':
-      return new HearsayError(
-        'ERR_TIMEOUT',
-        answer.isUnsent
-          ? `${what} could not be reached in time. Nothing ran.`
-          : `${what} did not answer in time. It may have run.`,
-      )
-    case 'unsent':
-      return new HearsayError('ERR_MEMBER_GONE', `${what} is gone. Nothing ran.`)
-    default:
-      return new HearsayError(
-        'ERR_MEMBER_GONE',
-        `${what} did not answer: the process is gone, or the connection to it broke. It may have run.`,
-      )
-  }
 }
