@@ -1,5 +1,6 @@
 import { checkName, checkOptionsOf } from './common/checks.ts'
 import { checkEvent, type Stop, stopOf } from './common/emitter.ts'
+import { channels, trace } from './common/tracing.ts'
 import { type ClusterStats, Statistics } from './diagnostics/statistics.ts'
 import { type ClaimOptions, Claims } from './leases/claims.ts'
 import type { Lease } from './leases/lease-store.ts'
@@ -10,6 +11,7 @@ import type { Limiter, LimiterOptions } from './limiter/limiter.ts'
 import { Limiters } from './limiter/limiters.ts'
 import { Maps } from './map/maps.ts'
 import type { ReplicatedMap } from './map/replicated-map.ts'
+import type { ErrorOrigin } from './node/failures.ts'
 import type { Health } from './node/health.ts'
 import type { Member, MemberEvent, MemberListener } from './node/membership.ts'
 import type { ClusterNode } from './node/node.ts'
@@ -74,9 +76,15 @@ export class Cluster implements AsyncDisposable {
   on(event: MemberEvent, listener: MemberListener): Stop
   /** `health` reports each change of the status, or of the reasons for it. */
   on(event: 'health', listener: (health: Health) => unknown): Stop
-  on(event: MemberEvent | 'rebalance' | 'health', given: (event: never) => unknown): Stop {
-    checkEvent(event, 'join', 'leave', 'fail', 'rebalance', 'health')
+  /** `error` receives what listeners and singletons throw. Without a listener it is logged. */
+  on(event: 'error', listener: (error: unknown, origin: ErrorOrigin) => unknown): Stop
+  on(
+    event: MemberEvent | 'rebalance' | 'health' | 'error',
+    given: (...given: never[]) => unknown,
+  ): Stop {
+    checkEvent(event, 'join', 'leave', 'fail', 'rebalance', 'health', 'error')
     const listener = given as () => unknown
+    if (event === 'error') return stopOf(this.node.failures.listeners.add(listener))
     if (event === 'rebalance') return stopOf(this.node.use(Ownership).rebalances.add(listener))
     if (event === 'health') return stopOf(this.node.healthChanges.add(listener))
     return stopOf(this.node.membership.on(event, listener))
@@ -151,7 +159,9 @@ export class Cluster implements AsyncDisposable {
    * @throws HearsayError ERR_CONFIG
    */
   claim(key: string, options: ClaimOptions): Promise<boolean> {
-    return this.node.use(Claims).claim(key, options)
+    const claim = (): Promise<boolean> => this.node.use(Claims).claim(key, options)
+    if (!channels.claim.hasSubscribers) return claim()
+    return trace(channels.claim, { member: this.self.name, name: key }, claim, true)
   }
 
   /**
@@ -181,7 +191,9 @@ export class Cluster implements AsyncDisposable {
     options: LockOptions,
   ): Promise<Awaited<Result> | undefined>
   lock(name: string, work: (lease: Lease) => unknown, options?: LockOptions): Promise<unknown> {
-    return this.node.use(Locks).lock(name, work, options)
+    const lock = (): Promise<unknown> => this.node.use(Locks).lock(name, work, options)
+    if (!channels.lock.hasSubscribers) return lock()
+    return trace(channels.lock, { member: this.self.name, name }, lock)
   }
 
   /** Who is online, at any process. The same name gives the same object. */

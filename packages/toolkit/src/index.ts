@@ -2,6 +2,14 @@ export type { AdapterOptions } from './adapters/support/options.ts'
 export type { Cluster } from './cluster.ts'
 export type { Stop } from './common/emitter.ts'
 export { type ErrorCode, errorCodes, HearsayError } from './common/errors.ts'
+export type {
+  AskContext,
+  ClaimContext,
+  PublishContext,
+  ReceiveContext,
+  TraceContext,
+  TraceHeaders,
+} from './common/tracing.ts'
 export type { JoinClusterOptions, Logger } from './config/settings.ts'
 export type { ClusterStats, LinkState } from './diagnostics/statistics.ts'
 export type { Discovery, DiscoveryContext, JoinAddress, Lookup } from './discovery/discovery.ts'
@@ -28,6 +36,7 @@ export type { Limiter, LimiterOptions } from './limiter/limiter.ts'
 export type { LimiterStats } from './limiter/limiters.ts'
 export type { MapStats } from './map/maps.ts'
 export type { DeleteOptions, MapChange, ReplicatedMap, SetOptions } from './map/replicated-map.ts'
+export type { ErrorOrigin } from './node/failures.ts'
 export type { Health, HealthReason, HealthStatus } from './node/health.ts'
 export type { Member, MemberEvent, MemberListener } from './node/membership.ts'
 export type { ReadyOptions } from './node/ready.ts'

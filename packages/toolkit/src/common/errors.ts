@@ -55,9 +55,12 @@ export function detailOf(error: unknown): string {
 export class HearsayError extends Error {
   override readonly name = 'HearsayError'
   readonly code: ErrorCode
+  /** On an error of `ask`: false if the handler certainly did not run, so that a retry is safe. */
+  declare readonly mayHaveRun?: boolean
 
-  constructor(code: ErrorCode, message: string, cause?: unknown) {
+  constructor(code: ErrorCode, message: string, cause?: unknown, mayHaveRun?: boolean) {
     super(message, cause === undefined ? undefined : { cause })
     this.code = code
+    if (mayHaveRun !== undefined) this.mayHaveRun = mayHaveRun
   }
 }

@@ -101,7 +101,8 @@ export class Maps implements Feature {
       write: (key, value, options) =>
         this.writer?.write(name, prefix + key, value, options) ?? Promise.reject(closedError(name)),
       used: () => this.opened.keep(prefix, map),
-      failed: (error) => this.node.failed(`A listener of the map "${name}"`, error),
+      failed: (error) =>
+        this.node.failed(`A listener of the map "${name}"`, error, { kind: 'map', name }),
     })
     this.opened.keep(prefix, map)
     return map

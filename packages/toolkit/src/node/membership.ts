@@ -1,6 +1,6 @@
 import type { LastWords } from '@hearsay/memberlist/internal'
 import { Emitter } from '../common/emitter.ts'
-import { detailOf, HearsayError } from '../common/errors.ts'
+import { HearsayError } from '../common/errors.ts'
 import { within } from '../common/timing.ts'
 import type { Logger } from '../config/settings.ts'
 import type { MemberThread } from '../runtime/member/member-thread.ts'
@@ -11,6 +11,7 @@ import type {
   PlainMember,
 } from '../runtime/member/messages.ts'
 import type { Clock, Runtime } from '../runtime/runtime.ts'
+import { Failures } from './failures.ts'
 
 /** A process of the cluster. This is a snapshot, and does not change. */
 export interface Member {
@@ -57,9 +58,13 @@ export class Membership {
   private own: Member | undefined
   private snapshot: readonly Member[] | undefined
 
-  constructor(runtime: Pick<Runtime, 'clock' | 'startMember'>, logger: Logger) {
+  constructor(
+    runtime: Pick<Runtime, 'clock' | 'startMember'>,
+    logger: Logger,
+    failures = new Failures(logger),
+  ) {
     const failed = (error: unknown): void => {
-      logger.warn(`A listener for members failed: ${detailOf(error)}`)
+      failures.report('A listener for members failed', error)
     }
     this.clock = runtime.clock
     this.logger = logger

@@ -6,11 +6,12 @@ import {
   linkPorts,
 } from '@hearsay/memberlist/internal'
 import { Emitter } from '../common/emitter.ts'
-import { detailOf, HearsayError, messageOf } from '../common/errors.ts'
+import { HearsayError, messageOf } from '../common/errors.ts'
 import { Condition, every, within } from '../common/timing.ts'
 import type { Logger } from '../config/settings.ts'
 import type { OpenRequest, PlainMember } from '../runtime/member/messages.ts'
 import type { CancelTimer, Clock, Runtime } from '../runtime/runtime.ts'
+import { Failures, type Source } from './failures.ts'
 import type { Feature } from './feature.ts'
 import { type Health, HealthChanges, healthOf, type Phase } from './health.ts'
 import { KeepAlive } from './keep-alive.ts'
@@ -51,6 +52,7 @@ export class ClusterNode {
   readonly clock: Clock
   readonly random: () => number
   readonly logger: Logger
+  readonly failures: Failures
   readonly minimum: number
   /** Tells this process from an earlier or later one of the same name. */
   readonly instanceId: string
@@ -89,6 +91,7 @@ export class ClusterNode {
     this.clock = clock
     this.random = () => runtime.random()
     this.logger = options.logger
+    this.failures = new Failures(this.logger)
     this.minimum = options.minimum ?? 1
     this.drainTimeoutMs = options.drainTimeoutMs ?? 0
     const digit = (): string => Math.floor(runtime.random() * 16).toString(16)
@@ -96,7 +99,7 @@ export class ClusterNode {
     this.keepAlive = new KeepAlive((activity) => runtime.setActivity(activity), options.isTest)
     this.lag = new Lag(clock)
     this.changed = new Condition(clock)
-    this.membership = new Membership(runtime, this.logger)
+    this.membership = new Membership(runtime, this.logger, this.failures)
     this.pubsub = new PubSub(clock, this.keepAlive, this.logger)
     this.requests = new Requests({
       clock,
@@ -140,9 +143,9 @@ export class ClusterNode {
     return this.links?.isLost(name) ?? false
   }
 
-  /** Logs an error of the application's code, which must not end the process. */
-  failed(what: string, error: unknown): void {
-    this.logger.warn(`${what} failed: ${detailOf(error)}`)
+  /** Reports an error of the application's code, which must not end the process. */
+  failed(what: string, error: unknown, source?: Source, consequence = ''): void {
+    this.failures.report(`${what} failed${consequence}`, error, source)
   }
 
   countMalformed(): void {

@@ -38,7 +38,7 @@ export class Presences {
         this.byName.keep(name, presence)
       },
       failed: (error) => {
-        node.failed(`A listener of the presence "${name}"`, error)
+        node.failed(`A listener of the presence "${name}"`, error, { kind: 'presence', name })
       },
     })
     this.byName.keep(name, presence)

@@ -1,10 +1,12 @@
 import { checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction, type Stop } from '../common/emitter.ts'
+import { HearsayError } from '../common/errors.ts'
+import { channels, type TraceHeaders, trace } from '../common/tracing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { AskOptions, Handler } from '../node/requests.ts'
 import { HANDLES } from '../node/view.ts'
-import { routeTo, type Target } from './target.ts'
+import { nameOf, routeTo, type Target } from './target.ts'
 
 export interface RequestStats {
   /** The names of this process's handlers. */
@@ -31,9 +33,11 @@ export class Handlers implements Feature {
     checkName(name)
     checkFunction(handler, 'A handler')
     node.checkOpen(`"${name}" cannot be handled`)
-    const remove = node.requests.handle<Data, Result>(name, (data, context) => {
+    const remove = node.requests.handle<Data, Result>(name, (data, asking) => {
       this.handled++
-      return handler(data, context)
+      if (!channels.handle.hasSubscribers) return handler(data, asking)
+      const context = { member: node.self.name, name, from: asking.from, headers: {} }
+      return trace(channels.handle, context, () => handler(data, asking))
     })
     names.add(name)
     node.state.set(HANDLES + name, true)
@@ -44,15 +48,32 @@ export class Handlers implements Feature {
     })
   }
 
-  async ask(to: Target, name: string, data: unknown, options?: AskOptions): Promise<unknown> {
+  ask(to: Target, name: string, data: unknown, options?: AskOptions): Promise<unknown> {
+    if (!channels.ask.hasSubscribers) return this.send(to, name, data, options, undefined)
+    const context = { member: this.node.self.name, name, to: nameOf(to), headers: {} }
+    return trace(channels.ask, context, () => this.send(to, name, data, options, context.headers))
+  }
+
+  private async send(
+    to: Target,
+    name: string,
+    data: unknown,
+    options: AskOptions | undefined,
+    _headers: TraceHeaders | undefined,
+  ): Promise<unknown> {
     const { node } = this
-    if (node.isClosed) node.checkOpen(`"${name}" cannot be asked`)
-    if (options !== undefined) checkOptionsOf('ask', options, 'timeoutMs', 'signal')
-    const route = routeTo(node, to, name)
-    this.asked++
     node.keepAlive.began()
     try {
+      if (node.isClosed) node.checkOpen(`"${name}" cannot be asked`)
+      if (options !== undefined) checkOptionsOf('ask', options, 'timeoutMs', 'signal')
+      const route = routeTo(node, to, name)
+      this.asked++
       return await node.requests.request(route, name, data, options)
+    } catch (error) {
+      // Every error that comes after sending says so itself.
+      if (error instanceof HearsayError)
+        Object.assign(error, { mayHaveRun: error.mayHaveRun ?? false })
+      throw error
     } finally {
       node.keepAlive.finished()
     }

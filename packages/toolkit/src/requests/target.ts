@@ -19,6 +19,11 @@ export function routeTo(node: ClusterNode, to: Target, handler: string): string 
   return { key: undefined, pick: () => pickAny(node, handler) }
 }
 
+/** The member that a target names, if it does. The target has not been checked yet. */
+export function nameOf(to: Target | undefined): string | undefined {
+  return typeof to === 'string' ? to : (to as Partial<Member> | undefined)?.name
+}
+
 function pickOwner(node: ClusterNode, key: string, handler: string): string | undefined {
   if (node.view.hasMinimum || !node.isStarted) return node.view.owner(key, handler)
   const { length } = node.view.active

@@ -1,6 +1,7 @@
 import type { GapReason } from '@hearsay/memberlist/internal'
-import { checkOptionsOf } from '../common/checks.ts'
+import { checkOptionsOf, RESERVED } from '../common/checks.ts'
 import { checkEvent, checkFunction, Emitter, type Stop, stopOf } from '../common/emitter.ts'
+import { channels, decodeHeaders, encodeHeaders, trace } from '../common/tracing.ts'
 import type { Published } from '../node/outbox.ts'
 
 /** Where a message came from. */
@@ -34,10 +35,11 @@ export interface TopicStats {
 
 /** What a topic needs of its cluster. */
 export interface TopicHost {
-  publish(topic: string, data: unknown, self: boolean): Promise<Published>
+  publish(topic: string, data: unknown, self: boolean, headers?: string): Promise<Published>
+  member(): string
   /** Called when the first listener subscribes, and when the last one ends. */
   setListening(topic: Topic<unknown>, isListening: boolean): void
-  failed(what: string, error: unknown): void
+  failed(what: string, error: unknown, topic: string): void
   warn(text: string): void
   /** What ends each running `for await` loop. */
   readonly readers: Set<() => void>
@@ -54,7 +56,9 @@ export class Topic<Data> {
   readonly name: string
   private readonly host: TopicHost
   // These are made on demand, since a process may have a topic for each of its users.
-  private listeners: Emitter<[data: Data, delivery: Delivery]> | undefined
+  private listeners:
+    | Emitter<[data: Data, delivery: Delivery, headers: string | undefined]>
+    | undefined
   private gaps: Emitter<[gap: Gap]> | undefined
   private published = 0
   private received = 0
@@ -78,12 +82,28 @@ export class Topic<Data> {
     // An async function would cost a promise for each message, where a whole run can share one.
     try {
       if (options !== undefined) checkOptionsOf('publish', options, 'self')
-      const publishing = this.host.publish(this.name, data, options?.self ?? true)
+      const self = options?.self ?? true
+      const publishing = this.isTraced(channels.publish)
+        ? this.publishTraced(data, self)
+        : this.host.publish(this.name, data, self)
       this.published++
       return publishing
     } catch (error) {
       return Promise.reject(error instanceof Error ? error : new Error(String(error)))
     }
+  }
+
+  private publishTraced(data: Data, self: boolean): Promise<Published> {
+    const { host, name } = this
+    const context = { member: host.member(), name, headers: {} }
+    const publish = (): Promise<Published> =>
+      host.publish(name, data, self, encodeHeaders(context.headers))
+    return trace(channels.publish, context, publish, true)
+  }
+
+  /** The topics of adapters are no part of the application's traces. */
+  private isTraced(channel: { readonly hasSubscribers: boolean }): boolean {
+    return channel.hasSubscribers && !this.name.startsWith(RESERVED)
   }
 
   /**
@@ -106,10 +126,19 @@ export class Topic<Data> {
     checkFunction(listener)
     checkOptionsOf('subscribe', options, 'signal')
     this.listeners ??= new Emitter((error) =>
-      this.host.failed(`A listener of the topic "${this.name}"`, error),
+      this.host.failed(`A listener of the topic "${this.name}"`, error, this.name),
     )
     if (this.listeners.size === 0) this.host.setListening(this as Topic<unknown>, true)
-    const end = this.listeners.add(listener)
+    const end = this.listeners.add((data, delivery, headers) => {
+      if (!this.isTraced(channels.deliver)) return listener(data, delivery)
+      const context = {
+        member: this.host.member(),
+        name: this.name,
+        from: delivery.from,
+        headers: decodeHeaders(headers),
+      }
+      return trace(channels.deliver, context, () => listener(data, delivery))
+    })
     return stopOf(() => {
       if (end() && this.listeners?.size === 0) this.host.setListening(this as Topic<unknown>, false)
     }, options.signal)
@@ -119,7 +148,7 @@ export class Topic<Data> {
   on(event: 'gap', listener: (gap: Gap) => unknown): Stop {
     checkEvent(event, 'gap')
     this.gaps ??= new Emitter((error) =>
-      this.host.failed(`A listener for gaps of the topic "${this.name}"`, error),
+      this.host.failed(`A listener for gaps of the topic "${this.name}"`, error, this.name),
     )
     return stopOf(this.gaps.add(listener))
   }
@@ -179,9 +208,9 @@ export class Topic<Data> {
   }
 
   /** @internal */
-  deliver(data: Data, from: string): void {
+  deliver(data: Data, from: string, headers?: string): void {
     this.received++
-    this.listeners?.emit(data, { from })
+    this.listeners?.emit(data, { from }, headers)
   }
 
   /** @internal */

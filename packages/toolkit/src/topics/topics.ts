@@ -16,8 +16,8 @@ class TopicSubscription implements Subscription {
     this.isOfAdapter = isOfAdapter
   }
 
-  deliver(value: unknown, from: string): void {
-    this.topic.deliver(this.isOfAdapter ? value : share(value), from)
+  deliver(value: unknown, from: string, headers?: string): void {
+    this.topic.deliver(this.isOfAdapter ? value : share(value), from, headers)
   }
 
   gap(from: string, reason: GapReason): void {
@@ -40,7 +40,8 @@ export class Topics implements Feature {
       },
       setListening: (topic, isListening) =>
         isListening ? this.subscribe(topic) : this.unsubscribe(topic),
-      failed: (what, error) => node.failed(what, error),
+      member: () => node.self.name,
+      failed: (what, error, name) => node.failed(what, error, { kind: 'topic', name }),
       warn: (text) => node.logger.warn(text),
       readers: new Set(),
     }

@@ -1,0 +1,125 @@
+import { Buffer } from 'node:buffer'
+import { type TracingChannel, tracingChannel } from 'node:diagnostics_channel'
+
+/** What every tracing channel of hearsay reports. The application's data is never part of it. */
+export interface TraceContext {
+  /** The name of the member at which this happens. */
+  readonly member: string
+  /** The name of the topic, handler, claim or lock. */
+  readonly name: string
+  /** Set from the `error` event on. */
+  error?: unknown
+  /** @internal Set at `start` by a tracer that cannot use `bindStore`, to run the work in its context. */
+  around?: <Result>(work: () => Result) => Result
+}
+
+/** Text that travels beside a message or request, such as `traceparent`. */
+export type TraceHeaders = Record<string, string>
+
+/** The context of `hearsay:publish`. */
+export interface PublishContext extends TraceContext {
+  /** What a subscriber adds at `start` travels with the message. */
+  readonly headers: TraceHeaders
+  result?: { readonly receivers: number }
+}
+
+/** The context of `hearsay:ask`. */
+export interface AskContext extends TraceContext {
+  /** The member that is asked, if the caller named one. */
+  readonly to: string | undefined
+  /** What a subscriber adds at `start` travels with the request. */
+  readonly headers: TraceHeaders
+}
+
+/** The context of `hearsay:deliver` and `hearsay:handle`: one call of a listener or a handler. */
+export interface ReceiveContext extends TraceContext {
+  readonly from: string
+  readonly headers: Readonly<TraceHeaders>
+}
+
+/** The context of `hearsay:claim`. */
+export interface ClaimContext extends TraceContext {
+  result?: boolean
+}
+
+export type Channel<Context extends object> = TracingChannel<unknown, Context> & {
+  readonly hasSubscribers: boolean
+}
+
+function channel<Context extends object>(name: string): Channel<Context> {
+  return tracingChannel(`hearsay:${name}`) as Channel<Context>
+}
+
+export const channels = {
+  publish: channel<PublishContext>('publish'),
+  deliver: channel<ReceiveContext>('deliver'),
+  ask: channel<AskContext>('ask'),
+  handle: channel<ReceiveContext>('handle'),
+  claim: channel<ClaimContext>('claim'),
+  lock: channel<TraceContext>('lock'),
+} as const
+
+/**
+ * Runs the work and reports the events of `tracePromise`. That function itself would expose every
+ * result, and would make a synchronous handler answer later than it does without a subscriber.
+ * @param showsResult whether the result is free of the application's data
+ */
+export function trace<Context extends TraceContext, Result>(
+  channel: Channel<Context>,
+  context: Context,
+  work: () => Result,
+  showsResult = false,
+): Result {
+  const settled = (): void => {
+    channel.asyncStart.publish(context)
+    channel.asyncEnd.publish(context)
+  }
+  const failed = (error: unknown): never => {
+    context.error = error
+    channel.error.publish(context)
+    throw error
+  }
+  const returned = (result: unknown): unknown => {
+    if (showsResult) Object.assign(context, { result })
+    return result
+  }
+  const run = (): unknown => {
+    let isPending = false
+    try {
+      const result = context.around === undefined ? work() : context.around(work)
+      isPending = typeof (result as Partial<PromiseLike<unknown>> | undefined)?.then === 'function'
+      if (!isPending) return returned(result)
+      return Promise.resolve(result).then(returned, failed).finally(settled)
+    } catch (error) {
+      return failed(error)
+    } finally {
+      channel.end.publish(context)
+      if (!isPending) settled()
+    }
+  }
+  return channel.start.runStores(context, run) as Result
+}
+
+/** Larger headers are left out, so that tracing never makes a call fail. */
+const MAX_HEADERS_LENGTH = 8_192
+
+export function encodeHeaders(headers: TraceHeaders): string | undefined {
+  const entries = textEntries(headers)
+  if (entries.length === 0) return undefined
+  const text = JSON.stringify(Object.fromEntries(entries))
+  return Buffer.byteLength(text) <= MAX_HEADERS_LENGTH ? text : undefined
+}
+
+/** Malformed headers count as none. */
+export function decodeHeaders(text: string | undefined): TraceHeaders {
+  if (text === undefined || text.length > MAX_HEADERS_LENGTH) return {}
+  try {
+    return Object.fromEntries(textEntries(JSON.parse(text) as object))
+  } catch {
+    return {}
+  }
+}
+
+function textEntries(headers: object): [string, string][] {
+  return Object.entries(headers).filter(([, value]) => typeof value === 'string')
+}

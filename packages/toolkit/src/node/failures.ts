@@ -1,0 +1,38 @@
+import { Emitter } from '../common/emitter.ts'
+import { detailOf } from '../common/errors.ts'
+import type { Logger } from '../config/settings.ts'
+
+/** Where an error of the `error` event was thrown. */
+export interface ErrorOrigin {
+  /** Whose callback threw. `cluster` stands for a listener of `cluster.on`, and for hearsay itself. */
+  readonly source: 'topic' | 'presence' | 'map' | 'singleton' | 'object' | 'stream' | 'cluster'
+  /** The name of the topic, presence, map, singleton, objects or streams. */
+  readonly name: string | undefined
+  /** The line that the log would have had, such as `A listener of the topic "prices" failed`. */
+  readonly message: string
+}
+
+export interface Source {
+  readonly kind: ErrorOrigin['source']
+  readonly name?: string
+}
+
+/** Passes what callbacks throw to the listeners of `error`, or to the log if there are none. */
+export class Failures {
+  readonly listeners: Emitter<[error: unknown, origin: ErrorOrigin]>
+  private readonly logger: Logger
+
+  constructor(logger: Logger) {
+    this.logger = logger
+    this.listeners = new Emitter((error) => this.log('A listener for `error` failed', error))
+  }
+
+  report(message: string, error: unknown, { kind, name }: Source = { kind: 'cluster' }): void {
+    if (this.listeners.size === 0) this.log(message, error)
+    else this.listeners.emit(error, { source: kind, name, message })
+  }
+
+  private log(message: string, error: unknown): void {
+    this.logger.warn(`${message}: ${detailOf(error)}`)
+  }
+}

@@ -1,0 +1,129 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { tracingChannel } from 'node:diagnostics_channel'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { createTestNetwork } from '../src/testing.ts'
+
+const EVENTS = ['start', 'end', 'asyncStart', 'asyncEnd', 'error']
+
+/** Records the events of a channel, each with a copy of its context. */
+function record(name, start = (_context) => undefined) {
+  const seen = []
+  const handlers = Object.fromEntries(
+    EVENTS.map((event) => [
+      event,
+      (context) => {
+        if (event === 'start') start(context)
+        seen.push({ event, ...context })
+      },
+    ]),
+  )
+  const channel = tracingChannel(`hearsay:${name}`)
+  channel.subscribe(handlers)
+  onTestFinished(() => channel.unsubscribe(handlers))
+  return seen
+}
+
+const eventsOf = (seen) => seen.map(({ event }) => event).join(' ')
+
+describe('tracing channels', () => {
+  it('report each call with its names, and none of its data', async () => {
+    await using network = createTestNetwork()
+    const [a, b] = [await network.join({ name: 'a' }), await network.join({ name: 'b' })]
+    const names = ['publish', 'deliver', 'ask', 'handle', 'claim', 'lock']
+    const seen = names.map((name) => record(name))
+    b.topic('t').subscribe(() => 'secret')
+    b.handle('h', async () => 'secret')
+    await a.topic('t').publish('secret')
+    expect(await a.ask('b', 'h', 'secret')).toBe('secret')
+    await a.claim('c', { ttlMs: 1000 })
+    expect(await a.lock('l', () => 'secret')).toBe('secret')
+    for (const each of seen) expect(eventsOf(each)).toBe('start end asyncStart asyncEnd')
+    expect(seen.map((each) => each.at(-1))).toMatchObject([
+      { member: 'a', name: 't', result: { receivers: 1 } },
+      { member: 'b', name: 't', from: 'a' },
+      { member: 'a', name: 'h', to: 'b' },
+      { member: 'b', name: 'h', from: 'a' },
+      { member: 'a', name: 'c', result: true },
+      { member: 'a', name: 'l' },
+    ])
+    expect(JSON.stringify(seen)).not.toContain('secret')
+  })
+
+  it('report errors, which still reach the caller', async () => {
+    await using network = createTestNetwork()
+    const a = await network.join()
+    const [asks, handles, publishes] = ['ask', 'handle', 'publish'].map((name) => record(name))
+    a.handle('h', () => {
+      throw new Error('no')
+    })
+    await expect(a.ask(a.self, 'h', 1)).rejects.toMatchObject({ code: 'ERR_HANDLER' })
+    await expect(a.ask(undefined, 'h', 1)).rejects.toMatchObject({ code: 'ERR_CONFIG' })
+    await expect(a.topic('t').publish(() => 1)).rejects.toMatchObject({ code: 'ERR_DATA' })
+    expect(eventsOf(asks.slice(0, 5))).toBe('start end error asyncStart asyncEnd')
+    expect(eventsOf(handles)).toBe('start error end asyncStart asyncEnd')
+    expect(publishes.at(-1).error.code).toBe('ERR_DATA')
+  })
+
+  it('run listeners, handlers and the work of a lock in a bound store', async () => {
+    await using network = createTestNetwork()
+    const [a, b] = [await network.join(), await network.join()]
+    const store = new AsyncLocalStorage()
+    for (const name of ['deliver', 'handle', 'lock']) {
+      const { start } = tracingChannel(`hearsay:${name}`)
+      start.bindStore(store, (context) => `${name} ${context.name}`)
+      onTestFinished(() => start.unbindStore(store))
+    }
+    const heard = []
+    b.topic('t').subscribe(() => heard.push(store.getStore()))
+    b.handle('h', () => store.getStore())
+    await a.topic('t').publish(1)
+    expect(await a.ask(b.self, 'h', 1)).toBe('handle h')
+    expect(await a.lock('l', () => store.getStore())).toBe('lock l')
+    expect(heard).toEqual(['deliver t'])
+  })
+})
+
+describe('the error event', () => {
+  const fail = (text) => () => {
+    throw new Error(text)
+  }
+
+  it('receives what listeners throw, in place of the log', async () => {
+    await using network = createTestNetwork()
+    const warnings = []
+    const a = await network.join({ logger: { info() {}, warn: (text) => warnings.push(text) } })
+    const errors = []
+    const stop = a.on('error', (error, { source, name }) =>
+      errors.push([error.message, source, name]),
+    )
+    a.topic('t').subscribe(async () => fail('topic')())
+    a.map('m').on('change', fail('map'))
+    a.presence('p').on('change', fail('presence'))
+    a.on('join', fail('member'))
+    await a.topic('t').publish(1)
+    await a.map('m').set('k', 1)
+    a.presence('p').track('ann', {})
+    await network.join()
+    expect(errors.sort()).toEqual([
+      ['map', 'map', 'm'],
+      ['member', 'cluster', undefined],
+      ['presence', 'presence', 'p'],
+      ['topic', 'topic', 't'],
+    ])
+    expect(warnings).toEqual([])
+    stop()
+    await a.topic('t').publish(1)
+    await network.advance(1)
+    expect(warnings).toEqual([expect.stringContaining('the topic "t" failed: Error: topic')])
+  })
+
+  it('logs what its own listener throws', async () => {
+    await using network = createTestNetwork()
+    const warnings = []
+    const a = await network.join({ logger: { info() {}, warn: (text) => warnings.push(text) } })
+    a.on('error', fail('again'))
+    a.topic('t').subscribe(fail('first'))
+    await a.topic('t').publish(1)
+    expect(warnings).toEqual([expect.stringContaining('`error` failed: Error: again')])
+  })
+})
