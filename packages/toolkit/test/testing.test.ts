@@ -1,4 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { leaseStoreChecks } from '../src/coordinators/conformance.ts'
+import { Deployment } from '../src/testing/deployment.ts'
 import { createTestNetwork } from '../src/testing.ts'
 
 afterEach(() => {
@@ -113,6 +115,102 @@ describe('a test network', () => {
     expect(got).toEqual([1])
   })
 
+  it('delays every message by the latency, also behind another one', async () => {
+    await using network = createTestNetwork({ latencyMs: 100 })
+    const [a, b] = await three(network)
+    const delays = []
+    b.topic('t').subscribe((sentAt) => delays.push(Math.floor(network.now - sentAt)))
+    b.handle('now', () => network.now)
+    expect(await a.ask(b.self, 'now', 0)).toBeLessThanOrEqual(network.now - 100)
+    const first = a.topic('t').publish(network.now)
+    await network.advance(60)
+    await Promise.all([first, a.topic('t').publish(network.now)])
+    expect(delays).toEqual([100, 100])
+  })
+
+  it('stops the monotonic clock and the timers of a suspended process', async () => {
+    await using world = new Deployment(1)
+    const process = await world.join()
+    const { clock } = process.runtime
+    const [now, wallNow] = [clock.now(), clock.wallNow()]
+    let fired = []
+    clock.after(1_000, () => {
+      fired = [clock.now() - now, clock.wallNow() - wallNow].map(Math.round)
+    })
+    await world.advance(400)
+    process.suspend(5_000)
+    await world.advance(4_000)
+    process.suspend(2_000)
+    await world.advance(3_000)
+    expect(fired).toEqual([1_000, 7_000])
+  })
+
+  it('takes a suspended process off the network until it wakes', async () => {
+    await using network = createTestNetwork()
+    const [a, b, c] = await three(network)
+    network.suspend(c, 30_000)
+    await network.advance(29_000)
+    expect(sizes([a, b, c])).toEqual([2, 2, 3])
+    await network.advance(30_000)
+    expect(sizes([a, b, c])).toEqual([3, 3, 3])
+  })
+
+  it('lets code that blocks continue before the messages that have waited', async () => {
+    await using network = createTestNetwork()
+    const [a, b] = await three(network)
+    const got = []
+    b.topic('t').subscribe((data) => got.push(data))
+    const blocked = network.block(b, 20_000)
+    await a.topic('t').publish(1)
+    await blocked
+    expect([got, sizes([a])]).toEqual([[], [3]])
+    await network.advance(0)
+    expect(got).toEqual([1])
+  })
+
+  it('has a coordinator that decides across a split, and that can be cut off', async () => {
+    await using network = createTestNetwork()
+    const coordinator = network.coordinator()
+    const [a, b, c] = await three(network, { coordinator })
+    const running = runSingleton([a, b, c])
+    await network.advance(5_000)
+    const [holder] = running
+    coordinator.cutOff(holder)
+    await network.advance(30_000)
+    expect([running.size, running.has(holder)]).toEqual([1, false])
+    network.heal()
+    network.partition([a], [b, c])
+    await network.advance(30_000)
+    expect([running.size, holder.health().reasons]).toEqual([
+      1,
+      expect.not.arrayContaining([expect.objectContaining({ code: 'coordinator-unavailable' })]),
+    ])
+    coordinator.cutOff()
+    await network.advance(10_000)
+    expect(running.size).toBe(0)
+  })
+
+  it('has a coordinator that passes the conformance checks', async () => {
+    await using world = new Deployment(1)
+    const open = async () => {
+      const { leases } = await world.coordinator().connect({ app: 'test', warn: () => undefined })
+      return { stores: [leases, leases], advance: (ms) => world.advance(ms), close: () => 0 }
+    }
+    for (const { run } of leaseStoreChecks(open)) await run()
+  })
+
+  it('counts what a process sends', async () => {
+    await using world = new Deployment(1)
+    const [a, b] = [await world.join(), await world.join()]
+    b.cluster.topic('t').subscribe(() => undefined)
+    await world.settle()
+    const before = a.traffic
+    await a.cluster.topic('t').publish('x'.repeat(1_000))
+    const { bytes, frames, writes } = a.traffic
+    expect([frames - before.frames, writes - before.writes]).toEqual([1, 1])
+    expect(bytes - before.bytes).toBeGreaterThan(1_000)
+  })
+
   it('keeps apps apart', async () => {
     await using network = createTestNetwork()
     const shop = await three(network, { app: 'shop' })
@@ -139,8 +237,11 @@ describe('a test network', () => {
   it('refuses what it cannot use', async () => {
     expect(() => createTestNetwork({ seed: 'one' })).toThrow('a whole number')
     expect(() => createTestNetwork({ sead: 1 })).toThrow('no option "sead"')
+    expect(() => createTestNetwork({ latencyMs: -1 })).toThrow('from 0 to 1,000')
     const network = createTestNetwork()
     const [a, b] = await three(network)
+    expect(() => network.coordinator({ leaseMs: 5 })).toThrow('from 1,000 on')
+    expect(() => network.suspend(a)).toThrow('finite number')
     await expect(network.join({ label: 'x' })).rejects.toThrow('no option "label"')
     await expect(network.advance(Infinity)).rejects.toThrow('finite number')
     expect(() => network.pause(a)).toThrow('finite number')

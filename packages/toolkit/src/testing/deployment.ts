@@ -1,5 +1,6 @@
 import type { JoinClusterOptions } from '../config/settings.ts'
 import { VirtualWorld } from '../runtime/virtual/world.ts'
+import { VirtualCoordinator } from './virtual-coordinator.ts'
 import { type MachineOptions, VirtualProcess } from './virtual-process.ts'
 
 /** The DNS name under which the processes of the first app find each other. */
@@ -13,6 +14,7 @@ export class Deployment extends VirtualWorld implements AsyncDisposable {
   /** Every process that was started, in order. */
   readonly processes: VirtualProcess[] = []
   private readonly services = new Map<string, string>()
+  private readonly coordinators: VirtualCoordinator[] = []
 
   /** Starts a process, and does not wait for it. */
   start(options: JoinClusterOptions = {}, machine: MachineOptions = {}): VirtualProcess {
@@ -38,6 +40,13 @@ export class Deployment extends VirtualWorld implements AsyncDisposable {
     return process
   }
 
+  /** Creates a coordinator in memory, for the options of `start` and `join`. */
+  coordinator(leaseMs?: number): VirtualCoordinator {
+    const coordinator = new VirtualCoordinator(this, leaseMs)
+    this.coordinators.push(coordinator)
+    return coordinator
+  }
+
   /** Loses this share of the packets on every route that matches, also of later processes. */
   drop(matches: (from: VirtualProcess, to: VirtualProcess) => boolean, share = 1): Heal {
     const { processes, network } = this
@@ -58,9 +67,10 @@ export class Deployment extends VirtualWorld implements AsyncDisposable {
     })
   }
 
-  /** Ends all partitions and losses. */
+  /** Ends all partitions and losses, also on the way to a coordinator. */
   heal(): void {
     this.network.heal()
+    for (const coordinator of this.coordinators) coordinator.restore()
   }
 
   /** Kills every process. */

@@ -3,6 +3,7 @@ import { checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import { isObject, refuse } from '../config/readers.ts'
 import type { JoinClusterOptions } from '../config/settings.ts'
+import type { Coordinator } from '../leases/coordinator.ts'
 import { Leases } from '../leases/leases.ts'
 import { CallOrder } from './call-order.ts'
 import { Deployment } from './deployment.ts'
@@ -11,7 +12,23 @@ import type { VirtualProcess } from './virtual-process.ts'
 export interface TestNetworkOptions {
   /** The same seed gives the same run. Default 1. */
   readonly seed?: number
+  /** How much longer than on a LAN every message takes, one way. Default 0, at most 1,000. */
+  readonly latencyMs?: number
 }
+
+export interface TestCoordinatorOptions {
+  /** How long a lease lasts from its last renewal. Default 8,000, at least 1,000. */
+  readonly leaseMs?: number
+}
+
+/** A coordinator in memory and in virtual time. Pass it to `join` as `coordinator`. */
+export interface TestCoordinator extends Coordinator {
+  /** Fails the calls of these processes, or of all if none is given, until the network's `heal`. */
+  cutOff(...clusters: readonly Cluster[]): void
+}
+
+const LONGEST_LATENCY_MS = 1_000
+const SHORTEST_LEASE_MS = 1_000
 
 /** Real clusters on a virtual network in virtual time: no sockets, no threads and no waiting. */
 export interface TestNetwork extends AsyncDisposable {
@@ -24,12 +41,21 @@ export interface TestNetwork extends AsyncDisposable {
    * except that a single group is cut off from all others.
    */
   partition(...groups: readonly (readonly Cluster[])[]): void
-  /** Ends all partitions. */
+  /** Ends all partitions, and reconnects the coordinators. */
   heal(): void
   /** Kills the process without a goodbye. Its signals abort, so that your code there ends too. */
   crash(cluster: Cluster): void
   /** Freezes the process for this long: its timers and messages wait. It does not move time. */
   pause(cluster: Cluster, durationMs: number): void
+  /** Like `pause`, but the machine is off the network and only its wall clock moves on. */
+  suspend(cluster: Cluster, durationMs: number): void
+  /**
+   * Stands for synchronous work: the event loop is blocked while gossip goes on. It moves time, and
+   * resolves before the waiting timers and messages run. `advance(0)` lets them run.
+   */
+  block(cluster: Cluster, durationMs: number): Promise<void>
+  /** Creates a coordinator. Partitions do not separate a process from it. */
+  coordinator(options?: TestCoordinatorOptions): TestCoordinator
   /** Lets virtual time pass. Handlers, locks and singletons can call it in order to sleep. */
   advance(durationMs: number): Promise<void>
   /** Ends every process. */
@@ -39,10 +65,13 @@ export interface TestNetwork extends AsyncDisposable {
 /** @throws HearsayError ERR_CONFIG */
 export function createTestNetwork(options: TestNetworkOptions = {}): TestNetwork {
   if (!isObject(options)) refuse('What createTestNetwork is given', 'an object', options)
-  checkOptionsOf('createTestNetwork', options, 'seed')
-  const { seed = 1 } = options
+  checkOptionsOf('createTestNetwork', options, 'seed', 'latencyMs')
+  const { seed = 1, latencyMs = 0 } = options
   if (!Number.isSafeInteger(seed)) refuse('`seed`', 'a whole number', seed)
-  return new VirtualTestNetwork(seed)
+  if (!Number.isFinite(latencyMs) || latencyMs < 0 || latencyMs > LONGEST_LATENCY_MS) {
+    refuse('`latencyMs`', 'a number from 0 to 1,000', latencyMs)
+  }
+  return new VirtualTestNetwork(seed, latencyMs)
 }
 
 class VirtualTestNetwork implements TestNetwork {
@@ -51,8 +80,8 @@ class VirtualTestNetwork implements TestNetwork {
   private closing: Promise<void> | undefined
   private isClosed = false
 
-  constructor(seed: number) {
-    this.deployment = new Deployment(seed)
+  constructor(seed: number, latencyMs: number) {
+    this.deployment = new Deployment(seed, latencyMs)
     this.callOrder = new CallOrder(this.deployment)
   }
 
@@ -93,6 +122,30 @@ class VirtualTestNetwork implements TestNetwork {
   pause(cluster: Cluster, durationMs: number): void {
     checkDuration('pause', durationMs)
     this.find(cluster).pause(durationMs)
+  }
+
+  suspend(cluster: Cluster, durationMs: number): void {
+    checkDuration('suspend', durationMs)
+    this.find(cluster).suspend(durationMs)
+  }
+
+  async block(cluster: Cluster, durationMs: number): Promise<void> {
+    checkDuration('block', durationMs)
+    this.find(cluster).block(durationMs)
+    await this.advance(durationMs)
+  }
+
+  coordinator(options: TestCoordinatorOptions = {}): TestCoordinator {
+    if (!isObject(options)) refuse('What coordinator is given', 'an object', options)
+    checkOptionsOf('coordinator', options, 'leaseMs')
+    const { leaseMs } = options
+    if (leaseMs !== undefined && !(Number.isFinite(leaseMs) && leaseMs >= SHORTEST_LEASE_MS)) {
+      refuse('`leaseMs`', 'a number from 1,000 on', leaseMs)
+    }
+    const coordinator = this.deployment.coordinator(leaseMs)
+    const cutOff = (...clusters: readonly Cluster[]): void =>
+      void coordinator.cut(clusters.map((each) => this.find(each).runtime))
+    return Object.assign(coordinator, { cutOff })
   }
 
   async advance(durationMs: number): Promise<void> {

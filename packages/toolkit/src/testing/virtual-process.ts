@@ -3,9 +3,10 @@ import type { Cluster } from '../cluster.ts'
 import { checkOptions } from '../config/options.ts'
 import { clusterSettings, type JoinClusterOptions } from '../config/settings.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { VirtualRuntime } from '../runtime/virtual/runtime.ts'
+import { type Traffic, VirtualRuntime } from '../runtime/virtual/runtime.ts'
 import type { VirtualWorld } from '../runtime/virtual/world.ts'
 import { startCluster } from '../start-cluster.ts'
+import { VirtualCoordinator } from './virtual-coordinator.ts'
 
 /** The wall time at which every virtual world begins. */
 const EPOCH_MS = Date.UTC(2030, 0, 1)
@@ -61,15 +62,50 @@ export class VirtualProcess {
     this.clockError = { rate: clockRate, originMs, epochMs: EPOCH_MS + wallOffsetMs }
     const { machine, clockError } = this
     this.runtime = new VirtualRuntime(world, { id, machine, clockError, thread: settings.thread })
-    const start = startCluster({ ...settings, logger: { info, warn } }, this.runtime)
+    const { runtime } = this
+    const engine = settings.coordinator
+    const coordinator: typeof engine =
+      engine instanceof VirtualCoordinator
+        ? { name: engine.name, connect: (context) => engine.connect(context, runtime) }
+        : engine
+    const start = startCluster({ ...settings, coordinator, logger: { info, warn } }, runtime)
     this.cluster = start.cluster
     this.node = start.node
     this.started = start.started
   }
 
+  get traffic(): Readonly<Traffic> {
+    return { ...this.runtime.traffic }
+  }
+
   /** Blocks the main thread. The member's thread goes on answering probes. */
   block(durationMs: number): void {
     this.runtime.clock.block(durationMs)
+  }
+
+  /**
+   * A synchronous step of the application's own code. The caller continues before any timer or
+   * message that has become due, so steps without a `turn` between them are one long block.
+   */
+  async work(durationMs: number): Promise<void> {
+    this.block(durationMs)
+    await this.world.advance(durationMs)
+    if (!this.runtime.clock.isAwake) await this.turn()
+  }
+
+  /** Lets the event loop run once, like `await setImmediate()`. It never resolves after a crash. */
+  turn(): Promise<void> {
+    return new Promise((resolve) => this.runtime.clock.defer(resolve))
+  }
+
+  /** Suspends the machine: it receives nothing, and only its wall clock moves on. */
+  suspend(durationMs: number): void {
+    const { faults } = this.world.network
+    const { index } = this.machine
+    const fault = { lossOf: (from: number, to: number): number => +(from === index || to === index) }
+    faults.add(fault)
+    this.world.after(durationMs, () => faults.delete(fault))
+    this.runtime.suspend(durationMs)
   }
 
   /** Stops the whole process. Its kernel still accepts connections and data. */

@@ -20,10 +20,19 @@ export interface VirtualRuntimeOptions {
   readonly thread: boolean
 }
 
+/** What a process has sent on its links. */
+export interface Traffic {
+  bytes: number
+  frames: number
+  /** The frames of one event to one peer share a write, as on a real socket. */
+  writes: number
+}
+
 /** The runtime of one process in a virtual world. */
 export class VirtualRuntime implements Runtime {
   /** The main thread. */
   readonly clock: VirtualThread
+  readonly traffic: Traffic = { bytes: 0, frames: 0, writes: 0 }
   activity: Activity = 'idle'
   /** Is called once, when the node has left or the process has ended. */
   onStopped: (() => void) | undefined
@@ -39,6 +48,11 @@ export class VirtualRuntime implements Runtime {
     this.draws = new Generator(world.seed, 'process', id)
     this.clock = new VirtualThread(world, clockError)
     this.memberThread = thread ? new VirtualThread(world, clockError) : this.clock
+  }
+
+  /** Whether nothing that the process sends leaves its machine, because it has ended. */
+  get isDisconnected(): boolean {
+    return !this.machine.hasProcess
   }
 
   readonly random = (): number => this.draws.share()
@@ -62,11 +76,18 @@ export class VirtualRuntime implements Runtime {
   }
 
   openLinks(options: LinkNodeOptions): Promise<LinkNode> {
-    const { clock, random, machine } = this
+    const { clock, random, machine, traffic, world } = this
+    const lastEvents = new WeakMap<object, number>()
+    const count = (connection: object, bytes: number): void => {
+      traffic.bytes += bytes
+      traffic.frames++
+      if (lastEvents.get(connection) !== world.events) traffic.writes++
+      lastEvents.set(connection, world.events)
+    }
     return LinkNode.open(options, {
       clock,
       random,
-      sockets: (secrets) => new VirtualLinkSockets(machine, clock, secrets),
+      sockets: (secrets) => new VirtualLinkSockets(machine, clock, secrets, count),
     })
   }
 
@@ -82,6 +103,11 @@ export class VirtualRuntime implements Runtime {
   pause(durationMs: number): void {
     this.clock.block(durationMs)
     this.memberThread.block(durationMs)
+  }
+
+  /** Like `pause`, but the monotonic clock and its timers stand still too. */
+  suspend(durationMs: number): void {
+    for (const thread of new Set([this.clock, this.memberThread])) thread.suspend(durationMs)
   }
 
   /** Ends the process at once. Its pending calls never settle. */

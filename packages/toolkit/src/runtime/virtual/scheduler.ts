@@ -1,10 +1,12 @@
 import { realTimers } from '@hearsay/memberlist/internal'
 import { EventQueue } from '@hearsay/virtual'
 
-/** Messages take less than this. If nothing is due so soon, none is in flight. */
+/** Messages on a LAN take less than this. If nothing is due so soon, none is in flight. */
 const QUIET_MS = 2
 /** An application that sends without a pause must not hold up `settle` for good. */
 const LONGEST_SETTLE_MS = 250
+/** On a slow network, `settle` may take this many trips longer. */
+const LONGEST_SETTLE_TRIPS = 12
 /** The real event loop gets a turn this often, so that the test runner can time a test out. */
 const EVENTS_PER_TURN = 4_096
 
@@ -16,10 +18,19 @@ const { setImmediate, nextTick } = realTimers
  */
 export class Scheduler {
   now = 0
+  /** The number of events that have run. */
+  events = 0
+  /** What a message takes one way, in addition to the half millisecond of a LAN. */
+  readonly latencyMs: number
   private readonly queue = new EventQueue<() => void>()
   private readonly settling: { readonly until: number; readonly resolve: () => void }[] = []
   private holds = 0
   private isRunning = false
+  private inFlightUntil = 0
+
+  constructor(latencyMs = 0) {
+    this.latencyMs = latencyMs
+  }
 
   after(delayMs: number, task: () => void): void {
     this.queue.add(this.now + delayMs, task)
@@ -46,10 +57,17 @@ export class Scheduler {
 
   /** Resolves when no message is in flight. Callers continue in the order in which they called. */
   settle(): Promise<void> {
+    // A connection that is being opened has written nothing yet.
+    this.expectArrival(2)
     this.wake()
-    return new Promise((resolve) => {
-      this.settling.push({ until: this.now + LONGEST_SETTLE_MS, resolve })
-    })
+    const until = this.now + LONGEST_SETTLE_MS + LONGEST_SETTLE_TRIPS * this.latencyMs
+    return new Promise((resolve) => this.settling.push({ until, resolve }))
+  }
+
+  /** Makes `settle` wait for this many trips of a slow network. */
+  protected expectArrival(trips: number): void {
+    if (this.latencyMs === 0) return
+    this.inFlightUntil = Math.max(this.inFlightUntil, this.now + trips * this.latencyMs + QUIET_MS)
   }
 
   private wake(): void {
@@ -78,11 +96,14 @@ export class Scheduler {
   private step(): void {
     const { queue, settling } = this
     const isQuiet = queue.nextAt > this.now + QUIET_MS
-    if (settling.length > 0 && (isQuiet || this.now >= settling[0].until)) {
+    const hasArrived = isQuiet && (queue.length === 0 || queue.nextAt > this.inFlightUntil)
+    if (settling.length > 0 && (hasArrived || this.now >= settling[0].until)) {
       for (const { resolve } of settling.splice(0)) resolve()
-    } else if (queue.length === 0 || (isQuiet && this.holds === 0)) this.isRunning = false
-    else {
+    } else if (queue.length === 0 || (isQuiet && this.holds + settling.length === 0)) {
+      this.isRunning = false
+    } else {
       this.now = queue.nextAt
+      this.events++
       queue.take()()
     }
   }

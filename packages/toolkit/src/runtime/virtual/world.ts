@@ -14,9 +14,21 @@ export class VirtualWorld extends Scheduler implements MachineWorld {
   readonly machines = new Map<string, VirtualMachine>()
   readonly dns = new VirtualDns()
 
-  constructor(seed: number) {
-    super()
+  constructor(seed: number, latencyMs = 0) {
+    super(latencyMs)
     this.seed = seed
-    this.network = new VirtualNetwork(defaultNetwork, seed)
+    const delayMs = [latencyMs + 0.25, latencyMs + 0.75] as const
+    this.network = new VirtualNetwork({ ...defaultNetwork, delayMs }, seed)
+  }
+
+  /** Is called for every write to a socket. */
+  streamBytes(): void {
+    this.expectArrival(1)
+  }
+
+  /** Resolves when a message to or from a server outside the cluster has arrived. */
+  trip(): Promise<void> {
+    this.expectArrival(1)
+    return new Promise((resolve) => this.after(this.latencyMs + 0.5, resolve))
   }
 }
