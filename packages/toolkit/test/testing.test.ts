@@ -204,6 +204,8 @@ describe('a test network', () => {
     const [a, b] = [await world.join(), await world.join()]
     b.cluster.topic('t').subscribe(() => undefined)
     await world.settle()
+    await a.cluster.topic('t').publish('first')
+    await world.settle()
     const before = a.traffic
     await a.cluster.topic('t').publish('x'.repeat(1_000))
     const { bytes, frames, writes } = a.traffic
@@ -237,7 +239,7 @@ describe('a test network', () => {
   it('refuses what it cannot use', async () => {
     expect(() => createTestNetwork({ seed: 'one' })).toThrow('a whole number')
     expect(() => createTestNetwork({ sead: 1 })).toThrow('no option "sead"')
-    expect(() => createTestNetwork({ latencyMs: -1 })).toThrow('from 0 to 1,000')
+    expect(() => createTestNetwork({ latencyMs: 1_001 })).toThrow('from 0 to 1,000')
     const network = createTestNetwork()
     const [a, b] = await three(network)
     expect(() => network.coordinator({ leaseMs: 5 })).toThrow('from 1,000 on')

@@ -11,6 +11,8 @@ import type { SocketReader, VirtualSocket } from './socket.ts'
 
 type Secrets = Parameters<LinkEnvironment['sockets']>[0]
 type Thread = SocketReader & Pick<Clock, 'defer'>
+/** Is told of each frame that is written. */
+type Counter = (connection: object, bytes: number) => void
 
 const LENGTH_BYTES = 4
 const FIRST_FREE_PORT = 32_768
@@ -20,14 +22,16 @@ export class VirtualLinkSockets implements LinkSockets {
   private readonly machine: VirtualMachine
   private readonly thread: Thread
   private readonly secrets: Secrets
+  private readonly count: Counter | undefined
   private readonly pipes = new Set<LinkPipe>()
   private port = 0
   private isClosed = false
 
-  constructor(machine: VirtualMachine, thread: Thread, secrets: Secrets) {
+  constructor(machine: VirtualMachine, thread: Thread, secrets: Secrets, count?: Counter) {
     this.machine = machine
     this.thread = thread
     this.secrets = secrets
+    this.count = count
   }
 
   listen(_host: string, wanted: number, accepted: (pipe: LinkPipe) => void): Promise<number> {
@@ -78,7 +82,10 @@ export class VirtualLinkSockets implements LinkSockets {
           closed,
         })
       },
-      write: (frame) => socket.write(frame),
+      write: (frame) => {
+        this.count?.(socket, frame.length)
+        socket.write(frame)
+      },
       close: () => {
         socket.close()
         this.thread.defer(closed)

@@ -40,8 +40,8 @@ export class VirtualMachine {
   /** A firewall silently drops packets and new connections to these ports. */
   readonly filteredPorts = new Set<number>()
   hasPower = true
+  hasProcess = true
   private readonly world: MachineWorld
-  private hasProcess = true
 
   constructor(world: MachineWorld, index: number, host: string) {
     this.world = world

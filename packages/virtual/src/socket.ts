@@ -5,6 +5,8 @@ const RETRY_MS = 200
 const LONGEST_RETRY_MS = 120_000
 /** The size of the kernel's send buffer, and of its receive buffer. */
 const BUFFER_BYTES = 256 * 1024
+/** What is written within this time of a flight's start travels with it. */
+const SAME_FLIGHT_MS = 1
 
 /** The thread that reads a socket. */
 export type SocketReader = Pick<Host, 'whenAwake'>
@@ -37,9 +39,14 @@ export class VirtualSocket {
   private readonly reader: SocketReader
   private handler: SocketHandler | undefined
   private readonly unsent: Uint8Array[] = []
+  /** When each of `unsent` was written. */
+  private readonly writtenAt: number[] = []
   private unsentBytes = 0
+  /** The delay of the current flight. */
+  private flightMs = 0
   private readonly unread: Uint8Array[] = []
   private unreadBytes = 0
+  private wasWindowFull = false
   private isSending = false
   private isForgotten = false
 
@@ -63,8 +70,7 @@ export class VirtualSocket {
   write(bytes: Uint8Array): void {
     if (!this.isOpen) return
     this.world.streamBytes?.(this.machine, this.peer.machine, bytes.length)
-    this.unsent.push(new Uint8Array(bytes))
-    this.unsentBytes += bytes.length
+    this.enqueue(new Uint8Array(bytes))
     this.reader.whenAwake(this.send)
   }
 
@@ -72,13 +78,14 @@ export class VirtualSocket {
   close(): void {
     if (!this.isOpen) return
     this.release()
-    this.unsent.push(END)
+    this.enqueue(END)
     this.send()
   }
 
   /** The process has ended: only what the kernel has taken still arrives. */
   abandon(): void {
     while (this.waitingBytes > 0) this.unsentBytes -= this.unsent.pop()?.length ?? 0
+    this.writtenAt.length = this.unsent.length
     this.close()
   }
 
@@ -106,7 +113,14 @@ export class VirtualSocket {
     this.machine.sockets.delete(this)
   }
 
+  private enqueue(bytes: Uint8Array): void {
+    this.unsent.push(bytes)
+    this.writtenAt.push(this.world.now)
+    this.unsentBytes += bytes.length
+  }
+
   private dropUnsent(): void {
+    this.writtenAt.length = 0
     this.unsent.length = 0
     this.unsentBytes = 0
   }
@@ -114,8 +128,12 @@ export class VirtualSocket {
   private readonly send = (): void => {
     if (this.isSending || this.unsent.length === 0) return
     this.isSending = true
-    const delayMs = this.world.network.delayMs(this.machine.index, this.peer.machine.index)
-    this.world.after(delayMs, () => this.transmit(RETRY_MS, true))
+    const { network, now } = this.world
+    this.flightMs = network.delayMs(this.machine.index, this.peer.machine.index)
+    // Bytes that were written behind the previous flight are on their way already.
+    const travelledMs = this.wasWindowFull ? 0 : now - this.writtenAt[0]
+    this.wasWindowFull = false
+    this.world.after(Math.max(0, this.flightMs - travelledMs), () => this.transmit(RETRY_MS, true))
   }
 
   /** If only the acknowledgements are lost, one flight arrives and then the connection stalls. */
@@ -148,14 +166,17 @@ export class VirtualSocket {
   private deliver(): void {
     const { peer, unsent } = this
     const wasFull = this.waitingBytes > 0
+    const lastWrittenAt = this.world.now - this.flightMs + SAME_FLIGHT_MS
     let count = 0
-    for (; count < unsent.length && peer.unreadBytes < BUFFER_BYTES; count++) {
+    for (; this.writtenAt[count] <= lastWrittenAt && peer.unreadBytes < BUFFER_BYTES; count++) {
       const bytes = unsent[count]
       this.unsentBytes -= bytes.length
       peer.unreadBytes += bytes.length
       peer.unread.push(bytes)
     }
     unsent.splice(0, count)
+    this.writtenAt.splice(0, count)
+    this.wasWindowFull = peer.unreadBytes >= BUFFER_BYTES
     peer.reader.whenAwake(peer.read)
     if (!wasFull || this.waitingBytes > 0) return
     this.reader.whenAwake(() => {

@@ -22,6 +22,9 @@ export class VirtualThread {
   private readonly immediates: Task[] = []
   private blocks = 0
   private hasEnded = false
+  /** When the latest suspension ends, and how long all suspensions will have lasted by then. */
+  private resumesAt = 0
+  private suspendedMs = 0
 
   constructor(world: NetworkWorld, error: ClockError) {
     this.world = world
@@ -32,7 +35,7 @@ export class VirtualThread {
     return this.blocks === 0 && !this.hasEnded
   }
 
-  readonly now = (): number => this.error.originMs + this.world.now * this.error.rate
+  readonly now = (): number => this.error.originMs + this.runningMs * this.error.rate
 
   readonly wallNow = (): number => Math.floor(this.error.epochMs + this.world.now)
 
@@ -40,7 +43,16 @@ export class VirtualThread {
   readonly after = (delayMs: number, task: Task): Task => {
     let pending: Task | undefined = task
     if (delayMs !== Number.POSITIVE_INFINITY) {
-      this.schedule((delayMs > 1 ? delayMs : 1) / this.error.rate, this.timers, () => pending?.())
+      const run = (): void => pending?.()
+      let { suspendedMs } = this
+      const due = (): void => {
+        const lateMs = this.suspendedMs - suspendedMs
+        suspendedMs = this.suspendedMs
+        if (lateMs > 0) this.world.after(lateMs, due)
+        else if (pending !== undefined) this.run(this.timers, run)
+      }
+      const asleepMs = Math.max(0, this.resumesAt - this.world.now)
+      this.world.after(asleepMs + (delayMs > 1 ? delayMs : 1) / this.error.rate, due)
     }
     return () => {
       pending = undefined
@@ -72,8 +84,21 @@ export class VirtualThread {
     })
   }
 
+  /** Like a block during which the monotonic clock, and so every timer, stands still. */
+  suspend(durationMs: number): void {
+    const { now } = this.world
+    const resumesAt = Math.max(this.resumesAt, now + durationMs)
+    this.suspendedMs += resumesAt - Math.max(this.resumesAt, now)
+    this.resumesAt = resumesAt
+    this.block(durationMs)
+  }
+
   end(): void {
     this.hasEnded = true
+  }
+
+  private get runningMs(): number {
+    return Math.max(this.world.now, this.resumesAt) - this.suspendedMs
   }
 
   private schedule(delayMs: number, phase: Task[], task: Task): void {

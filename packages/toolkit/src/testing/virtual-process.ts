@@ -102,7 +102,9 @@ export class VirtualProcess {
   suspend(durationMs: number): void {
     const { faults } = this.world.network
     const { index } = this.machine
-    const fault = { lossOf: (from: number, to: number): number => +(from === index || to === index) }
+    const fault = {
+      lossOf: (from: number, to: number): number => +(from === index || to === index),
+    }
     faults.add(fault)
     this.world.after(durationMs, () => faults.delete(fault))
     this.runtime.suspend(durationMs)
