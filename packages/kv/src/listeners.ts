@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events'
+import { detached } from '@hearsay/memberlist'
 import { ChangeLog, type Happened } from './change-log.ts'
 import type { KvError } from './errors.ts'
 import type { KvEventMap, KvEventName, KvWarning } from './store.ts'
@@ -62,7 +63,7 @@ export class Listeners {
   private flush(): void {
     const told = this.told
     this.told = []
-    for (const [name, event] of told) this.emitter.emit(name, event)
+    for (const [name, event] of told) detached(() => this.emitter.emit(name, event))
   }
 }
 

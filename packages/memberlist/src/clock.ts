@@ -1,5 +1,6 @@
 import { performance } from 'node:perf_hooks'
 import timers from 'node:timers'
+import { detached } from './context.ts'
 import { LONGEST_TIMEOUT_MS } from './limits.ts'
 
 /** Cancels a timer. Calling it after the timer has fired does nothing. */
@@ -19,17 +20,19 @@ export interface Clock {
 
 type Timers = Pick<typeof globalThis, 'setTimeout' | 'clearTimeout' | 'setImmediate'>
 
+/** Its tasks run detached: one timer often serves many callers, and outlives them. */
 function clockOf(source: Timers, now: () => number): Clock {
   return {
     now,
     wallNow: () => Date.now(),
     after: (delayMs, task, keepsAlive = false) => {
-      const timer = source.setTimeout(task, Math.max(0, Math.min(delayMs, LONGEST_TIMEOUT_MS)))
+      const waitMs = Math.max(0, Math.min(delayMs, LONGEST_TIMEOUT_MS))
+      const timer = detached(() => source.setTimeout(task, waitMs))
       if (!keepsAlive) timer.unref()
       return () => source.clearTimeout(timer)
     },
     defer: (task) => {
-      source.setImmediate(task)
+      detached(() => source.setImmediate(task))
     },
   }
 }

@@ -8,6 +8,7 @@ export {
   settingDefinitions,
   wan,
 } from './config.ts'
+export { detached } from './context.ts'
 export type { BroadcastOutcome } from './core/index.ts'
 export { channels, type PacketKind } from './diagnostics.ts'
 export { type ErrorCode, errorCodes, MemberlistError } from './errors.ts'

@@ -2,8 +2,10 @@
 
 export { type CancelTimer, type Clock, realTimers, systemClock, timeoutSignal } from './clock.ts'
 export { badSetting, resolveSettings } from './config.ts'
+export { attached } from './context.ts'
 export * from './core/index.ts'
 export { encodingOf } from './encoding.ts'
+export { heapShare } from './heap.ts'
 export * from './index.ts'
 export { LONGEST_TIMEOUT_MS } from './limits.ts'
 export type { Answer, GivenAnswer, Question, Request } from './links/asks.ts'

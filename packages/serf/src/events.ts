@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events'
 import { Readable } from 'node:stream'
-import { limits } from '@hearsay/memberlist'
+import { detached, limits } from '@hearsay/memberlist'
 import type { MemberEventType, SerfMember } from './protocol/membership.ts'
 
 export type MemberEvent = {
@@ -80,7 +80,7 @@ export class Events {
 
   private async call(listener: (event: SerfEvent) => unknown, event: SerfEvent): Promise<void> {
     try {
-      await listener(event)
+      await detached(() => listener(event))
     } catch (error) {
       const text = `A listener for "${event.type}" failed: ${String(error)}`
       if (event.type !== 'warning') this.emit({ type: 'warning', code: 'callback-failed', text })

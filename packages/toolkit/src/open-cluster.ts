@@ -1,3 +1,4 @@
+import { detached } from '@hearsay/memberlist/internal'
 import type { Cluster } from './cluster.ts'
 import { checkOptions } from './config/options.ts'
 import { clusterSettings, type JoinClusterOptions } from './config/settings.ts'
@@ -11,10 +12,12 @@ import { startCluster } from './start-cluster.ts'
  * @param leaving is called when it begins to leave
  * @throws HearsayError as `joinCluster`
  */
-export async function openCluster(
-  options: JoinClusterOptions,
-  leaving: () => void,
-): Promise<Cluster> {
+export function openCluster(options: JoinClusterOptions, leaving: () => void): Promise<Cluster> {
+  // The first call often comes from a request, whose context the sockets would keep for good.
+  return detached(() => open(options, leaving))
+}
+
+async function open(options: JoinClusterOptions, leaving: () => void): Promise<Cluster> {
   checkOptions(options)
   const settings = clusterSettings(options)
   const runtime = nodeRuntime(settings.thread ? onWorker : onThisThread)

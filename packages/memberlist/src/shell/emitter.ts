@@ -1,5 +1,6 @@
 import { EventEmitter } from 'node:events'
 import { realTimers } from '../clock.ts'
+import { detached } from '../context.ts'
 import { channels } from '../diagnostics.ts'
 import { EventIterator } from './event-iterator.ts'
 import type { MemberlistEvent } from './events.ts'
@@ -81,7 +82,7 @@ export class Events {
 
   private call(listener: unknown, event: MemberlistEvent): void {
     try {
-      const result = (listener as Called)(event)
+      const result = detached(() => (listener as Called)(event))
       if (result instanceof Promise) result.catch((error: unknown) => this.complain(event, error))
     } catch (error) {
       this.complain(event, error)

@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer'
 import { realTimers } from '../clock.ts'
+import { detached } from '../context.ts'
 import { LONGEST_TIMEOUT_MS } from '../limits.ts'
 import type { Request } from '../links/asks.ts'
 import { LinkNode, linkPorts } from '../links/sockets/link-node.ts'
@@ -134,7 +135,8 @@ function answerTo(
   const answer = answers.get(handler)
   if (answer === undefined) return { outcome: 'no-handler', form, data: new Uint8Array() }
   try {
-    return { outcome: 'value', ...answer({ form, data: Buffer.from(data) }, link.peer.name) }
+    const question = { form, data: Buffer.from(data) }
+    return { outcome: 'value', ...detached(() => answer(question, link.peer.name)) }
   } catch (error) {
     // Uncaught, as from any listener, but not before the frames behind this one are read.
     realTimers.queueMicrotask(() => {

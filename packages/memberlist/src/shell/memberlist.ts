@@ -1,4 +1,5 @@
 import type { Settings } from '../config.ts'
+import { detached } from '../context.ts'
 import type { BroadcastOutcome, NodeRecord } from '../core/index.ts'
 import { MemberlistError } from '../errors.ts'
 import type { LinkSecurity } from '../links/sockets/secrets.ts'
@@ -78,7 +79,7 @@ export class Memberlist implements AsyncDisposable {
    * ERR_TOO_LARGE (metadata), ERR_DELEGATE (`nodeMeta` failed)
    */
   static create(options: MemberlistOptions = {}): Promise<Memberlist> {
-    return Memberlist.createIn(defaultMemberEnvironment, options)
+    return detached(() => Memberlist.createIn(defaultMemberEnvironment, options))
   }
 
   /** @internal Like `create`, with another clock and source of randomness. */

@@ -1,3 +1,4 @@
+import { detached } from '../context.ts'
 import type { StateEncoder, StateMerge } from '../core/index.ts'
 import { MemberlistError, tooLargeForStream } from '../errors.ts'
 import { limits } from '../limits.ts'
@@ -25,7 +26,7 @@ export class StateTransfer {
   local(join: boolean): Promise<Uint8Array> {
     const { delegate, warnings } = this.parts
     const ask = async (): Promise<Uint8Array> => {
-      const state = (await delegate.localState?.(join)) ?? EMPTY
+      const state = (await detached(() => delegate.localState?.(join))) ?? EMPTY
       if (state.length <= limits.userStateBytes) return state
       throw tooLargeForStream(state.length)
     }
@@ -73,7 +74,7 @@ export class StateTransfer {
       .map(({ record, incarnation, state }) => snapshots.ofRecord(record, incarnation, state))
     let cause: unknown
     try {
-      if (await delegate.merge(peers, join)) return
+      if (await detached(() => delegate.merge?.(peers, join))) return
     } catch (error) {
       cause = error
     }

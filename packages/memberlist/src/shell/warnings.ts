@@ -1,4 +1,5 @@
 import type { Clock } from '../clock.ts'
+import { detached } from '../context.ts'
 import { channels } from '../diagnostics.ts'
 import { limits } from '../limits.ts'
 import { type RejectionReason, rejectionReasons } from '../wire/rejection.ts'
@@ -76,7 +77,7 @@ export class Warnings {
   /** Asks the application's delegate. If the hook throws, that is a warning. */
   guarded<Answer>(hook: string, ask: () => Answer, otherwise: Answer): Answer {
     try {
-      return ask()
+      return detached(ask)
     } catch (error) {
       this.callbackFailed(`The delegate's ${hook}`, error)
       return otherwise
@@ -90,7 +91,7 @@ export class Warnings {
     otherwise: Answer,
   ): Promise<Answer> {
     try {
-      return await ask()
+      return await detached(ask)
     } catch (error) {
       this.callbackFailed(`The delegate's ${hook}`, error)
       return otherwise
@@ -110,7 +111,7 @@ export class Warnings {
     this.tell(warning)
     const { type: _, text, ...data } = warning
     try {
-      this.logger?.warn(data, text)
+      detached(() => this.logger?.warn(data, text))
     } catch {
       // A failing logger cannot log its own failure. The event was emitted anyway.
     }

@@ -1,3 +1,4 @@
+import { detached } from '@hearsay/memberlist/internal'
 import { HearsayError } from './errors.ts'
 
 /** @throws HearsayError ERR_CONFIG: there is no such event */
@@ -62,15 +63,24 @@ export class Emitter<Arguments extends readonly unknown[]> {
     }
   }
 
+  /** Calls each listener outside the async context of whoever emits. */
   emit(...given: Arguments): void {
     this.called ??= [...this.listeners]
-    for (const { call } of this.called) {
-      try {
-        const result = call(...given)
-        if (result instanceof Promise) result.catch(this.failed)
-      } catch (error) {
-        this.failed(error)
-      }
+    for (const listener of this.called) detached(() => this.call(listener, given))
+  }
+
+  /** Like `emit`, for a caller that is detached already and may have set a context of its own. */
+  emitInContext(...given: Arguments): void {
+    this.called ??= [...this.listeners]
+    for (const listener of this.called) this.call(listener, given)
+  }
+
+  private call({ call }: Listener<Arguments>, given: Arguments): void {
+    try {
+      const result = call(...given)
+      if (result instanceof Promise) result.catch(this.failed)
+    } catch (error) {
+      this.failed(error)
     }
   }
 }

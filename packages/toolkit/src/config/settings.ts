@@ -1,6 +1,6 @@
 import { printableWithStack, splitList } from '@hearsay/input'
 import type { Settings } from '@hearsay/memberlist'
-import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
+import { detached, LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
 import { addressText, customSource } from '../discovery/custom.ts'
 import type { JoinAddress, Lookup } from '../discovery/discovery.ts'
@@ -178,8 +178,8 @@ export function clusterSettings(
 /** Names come from users and from the network, and must not steer a terminal or forge a line. */
 function escaping(logger: Logger): Logger {
   return {
-    info: (text) => logger.info(printableWithStack(text)),
-    warn: (text) => logger.warn(printableWithStack(text)),
+    info: (text) => detached(() => logger.info(printableWithStack(text))),
+    warn: (text) => detached(() => logger.warn(printableWithStack(text))),
   }
 }
 

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer'
-import type { GapReason, Publication } from '@hearsay/memberlist/internal'
+import { detached, type GapReason, type Publication } from '@hearsay/memberlist/internal'
 import { BYTES, decodeValues } from '../codec/values.ts'
 import type { Clock } from '../runtime/runtime.ts'
 
@@ -164,7 +164,8 @@ export class Inbox {
     }
     while (entry.index < values.length && receiver.subscription !== undefined) {
       if (this.now >= endsAt) return false
-      receiver.subscription.deliver(values[entry.index++], from)
+      const value = values[entry.index++]
+      detached(() => receiver.subscription?.deliver(value, from))
       this.delivered++
       this.now = this.host.clock.now()
     }

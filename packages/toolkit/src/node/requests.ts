@@ -1,5 +1,6 @@
 import {
   type Answer,
+  detached,
   type GivenAnswer,
   LONGEST_TIMEOUT_MS,
   linkLimits,
@@ -83,7 +84,7 @@ class Caller implements Asking {
 
   abort(): void {
     this.isGone = true
-    this.controller?.abort()
+    detached(() => this.controller?.abort())
   }
 }
 
@@ -267,8 +268,9 @@ export class Requests {
     const { handler, key } = request
     const responder = this.handlers.get(handler)
     if (responder === undefined) return NO_HANDLER
-    if (key === undefined || this.host.owns(key, handler)) return responder(request, asking)
-    return { ...NO_HANDLER, outcome: 'not-owner' }
+    const isOwner = key === undefined || this.host.owns(key, handler)
+    if (!isOwner) return { ...NO_HANDLER, outcome: 'not-owner' }
+    return detached(() => responder(request, asking))
   }
 }
 

@@ -1,0 +1,20 @@
+import { getHeapStatistics } from 'node:v8'
+import { isMainThread, resourceLimits } from 'node:worker_threads'
+
+const MIB = 1024 * 1024
+
+let limitBytes: number | undefined
+
+/** The cap of something that is kept in memory: a share of the heap limit, up to `mostBytes`. */
+export function heapShare(share: number, mostBytes: number): number {
+  limitBytes ??= Math.min(getHeapStatistics().heap_size_limit, configuredMiB() * MIB)
+  return Math.min(mostBytes, Math.floor(limitBytes * share))
+}
+
+/** V8's figure includes the young generation, up to 192 MiB in which nothing can stay. */
+function configuredMiB(): number {
+  const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
+  const flag = [...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]
+  const ofThread = isMainThread ? undefined : resourceLimits.maxOldGenerationSizeMb
+  return Number(flag ?? ofThread) || Number.POSITIVE_INFINITY
+}
