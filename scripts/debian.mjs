@@ -20,6 +20,7 @@ const PACKAGES = {
   promtool: 'prometheus',
   'redis-server': 'redis-server',
   serf: 'serf',
+  setpriv: 'util-linux',
   unshare: 'util-linux',
   wine: 'wine',
 }

@@ -39,6 +39,13 @@ export class LocalPostgres {
 
   /** @param settings Such as `fsync=off`. */
   static async create(...settings: string[]): Promise<LocalPostgres> {
+    const local = await LocalPostgres.prepare(...settings)
+    await local.start()
+    return local
+  }
+
+  /** Makes the data directory, but does not start the server. */
+  static async prepare(...settings: string[]): Promise<LocalPostgres> {
     const local = new LocalPostgres(await freePort(), settings)
     await local.run(
       'initdb',
@@ -52,7 +59,6 @@ export class LocalPostgres {
       'UTF8',
       '.',
     )
-    await local.start()
     return local
   }
 

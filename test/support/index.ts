@@ -1,0 +1,11 @@
+// The harness for tests on real processes. See "A suite on real processes" in CONTRIBUTING.md.
+export { Agent, hearsayOf, root, startAgent } from './agent.ts'
+export { defer, temporaryFolder } from './cleanup.ts'
+export type { Host } from './host.ts'
+export { installConda, installDebian, installNpm, runOutside } from './install.ts'
+export { Member, startMember } from './member.ts'
+export { createNetwork, type Network, SERVICE } from './network.ts'
+export { type Environment, Process, run } from './process.ts'
+export { Program, startProgram } from './program.ts'
+export { freePort, startPostgres, startServer } from './servers.ts'
+export { until, untilNone } from './until.ts'

@@ -1,0 +1,69 @@
+// A suite has no route out, so whatever downloads runs outside its namespaces.
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { json } from 'node:stream/consumers'
+import { pathToFileURL } from 'node:url'
+import { find, missing } from '../../scripts/debian.mjs'
+import { root } from './agent.ts'
+import { OUTSIDE } from './isolation.ts'
+import { run } from './process.ts'
+
+export interface OutsideRequest {
+  readonly command: readonly string[]
+  readonly cwd: string
+}
+
+/** Runs a command on the machine's own network, with all our variables. Returns its stdout. */
+export async function runOutside(command: readonly string[], cwd = root): Promise<string> {
+  if (OUTSIDE === undefined) return run(command, { cwd, env: process.env })
+  const socket = connect(OUTSIDE).end(JSON.stringify({ command, cwd } satisfies OutsideRequest))
+  const { output = '', error } = (await json(socket)) as { output?: string; error?: string }
+  if (error !== undefined) throw new Error(error)
+  return output
+}
+
+/** The path of a program that `scripts/debian.mjs` lists, installed if necessary. */
+export async function installDebian(program: string): Promise<string> {
+  if (find(program) === undefined) {
+    const installer = JSON.stringify(pathToFileURL(join(root, 'scripts/debian.mjs')))
+    const script = `import(${installer}).then(({ install }) => install(process.argv[1]))`
+    await runOutside([process.execPath, '--eval', script, program])
+  }
+  const path = find(program)
+  if (path === undefined) throw new Error(String(missing(program)))
+  return path
+}
+
+/** Installs packages of conda-forge into `.cache/NAME`, once. Returns the folder of the programs. */
+export async function installConda(name: string, ...packages: string[]): Promise<string> {
+  const create = ['micromamba', 'create', '-y', '-q', '-c', 'conda-forge', ...packages]
+  const folder = await cached(name, packages, (into) => runOutside([...create, '-p', into]))
+  return join(folder, 'bin')
+}
+
+/**
+ * Installs npm packages into `.cache/NAME`, once, and returns that folder. A program that is copied
+ * there imports them, and the built `hearsay`.
+ */
+export function installNpm(name: string, ...packages: string[]): Promise<string> {
+  return cached(name, packages, (folder) => {
+    mkdirSync(folder, { recursive: true })
+    writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }')
+    const quiet = ['--no-audit', '--no-fund', '--loglevel=error']
+    return runOutside(['npm', 'install', ...quiet, ...packages], folder)
+  })
+}
+
+async function cached(
+  name: string,
+  packages: readonly string[],
+  install: (folder: string) => Promise<unknown>,
+): Promise<string> {
+  const folder = join(root, '.cache', name)
+  const stamp = join(folder, '.installed')
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === packages.join()) return folder
+  await install(folder)
+  writeFileSync(stamp, packages.join())
+  return folder
+}

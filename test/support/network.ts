@@ -1,0 +1,94 @@
+import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { startNameServer } from '../../packages/memberlist/test/transport/dns-server.ts'
+import { defer } from './cleanup.ts'
+import { Host } from './host.ts'
+import { isIsolated } from './isolation.ts'
+
+/** The name that `publish` fills, and that the processes of a host join by default. */
+export const SERVICE = 'shop.internal'
+
+type ServiceRecord = [priority: number, weight: number, port: number, target: string]
+
+let networks = 0
+let hosts = 0
+let cuts = 0
+
+/**
+ * Hosts on one bridge with a name server, and no route out. Their processes get `HEARSAY_KEY`,
+ * `HEARSAY_JOIN` and `HEARSAY_LABEL`, so they form a cluster once their hosts are published.
+ */
+export class Network {
+  readonly key = randomBytes(32).toString('base64')
+  /** The first two numbers of every address. Hosts end in .0.1, .0.2 and so on. */
+  readonly subnet = `10.${100 + ++networks}`
+  /** Where hosts reach the test, and the servers that it starts. */
+  readonly gateway = `${this.subnet}.0.254`
+  /** What the name server answers. The search domain is `svc.test`. */
+  readonly zone = {
+    hosts: {} as Record<string, string[]>,
+    services: {} as Record<string, ServiceRecord[]>,
+  }
+  private readonly bridge = `bridge${networks}`
+  private readonly resolvConf = `/run/${this.bridge}.conf`
+  private hostCount = 0
+
+  constructor() {
+    if (!isIsolated) throw new Error('A network needs a *.suite.ts file and Linux namespaces.')
+    writeFileSync(this.resolvConf, `nameserver ${this.gateway}\nsearch svc.test\n`)
+    // A bridge otherwise changes its MAC address when a host is added.
+    ip([
+      `link add ${this.bridge} address 02:00:00:00:00:01 up type bridge`,
+      `address add ${this.gateway}/16 dev ${this.bridge}`,
+    ])
+  }
+
+  /** New hosts that are not in the DNS yet. */
+  hosts(count: number): Host[] {
+    const env = { HEARSAY_LABEL: 'shop', HEARSAY_KEY: this.key, HEARSAY_JOIN: SERVICE }
+    return Array.from({ length: count }, () => {
+      const [name, address] = [`host${++hosts}`, `${this.subnet}.0.${++this.hostCount}`]
+      ip([
+        `netns add ${name}`,
+        `link add ${name} type veth peer name eth0 netns ${name}`,
+        `link set ${name} master ${this.bridge} up`,
+      ])
+      ip(['link set lo up', `address add ${address}/16 dev eth0`, 'link set eth0 up'], '-n', name)
+      return new Host(name, address, this.resolvConf, env)
+    })
+  }
+
+  /** Adds addresses to the service's name. They stay there, as they do in a slow DNS. */
+  publish<Published extends Pick<Host, 'address'>>(added: readonly Published[]): Published[] {
+    const addresses = added.map(({ address }) => address)
+    this.zone.hosts[SERVICE] = [...(this.zone.hosts[SERVICE] ?? []), ...addresses]
+    return [...added]
+  }
+
+  /**
+   * Drops a share of the packets between two groups of hosts. Address resolution goes on, so
+   * packets vanish as they do behind a router. Returns a function that heals the cut.
+   */
+  cut(some: readonly Host[], others: readonly Host[], loss = 1): () => void {
+    const table = `table bridge cut${++cuts}`
+    const share = loss === 1 ? '' : `numgen random mod 1000 < ${Math.round(loss * 1_000)}`
+    const names = (group: readonly Host[]): string => `{ ${group.map(({ name }) => name).join()} }`
+    const rule = (from: readonly Host[], to: readonly Host[]): string =>
+      `iifname ${names(from)} oifname ${names(to)} ether type { ip, ip6 } ${share} drop;`
+    const rules = `${rule(some, others)} ${rule(others, some)}`
+    execFileSync('nft', [`${table} { chain a { type filter hook forward priority 0; ${rules} }; }`])
+    return () => void execFileSync('nft', [`delete ${table}`])
+  }
+}
+
+export async function createNetwork(): Promise<Network> {
+  const network = new Network()
+  const nameServer = await startNameServer(network.zone, network.gateway, 53)
+  defer(nameServer.close)
+  return network
+}
+
+function ip(commands: readonly string[], ...flags: string[]): void {
+  execFileSync('ip', [...flags, '-batch', '-'], { input: commands.join('\n') })
+}

@@ -1,0 +1,14 @@
+// Joins a cluster as its variables say, and runs the functions that `Member` sends.
+import { joinCluster } from 'hearsay'
+
+const cluster = await joinCluster(JSON.parse(process.argv[2]))
+for (const type of ['join', 'leave', 'fail']) {
+  cluster.on(type, ({ member }) => process.send({ type, name: member.name }))
+}
+
+export function run(source, args) {
+  // Vitest rewrites `import()` in a test, and gives it a path from the repository's root.
+  const load = (name) => import(name.replace(/^\/@fs/, '').replace(/^\/node_modules/, '../../..$&'))
+  const work = new Function('__vite_ssr_dynamic_import__', `return ${source}`)
+  return work(load)(cluster, ...args)
+}

@@ -1,0 +1,33 @@
+// The suites on real processes, one project each: npm run suite -- [FILE] [-t NAME]
+import { defineConfig } from 'vitest/config'
+import unitTests from '../../../vitest.config.ts'
+import { root } from '../agent.ts'
+import { obstacle } from '../isolation.ts'
+import { isolatedPool } from './pool.ts'
+import { findSuites } from './suites.ts'
+
+const reason = await obstacle()
+if (reason !== undefined) console.warn(`${reason} Suites run on this machine's network.`)
+
+export default defineConfig({
+  test: {
+    root,
+    reporters: ['verbose'],
+    maxWorkers: reason === undefined ? 2 : 1,
+    projects: findSuites().map(({ name, files }) => ({
+      resolve: { ...unitTests.resolve },
+      test: {
+        name,
+        root,
+        include: [...files],
+        pool: reason === undefined ? isolatedPool : 'forks',
+        setupFiles: ['test/support/runner/setup.ts'],
+        // Generous, so that a busy machine fails no test.
+        testTimeout: 300_000,
+        hookTimeout: 600_000,
+        expect: { poll: { timeout: 90_000, interval: 100 } },
+        maxConcurrency: 4,
+      },
+    })),
+  },
+})

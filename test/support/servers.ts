@@ -1,0 +1,44 @@
+import { once } from 'node:events'
+import { appendFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { findPostgres, freePort, LocalPostgres } from '../../scripts/local-postgres.ts'
+import { defer } from './cleanup.ts'
+import { installDebian } from './install.ts'
+import { isIsolated } from './isolation.ts'
+import { Process, type ProcessOptions } from './process.ts'
+import { until } from './until.ts'
+
+export { freePort }
+
+/** Starts a server, and waits until it accepts connections on this port of 127.0.0.1. */
+export async function startServer(
+  command: readonly string[],
+  port: number,
+  options?: ProcessOptions,
+): Promise<Process> {
+  const server = new Process(command, options)
+  await until(`${server.name} listens on port ${port}`, async () => {
+    if (!server.isRunning) throw new Error(`${server.name} ended:\n${server.output}`)
+    const socket = connect(port, '127.0.0.1')
+    const isOpen = await once(socket, 'connect').catch(() => false)
+    socket.destroy()
+    return isOpen
+  })
+  return server
+}
+
+/**
+ * A new PostgreSQL that is removed when the test ends. Hosts reach it at the gateway of their
+ * network: `server.url.replace('127.0.0.1', network.gateway)`.
+ * @param settings Such as `max_connections=300`. `fsync` is off unless they turn it on.
+ */
+export async function startPostgres(...settings: string[]): Promise<LocalPostgres> {
+  if (findPostgres() === undefined) await installDebian('pg_createcluster')
+  const forHosts = isIsolated ? ['listen_addresses=0.0.0.0'] : []
+  const server = await LocalPostgres.prepare('fsync=off', ...forHosts, ...settings)
+  defer(() => server.remove())
+  appendFileSync(join(server.folder, 'pg_hba.conf'), 'host all all 10.0.0.0/8 trust\n')
+  await server.start()
+  return server
+}
