@@ -17,7 +17,8 @@ export async function buildTypes() {
     const types = join(root, 'packages', name, 'dist/types')
     const bundle = await rollup({
       // What only our own packages use may refer to types without a name.
-      onLog: (level, log, tell) => log.message.includes('Entry "internal') || tell(level, log),
+      onLog: (level, log, tell) =>
+        /Entry "(engine|internal|links)/.test(log.message) || tell(level, log),
       input: Object.fromEntries(
         entriesOf(name).map((entry) => [entry, join(types, `${entry}.d.ts`)]),
       ),

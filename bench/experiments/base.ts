@@ -1,10 +1,5 @@
-import {
-  goRules,
-  ourRules,
-  type Rules,
-  type Settings,
-  swimRules,
-} from '@hearsay/memberlist/internal'
+import type { Settings } from '@hearsay/memberlist'
+import { goRules, ourRules, type Rules, swimRules } from '@hearsay/memberlist/engine'
 import { defaultNetwork } from '@hearsay/virtual'
 import type { Scenario } from '../../packages/simulator/src/scenario.ts'
 

@@ -1,4 +1,5 @@
-import type { Rules, Settings } from '@hearsay/memberlist/internal'
+import type { Settings } from '@hearsay/memberlist'
+import type { Rules } from '@hearsay/memberlist/engine'
 import { defaultNetwork } from '@hearsay/virtual'
 import type { FalsePositives, RunEvent } from '../../packages/simulator/src/run.ts'
 import type { Network, Scenario } from '../../packages/simulator/src/scenario.ts'

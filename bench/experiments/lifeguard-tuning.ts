@@ -1,4 +1,4 @@
-import { ourRules } from '@hearsay/memberlist/internal'
+import { ourRules } from '@hearsay/memberlist/engine'
 import { meanEstimate } from '../../packages/simulator/src/statistics/estimate.ts'
 import { goSettings, ruleSets } from './base.ts'
 import type { ClusterOutcome } from './cluster-measure.ts'

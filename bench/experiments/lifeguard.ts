@@ -1,4 +1,4 @@
-import { ourRules, type Rules } from '@hearsay/memberlist/internal'
+import { ourRules, type Rules } from '@hearsay/memberlist/engine'
 import { bootstrapEstimate } from '../../packages/simulator/src/statistics/bootstrap.ts'
 import { goSettings, ruleSets } from './base.ts'
 import type { ClusterOutcome } from './cluster-measure.ts'

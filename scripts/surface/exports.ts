@@ -155,7 +155,10 @@ function isPublic({ name, declarations = [] }: ts.Symbol): boolean {
   )
 }
 
-/** The source files by the names that import them. `/internal` and `/wire` are for our own packages. */
+/** These entry points are for our own packages. */
+const NOT_PUBLIC = ['./engine', './internal', './links', './wire']
+
+/** The source files by the names that import them. */
 function entryPoints(checkout: string): Map<string, string> {
   const files = new Map<string, string>()
   for (const folder of readdirSync(join(checkout, 'packages'))) {
@@ -164,7 +167,7 @@ function entryPoints(checkout: string): Map<string, string> {
     if (manifest.private) continue
     const { name, exports = {} } = manifest
     for (const [subpath, { default: built }] of Object.entries(exports)) {
-      if (built === undefined || ['./internal', './wire'].includes(subpath)) continue
+      if (built === undefined || NOT_PUBLIC.includes(subpath)) continue
       files.set(name + subpath.slice(1), path(built.replace(/dist(.*)\.c?js$/, 'src$1.ts')))
     }
   }

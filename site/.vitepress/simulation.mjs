@@ -28,6 +28,7 @@ export function simulation() {
         treeshake: { moduleSideEffects: false },
         resolve: {
           alias: {
+            '@hearsay/memberlist/engine': path('packages/memberlist/src/engine.ts'),
             '@hearsay/memberlist/internal': path('packages/memberlist/src/internal.ts'),
             '@hearsay/memberlist/wire': path('packages/memberlist/src/wire.ts'),
             '@hearsay/memberlist': path('packages/memberlist/src/index.ts'),

@@ -24,7 +24,7 @@ function doorsOf(folder: string): Door[] {
   const { name, exports } = JSON.parse(readFileSync(manifest, 'utf8')) as Manifest
   return Object.entries(exports).flatMap(([door, target]) => {
     const file = /"\.\/dist\/([\w./-]+?)\.(?:d\.ts|js)"/.exec(JSON.stringify(target))?.[1]
-    const isInner = door.endsWith('/internal') || door.endsWith('/wire') || file === undefined
+    const isInner = /\/(engine|internal|links|wire)$/.test(door) || file === undefined
     return isInner ? [] : [{ name: name + door.slice(1), file: `${root}/src/${file}.ts` }]
   })
 }

@@ -1,4 +1,4 @@
-import { ourRules } from '@hearsay/memberlist/internal'
+import { ourRules } from '@hearsay/memberlist/engine'
 import { describe, expect, it } from 'vitest'
 import { measureCluster } from '../../bench/experiments/cluster-measure.ts'
 

@@ -74,3 +74,16 @@ export function timeoutSignal(clock: Clock, timeoutMs: number): AbortSignal {
   })
   return controller.signal
 }
+
+/** Resolves like the promise, or with undefined if that takes longer than the timeout. */
+export function within<Result>(
+  clock: Clock,
+  timeoutMs: number,
+  promise: Promise<Result>,
+  keepsAlive = false,
+): Promise<Result | undefined> {
+  return new Promise((resolve, reject) => {
+    const cancel = clock.after(timeoutMs, () => resolve(undefined), keepsAlive)
+    void promise.then(resolve, reject).then(cancel)
+  })
+}

@@ -1,4 +1,5 @@
-import { pushPullIntervalMs, type Settings, suspicionTimeoutMs } from '@hearsay/memberlist/internal'
+import type { Settings } from '@hearsay/memberlist'
+import { pushPullIntervalMs, suspicionTimeoutMs } from '@hearsay/memberlist/engine'
 
 /** The pause between attempts to reach a failed member grows to this many intervals. */
 const RECONNECT_BACKOFF = 8

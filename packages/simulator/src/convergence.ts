@@ -1,4 +1,4 @@
-import { isGone } from '@hearsay/memberlist/internal'
+import { isGone } from '@hearsay/memberlist/engine'
 import { sameRecord } from './checkers/agreement.ts'
 import type { SimulatedMember } from './world/member.ts'
 import type { World } from './world/world.ts'

@@ -1,5 +1,5 @@
 // Names of the first release, kept so that its scenarios still run.
-import type { Rules } from '@hearsay/memberlist/internal'
+import type { Rules } from '@hearsay/memberlist/engine'
 
 /** The switches that `beyondGo` replaced. */
 export const deprecatedRules = [

@@ -1,4 +1,4 @@
-import type { Settings } from '@hearsay/memberlist/internal'
+import type { Settings } from '@hearsay/memberlist'
 import type { Network, Range } from '@hearsay/virtual'
 import type { ScenarioRules } from './deprecated.ts'
 

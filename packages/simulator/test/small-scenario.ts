@@ -1,4 +1,5 @@
-import { ourRules, type Settings } from '@hearsay/memberlist/internal'
+import type { Settings } from '@hearsay/memberlist'
+import { ourRules } from '@hearsay/memberlist/engine'
 import type { Scenario, Step } from '../src/scenario.ts'
 
 /** Quick: what takes half a minute with the LAN settings takes some seconds. */

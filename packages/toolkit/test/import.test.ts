@@ -6,6 +6,7 @@ const packages = join(import.meta.dirname, '../..')
 const folders: Readonly<Record<string, string>> = {
   '@hearsay/memberlist': 'memberlist',
   '@hearsay/kv': 'kv',
+  '@hearsay/input': 'input',
 }
 
 /** All that is loaded with a file: the files, and packages that are not ours. */

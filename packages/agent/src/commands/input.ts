@@ -1,6 +1,6 @@
 import { addAbortSignal, type Readable } from 'node:stream'
 import { decodeText, parseJsonInput, readInputFile, TextReader } from '@hearsay/input'
-import { limits } from '@hearsay/memberlist/internal'
+import { limits } from '@hearsay/memberlist'
 import { CommandFailure, exitCodes, failureOf, reasonOf, usageFailure } from '../failure.ts'
 import type { Surroundings } from '../output/streams.ts'
 

@@ -1,4 +1,4 @@
-import { textFromBytes } from '@hearsay/memberlist/internal'
+import { textFromBytes } from '@hearsay/memberlist'
 import { z } from 'zod'
 import { parseJson, readBody } from './body.ts'
 import type { Exchange } from './exchange.ts'

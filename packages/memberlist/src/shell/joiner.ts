@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { timeoutSignal } from '../clock.ts'
+import { timeoutSignal, within } from '../clock.ts'
 import { MemberlistError } from '../errors.ts'
 import { abortedError } from '../transport/errors.ts'
 import type { Endpoint } from '../transport/transport.ts'
@@ -14,7 +14,6 @@ import {
   summaryOf,
 } from './join.ts'
 import type { MemberlistNode, RejoinRequest } from './node.ts'
-import { within } from './timeout.ts'
 
 /** Joins members, also again when the engine asks for it: while alone, and for missing ones. */
 export class Joiner {
@@ -75,7 +74,7 @@ export class Joiner {
   /** Gives running attempts this time: who may know us already should hear that we leave. */
   async finish(timeoutMs: number): Promise<void> {
     this.node.rejoin = () => undefined
-    await within(this.node.clock, Promise.allSettled(this.underWay), timeoutMs)
+    await within(this.node.clock, timeoutMs, Promise.allSettled(this.underWay), true)
     this.close()
   }
 

@@ -1,3 +1,4 @@
+import { within } from '../clock.ts'
 import type { Settings } from '../config.ts'
 import { detached } from '../context.ts'
 import type { BroadcastOutcome, NodeRecord } from '../core/index.ts'
@@ -39,7 +40,7 @@ import {
 import type { MemberlistStats } from './statistics.ts'
 import { checkBytes, checkedAddress, nameOf, type Target } from './target.ts'
 import { announce, type TellOptions, tellLeaving, updateOwnMeta } from './telling.ts'
-import { checkTimeout, within } from './timeout.ts'
+import { checkTimeout } from './timeout.ts'
 
 /** How long leaving may take at the most, unless the caller says otherwise. */
 const GOODBYE_MS = 5_000
@@ -345,7 +346,7 @@ export class Memberlist implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.stopped === undefined) {
       const left = this.leave().catch(() => undefined)
-      await within(this.node.clock, left, GOODBYE_MS)
+      await within(this.node.clock, GOODBYE_MS, left, true)
     }
     await this.shutdown()
   }

@@ -1,10 +1,11 @@
+import { within } from '../clock.ts'
 import { MemberlistError } from '../errors.ts'
 import { abortedError, untilAborted } from '../transport/errors.ts'
 import { joinMeta, type Speaks } from '../wire/speaks.ts'
 import type { Joiner } from './joiner.ts'
 import type { MemberlistNode } from './node.ts'
 import { checkMeta, metaRoom } from './preparation.ts'
-import { checkTimeout, within } from './timeout.ts'
+import { checkTimeout } from './timeout.ts'
 
 // What a member tells the others of itself: its metadata, and that it leaves.
 
@@ -82,7 +83,8 @@ async function inTime(
   timeoutMs: number,
   otherwise: string,
 ): Promise<void> {
-  const isTold = !node.engine.hasCompany || (await within(node.clock, told, timeoutMs))
+  const done = told.then(() => true)
+  const isTold = !node.engine.hasCompany || (await within(node.clock, timeoutMs, done, true))
   node.checkOpen()
   if (!isTold) throw new MemberlistError('ERR_TIMEOUT', otherwise, { data: { timeoutMs } })
 }

@@ -1,4 +1,4 @@
-import { realTimers } from '../clock.ts'
+import { realTimers, within } from '../clock.ts'
 import type { NodeRecord } from '../core/index.ts'
 import { limits } from '../limits.ts'
 import { endpointText } from '../transport/address.ts'
@@ -7,7 +7,6 @@ import { ACK } from '../wire/message-type.ts'
 import { textFromBytes } from '../wire/text.ts'
 import type { Tunnelled } from '../wire/tunnel.ts'
 import type { Parts } from './parts.ts'
-import { within } from './timeout.ts'
 
 /** These are counted in probe intervals. */
 const RECHECK_AFTER = 5
@@ -103,7 +102,7 @@ export class Tunnel {
   /** Gives the packets in flight a moment to arrive, since shutting down would cut them off. */
   async flush(): Promise<void> {
     if (this.inFlight.size === 0) return
-    await within(this.parts.clock, Promise.all(this.inFlight), this.settings.gossipIntervalMs)
+    await within(this.parts.clock, this.settings.gossipIntervalMs, Promise.all(this.inFlight), true)
   }
 
   /** Whether the member there receives our ping, and yet its answer arrives by neither way. */

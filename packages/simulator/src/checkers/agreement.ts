@@ -1,4 +1,4 @@
-import { ALIVE, type NodeRecord } from '@hearsay/memberlist/internal'
+import { ALIVE, type NodeRecord } from '@hearsay/memberlist/engine'
 import type { SimulatedMember } from '../world/member.ts'
 import { stateText } from '../world/state-text.ts'
 import { type Checked, type Checker, memberFor, stayed } from './checker.ts'

@@ -1,4 +1,4 @@
-import { type CoreEvent, isGone, type KnownMember } from '@hearsay/memberlist/internal'
+import { type CoreEvent, isGone, type KnownMember } from '@hearsay/memberlist/engine'
 import type { CheckerName } from '../scenario.ts'
 import type { SimulatedMember } from '../world/member.ts'
 import type { TopicWorld } from '../world/topic-member.ts'

@@ -1,4 +1,4 @@
-import { isGone } from '@hearsay/memberlist/internal'
+import { isGone } from '@hearsay/memberlist/engine'
 import { type Checked, type Checker, memberFor, stayed } from './checker.ts'
 
 /**

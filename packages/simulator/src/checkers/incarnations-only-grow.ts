@@ -1,4 +1,4 @@
-import type { KnownMember } from '@hearsay/memberlist/internal'
+import type { KnownMember } from '@hearsay/memberlist/engine'
 import type { SimulatedMember } from '../world/member.ts'
 import type { Checked, Checker } from './checker.ts'
 

@@ -1,6 +1,5 @@
+import { bytesFromHost, bytesFromText } from '@hearsay/memberlist'
 import {
-  bytesFromHost,
-  bytesFromText,
   PacketBuilder,
   Writer,
   writeAck,
@@ -11,7 +10,7 @@ import {
   writePushPullNode,
   writeSuspect,
   writeUserPacket,
-} from '@hearsay/memberlist/internal'
+} from '@hearsay/memberlist/wire'
 import type { Generator } from '@hearsay/virtual'
 import { hostOf, PORT, type SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'

@@ -1,5 +1,6 @@
 import { type Settings, settingDefinitions } from '@hearsay/memberlist'
-import { ourRules, resolveSettings } from '@hearsay/memberlist/internal'
+import { ourRules } from '@hearsay/memberlist/engine'
+import { resolveSettings } from '@hearsay/memberlist/internal'
 import type { Outcome } from '../comparison/candidate.ts'
 import type { Scenario } from '../scenario.ts'
 import { profiles } from '../scenario-file/read.ts'

@@ -1,16 +1,7 @@
 import { parseJsonInput } from '@hearsay/input'
-import {
-  goRules,
-  lan,
-  local,
-  MemberlistError,
-  ourRules,
-  type Rules,
-  resolveSettings,
-  type Settings,
-  swimRules,
-  wan,
-} from '@hearsay/memberlist/internal'
+import { lan, local, MemberlistError, type Settings, wan } from '@hearsay/memberlist'
+import { goRules, ourRules, type Rules, swimRules } from '@hearsay/memberlist/engine'
+import { resolveSettings } from '@hearsay/memberlist/internal'
 import { defaultNetwork } from '@hearsay/virtual'
 import type { z } from 'zod'
 import { currentRules, type ScenarioRules } from '../deprecated.ts'

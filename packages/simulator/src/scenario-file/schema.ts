@@ -1,5 +1,5 @@
 import { type SettingDefinition, settingDefinitions } from '@hearsay/memberlist'
-import { ourRules } from '@hearsay/memberlist/internal'
+import { ourRules } from '@hearsay/memberlist/engine'
 import { z } from 'zod'
 import { checkerNames } from '../checkers/all.ts'
 import { deprecatedRules } from '../deprecated.ts'

@@ -1,4 +1,5 @@
-import { ourRules, type Settings } from '@hearsay/memberlist/internal'
+import type { Settings } from '@hearsay/memberlist'
+import { ourRules } from '@hearsay/memberlist/engine'
 import { defaultNetwork } from '@hearsay/virtual'
 import type { ScenarioRules } from '../deprecated.ts'
 import type { Network, Scenario } from '../scenario.ts'

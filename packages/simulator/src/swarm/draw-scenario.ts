@@ -1,4 +1,5 @@
-import { ourRules, type Settings } from '@hearsay/memberlist/internal'
+import type { Settings } from '@hearsay/memberlist'
+import { ourRules } from '@hearsay/memberlist/engine'
 import { Generator } from '@hearsay/virtual'
 import type { Delay, Network, Scenario, Step } from '../scenario.ts'
 import { drawSteps } from './draw-steps.ts'

@@ -1,4 +1,4 @@
-import type { Engine } from '@hearsay/memberlist/internal'
+import type { Engine } from '@hearsay/memberlist/engine'
 
 /** The member below an application. */
 export interface Base {

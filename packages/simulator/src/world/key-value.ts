@@ -10,7 +10,7 @@ import {
   type ReplicaTimer,
   type SendToken,
 } from '@hearsay/kv/internal'
-import { isGone } from '@hearsay/memberlist/internal'
+import { isGone } from '@hearsay/memberlist/engine'
 import { Generator } from '@hearsay/virtual'
 import type { Base } from './application.ts'
 

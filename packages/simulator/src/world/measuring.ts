@@ -1,4 +1,4 @@
-import type { CoreEvent } from '@hearsay/memberlist/internal'
+import type { CoreEvent } from '@hearsay/memberlist/engine'
 import type { FalsePositives, Measures, SpreadMeasure, TopicMeasure } from '../run.ts'
 import type { UserMessage } from './application.ts'
 import { CrashWatch } from './crash-watch.ts'

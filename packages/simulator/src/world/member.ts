@@ -1,20 +1,22 @@
 import {
   bytesFromHost,
   bytesFromText,
+  type RejectionReason,
+  type Settings,
+} from '@hearsay/memberlist'
+import {
   type CoreEvent,
   type Effects,
   Engine,
   initialIncarnation,
   isOutdated,
   judgeLateness,
-  type PacketSecurity,
   type Registry,
-  type RejectionReason,
   type Rules,
-  type Settings,
   type StreamRequest,
   type Timer,
-} from '@hearsay/memberlist/internal'
+} from '@hearsay/memberlist/engine'
+import type { PacketSecurity } from '@hearsay/memberlist/wire'
 import { Generator } from '@hearsay/virtual'
 import { memberName } from '../run.ts'
 import type { Scenario, Standstill } from '../scenario.ts'

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer'
-import type { Engine, StateEncoder } from '@hearsay/memberlist/internal'
+import type { Engine, StateEncoder } from '@hearsay/memberlist/engine'
 import type { EventHash } from './event-hash.ts'
 
 /** A message for a stream, before its layers are added. */

@@ -1,4 +1,4 @@
-import type { State } from '@hearsay/memberlist/internal'
+import type { State } from '@hearsay/memberlist/engine'
 
 const texts = ['alive', 'suspect', 'failed', 'left'] as const
 

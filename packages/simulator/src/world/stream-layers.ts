@@ -3,7 +3,7 @@ import {
   StreamReader,
   type StreamRole,
   StreamSealer,
-} from '@hearsay/memberlist/internal'
+} from '@hearsay/memberlist/wire'
 import type { Scenario } from '../scenario.ts'
 import { StateMessage, type StreamContent } from './state-message.ts'
 

@@ -1,12 +1,6 @@
-import {
-  linkLimits,
-  type PushPull,
-  type StateEncoder,
-  type StateMerge,
-  type StreamRequest,
-  Writer,
-  writeUserStreamHeader,
-} from '@hearsay/memberlist/internal'
+import type { PushPull, StateEncoder, StateMerge, StreamRequest } from '@hearsay/memberlist/engine'
+import { linkLimits } from '@hearsay/memberlist/internal'
+import { Writer, writeUserStreamHeader } from '@hearsay/memberlist/wire'
 import { type Ending, Exchange, type NetworkWorld } from '@hearsay/virtual'
 import type { SimulatedMember } from './member.ts'
 import { PlainContent, StateMessage, type StreamContent } from './state-message.ts'

@@ -1,12 +1,6 @@
-import {
-  ByteReader,
-  ByteWriter,
-  type Clock,
-  isGone,
-  LinkNode,
-  type PacketSecurity,
-  type Run,
-} from '@hearsay/memberlist/internal'
+import { isGone } from '@hearsay/memberlist/engine'
+import { type Clock, LinkNode, type Run } from '@hearsay/memberlist/internal'
+import { ByteReader, ByteWriter, type PacketSecurity } from '@hearsay/memberlist/wire'
 import { Generator, type Host, type MachineWorld, VirtualMachine } from '@hearsay/virtual'
 import { VirtualLinkSockets } from '@hearsay/virtual/links'
 import type { TopicMeasure } from '../run.ts'

@@ -1,4 +1,4 @@
-import type { Timer } from '@hearsay/memberlist/internal'
+import type { Timer } from '@hearsay/memberlist/engine'
 
 /** Where packets come from, and where they go. */
 export interface Place {

@@ -1,16 +1,7 @@
-import {
-  type CoreEvent,
-  lan,
-  local,
-  type PacketSecurity,
-  Registry,
-  type RejectionReason,
-  type Rules,
-  resolveSettings,
-  type Settings,
-  type Timer,
-  wan,
-} from '@hearsay/memberlist/internal'
+import { lan, local, type RejectionReason, type Settings, wan } from '@hearsay/memberlist'
+import { type CoreEvent, Registry, type Rules, type Timer } from '@hearsay/memberlist/engine'
+import { resolveSettings } from '@hearsay/memberlist/internal'
+import type { PacketSecurity } from '@hearsay/memberlist/wire'
 import { EventQueue, type Host, type VirtualMachine, VirtualNetwork } from '@hearsay/virtual'
 import type { Checked, Checker } from '../checkers/checker.ts'
 import { currentRules } from '../deprecated.ts'

@@ -1,4 +1,5 @@
-import { goRules, PacketBuilder, Writer, writeAlive } from '@hearsay/memberlist/internal'
+import { goRules } from '@hearsay/memberlist/engine'
+import { PacketBuilder, Writer, writeAlive } from '@hearsay/memberlist/wire'
 import { describe, expect, it } from 'vitest'
 import { checkerNames } from '../../src/checkers/all.ts'
 import type { CheckerName, Scenario } from '../../src/scenario.ts'

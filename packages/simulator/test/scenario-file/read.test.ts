@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { goRules, ourRules } from '@hearsay/memberlist/internal'
+import { goRules, ourRules } from '@hearsay/memberlist/engine'
 import { describe, expect, test } from 'vitest'
 import { readScenario, ScenarioError, scenarioFrom } from '../../src/scenario-file/read.ts'
 import { jsonSchema } from '../../src/scenario-file/schema.ts'

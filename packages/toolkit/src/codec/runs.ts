@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer'
-import { ByteWriter, linkLimits, type Publication } from '@hearsay/memberlist/internal'
+import { linkLimits, type Publication } from '@hearsay/memberlist/internal'
+import { ByteWriter } from '@hearsay/memberlist/wire'
 import {
   BYTES,
   BYTES_LIST,

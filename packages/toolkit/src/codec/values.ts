@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer'
-import { ByteReader, ByteWriter, type Publication, type Run } from '@hearsay/memberlist/internal'
+import type { Publication, Run } from '@hearsay/memberlist/internal'
+import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 import { HearsayError } from '../common/errors.ts'
 
 // How values of the application are encoded. The `form` of a run of messages is one of these:

@@ -1,5 +1,7 @@
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
 
+export { within } from '@hearsay/memberlist/internal'
+
 export function sleep(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((resolve) => clock.after(delayMs, resolve))
 }
@@ -7,18 +9,6 @@ export function sleep(clock: Clock, delayMs: number): Promise<void> {
 /** Resolves at the end of this turn of the event loop. */
 export function nextTurn(clock: Clock): Promise<void> {
   return new Promise((resolve) => clock.defer(resolve))
-}
-
-/** Resolves like the promise, or with undefined if that takes longer than the timeout. */
-export function within<Result>(
-  clock: Clock,
-  timeoutMs: number,
-  promise: Promise<Result>,
-): Promise<Result | undefined> {
-  return new Promise((resolve, reject) => {
-    const cancel = clock.after(timeoutMs, () => resolve(undefined))
-    void promise.then(resolve, reject).then(cancel)
-  })
 }
 
 /** Repeats the task until it is cancelled. */

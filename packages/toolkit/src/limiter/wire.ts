@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter } from '@hearsay/memberlist/internal'
+import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 import { type Copy, type Counted, type Operation, overwrites, type Take } from './counts.ts'
 
 // The requests between limiters. They are not JSON, since a busy server makes one for each of its own.

@@ -1,9 +1,8 @@
-import { type JoinOutcome, type Memberlist, MemberlistError } from '@hearsay/memberlist'
+import { type JoinOutcome, limits, type Memberlist, MemberlistError } from '@hearsay/memberlist'
 import {
   type Clock,
   DEFAULT_PORT,
   endpointText,
-  limits,
   mapBounded,
   within,
 } from '@hearsay/memberlist/internal'
@@ -103,7 +102,7 @@ export class AddressJoiner {
       const outcome = await this.joinEndpoint(host, DEFAULT_PORT + 1 + index)
       if (outcome.result === 'joined' || outcome.result === 'self') found = outcome
     })
-    await within(this.clock, Promise.all(attempts), FALLBACK_TIMEOUT_MS)
+    await within(this.clock, FALLBACK_TIMEOUT_MS, Promise.all(attempts), true)
     return found
   }
 

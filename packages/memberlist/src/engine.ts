@@ -1,0 +1,27 @@
+// The protocol without sockets or timers, for the simulator. This entry point is not public.
+
+export {
+  ALIVE,
+  type CoreEvent,
+  type Effects,
+  Engine,
+  goRules,
+  initialIncarnation,
+  isGone,
+  isOutdated,
+  judgeLateness,
+  type KnownMember,
+  type NodeRecord,
+  ourRules,
+  type PushPull,
+  pushPullIntervalMs,
+  Registry,
+  type Rules,
+  type State,
+  type StateEncoder,
+  type StateMerge,
+  type StreamRequest,
+  suspicionTimeoutMs,
+  swimRules,
+  type Timer,
+} from './core/index.ts'
