@@ -2,7 +2,7 @@
 
 export { type CancelTimer, type Clock, realTimers, systemClock, within } from './clock.ts'
 export { resolveSettings } from './config.ts'
-export { attached } from './context.ts'
+export { attached, detached } from './context.ts'
 export { encodingOf } from './encoding.ts'
 export { heapShare } from './heap.ts'
 export { LONGEST_TIMEOUT_MS } from './limits.ts'

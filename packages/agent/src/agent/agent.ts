@@ -12,7 +12,7 @@ import type { DataDirectory } from './data-directory.ts'
 import { eventJson, isVisible, joinedJson } from './event-json.ts'
 import type { EventLog } from './event-log.ts'
 import type { Keys } from './keys.ts'
-import { type AgentCluster, askAll, type Peers } from './links.ts'
+import { type AgentCluster, type AgentNode, askAll, type Peers } from './links.ts'
 import type { Log } from './log.ts'
 import { base64, memberJson } from './member-json.ts'
 import type { AgentMemberlist } from './memberlist-port.ts'
@@ -29,6 +29,7 @@ export interface AgentParts {
   readonly log: Log
   readonly data: DataDirectory | undefined
   readonly cluster: AgentCluster | undefined
+  readonly node: AgentNode | undefined
   readonly peers: Peers
   readonly serf?: Serf | undefined
   /** Only with `--serf`: an agent that is configured as for earlier releases keeps their output. */
@@ -119,7 +120,7 @@ export class Agent implements Disposable {
     })
     this.metrics = new Metrics(this, () => this.sight.verdicts())
     this.history = new History(this)
-    this.census = new Census(parts.cluster, parts.peers)
+    this.census = new Census(parts.cluster, parts.node, parts.peers)
     this.dataWatch = setInterval(() => this.lookAtData(), dataWatchMs).unref()
   }
 
@@ -249,7 +250,7 @@ export class Agent implements Disposable {
     if (forget) this.keep((data) => data.forgetMembers())
     try {
       // It hands over the claims that it keeps for others while they still see it as a member.
-      await this.cluster?.ending(handOverMs)
+      await this.parts.node?.drain(handOverMs)
       await (this.parts.serf ?? this.list).leave({ timeoutMs })
     } catch (error) {
       this.narrator.leaveFailed(error)

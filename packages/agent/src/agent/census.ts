@@ -7,7 +7,7 @@ import {
   type OwnersJson,
   type TopicsJson,
 } from '../http/schemas/topics.ts'
-import { type AgentCluster, askAll, type Peers } from './links.ts'
+import { type AgentCluster, type AgentNode, askAll, type Peers } from './links.ts'
 
 const link = linkSchema.omit({ peer: true }).strip()
 const topic = z.object({ name: z.string(), listeners: count, published: count, gaps: count })
@@ -30,11 +30,13 @@ const freshMs = 1_000
 /** Asks all members what they publish, what they subscribe to, and with whom they are connected. */
 export class Census {
   private readonly cluster: AgentCluster | undefined
+  private readonly node: AgentNode | undefined
   private readonly peers: Peers
   private latest: { readonly at: number; readonly taken: Promise<Taken> } | undefined
 
-  constructor(cluster: AgentCluster | undefined, peers: Peers) {
+  constructor(cluster: AgentCluster | undefined, node: AgentNode | undefined, peers: Peers) {
     this.cluster = cluster
+    this.node = node
     this.peers = peers
   }
 
@@ -64,12 +66,12 @@ export class Census {
   /** Every member says this of itself unasked. */
   owners(): OwnersJson {
     const handlers = new Map<string, string[]>()
-    for (const { id, member } of this.cluster?.said(HANDLES) ?? []) {
+    for (const { id, member } of this.node?.state.list(HANDLES) ?? []) {
       const name = id.slice(HANDLES.length)
       handlers.set(name, [...(handlers.get(name) ?? []), member])
     }
     const singletons = new Map<string, OwnersJson['singletons'][number]>()
-    for (const { id, member, value } of this.cluster?.said(SINGLETON) ?? []) {
+    for (const { id, member, value } of this.node?.state.list(SINGLETON) ?? []) {
       const name = id.slice(SINGLETON.length)
       const singleton = singletons.get(name) ?? { name, runsAt: [], waitsAt: [] }
       singletons.set(name, singleton)

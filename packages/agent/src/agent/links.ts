@@ -3,11 +3,12 @@ import { type Memberlist, MemberlistError } from '@hearsay/memberlist'
 import { type Cluster, type ClusterNode, connectCluster } from 'hearsay/internal'
 import type { Log } from './log.ts'
 
-/** The part of the toolkit that the agent goes through; tests put a small one in its place. */
-export interface AgentCluster
-  extends Pick<Cluster, 'ask' | 'members' | 'owner' | 'self' | 'stats' | 'topic'> {
-  readonly ending: ClusterNode['drain']
-  readonly said: ClusterNode['state']['list']
+/** The part of the cluster that the agent uses. Tests pass a fake. */
+export type AgentCluster = Pick<Cluster, 'ask' | 'members' | 'owner' | 'self' | 'stats' | 'topic'>
+
+/** The part of the cluster's node that the agent uses. */
+export interface AgentNode extends Pick<ClusterNode, 'drain'> {
+  readonly state: Pick<ClusterNode['state'], 'list'>
 }
 
 export interface Peers {
@@ -39,15 +40,9 @@ export async function openCluster(
   linkPort: number | undefined,
   log: Log,
   advertiseLinkPort?: number,
-): Promise<Cluster & AgentCluster & Pick<ClusterNode, 'requests'>> {
+): Promise<{ readonly cluster: Cluster; readonly node: ClusterNode }> {
   try {
-    const { cluster, node } = await connectCluster(list, {
-      linkPort,
-      advertiseLinkPort,
-      logger: log,
-    })
-    const ofNode = { ending: node.drain.bind(node), said: node.state.list.bind(node.state) }
-    return Object.assign(cluster, ofNode, { requests: node.requests })
+    return await connectCluster(list, { linkPort, advertiseLinkPort, logger: log })
   } catch (error) {
     const isOfPort = error instanceof Error && error.cause instanceof MemberlistError
     throw isOfPort ? error.cause : error

@@ -54,13 +54,13 @@ export async function withAgent(
         `Port ${defaultGossipPort} is taken, so gossip is at ${gossip}. Give --bind to choose.`,
       )
     }
-    const cluster = configuration.noLinks
-      ? undefined
+    const { cluster, node } = configuration.noLinks
+      ? {}
       : await openCluster(list, linkPort, log, configuration.advertiseLinkPort || undefined)
     closes.push(() => cluster?.leave())
-    const peers = cluster === undefined ? noPeers : peersOf(list, cluster)
+    const peers = node === undefined ? noPeers : peersOf(list, node)
     if (kv !== 'none') await store.attach(list, storeLinks(peers))
-    const opened = { list, serf, store, keys, data, cluster, peers, forgetFailedMs }
+    const opened = { list, serf, store, keys, data, cluster, node, peers, forgetFailedMs }
     const agent = new Agent({ ...parts, ...opened, hidesSerfMessages: configuration.serf })
     closes.push(() => agent[Symbol.dispose]())
     const search = await CoordinatorSearch.open(configuration, log)

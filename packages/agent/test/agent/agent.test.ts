@@ -34,6 +34,7 @@ function agentOf(list = new FakeMemberlist(), data?: DataDirectory) {
     log,
     data,
     cluster,
+    node: cluster.node,
     peers: cluster.peers,
     forgetFailedMs: Number.POSITIVE_INFINITY,
     narratesEvents: true,

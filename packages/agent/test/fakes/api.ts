@@ -59,6 +59,7 @@ function openApi(options: ApiOptions = {}) {
     log,
     data: undefined,
     cluster,
+    node: cluster.node,
     peers: cluster.peers,
     forgetFailedMs: Number.POSITIVE_INFINITY,
     narratesEvents: true,

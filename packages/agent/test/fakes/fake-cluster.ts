@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events'
 import { HearsayError, type Stop, type Topic } from 'hearsay'
-import type { AgentCluster, Peers } from '../../src/agent/links.ts'
+import type { AgentCluster, AgentNode, Peers } from '../../src/agent/links.ts'
 
 const self = { name: 'self', host: '127.0.0.1', port: 7_946, meta: {} }
 /** Topics and questions without a network: it remembers what it was given. */
@@ -66,7 +66,10 @@ export class FakeCluster implements AgentCluster {
 
   owner = () => self
   readonly entries = [{ member: 'self', id: 'handles:stock', value: true as unknown }]
-  said = (prefix: string) => this.entries.filter(({ id }) => id.startsWith(prefix))
+  readonly node: AgentNode = {
+    drain: async () => {},
+    state: { list: (prefix) => this.entries.filter(({ id }) => id.startsWith(prefix)) },
+  }
   stats = () => ({
     members: 1,
     lagMs: 0,
@@ -76,5 +79,4 @@ export class FakeCluster implements AgentCluster {
     asked: 0,
     handled: 0,
   })
-  async ending(): Promise<void> {}
 }
