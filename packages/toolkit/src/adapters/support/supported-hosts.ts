@@ -1,6 +1,8 @@
 /** The oldest and the newest supported release of each host. "8" includes every 8.x.y. */
 export const supportedHosts = {
   '@fastify/rate-limit': ['9', '11'],
+  '@nestjs/core': ['11', '12'],
+  '@nestjs/throttler': ['6', '6'],
   bentocache: ['1.6', '1'],
   cacheable: ['2.5', '2'],
   crossws: ['0.4.17', '0.4'],

@@ -1,0 +1,63 @@
+import { createRequire } from 'node:module'
+import { resolve } from 'node:path'
+import type { INestApplicationContext, WebSocketAdapter } from '@nestjs/common'
+import type { Cluster } from '../../cluster.ts'
+import { HearsayError } from '../../common/errors.ts'
+import type { createAdapter } from '../socket.io.ts'
+import { attempt } from '../support/attempt.ts'
+import { HEARSAY_CLUSTER } from './module.ts'
+
+/** Socket.IO's `Server`, as loosely typed as Nest has it. */
+type Server = ReturnType<WebSocketAdapter['create']>
+
+/** What subclasses use of Nest's `IoAdapter`. */
+declare class IoAdapter implements WebSocketAdapter {
+  constructor(app: INestApplicationContext, options?: object)
+  create(port: number, options?: object): Server
+  createIOServer(port: number, options?: object): Server
+  bindClientConnect: WebSocketAdapter['bindClientConnect']
+  bindMessageHandlers: WebSocketAdapter['bindMessageHandlers']
+  close(server: Server): Promise<void>
+}
+
+/** Becomes Nest's class at its first use, so that applications without gateways need not install it. */
+function LazyIoAdapter(...given: unknown[]): object {
+  const nest = load<{ IoAdapter: typeof IoAdapter }>('@nestjs/platform-socket.io')
+  Object.setPrototypeOf(LazyIoAdapter.prototype, nest.IoAdapter.prototype)
+  return Reflect.construct(nest.IoAdapter, given, new.target) as object
+}
+const Base: typeof IoAdapter = LazyIoAdapter as never
+
+/**
+ * Nest's `IoAdapter`, with gateways that reach the clients of all processes.
+ *
+ * ```ts
+ * app.useWebSocketAdapter(new HearsayIoAdapter(app))
+ * ```
+ */
+export class HearsayIoAdapter extends Base {
+  private readonly socketAdapter: unknown
+
+  /** @throws HearsayError ERR_CONFIG */
+  constructor(app: INestApplicationContext, options?: object) {
+    super(app, options)
+    const cluster = app.get<Cluster>(HEARSAY_CLUSTER, { strict: false })
+    const socketIo = load<{ createAdapter: typeof createAdapter }>('hearsay/socket.io')
+    this.socketAdapter = socketIo.createAdapter(cluster)
+  }
+
+  override createIOServer(port: number, options?: object): Server {
+    return super.createIOServer(port, { ...options, adapter: this.socketAdapter })
+  }
+}
+
+/** Bundlers do not follow this, so they do not miss packages that are not installed. */
+function load<Exports>(name: string): Exports {
+  // A CommonJS bundle has an empty `import.meta`.
+  const own = import.meta.url as string | undefined
+  for (const importer of [own ?? [], resolve(process.argv.at(1) ?? 'package.json')].flat()) {
+    const loader = createRequire(importer)
+    if (attempt(() => loader.resolve(name)) !== undefined) return loader(name) as Exports
+  }
+  throw new HearsayError('ERR_CONFIG', `HearsayIoAdapter needs ${name} in node_modules.`)
+}

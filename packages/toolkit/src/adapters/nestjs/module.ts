@@ -1,0 +1,90 @@
+import {
+  type DynamicModule,
+  type FactoryProvider,
+  Inject,
+  Logger,
+  Module,
+  type ModuleMetadata,
+  type OnApplicationShutdown,
+} from '@nestjs/common'
+import { ModulesContainer } from '@nestjs/core'
+import type { Cluster } from '../../cluster.ts'
+import { checkOptionsOf } from '../../common/checks.ts'
+import { checkFunction } from '../../common/emitter.ts'
+import type { JoinClusterOptions } from '../../config/settings.ts'
+import { joinCluster } from '../../join-cluster.ts'
+import { checkHost } from '../support/check-host.ts'
+import { Jobs } from './jobs.ts'
+
+/** The cluster's injection token, for `app.get()` and for `overrideProvider()` in tests. */
+export const HEARSAY_CLUSTER = 'HEARSAY_CLUSTER'
+
+/** Injects the `Cluster` into a constructor parameter or a property. */
+export function InjectCluster(): PropertyDecorator & ParameterDecorator {
+  return Inject(HEARSAY_CLUSTER)
+}
+
+export interface HearsayAsyncOptions {
+  readonly imports?: ModuleMetadata['imports']
+  readonly inject?: FactoryProvider['inject']
+  readonly useFactory: FactoryProvider<JoinClusterOptions>['useFactory']
+}
+
+/**
+ * Joins the cluster before the application starts, and leaves it in the shutdown hook. It is global.
+ *
+ * ```ts
+ * @Module({ imports: [HearsayModule.forRoot()] })
+ * class AppModule {}
+ * ```
+ */
+export class HearsayModule implements OnApplicationShutdown {
+  private readonly cluster: Cluster
+
+  constructor(cluster: Cluster) {
+    this.cluster = cluster
+  }
+
+  /** Takes the options of `joinCluster`. The default logger is Nest's. */
+  static forRoot(options: JoinClusterOptions = {}): DynamicModule {
+    return HearsayModule.forRootAsync({ useFactory: () => options })
+  }
+
+  static forRootAsync(options: HearsayAsyncOptions): DynamicModule {
+    checkHost('@nestjs/core')
+    checkOptionsOf('forRootAsync', options, 'imports', 'inject', 'useFactory')
+    const { imports = [], inject = [], useFactory } = options
+    checkFunction(useFactory, 'The `useFactory` of forRootAsync')
+    const join = async (...injected: unknown[]): Promise<Cluster> => {
+      const given = await useFactory(...injected)
+      return await joinCluster({ ...given, logger: given.logger ?? nestLogger() })
+    }
+    const createJobs = (cluster: Cluster, modules: ModulesContainer): Jobs =>
+      new Jobs(cluster, modules)
+    return {
+      module: HearsayModule,
+      global: true,
+      imports,
+      providers: [
+        { provide: HEARSAY_CLUSTER, inject, useFactory: join },
+        { provide: Jobs, inject: [HEARSAY_CLUSTER, ModulesContainer], useFactory: createJobs },
+      ],
+      exports: [HEARSAY_CLUSTER],
+    }
+  }
+
+  /** Nest calls this hook last for global modules, so other providers can still use the cluster. */
+  onApplicationShutdown(): Promise<void> {
+    return this.cluster.leave()
+  }
+}
+
+// Decorator syntax would need a compiler, and these sources also run without one.
+InjectCluster()(HearsayModule, undefined, 0)
+Module({})(HearsayModule)
+
+function nestLogger(): NonNullable<JoinClusterOptions['logger']> {
+  const logger = new Logger('Hearsay')
+  const plain = (text: string): string => text.replace(/^hearsay: /, '')
+  return { info: (text) => logger.log(plain(text)), warn: (text) => logger.warn(plain(text)) }
+}

@@ -1,0 +1,65 @@
+import { checkOptionsOf } from '../../common/checks.ts'
+import { HearsayError } from '../../common/errors.ts'
+import { checkHost } from '../support/check-host.ts'
+import { internalsOf } from '../support/internals.ts'
+import { fitName } from '../support/names.ts'
+import { type AdapterOptions, clusterOf } from '../support/options.ts'
+import type { ThrottlerRecord } from './hit-log.ts'
+import { Throttling } from './throttling.ts'
+
+const MAX_KEY_BYTES = 128
+
+/**
+ * Counts for @nestjs/throttler over all processes, by the rules of its built-in storage.
+ *
+ * ```ts
+ * ThrottlerModule.forRoot({ throttlers, storage: new HearsayThrottlerStorage() })
+ * ```
+ */
+export class HearsayThrottlerStorage {
+  private readonly options: AdapterOptions
+  private throttling: Throttling | undefined
+
+  constructor(options: AdapterOptions = {}) {
+    checkHost('@nestjs/throttler')
+    checkOptionsOf('HearsayThrottlerStorage', options, 'cluster')
+    this.options = options
+  }
+
+  /** Nest calls this once `HearsayModule` has joined. From then on this process counts for others. */
+  async onModuleInit(): Promise<void> {
+    await this.open()
+  }
+
+  /** @throws HearsayError ERR_CONFIG, ERR_CLOSED */
+  async increment(
+    key: string,
+    ttl: number,
+    limit: number,
+    blockDuration: number,
+    throttlerName: string,
+  ): Promise<ThrottlerRecord> {
+    const whole = fitName(`${throttlerName}\n${key}`, MAX_KEY_BYTES)
+    const rule = [
+      finite('ttl', ttl),
+      finite('limit', limit),
+      finite('blockDuration', blockDuration),
+    ] as const
+    return await (this.throttling ?? (await this.open())).hit([whole, ...rule])
+  }
+
+  private async open(): Promise<Throttling> {
+    this.throttling = internalsOf(await clusterOf(this.options)).node.use(Throttling)
+    return this.throttling
+  }
+}
+
+/** Applications pass text from the environment as a limit, or Infinity, and Nest's storage takes both. */
+function finite(option: string, given: number): number {
+  const number = Math.min(Math.max(0, Number(given)), Number.MAX_SAFE_INTEGER)
+  if (!Number.isNaN(number)) return number
+  throw new HearsayError(
+    'ERR_CONFIG',
+    `The ${option} of a throttler must be a number, not: ${given}`,
+  )
+}

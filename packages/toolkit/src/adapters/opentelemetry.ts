@@ -1,0 +1,51 @@
+import { type MeterProvider, metrics, type TracerProvider, trace } from '@opentelemetry/api'
+import type { Cluster } from '../cluster.ts'
+import { checkOptionsOf } from '../common/checks.ts'
+import { type Stop, stopOf } from '../common/emitter.ts'
+import { HearsayError } from '../common/errors.ts'
+import { observeStats } from './opentelemetry/metrics.ts'
+import { recordSpans } from './opentelemetry/spans.ts'
+import { internalsOf } from './support/internals.ts'
+
+export interface InstrumentOptions {
+  /** Default: the global one. */
+  readonly tracerProvider?: TracerProvider
+  /** Default: the global one, which must be registered before this call. */
+  readonly meterProvider?: MeterProvider
+}
+
+const instrumented = new WeakMap<Cluster, Stop>()
+
+/**
+ * Records spans for messages, requests, claims and locks, continues traces in other processes, and
+ * exports `stats()` as metrics. It lasts until the returned function is called or the process leaves.
+ * A second call for a cluster replaces the first.
+ *
+ * ```ts
+ * instrument(await joinCluster())
+ * ```
+ *
+ * @throws HearsayError ERR_CONFIG
+ */
+export function instrument(cluster: Cluster, options: InstrumentOptions = {}): Stop {
+  checkOptionsOf('instrument', options, 'tracerProvider', 'meterProvider')
+  // Often it is the promise for one.
+  if (!(cluster instanceof Object && 'topic' in cluster)) {
+    const text = 'OpenTelemetry needs a cluster: `instrument(await joinCluster())`.'
+    throw new HearsayError('ERR_CONFIG', text)
+  }
+  const { node } = internalsOf(cluster)
+  node.checkOpen('it cannot be instrumented')
+  instrumented.get(cluster)?.()
+  const ends = [
+    recordSpans((options.tracerProvider ?? trace).getTracer('hearsay'), cluster.self.name),
+    observeStats((options.meterProvider ?? metrics).getMeter('hearsay'), cluster),
+    // Handlers still run while the process leaves, so their spans are recorded until it has left.
+    node.stopping.add(() => queueMicrotask(() => void cluster.leave().then(stop))),
+  ]
+  const stop = stopOf(() => {
+    for (const end of ends.splice(0)) end()
+  })
+  instrumented.set(cluster, stop)
+  return stop
+}

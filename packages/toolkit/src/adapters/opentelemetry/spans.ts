@@ -1,0 +1,141 @@
+import {
+  type Attributes,
+  type Context,
+  context as contexts,
+  propagation,
+  ROOT_CONTEXT,
+  type Span,
+  SpanKind,
+  SpanStatusCode,
+  type Tracer,
+  trace,
+} from '@opentelemetry/api'
+import { messageOf } from '../../common/errors.ts'
+import {
+  type Channel,
+  channels,
+  type ReceiveContext,
+  type TraceContext,
+  type TraceHeaders,
+} from '../../common/tracing.ts'
+import { attempt } from '../support/attempt.ts'
+
+/** How the calls on one channel become spans. */
+interface Description<Call> {
+  readonly kind: SpanKind
+  name(call: Call): string
+  attributes(call: Call): Attributes
+  /** Default: the active context. */
+  parent?(call: Call): Context
+  /** The headers that carry the span to another process. */
+  carrier?(call: Call): TraceHeaders
+  outcome?(call: Call): Attributes
+}
+
+const messaging = (topic: string, name: string, type: string): Attributes => ({
+  'messaging.system': 'hearsay',
+  'messaging.destination.name': topic,
+  'messaging.operation.name': name,
+  'messaging.operation.type': type,
+})
+const rpc = (method: string): Attributes => ({ 'rpc.system.name': 'hearsay', 'rpc.method': method })
+const sender = ({ headers }: ReceiveContext): Context => propagation.extract(ROOT_CONTEXT, headers)
+
+/** Records the calls of one member. Returns a function that ends this. */
+export function recordSpans(tracer: Tracer, member: string): () => void {
+  const record = <Call extends TraceContext>(
+    channel: Channel<Call>,
+    description: Description<Call>,
+  ): (() => void) => subscribe(tracer, member, channel, description)
+  const ends = [
+    record(channels.publish, {
+      kind: SpanKind.PRODUCER,
+      name: ({ name }) => `publish ${name}`,
+      attributes: ({ name }) => messaging(name, 'publish', 'send'),
+      carrier: ({ headers }) => headers,
+      outcome: ({ result }) => ({ 'hearsay.receivers': result?.receivers }),
+    }),
+    record(channels.deliver, {
+      kind: SpanKind.CONSUMER,
+      name: ({ name }) => `process ${name}`,
+      attributes: ({ name, from }) => ({
+        ...messaging(name, 'process', 'process'),
+        'hearsay.peer': from,
+      }),
+      parent: sender,
+    }),
+    record(channels.ask, {
+      kind: SpanKind.CLIENT,
+      name: ({ name }) => name,
+      attributes: ({ name, to }) => ({ ...rpc(name), 'hearsay.peer': to }),
+      carrier: ({ headers }) => headers,
+    }),
+    record(channels.handle, {
+      kind: SpanKind.SERVER,
+      name: ({ name }) => name,
+      attributes: ({ name, from }) => ({ ...rpc(name), 'hearsay.peer': from }),
+      parent: sender,
+    }),
+    // Keys have ids and times in them, which would give every span a name of its own.
+    record(channels.claim, {
+      kind: SpanKind.INTERNAL,
+      name: () => 'claim',
+      attributes: ({ name }) => ({ 'hearsay.claim.key': name }),
+      outcome: ({ result }) => ({ 'hearsay.claim.won': result }),
+    }),
+    record(channels.lock, {
+      kind: SpanKind.INTERNAL,
+      name: () => 'lock',
+      attributes: ({ name }) => ({ 'hearsay.lock.name': name }),
+    }),
+  ]
+  return () => {
+    for (const end of ends) end()
+  }
+}
+
+function subscribe<Call extends TraceContext>(
+  tracer: Tracer,
+  member: string,
+  channel: Channel<Call>,
+  description: Description<Call>,
+): () => void {
+  const spans = new WeakMap<Call, Span>()
+  const start = (call: Call): void => {
+    // A call with a wrong name is refused next. Another copy of this module may have the span already.
+    if (call.member !== member || typeof call.name !== 'string' || call.around !== undefined) return
+    const parent = description.parent?.(call) ?? contexts.active()
+    const attributes = { ...description.attributes(call), 'hearsay.member': member }
+    const span = tracer.startSpan(
+      description.name(call),
+      { kind: description.kind, attributes },
+      parent,
+    )
+    const context = trace.setSpan(parent, span)
+    spans.set(call, span)
+    if (description.carrier !== undefined) propagation.inject(context, description.carrier(call))
+    call.around = (work) => contexts.with(context, work)
+  }
+  const finish = (call: Call): void => {
+    const span = spans.get(call)
+    if (span === undefined) return
+    if ('error' in call) attempt(() => recordError(span, call.error))
+    span.setAttributes(description.outcome?.(call) ?? {}).end()
+  }
+  const onStart = (call: unknown): void => start(call as Call)
+  const onEnd = (call: unknown): void => finish(call as Call)
+  channel.start.subscribe(onStart)
+  channel.asyncEnd.subscribe(onEnd)
+  return () => {
+    channel.start.unsubscribe(onStart)
+    channel.asyncEnd.unsubscribe(onEnd)
+  }
+}
+
+function recordError(span: Span, error: unknown): void {
+  const { code, name, mayHaveRun } = (error ?? {}) as Record<string, unknown>
+  span.setAttribute('error.type', [code, name].find((each) => typeof each === 'string') ?? '_OTHER')
+  if (typeof mayHaveRun === 'boolean') span.setAttribute('hearsay.may_have_run', mayHaveRun)
+  span.setStatus({ code: SpanStatusCode.ERROR, message: messageOf(error) })
+  if (error instanceof Error) span.recordException(error)
+}
