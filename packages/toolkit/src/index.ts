@@ -19,6 +19,8 @@ export type {
   Coordinator,
   CoordinatorConnection,
   CoordinatorContext,
+  StoreRecord,
+  StoreRegistry,
 } from './leases/coordinator.ts'
 export type {
   ClaimRequest,

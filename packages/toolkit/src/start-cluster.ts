@@ -38,6 +38,7 @@ export function startCluster(settings: ClusterSettings, runtime: Runtime): Start
 async function start(node: ClusterNode, settings: ClusterSettings): Promise<void> {
   const { discovery, logger, coordinator } = settings
   const joining = node.use(Joining)
+  const backend = node.use(Backend)
   node.use(Reachability)
   // On one machine, another application merely looks for a process that had our port before.
   if (discovery.by !== 'machine' && discovery.by !== 'nobody') {
@@ -49,11 +50,14 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
   if (coordinator !== undefined) {
     const engine =
       typeof coordinator === 'string' ? await coordinatorFrom(coordinator) : coordinator
-    sources.push(await node.use(Backend).connect(engine, settings.app))
+    const source = await backend.connect(engine, settings.app)
+    if (discovery.by !== 'nobody') sources.push(source)
   }
   await node.open(openRequestOf(settings), linkOptionsOf(settings))
   await node.start()
-  await joining.join(sources, settings.bootstrapTimeoutMs)
+  void backend.register()
+  await joining.join(sources, settings.bootstrapTimeoutMs, () => backend.needsNoPeers)
+  await backend.register()
   logger.info(describeStart(node, settings))
 }
 

@@ -1,7 +1,9 @@
 import { HearsayError, messageOf } from '../common/errors.ts'
+import { within } from '../common/timing.ts'
 import type { Discovery } from '../discovery/discovery.ts'
 import type { Feature } from '../node/feature.ts'
 import { type HealthReason, listNames } from '../node/health.ts'
+import { Joining } from '../node/joining.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { attempt } from './attempt.ts'
 import { CoordinatedStore, processesWith, usesPeers } from './coordinated-store.ts'
@@ -9,18 +11,22 @@ import type { Coordinator } from './coordinator.ts'
 import type { LeaseStore } from './lease-store.ts'
 import { ClaimsFullError, PeerStore } from './peers/peer-store.ts'
 import { STORE } from './peers/protocol.ts'
+import { OtherStoreError } from './store-agreement.ts'
 
 /** Shorter failures are normal while the acceptors change. */
 const TRANSIENT_MS = 1_000
 /** A failure that nobody has run into for this long no longer counts. */
 const FORGET_MS = 6_000
+const REGISTER_MS = 300
 
 /** The store that claims, singletons and locks use, and how it is doing. */
 export class Backend implements Feature {
   private readonly node: ClusterNode
   private readonly peers: PeerStore
   private store: LeaseStore
-  private coordinator: { readonly name: string; close(): Promise<void> } | undefined
+  private coordinator:
+    | { readonly name: string; readonly store: CoordinatedStore; close(): Promise<void> }
+    | undefined
   private failure:
     | { readonly error: unknown; readonly since: number; readonly at: number }
     | undefined
@@ -43,8 +49,8 @@ export class Backend implements Feature {
         ? error
         : new HearsayError('ERR_COORDINATOR', messageOf(error), error)
     })
-    const { leases, discovery } = connection
-    const store = new CoordinatedStore(node, leases)
+    const { discovery } = connection
+    const store = new CoordinatedStore(node, connection)
     let withdrawal: unknown
     // Features stop side by side, and the connection has to outlive the withdrawal.
     const withdraw = async (): Promise<void> => {
@@ -57,7 +63,7 @@ export class Backend implements Feature {
       await connection.close()
     }
     this.store = store
-    this.coordinator = { name: coordinator.name, close }
+    this.coordinator = { name: coordinator.name, store, close }
     return {
       description: discovery.description,
       get warning() {
@@ -65,7 +71,9 @@ export class Backend implements Feature {
       },
       lookup: async (context) => {
         const addresses = await discovery.lookup(context).catch((error: unknown) => {
-          this.lookupProblem = messageOf(error)
+          // The engine has answered, and only cannot tell which processes belong together.
+          if (error instanceof HearsayError && error.code === 'ERR_DISCOVERY') this.recovered()
+          else this.lookupProblem = messageOf(error)
           throw error
         })
         this.recovered()
@@ -79,6 +87,16 @@ export class Backend implements Feature {
     this.node.state.set(STORE, this.coordinator === undefined ? 'peers' : 'coordinator')
   }
 
+  /** Updates the coordinator's record, and waits a moment for that: a script may exit right away. */
+  async register(): Promise<void> {
+    const { coordinator, node } = this
+    if (coordinator) await within(node.clock, REGISTER_MS, coordinator.store.register())
+  }
+
+  get needsNoPeers(): boolean {
+    return this.coordinator?.store.needsNoPeers === true
+  }
+
   get leaseMs(): number {
     return this.store.leaseMs
   }
@@ -86,9 +104,13 @@ export class Backend implements Feature {
   /** Says why this process may not win anything now, whatever the store would answer. */
   get obstacle(): string | undefined {
     const { view, self, minimum } = this.node
-    if (view.standingOf(self.name)?.rank === undefined) return 'This process has not joined yet.'
-    if (view.hasMinimum) return undefined
-    return `Only ${view.active.length} of the ${minimum} processes that \`minimum\` asks for are present.`
+    const hasJoined = view.standingOf(self.name)?.rank !== undefined
+    // Even then it gets the time until `joinCluster` resolves, to meet those that it can reach.
+    const mayDecide = hasJoined || (this.needsNoPeers && this.node.use(Joining).hasResolved)
+    if (!mayDecide) return this.lookupProblem ?? 'This process has not joined yet.'
+    const present = view.active.length + (hasJoined ? 0 : 1)
+    if (present >= minimum) return undefined
+    return `Only ${present} of the ${minimum} processes that \`minimum\` asks for are present.`
   }
 
   get isFailing(): boolean {
@@ -113,6 +135,7 @@ export class Backend implements Feature {
       this.recovered()
       return result
     } catch (error) {
+      if (error instanceof OtherStoreError) throw error
       this.failure = { error, since: this.recentFailure?.since ?? beganAt, at: clock.now() }
       throw error
     }
@@ -123,6 +146,8 @@ export class Backend implements Feature {
     const message = messageOf(failure?.error)
     if (failure?.error instanceof ClaimsFullError) return [{ code: 'claims-full', message }]
     if (coordinator !== undefined) {
+      const conflicts = coordinator.store.reasons()
+      if (conflicts.length > 0) return conflicts
       const text = `Claims, singletons and locks wait for ${coordinator.name}. ${lookupProblem ?? message}`
       return isFailing || lookupProblem !== undefined
         ? [{ code: 'coordinator-unavailable', message: text }]

@@ -2,31 +2,44 @@ import { checkName, checkOptionsOf } from '../common/checks.ts'
 import { HearsayError, messageOf } from '../common/errors.ts'
 import { Condition } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
+import { Joining } from '../node/joining.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 import { Backend } from './backend.ts'
+import { ClaimCalls } from './claim-calls.ts'
 import { CLAIM_RETENTION_MS } from './lease-store.ts'
 import { ClaimsFullError, UnconfirmedClaimError } from './peers/peer-store.ts'
 import { Semaphore } from './semaphore.ts'
+import { OtherStoreError } from './store-agreement.ts'
 
 export interface ClaimOptions {
   /** How long the key stays taken, counted from the call that gets it. */
   readonly ttlMs: number
   /**
    * How long to wait while the cluster cannot decide. After that the result is false, with a warning.
-   * Default: `ttlMs`, but from 1 s to 90 s. It never waits for longer than `ttlMs` plus 90 s.
+   * Default: until the process has joined, and then `ttlMs`, but from 1 s to 90 s. It never waits for
+   * longer than `ttlMs` plus 90 s.
    */
   readonly timeoutMs?: number
 }
 
 export interface ClaimStats {
   readonly won: number
-  /** Another call had the key, or this process was leaving and another stayed. */
+  /** Another call had the key, or this process was leaving and another had asked for it. */
   readonly lost: number
   /** There was no decision in time, so the job may not have run anywhere. */
   readonly undecided: number
   /** The number of calls that are waiting now. */
   readonly waiting: number
+}
+
+/** One call of `claim`. */
+interface Call {
+  readonly name: string
+  readonly ttlMs: number
+  readonly calledAt: number
+  /** How much longer it may wait. */
+  readonly leftMs: () => number
 }
 
 const SHORTEST_WAIT_MS = 1_000
@@ -43,6 +56,7 @@ const WARN_INTERVAL_MS = 10_000
 export class Claims implements Feature {
   private readonly node: ClusterNode
   private readonly backend: Backend
+  private readonly calls: ClaimCalls
   private readonly inFlight = new Semaphore(MAX_IN_FLIGHT)
   private readonly settled: Condition
   private readonly counts = { won: 0, lost: 0, undecided: 0, waiting: 0 }
@@ -51,19 +65,19 @@ export class Claims implements Feature {
   constructor(node: ClusterNode) {
     this.node = node
     this.backend = node.use(Backend)
+    this.calls = node.use(ClaimCalls)
     this.settled = new Condition(node.clock)
   }
 
   async claim(key: string, options: ClaimOptions): Promise<boolean> {
     const { node, counts } = this
     checkName(key)
-    const { ttlMs, timeoutMs } = checked({ ...options })
+    const call = this.callOf(key, checked({ ...options }))
     counts.waiting++
     try {
-      const isWon =
-        node.phase === 'leaving'
-          ? this.leaveToOthers()
-          : await node.keepAlive.during(this.decide(key, ttlMs, timeoutMs))
+      const isWon = await node.keepAlive.during(
+        node.phase === 'leaving' ? this.leaveToOthers(call) : this.decide(call),
+      )
       counts[isWon ? 'won' : 'lost']++
       return isWon
     } catch (error) {
@@ -84,46 +98,65 @@ export class Claims implements Feature {
     return this.settled.until(() => this.counts.waiting === 0, graceMs)
   }
 
-  /** A process that is about to end wins nothing. It throws if the job is then left to nobody. */
-  private leaveToOthers(): false {
-    const { view, self } = this.node
-    if (view.active.some(({ name, isLeaving }) => name !== self.name && !isLeaving)) return false
-    throw new Error('This process is leaving, and no other is ready to run it.')
+  flush(): void {
+    const { waiting } = this.counts
+    if (waiting === 0) return
+    this.node.logger.warn(
+      `This process exits with ${waiting} undecided claim${waiting === 1 ? '' : 's'}, so those jobs may not run anywhere.`,
+    )
+  }
+
+  private callOf(name: string, { ttlMs, timeoutMs }: ClaimOptions): Call {
+    const { clock } = this.node
+    const joining = this.node.use(Joining)
+    const calledAt = clock.now()
+    const defaultMs = Math.min(Math.max(ttlMs, SHORTEST_WAIT_MS), LONGEST_WAIT_MS)
+    const deadline = (): number =>
+      timeoutMs === undefined
+        ? Math.max(calledAt, joining.endedAt ?? clock.now()) + defaultMs
+        : calledAt + timeoutMs
+    const latest = calledAt + ttlMs + LONGEST_WAIT_MS
+    return { name, ttlMs, calledAt, leftMs: () => Math.min(deadline(), latest) - clock.now() }
+  }
+
+  /** A process that is about to end wins nothing. It rejects if the job is then left to nobody. */
+  private async leaveToOthers({ name, leftMs }: Call): Promise<false> {
+    if (await this.calls.isTakenOn(name, leftMs())) return false
+    throw new Error('This process is leaving, and no other has asked for it.')
   }
 
   /**
    * Rejects with the reason if there is no decision in time. A call keeps its place through its
    * retries, so that a backlog costs nothing while the store cannot decide.
    */
-  private async decide(name: string, ttlMs: number, timeoutMs: number): Promise<boolean> {
+  private async decide(call: Call): Promise<boolean> {
     const { clock } = this.node
-    const calledAt = clock.now()
+    this.calls.add(call.name, call.ttlMs)
     let cancel: CancelTimer | undefined
     const timedOut = new Promise<void>((resolve) => {
-      if (this.inFlight.inUse === MAX_IN_FLIGHT) cancel = clock.after(timeoutMs, resolve)
+      const wait = (): void => {
+        if (call.leftMs() <= 0) resolve()
+        else cancel = clock.after(Math.ceil(call.leftMs()), wait)
+      }
+      if (this.inFlight.inUse === MAX_IN_FLIGHT) wait()
     })
     const isAdmitted = await this.inFlight.enter(timedOut)
     cancel?.()
     if (!isAdmitted) throw new Error(this.backend.obstacle ?? 'Too many earlier claims wait.')
     try {
-      return await this.retry(name, calledAt, { ttlMs, timeoutMs })
+      return await this.retry(call)
     } finally {
       this.inFlight.leave()
     }
   }
 
-  private async retry(
-    name: string,
-    calledAt: number,
-    { ttlMs, timeoutMs }: Required<ClaimOptions>,
-  ): Promise<boolean> {
+  private async retry({ name, ttlMs, calledAt, leftMs }: Call): Promise<boolean> {
     const { node, backend } = this
     const holder = backend.newHolder()
-    const leftMs = (): number => calledAt + timeoutMs - node.clock.now()
     const attempt = async (): Promise<boolean> => {
       const ageMs = Math.floor(node.clock.now() - calledAt)
       const obstacle =
-        ageMs > timeoutMs + SHORTEST_WAIT_MS ? 'This process is overloaded.' : backend.obstacle
+        leftMs() < -SHORTEST_WAIT_MS ? 'This process is overloaded.' : backend.obstacle
       if (obstacle !== undefined) throw new Error(obstacle)
       const request = {
         name,
@@ -139,7 +172,7 @@ export class Claims implements Feature {
     let doubt: UnconfirmedClaimError | undefined
     for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, LONGEST_RETRY_MS)) {
       const isWon = await attempt().catch((error: unknown) => {
-        if (error instanceof ClaimsFullError) throw error
+        if (error instanceof ClaimsFullError || error instanceof OtherStoreError) throw error
         if (error instanceof UnconfirmedClaimError) doubt = error
         if (leftMs() > 0 || problem === undefined) problem = error
         return undefined
@@ -161,13 +194,10 @@ export class Claims implements Feature {
   }
 }
 
-function checked(options: ClaimOptions): Required<ClaimOptions> {
+function checked(options: ClaimOptions): ClaimOptions {
   checkOptionsOf('claim', options, 'ttlMs', 'timeoutMs')
-  const { ttlMs, timeoutMs = Math.min(Math.max(ttlMs, SHORTEST_WAIT_MS), LONGEST_WAIT_MS) } =
-    options
-  if (ttlMs > 0 && Number.isFinite(ttlMs)) {
-    return { ttlMs, timeoutMs: Math.min(timeoutMs, ttlMs + LONGEST_WAIT_MS) }
-  }
+  const { ttlMs } = options
+  if (ttlMs > 0 && Number.isFinite(ttlMs)) return options
   throw new HearsayError(
     'ERR_CONFIG',
     `A claim needs { ttlMs: 60_000 } or another number above 0, not: ${ttlMs}`,

@@ -1,11 +1,15 @@
 import { every } from '../common/timing.ts'
+import type { HealthReason } from '../node/health.ts'
+import { Joining } from '../node/joining.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 import { attempt } from './attempt.ts'
+import type { CoordinatorConnection } from './coordinator.ts'
 import type { ClaimRequest, Grant, HeldLease, LeaseRequest, LeaseStore } from './lease-store.ts'
 import { PeerStore } from './peers/peer-store.ts'
 import { type ClaimEntry, LEASE_MS, STORE } from './peers/protocol.ts'
 import { Replica } from './peers/replica.ts'
+import { StoreAgreement } from './store-agreement.ts'
 
 const TICK_MS = 500
 const COPIES_AT_ONCE = 16
@@ -16,23 +20,47 @@ const COORDINATED = '+'
  * A coordinator's store, made safe for the rolling deploy that switches it on. While any process still
  * relies on the peers, a name must be won from both. Meanwhile the acceptors copy the peers' claims
  * to the coordinator. The peers never decide in its place.
+ *
+ * When that is over, the store is marked as established. Later processes then need no peer to decide.
  */
 export class CoordinatedStore implements LeaseStore {
-  readonly stop: CancelTimer
   private readonly node: ClusterNode
   private readonly store: LeaseStore
   private readonly peers: PeerStore
+  private readonly agreement: StoreAgreement | undefined
+  private readonly cancelTicks: CancelTimer
   /** Until then, a process without the coordinator may hold a lease. */
   private mixedUntil = Number.NEGATIVE_INFINITY
   private cursor = 0
   private isCopying = false
 
-  constructor(node: ClusterNode, store: LeaseStore) {
+  constructor(node: ClusterNode, { leases, registry }: CoordinatorConnection) {
     this.node = node
-    this.store = store
+    this.store = leases
+    this.agreement = registry && new StoreAgreement(node, registry)
     this.peers = node.use(PeerStore)
     node.view.changes.add(() => this.update())
-    this.stop = every(node.clock, TICK_MS, () => this.update())
+    this.cancelTicks = every(node.clock, TICK_MS, () => this.update())
+  }
+
+  /** Whether the coordinator can decide for a process that has not joined. */
+  get needsNoPeers(): boolean {
+    return this.agreement?.record?.isEstablished === true && !this.isSwitching
+  }
+
+  /** Brings the coordinator's record up to date. It never rejects. */
+  async register(): Promise<void> {
+    await this.agreement?.identify().catch(() => undefined)
+    await this.establish()
+  }
+
+  reasons(): HealthReason[] {
+    return this.agreement?.reasons() ?? []
+  }
+
+  stop(): void {
+    this.cancelTicks()
+    this.agreement?.stop()
   }
 
   get leaseMs(): number {
@@ -40,6 +68,8 @@ export class CoordinatedStore implements LeaseStore {
   }
 
   async claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean> {
+    await this.agreement?.identify()
+    this.agreement?.check(request.ageMs)
     const wasSwitching = this.isSwitching
     if (!(await this.store.claim(request, signal))) return false
     if (!wasSwitching && !this.isSwitching) return true
@@ -50,6 +80,9 @@ export class CoordinatedStore implements LeaseStore {
     requests: readonly LeaseRequest[],
     signal: AbortSignal,
   ): Promise<(Grant | undefined)[]> {
+    await this.agreement?.identify()
+    // A process with another store that has vanished may still hold its lease.
+    this.agreement?.check(this.store.leaseMs)
     if (!this.isSwitching) return await this.store.acquire(requests, signal)
     // The peers go first, because a release there cannot overtake the same holder's next request.
     const reserved = await this.peers.acquire(requests)
@@ -66,6 +99,7 @@ export class CoordinatedStore implements LeaseStore {
   }
 
   async renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {
+    this.agreement?.check(0)
     const renewed = await this.store.renew(leases, signal)
     if (!this.isSwitching) return renewed
     return await Promise.all(
@@ -87,6 +121,15 @@ export class CoordinatedStore implements LeaseStore {
     return grant !== undefined
   }
 
+  /** The mark is taken back when the coordinator is switched off, so that it can be switched on again. */
+  private async establish(): Promise<void> {
+    const { node, agreement } = this
+    if (processesWith(node, usesPeers).length > 0) return await agreement?.setEstablished(false)
+    const hasLooked = node.phase === 'ready' && node.use(Joining).looksForOthers
+    const isSwitched = !this.isSwitching && node.view.unknown.length === 0
+    if (hasLooked && isSwitched) await agreement?.setEstablished(true)
+  }
+
   private update(): void {
     const { clock, state, isStarted } = this.node
     if (!isStarted) return
@@ -102,6 +145,7 @@ export class CoordinatedStore implements LeaseStore {
     )
     const isCopied = isLast && missing.length === 0
     state.set(STORE, isCopied && clock.now() >= this.mixedUntil ? 'coordinator' : 'switching')
+    void this.establish()
     if (isCopied) this.cursor = cursor
     else void this.copy(missing, cursor)
   }

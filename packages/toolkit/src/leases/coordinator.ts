@@ -22,5 +22,23 @@ export interface CoordinatorContext {
 export interface CoordinatorConnection {
   readonly leases: LeaseStore
   readonly discovery: Discovery
+  /** Without it, a process decides only once it has joined, and stores are not compared. */
+  readonly registry?: StoreRegistry | undefined
   close(): Promise<void>
+}
+
+/** What a store keeps about one application. It never expires. */
+export interface StoreRecord {
+  /** The same for all who share the store, and different for any other store. */
+  readonly id: string
+  /** Tells an operator which store it is, such as "the namespace shop". It holds no secret. */
+  readonly location: string
+  /** Whether the peers have stopped deciding. It is false in a new record. */
+  readonly isEstablished: boolean
+}
+
+export interface StoreRegistry {
+  /** Creates the record if there is none. */
+  read(signal: AbortSignal): Promise<StoreRecord>
+  setEstablished(isEstablished: boolean, signal: AbortSignal): Promise<void>
 }

@@ -7,6 +7,8 @@ import type { ClusterNode } from './node.ts'
 
 /** `joinCluster` resolves within five seconds, even if the process is still joining then. */
 const RESOLVE_MS = 4_500
+/** A process that can work without the others waits this long for the first of them to answer. */
+const FIRST_ANSWER_MS = 600
 const FAST_POLL_MS = 10
 const SLOW_POLL_MS = 100
 const LATE_TIMER_MS = 1_000
@@ -20,6 +22,12 @@ const LONGEST_EXTENSION_MS = 300_000
  * have their state, or have evidence that nobody was there before it.
  */
 export class Joining implements Feature {
+  /** Whether `join` has resolved. The process may still be joining. */
+  hasResolved = false
+  /** When it stopped joining. */
+  endedAt: number | undefined
+  /** False with `join: []`, where being alone is no sign that nobody else runs. */
+  looksForOthers = false
   private readonly node: ClusterNode
   private readonly createdAt: number
   private readonly copies: { readonly measure: () => number; size: number }[] = []
@@ -38,9 +46,14 @@ export class Joining implements Feature {
 
   /**
    * Starts the search. Resolves when the process has joined, or when it goes on in the background.
+   * @param needsNoPeers whether the process can decide on its jobs before it has joined
    * @throws HearsayError ERR_NAME_TAKEN
    */
-  async join(sources: readonly Discovery[], bootstrapTimeoutMs: number): Promise<void> {
+  async join(
+    sources: readonly Discovery[],
+    bootstrapTimeoutMs: number,
+    needsNoPeers: () => boolean = () => false,
+  ): Promise<void> {
     const { node } = this
     const { clock, logger, membership } = node
     if (node.phase !== 'joining') return
@@ -57,14 +70,19 @@ export class Joining implements Feature {
       sources,
     )
     this.search = search
+    this.looksForOthers = sources.length > 0
     this.sourceNames = sources.map(({ description }) => description).join(' and ')
     // A slow start leaves at least half of the time for meeting the others.
     const waitMs = Math.max(RESOLVE_MS / 2, this.createdAt + RESOLVE_MS - clock.now())
     const resolveAt = clock.now() + waitMs
     this.leftMs = bootstrapTimeoutMs
-    await this.wait(Math.min(waitMs / 2, bootstrapTimeoutMs), search.start())
+    const unanswered = this.untilUnanswered(needsNoPeers)
+    const firstRound = Promise.race([search.start(), unanswered])
+    await this.wait(Math.min(waitMs / 2, bootstrapTimeoutMs), firstRound)
     const joined = this.untilJoined(resolveAt)
-    await within(clock, resolveAt - clock.now(), joined)
+    await within(clock, resolveAt - clock.now(), Promise.race([joined, unanswered]))
+    this.hasResolved = true
+    node.changed.notify()
   }
 
   /**
@@ -109,6 +127,16 @@ export class Joining implements Feature {
     void this.stop()
   }
 
+  /** Polls are counted instead of time, so that a blocked event loop does not use the wait up. */
+  private async untilUnanswered(needsNoPeers: () => boolean): Promise<void> {
+    const { node } = this
+    for (let waitedMs = 0; !this.hasResolved && !node.isClosed; waitedMs += SLOW_POLL_MS) {
+      const isAlone = node.membership.members.length === 1
+      if (waitedMs >= FIRST_ANSWER_MS && isAlone && needsNoPeers()) return
+      await sleep(node.clock, SLOW_POLL_MS)
+    }
+  }
+
   private async untilJoined(resolveAt: number): Promise<void> {
     const { node } = this
     const { clock } = node
@@ -123,6 +151,7 @@ export class Joining implements Feature {
       }
       await this.wait(clock.now() < resolveAt ? FAST_POLL_MS : SLOW_POLL_MS)
     }
+    this.endedAt = clock.now()
     node.becomeReady()
   }
 

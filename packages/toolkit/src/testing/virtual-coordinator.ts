@@ -3,6 +3,7 @@ import type {
   Coordinator,
   CoordinatorConnection,
   CoordinatorContext,
+  StoreRecord,
 } from '../leases/coordinator.ts'
 import type { VirtualRuntime } from '../runtime/virtual/runtime.ts'
 import type { VirtualWorld } from '../runtime/virtual/world.ts'
@@ -12,11 +13,15 @@ const NAME = 'the test coordinator'
 /** The default of `hearsay/postgres`. */
 const LEASE_MS = 8_000
 
+let recordCount = 0
+
 /** A coordinator in memory, one trip of the virtual network away from each process. */
 export class VirtualCoordinator implements Coordinator {
   readonly name = NAME
   /** The calls that have reached it. */
   queries = 0
+  /** By app. */
+  readonly records = new Map<string, StoreRecord>()
   private readonly world: VirtualWorld
   private readonly leaseMs: number
   private readonly stores = new Map<string, MemoryStore>()
@@ -57,9 +62,24 @@ export class VirtualCoordinator implements Coordinator {
           query(() => store.register(connection, endpointText(host, port))),
         withdraw: () => query(() => store.withdraw(connection)),
       },
+      registry: {
+        read: () => query(() => this.recordOf(app)),
+        setEstablished: (isEstablished) =>
+          query(() => void this.records.set(app, { ...this.recordOf(app), isEstablished })),
+      },
       close: () => Promise.resolve(),
     }
     return Promise.resolve(connection)
+  }
+
+  private recordOf(app: string): StoreRecord {
+    const record = this.records.get(app) ?? {
+      id: String(++recordCount).padStart(8, '0'),
+      location: NAME,
+      isEstablished: false,
+    }
+    this.records.set(app, record)
+    return record
   }
 
   /** A cut that begins on the way back loses the answer to a call that has had its effect. */

@@ -164,15 +164,35 @@ it('a claim that cannot be decided gives false after timeoutMs, with a warning',
   expect(all[0].warnings).toContainEqual(expect.stringMatching(/"job".*`minimum`/))
 })
 
-it('a leaving process leaves a job to the others, and warns if there are none', async () => {
-  const { world, all } = await deploy(2)
-  for (const { node, cluster } of all) {
-    await node.drain(100)
-    await world.advance(100)
-    expect(await cluster.claim('report', anHour)).toBe(false)
-  }
-  expect(all.map(({ cluster }) => cluster.stats().claims.undecided)).toEqual([0, 1])
-  expect(all.map(({ warnings }) => warnings)).toEqual([[], [expect.stringContaining('"report"')]])
+it('a leaving process counts a job as lost only if another process asks for it', async () => {
+  const { world, all } = await deploy(3)
+  const [worker, web, otherWorker] = all
+  await world.during(worker.node.drain(100))
+  world.after(300, () => void otherWorker.cluster.claim('report', anHour))
+  expect(await winners([worker], 'report')).toBe(0)
+  expect(worker.warnings).toEqual([])
+  await otherWorker.stop()
+  expect(await winners([worker], 'invoices')).toBe(0)
+  expect(worker.cluster.stats().claims).toEqual({ won: 0, lost: 1, undecided: 1, waiting: 0 })
+  expect(worker.warnings).toEqual([expect.stringMatching(/"invoices".*leaving/)])
+  expect(await winners([web], 'invoices')).toBe(1)
+})
+
+it('a process that exits while a claim waits says so', async () => {
+  const { all } = await deploy(1, { minimum: 2 })
+  void all[0].cluster.claim('job', anHour)
+  all[0].node.stopNow(0)
+  expect(all[0].warnings).toContainEqual(expect.stringContaining('exits with 1 undecided claim,'))
+})
+
+it('by default, claims outlast a joining that a retired host holds up', async () => {
+  const { world, all } = await deploy(1)
+  all[0].powerOff()
+  const { cluster } = await world.join({ join: [all[0].machine.host] })
+  const hasty = cluster.claim('hasty', { ttlMs: 30_000, timeoutMs: 30_000 })
+  // More than are decided at once, so some of them wait in the queue.
+  const claims = Array.from({ length: 300 }, (_, n) => cluster.claim(`${n}`, { ttlMs: 30_000 }))
+  expect([await hasty, new Set(await Promise.all(claims))]).toEqual([false, new Set([true])])
 })
 
 it('a claim that is refused by its own unconfirmed commit is not skipped silently', async () => {

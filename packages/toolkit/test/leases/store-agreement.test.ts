@@ -1,0 +1,138 @@
+import { describe, expect, it } from 'vitest'
+import type { JoinClusterOptions } from '../../src/index.ts'
+import type { VirtualCoordinator } from '../../src/testing/virtual-coordinator.ts'
+import { anHour, codesOf, deploy, Runs, winners } from './support.ts'
+
+const recordOf = ({ records }: VirtualCoordinator) => records.get('test')
+
+/** A web process, and a task that reaches the engine but not the web process. */
+async function cutOffTask(options: JoinClusterOptions = {}) {
+  const { world } = await deploy(0)
+  const coordinator = world.coordinator()
+  const web = await world.join({ coordinator })
+  world.partition([web])
+  const startedAt = world.now
+  const task = world.start({ coordinator, ...options })
+  await world.during(task.started)
+  return { world, web, task, startedAt }
+}
+
+describe('a coordinator without gossip', () => {
+  it('decides within a second, while the process is still joining', async () => {
+    const { world, web, task, startedAt } = await cutOffTask()
+    expect(await winners([task], 'report')).toBe(1)
+    expect(await task.cluster.lock('import', () => 'ran')).toBe('ran')
+    expect(world.now - startedAt).toBeLessThan(1_000)
+    expect([task.cluster.health().status, await winners([web], 'report')]).toEqual(['joining', 0])
+  })
+
+  it('still needs the minimum', async () => {
+    const { task } = await cutOffTask({ minimum: 2 })
+    expect(await task.cluster.claim('report', { ...anHour, timeoutMs: 5_000 })).toBe(false)
+    expect(task.warnings).toContainEqual(expect.stringMatching(/"report".*Only 1 of the 2/))
+  })
+
+  it('looks for nobody with `join: []`, and does not vouch for the others', async () => {
+    const { world } = await deploy(0)
+    const coordinator = world.coordinator()
+    const connect: typeof coordinator.connect = async (context) => {
+      const connection = await coordinator.connect(context)
+      const lookup = () => Promise.reject(new Error('No Service selects this pod.'))
+      return { ...connection, discovery: { description: 'the engine', lookup } }
+    }
+    const job = await world.join({ coordinator: { name: 'the engine', connect }, join: [] })
+    expect([await winners([job], 'report'), codesOf(job)]).toEqual([1, []])
+    expect(recordOf(coordinator)?.isEstablished).toBe(false)
+  })
+
+  it('waits for the peers each time that it is switched on', async () => {
+    const { world, all } = await deploy(1)
+    const coordinator = world.coordinator()
+    let [old] = all
+    for (const key of ['first', 'second']) {
+      expect(await winners([old], key)).toBe(1)
+      const met = await world.join({ coordinator })
+      const heal = world.partition([old, met])
+      const cutOff = await world.join({ coordinator })
+      world.after(10_000, heal)
+      expect(await winners([cutOff], key)).toBe(0)
+      expect([cutOff.cluster.stats().claims.lost, recordOf(coordinator)?.isEstablished]).toEqual([
+        1,
+        false,
+      ])
+      await old.stop()
+      await world.advance(10_000)
+      expect(recordOf(coordinator)?.isEstablished).toBe(true)
+      // A rollback switches it off.
+      old = await world.join()
+      await world.advance(1_000)
+      for (const each of [met, cutOff]) await each.stop()
+    }
+  })
+
+  it('is used by a process that waits for it once another has established it', async () => {
+    const { world, all } = await deploy(1)
+    all[0].powerOff()
+    const coordinator = world.coordinator()
+    const task = await world.join({ coordinator, join: [all[0].machine.host] })
+    world.partition([task])
+    await world.join({ coordinator, bootstrapTimeoutMs: 0 })
+    expect(await task.cluster.claim('report', { ...anHour, timeoutMs: 2_000 })).toBe(true)
+  })
+})
+
+describe('processes with different stores', () => {
+  async function twoStores() {
+    const { world } = await deploy(0)
+    return { world, one: world.coordinator(), two: world.coordinator() }
+  }
+
+  it('win nothing twice, and both name the stores', async () => {
+    const { world, one, two } = await twoStores()
+    const runs = new Runs()
+    const web = await world.join({ coordinator: two })
+    runs.add(web)
+    expect(await winners([web], 'before')).toBe(1)
+    const worker = await world.join({ coordinator: one })
+    runs.add(worker)
+    const both = [web, worker]
+    expect([await winners(both, 'before'), await winners(both, 'after')]).toEqual([0, 1])
+    await expect(worker.cluster.lock('import', () => 1, { timeoutMs: 9_000 })).rejects.toThrow(
+      'this process wins no claim',
+    )
+    expect(worker.cluster.stats().claims.undecided).toBe(2)
+    for (const each of both) {
+      const [{ code, message }] = each.cluster.health().reasons
+      expect([code, each.warnings[0]]).toEqual(['coordinator-differs', message])
+      for (const store of [one, two]) expect(message).toContain(`(store ${recordOf(store)?.id})`)
+    }
+    // The store that decides stays the same, although the worker becomes the oldest process.
+    const next = await world.join({ coordinator: two })
+    await web.stop()
+    await world.advance(20_000)
+    expect([await winners([next, worker], 'after'), runs.running]).toEqual([0, []])
+    await next.stop()
+    await world.advance(20_000)
+    expect([await winners([worker], 'alone'), codesOf(worker)]).toEqual([1, []])
+    expect([runs.running, runs.overlaps]).toEqual([[worker.name], 0])
+  })
+
+  it.each([false, true])('win once after a common start (engines away: %s)', async (isAway) => {
+    const { world, one, two } = await twoStores()
+    if (isAway) for (const store of [one, two]) world.after(10_000, store.cut())
+    const all = [one, two, one, two].map((coordinator) =>
+      world.start({ coordinator, bootstrapTimeoutMs: 5_000 }),
+    )
+    await world.during(Promise.all(all.map(({ started }) => started)))
+    expect(await winners(all, 'report')).toBe(1)
+  })
+
+  it('agree again when the record of their one store was made anew', async () => {
+    const { world, one } = await twoStores()
+    const web = await world.join({ coordinator: one })
+    one.records.clear()
+    const worker = await world.join({ coordinator: one })
+    await world.advance(100)
+    expect([...codesOf(web), ...codesOf(worker), await winners([worker], 'report')]).toEqual([1])
+  })
+})
