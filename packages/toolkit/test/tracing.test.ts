@@ -127,3 +127,40 @@ describe('the error event', () => {
     expect(warnings).toEqual([expect.stringContaining('`error` failed: Error: again')])
   })
 })
+
+describe('mayHaveRun', () => {
+  it('is false exactly when the handler certainly did not run', async () => {
+    await using network = createTestNetwork()
+    const [a, b] = [await network.join(), await network.join({ name: 'b' })]
+    b.handle('throws', () => Promise.reject(new Error('no')))
+    b.handle('hangs', () => new Promise(() => undefined))
+    b.handle('returns a function', () => () => 1)
+    const outcome = (...given) => a.ask(...given).catch((error) => [error.code, error.mayHaveRun])
+    expect(await outcome('nobody', 'hangs', 1)).toEqual(['ERR_UNKNOWN_MEMBER', false])
+    expect(await outcome('b', 'unknown', 1)).toEqual(['ERR_NO_HANDLER', false])
+    expect(await outcome({ any: true }, 'unknown', 1)).toEqual(['ERR_NO_HANDLER', false])
+    expect(await outcome('b', 'hangs', () => 1)).toEqual(['ERR_DATA', false])
+    expect(await outcome('b', 'hangs', 1, { signal: AbortSignal.abort() })).toEqual([
+      'ERR_ABORTED',
+      false,
+    ])
+    expect(await outcome('b', 'throws', 1)).toEqual(['ERR_HANDLER', true])
+    expect(await outcome('b', 'returns a function', 1)).toEqual(['ERR_HANDLER', true])
+    expect(await outcome('b', 'hangs', 1, { timeoutMs: 100 })).toEqual(['ERR_TIMEOUT', true])
+    const controller = new AbortController()
+    b.handle('is given up', () => new Promise(() => controller.abort()))
+    expect(await outcome('b', 'is given up', 1, { signal: controller.signal })).toEqual([
+      'ERR_ABORTED',
+      true,
+    ])
+    b.handle('crashes', () => new Promise(() => network.crash(b)))
+    expect(await outcome('b', 'crashes', 1, { timeoutMs: 60_000 })).toEqual([
+      'ERR_MEMBER_GONE',
+      true,
+    ])
+    await network.advance(30_000)
+    expect(await outcome('b', 'hangs', 1)).toEqual(['ERR_MEMBER_GONE', false])
+    await a.leave()
+    expect(await outcome('b', 'hangs', 1)).toEqual(['ERR_CLOSED', false])
+  })
+})

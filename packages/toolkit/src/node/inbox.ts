@@ -5,7 +5,7 @@ import type { Clock } from '../runtime/runtime.ts'
 
 /** Receives the messages of one topic. */
 export interface Subscription {
-  deliver(value: unknown, from: string): void
+  deliver(value: unknown, from: string, headers?: string): void
   gap(from: string, reason: GapReason): void
 }
 
@@ -42,6 +42,7 @@ interface Entry {
   readonly receiver: Receiver
   readonly since: number
   readonly bytes: number
+  readonly headers: string | undefined
   readonly done: (() => void) | undefined
   /** It counts only while there are no `values`. */
   content: Publication | GapReason
@@ -83,11 +84,14 @@ export class Inbox {
   /** @param done called when all of it was delivered or dropped */
   add(receiver: Receiver, from: string, content: Entry['content'], done?: () => void): void {
     const endsAt = this.sliceEndsAt ?? this.beginSlice()
-    const bytes = ENTRY_BYTES + (typeof content === 'string' ? 0 : content.data.length)
+    const run = typeof content === 'string' ? undefined : content
+    const headers = run?.headers
+    const bytes = ENTRY_BYTES + (run?.data.length ?? 0) + (headers?.length ?? 0)
     const entry: Entry = {
       receiver,
       since: this.now,
       bytes,
+      headers,
       done,
       content,
       values: undefined,
@@ -165,7 +169,7 @@ export class Inbox {
     while (entry.index < values.length && receiver.subscription !== undefined) {
       if (this.now >= endsAt) return false
       const value = values[entry.index++]
-      detached(() => receiver.subscription?.deliver(value, from))
+      detached(() => receiver.subscription?.deliver(value, from, entry.headers))
       this.delivered++
       this.now = this.host.clock.now()
     }

@@ -2,12 +2,19 @@ import type { Answer } from '@hearsay/memberlist/internal'
 import { decodeOne } from '../codec/values.ts'
 import { HearsayError } from '../common/errors.ts'
 
+/** Marks an error as one after which no handler has run, unless it says so itself. */
+export function unsent<Thrown>(error: Thrown): Thrown {
+  if (!(error instanceof HearsayError)) return error
+  return Object.assign(error, { mayHaveRun: error.mayHaveRun ?? false })
+}
+
 export function abortedError(what: string, signal: AbortSignal, wasSent: boolean): HearsayError {
   const consequence = wasSent ? 'It may have run.' : 'Nothing ran.'
   return new HearsayError(
     'ERR_ABORTED',
     `Asking ${what} was given up. ${consequence}`,
     signal.reason,
+    wasSent,
   )
 }
 
@@ -17,15 +24,17 @@ export function requestError(what: string, answer: Answer): HearsayError {
     case 'threw': {
       const thrown = decodeOne(answer)
       const { message = '', code } = (thrown ?? {}) as { message?: string; code?: string }
-      return new HearsayError('ERR_HANDLER', `${what} failed: ${message}`, { message, code })
+      return new HearsayError('ERR_HANDLER', `${what} failed: ${message}`, { message, code }, true)
     }
     case 'no-handler':
     case 'not-owner':
-      return new HearsayError('ERR_NO_HANDLER', `Nothing handles ${what}. Nothing ran.`)
+      return unsent(new HearsayError('ERR_NO_HANDLER', `Nothing handles ${what}. Nothing ran.`))
     case 'overload':
-      return new HearsayError(
-        'ERR_OVERLOAD',
-        `Too many requests are in flight to ask ${what}. Nothing ran.`,
+      return unsent(
+        new HearsayError(
+          'ERR_OVERLOAD',
+          `Too many requests are in flight to ask ${what}. Nothing ran.`,
+        ),
       )
     case 'late':
       return new HearsayError(
@@ -33,13 +42,17 @@ export function requestError(what: string, answer: Answer): HearsayError {
         answer.isUnsent
           ? `${what} could not be reached in time. Nothing ran.`
           : `${what} did not answer in time. It may have run.`,
+        undefined,
+        !answer.isUnsent,
       )
     case 'unsent':
-      return new HearsayError('ERR_MEMBER_GONE', `${what} is gone. Nothing ran.`)
+      return unsent(new HearsayError('ERR_MEMBER_GONE', `${what} is gone. Nothing ran.`))
     default:
       return new HearsayError(
         'ERR_MEMBER_GONE',
         `${what} did not answer: the process is gone, or the connection to it broke. It may have run.`,
+        undefined,
+        true,
       )
   }
 }

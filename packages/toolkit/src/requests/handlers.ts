@@ -1,9 +1,9 @@
 import { checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction, type Stop } from '../common/emitter.ts'
-import { HearsayError } from '../common/errors.ts'
-import { channels, type TraceHeaders, trace } from '../common/tracing.ts'
+import { channels, decodeHeaders, encodeHeaders, trace } from '../common/tracing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { unsent } from '../node/request-errors.ts'
 import type { AskOptions, Handler } from '../node/requests.ts'
 import { HANDLES } from '../node/view.ts'
 import { nameOf, routeTo, type Target } from './target.ts'
@@ -36,7 +36,12 @@ export class Handlers implements Feature {
     const remove = node.requests.handle<Data, Result>(name, (data, asking) => {
       this.handled++
       if (!channels.handle.hasSubscribers) return handler(data, asking)
-      const context = { member: node.self.name, name, from: asking.from, headers: {} }
+      const context = {
+        member: node.self.name,
+        name,
+        from: asking.from,
+        headers: decodeHeaders(asking.headers),
+      }
       return trace(channels.handle, context, () => handler(data, asking))
     })
     names.add(name)
@@ -51,7 +56,9 @@ export class Handlers implements Feature {
   ask(to: Target, name: string, data: unknown, options?: AskOptions): Promise<unknown> {
     if (!channels.ask.hasSubscribers) return this.send(to, name, data, options, undefined)
     const context = { member: this.node.self.name, name, to: nameOf(to), headers: {} }
-    return trace(channels.ask, context, () => this.send(to, name, data, options, context.headers))
+    return trace(channels.ask, context, () =>
+      this.send(to, name, data, options, encodeHeaders(context.headers)),
+    )
   }
 
   private async send(
@@ -59,7 +66,7 @@ export class Handlers implements Feature {
     name: string,
     data: unknown,
     options: AskOptions | undefined,
-    _headers: TraceHeaders | undefined,
+    headers: string | undefined,
   ): Promise<unknown> {
     const { node } = this
     node.keepAlive.began()
@@ -68,12 +75,9 @@ export class Handlers implements Feature {
       if (options !== undefined) checkOptionsOf('ask', options, 'timeoutMs', 'signal')
       const route = routeTo(node, to, name)
       this.asked++
-      return await node.requests.request(route, name, data, options)
+      return await node.requests.request(route, name, data, options, headers)
     } catch (error) {
-      // Every error that comes after sending says so itself.
-      if (error instanceof HearsayError)
-        Object.assign(error, { mayHaveRun: error.mayHaveRun ?? false })
-      throw error
+      throw unsent(error)
     } finally {
       node.keepAlive.finished()
     }

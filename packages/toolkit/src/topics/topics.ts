@@ -34,9 +34,9 @@ export class Topics implements Feature {
   constructor(node: ClusterNode) {
     this.node = node
     this.host = {
-      publish: (name, data, self) => {
+      publish: (name, data, self, headers) => {
         if (node.isClosed) node.checkOpen(`nothing can be published on "${name}"`)
-        return node.pubsub.publish(name, data, self)
+        return node.pubsub.publish(name, data, self, headers)
       },
       setListening: (topic, isListening) =>
         isListening ? this.subscribe(topic) : this.unsubscribe(topic),
