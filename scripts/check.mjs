@@ -8,7 +8,6 @@ import { browser } from './check/browser.mjs'
 import { builtPackages } from './check/built-packages.mjs'
 import { chaos } from './check/chaos.mjs'
 import { npmScript, tool, typeScriptTool } from './check/commands.mjs'
-import { coordinators } from './check/coordinators.mjs'
 import { crash } from './check/crash.mjs'
 import { deployment } from './check/deploy.mjs'
 import { documents } from './check/documents.mjs'
@@ -25,6 +24,9 @@ import { site } from './check/site.mjs'
 import { swarm } from './check/swarm.mjs'
 import { unitTests } from './check/test-report.mjs'
 
+const suite = (name) =>
+  tool('node_modules/vitest/vitest.mjs', 'run', '-c=test/support/runner/vitest.config.ts', name)
+
 /** Each suite: its name, and what gives its numbers. One that breaks does not keep the next from running. */
 const suites = [
   ['unit tests', unitTests],
@@ -34,11 +36,11 @@ const suites = [
   ['packages and a release, dry run', packages],
   ['installing', () => typeScriptTool('test/install/main.ts')],
   ["Windows' Node under Wine", windows],
-  ['rolling deploy from the last release', () => typeScriptTool('test/upgrade/main.ts')],
+  ['rolling deploy from the last release', () => suite('upgrade')],
   ['topics over real processes', () => tool('scripts/check/topics.mjs')],
   ['adding a key to a running cluster', () => typeScriptTool('scripts/check/add-key.ts')],
   ['adapters over real processes', () => tool('scripts/check/plugs.mjs')],
-  ['coordinators on real servers', coordinators],
+  ['coordinators on real servers', () => suite('coordinators')],
   ['programs in documents', () => documents()],
   ['Next.js as several processes', next],
   ['adapters on host versions', () => typeScriptTool('scripts/check/host-versions.ts')],

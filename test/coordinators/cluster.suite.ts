@@ -1,30 +1,29 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
-import { LocalPostgres } from '../../scripts/local-postgres.ts'
+import { beforeAll, expect, it, onTestFinished } from 'vitest'
+import type { LocalPostgres } from '../../scripts/local-postgres.ts'
+import { startAgent, startPostgres } from '../support/index.ts'
 import {
+  addressOf,
   checkOutage,
-  execArgv,
   hostOf,
-  KEY,
   mostAtOnce,
   runningAt,
   startReplica,
   untilTogether,
+  urlOf,
   winnersOf,
 } from './replicas.ts'
-import { kill, startServer, unique } from './support.ts'
+import { unique } from './support.ts'
 
 let server: LocalPostgres
 
 beforeAll(async () => {
   const log = ['log_statement=all', 'logging_collector=on', 'log_filename=log']
-  server = await LocalPostgres.create('fsync=off', ...log, 'log_line_prefix=%a %n ')
+  server = await startPostgres(...log, 'log_line_prefix=%a %n ')
 })
 
-afterAll(() => server.remove())
-
-const newApp = () => ({ HEARSAY_COORDINATOR: server.url, HEARSAY_LABEL: unique() })
+const newApp = () => ({ HEARSAY_COORDINATOR: urlOf(server), HEARSAY_LABEL: unique() })
 const startAll = (numbers: number[], variables: object) =>
   Promise.all(numbers.map((number) => startReplica(number, variables)))
 
@@ -40,7 +39,7 @@ it('keeps claims through a restart of all processes, and keeps applications apar
   const [before, other] = await Promise.all([startReplica(1, app), startReplica(2, newApp())])
   expect(await winnersOf([before, other], 'report')).toBe(2)
   expect(await before.call('cron', 'monday')).toBe(true)
-  await kill(before.child)
+  await before.kill()
   const { call } = await startReplica(3, app)
   expect([await call('claim', 'report'), await call('cron', 'monday')]).toEqual([false, false])
   expect(await call('cron', 'tuesday')).toBe(true)
@@ -48,7 +47,8 @@ it('keeps claims through a restart of all processes, and keeps applications apar
 
 it('aborts a holder that cannot reach PostgreSQL before another process takes over', async () => {
   const app = { HEARSAY_LABEL: unique() }
-  const start = (n: number) => startReplica(n, app, { postgres: [server.url, { leaseMs: 4_000 }] })
+  const start = (n: number) =>
+    startReplica(n, app, { postgres: [urlOf(server), { leaseMs: 4_000 }] })
   const [holder, next] = await Promise.all([1, 2].map(start))
   await holder.call('singleton', 'clock')
   await expect.poll(() => holder.call('running')).toEqual(['clock'])
@@ -62,7 +62,7 @@ it('aborts a holder that cannot reach PostgreSQL before another process takes ov
 
 it('doubles nothing while a rolling deploy switches the coordinator on', async () => {
   const app = newApp()
-  const seeds = { HEARSAY_JOIN: [1, 2, 3, 4].map(hostOf).join() }
+  const seeds = { HEARSAY_JOIN: [1, 2, 3, 4].map(addressOf).join() }
   const live = await startAll([1, 2], { ...app, ...seeds, HEARSAY_COORDINATOR: '' })
   const old = [...live]
   const all = [...live]
@@ -84,7 +84,7 @@ it('doubles nothing while a rolling deploy switches the coordinator on', async (
     await next.call('singleton', 'clock')
     for (const list of [live, all]) list.push(next)
     await check()
-    await kill(live.splice(0, 1)[0].child, 'SIGTERM')
+    await live.splice(0, 1)[0].stop()
     await check()
   }
   expect(mostAtOnce(all)).toBe(1)
@@ -92,7 +92,7 @@ it('doubles nothing while a rolling deploy switches the coordinator on', async (
 
 it('makes at most one query a second in an idle process with 100 singletons', async () => {
   const app = newApp()
-  const named = { ...app, HEARSAY_COORDINATOR: `${server.url}?application_name=idle` }
+  const named = { ...app, HEARSAY_COORDINATOR: `${urlOf(server)}?application_name=idle` }
   const replicas = await Promise.all([startReplica(1, named), startReplica(2, app)])
   await untilTogether(replicas)
   // Each process holds half of them, and waits for the other half.
@@ -111,12 +111,9 @@ it('makes at most one query a second in an idle process with 100 singletons', as
 it("lets an agent find an application's cluster", async () => {
   const app = newApp()
   const replica = await startReplica(1, app)
-  const main = join(import.meta.dirname, '../../packages/agent/src/main.ts')
-  const flags = ['--name', 'agent', '--bind', hostOf(2), '--require-join']
-  const env = { ...app, HEARSAY_KEY: KEY }
-  const agent = startServer(process.execPath, [...execArgv, main, 'agent', ...flags], { env })
-  onTestFinished(() => kill(agent))
+  const flags = ['--name', 'agent', '--http', '127.0.0.1:0', '--require-join']
+  const env = { ...app, HEARSAY_JOIN: undefined }
+  const agent = await startAgent(flags, { host: hostOf(2), env })
   await expect.poll(() => replica.call('members')).toEqual(['agent', replica.name])
-  await kill(agent, 'SIGTERM')
-  expect(agent.exitCode).toBe(0)
+  expect(await agent.stop()).toBe(0)
 })

@@ -1,23 +1,22 @@
-import { expect, it, onTestFinished } from 'vitest'
-import { LocalPostgres } from '../../scripts/local-postgres.ts'
+import { expect, it } from 'vitest'
+import { startPostgres } from '../support/index.ts'
 import type { Step } from './replica.ts'
-import { type Replica, startReplica } from './replicas.ts'
-import { kill, patiently, sql, unique } from './support.ts'
+import { type Replica, startReplica, urlOf } from './replicas.ts'
+import { patiently, sql, unique } from './support.ts'
 
 const HOUR = 3_600_000
 
 /** Five processes with wrong clocks increment one row under a lock. */
 async function startCounting(isFenced: boolean) {
-  const server = await LocalPostgres.create('fsync=off')
-  onTestFinished(() => server.remove())
+  const server = await startPostgres()
   await sql(server.url, 'CREATE TABLE counter AS SELECT 0 AS value, 0 AS writes')
   const app = { HEARSAY_LABEL: unique() }
   const start = async (index: number) => {
     const replica = await startReplica(20 + index, app, {
-      postgres: [server.url, { leaseMs: 1_500 }],
+      postgres: [urlOf(server), { leaseMs: 1_500 }],
       clockOffsetMs: (index - 2) * HOUR,
     })
-    await replica.call('increment', server.url, isFenced)
+    await replica.call('increment', urlOf(server), isFenced)
     return replica
   }
   const replicas = await Promise.all([0, 1, 2, 3, 4].map(start))
@@ -37,8 +36,8 @@ async function startCounting(isFenced: boolean) {
   }
   const pause = (victim: Replica, step: Step) =>
     overstay(victim, step, () => {
-      victim.child.kill('SIGSTOP')
-      return () => victim.child.kill('SIGCONT')
+      victim.signal('SIGSTOP')
+      return () => victim.signal('SIGCONT')
     })
   return { server, replicas, start, row, reach, progress, overstay, pause }
 }
@@ -53,7 +52,7 @@ it('loses none of 10,000 fenced increments under faults', { timeout: 600_000 }, 
   await overstay(d, 'before the fence', () => d.cut())
 
   await e.call('stayAt', 'before the write')
-  await kill(e.child)
+  await e.kill()
   await Promise.all([start(5), progress(200)])
 
   // Both sides of this split reach the database, and each thinks that the other has failed.

@@ -6,9 +6,9 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { rootCertificates } from 'node:tls'
 import { type KubernetesOptions, kubernetes } from 'hearsay/kubernetes'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ACCOUNTS, startKubernetes } from './local-kubernetes.ts'
-import { checkOutage, hostOf, startReplica } from './replicas.ts'
+import { addressOf, checkOutage, network, startReplica } from './replicas.ts'
 import { conforms, connect, firstClaim, job, never, patiently, unique } from './support.ts'
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/shop/leases'
@@ -18,13 +18,11 @@ const pod = (host: string) => ({ name: 'web', host, port: 7946, signal: never() 
 const lock = (holder: string) => [{ name: 'lock', holder }]
 
 beforeAll(async () => {
-  server = await startKubernetes()
+  server = await startKubernetes(network.gateway)
   // A new Role takes effect a moment later.
   const open = () => coordinator().connect({ app: 'shop', warn: console.warn })
   await (await vi.waitFor(open, patiently)).close()
 })
-
-afterAll(() => server.remove())
 
 function addSlice(service: string, hosts: string[], more: object = {}) {
   return server.admin('POST', '/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices', {
@@ -49,9 +47,9 @@ async function proxy(statusFor: (request: IncomingMessage) => number | false, sh
     })
     incoming.pipe(passed.on('error', () => outgoing.destroy()))
   })
-  await once(front.listen(0, '127.0.0.1'), 'listening')
+  await once(front.listen(0, network.gateway), 'listening')
   onTestFinished(() => front.close().closeAllConnections())
-  return `https://127.0.0.1:${(front.address() as AddressInfo).port}`
+  return `https://${network.gateway}:${(front.address() as AddressInfo).port}`
 }
 
 describe('Kubernetes', () => conforms(() => coordinator({ leaseMs: 5_000 }), 4_000))
@@ -139,12 +137,12 @@ it("sweeps old claims, and leaves recent ones and other programs' Leases", async
 })
 
 it('forms a cluster, decides nothing while the API server hangs, and recovers', async () => {
-  await addSlice('pods', [10, 11].map(hostOf))
+  await addSlice('pods', [10, 11].map(addressOf))
   const options = { kubernetes: { ...server.access, leaseMs: 5_000 } }
   const start = (number: number, index: number) =>
     startReplica(number, {}, { ...options, clockOffsetMs: index * 3_600_000 })
   await checkOutage(await Promise.all([10, 11].map(start)), 'Kubernetes', async () => {
-    server.apiServer.kill('SIGSTOP')
-    return () => server.apiServer.kill('SIGCONT')
+    server.apiServer.signal('SIGSTOP')
+    return () => server.apiServer.signal('SIGCONT')
   })
 })

@@ -1,21 +1,20 @@
 import { generateKeyPairSync } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { vi } from 'vitest'
-import { kill, patiently, startServer } from './support.ts'
+import { installConda, Process, root, temporaryFolder } from '../support/index.ts'
+import { patiently } from './support.ts'
 
-const root = join(import.meta.dirname, '../..')
-const programs = join(root, '.cache/kubernetes/bin')
-const url = 'https://127.0.0.1:6443'
 export const ACCOUNTS = '/api/v1/namespaces/shop/serviceaccounts'
 
 /** Starts etcd and kube-apiserver, with the namespace `shop` and the Role of deploy/ in it. */
-export async function startKubernetes() {
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-kubernetes-'))
+export async function startKubernetes(address: string) {
+  const programs = await installConda('kubernetes', 'kubernetes-server=1.34', 'etcd')
+  const url = `https://${address}:6443`
+  const folder = temporaryFolder()
   const write = (name: string, content: string | Buffer) => {
     writeFileSync(join(folder, name), content)
     return join(folder, name)
@@ -23,10 +22,11 @@ export async function startKubernetes() {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   write('account.key', privateKey.export({ type: 'sec1', format: 'pem' }))
   write('tokens.csv', 'admin,admin,1,system:masters')
-  const servers = [
-    startServer(join(programs, 'etcd'), ['--data-dir=etcd', '--unsafe-no-fsync'], { cwd: folder }),
-    startServer(join(programs, 'kube-apiserver'), apiServerFlags, { cwd: folder }),
-  ]
+  const start = (name: string, ...flags: string[]) =>
+    new Process([join(programs, name), ...flags], { cwd: folder })
+  start('etcd', '--data-dir=etcd', '--unsafe-no-fsync')
+  const addresses = [`--bind-address=${address}`, `--advertise-address=${address}`]
+  const apiServer = start('kube-apiserver', ...addresses, ...apiServerFlags)
   const caFile = join(folder, 'apiserver.crt')
 
   /** JSON is YAML, so the body can be either. */
@@ -54,19 +54,13 @@ export async function startKubernetes() {
     await admin('POST', path, manifests[index])
   }
   const tokenFile = write('token', await tokenOf('hearsay-coordinator'))
-  const remove = async () => {
-    await Promise.all(servers.map((server) => kill(server)))
-    rmSync(folder, { recursive: true, force: true })
-  }
   const access = { url, namespace: 'shop', tokenFile, caFile }
-  return { access, folder, apiServer: servers[1], admin, tokenOf, write, remove }
+  return { access, folder, apiServer, admin, tokenOf, write }
 }
 
 const apiServerFlags = [
   '--etcd-servers=http://127.0.0.1:2379',
   '--cert-dir=.',
-  '--bind-address=127.0.0.1',
-  '--advertise-address=127.0.0.1',
   '--endpoint-reconciler-type=none',
   '--authorization-mode=RBAC',
   '--token-auth-file=tokens.csv',

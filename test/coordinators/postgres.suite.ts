@@ -1,32 +1,29 @@
-import type { ChildProcess } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { Socket } from 'node:net'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { fence, postgres } from 'hearsay/postgres'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { freePort, LocalPostgres } from '../../scripts/local-postgres.ts'
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import type { LocalPostgres } from '../../scripts/local-postgres.ts'
+import { freePort, installDebian, startPostgres, startServer } from '../support/index.ts'
 import {
   conforms,
   connect,
   firstClaim,
   job,
-  kill,
   never,
   openClient,
   patiently,
   sql,
-  startServer,
   unique,
 } from './support.ts'
 
 const PASSWORD = 'made-up-password'
 let server: LocalPostgres
-let pgbouncer: ChildProcess
 const ports = { directly: 0, 'behind pgbouncer': 0 }
 
 beforeAll(async () => {
-  server = await LocalPostgres.create('fsync=off', 'max_connections=300')
+  server = await startPostgres('max_connections=300')
   ports.directly = server.port
   ports['behind pgbouncer'] = await freePort()
   const write = (name: string, ...lines: string[]) =>
@@ -42,13 +39,9 @@ beforeAll(async () => {
     ...['max_client_conn=300', 'auth_type=md5', 'auth_file=users'],
   )
   const options = { ...server.user, cwd: server.folder }
-  pgbouncer = startServer('/usr/sbin/pgbouncer', ['pgbouncer.ini'], options)
+  const pgbouncer = [await installDebian('pgbouncer'), 'pgbouncer.ini']
+  await startServer(pgbouncer, ports['behind pgbouncer'], options)
   await vi.waitFor(() => sql(urlAt(ports['behind pgbouncer']), 'SELECT'), patiently)
-})
-
-afterAll(async () => {
-  await kill(pgbouncer)
-  await server.remove()
 })
 
 function urlAt(port: number, database = 'postgres', login = `postgres:${PASSWORD}`) {

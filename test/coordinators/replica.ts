@@ -1,13 +1,11 @@
-// One process of an application, which does what the test asks over IPC.
+// One process of an application, whose exports the test calls.
 
 import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { type Coordinator, joinCluster, type Lease } from 'hearsay'
 import { type KubernetesOptions, kubernetes } from 'hearsay/kubernetes'
-import { coordinator as cron } from 'hearsay/node-cron'
+import { coordinator as cronCoordinator } from 'hearsay/node-cron'
 import { fence, postgres } from 'hearsay/postgres'
 import pg from 'pg'
-import { nearPath } from '../../packages/memberlist/src/links/sockets/link-port.ts'
 
 export interface ReplicaOptions {
   readonly postgres?: Parameters<typeof postgres>
@@ -22,24 +20,19 @@ const realNow = Date.now
 let clockOffsetMs = options.clockOffsetMs ?? 0
 Date.now = () => realNow() + clockOffsetMs
 
-// With the name of its Unix socket taken, the process is reached by TCP, which a split can cut.
-const [host] = String(process.env['HEARSAY_BIND']).split(':')
-createServer((socket) => socket.destroy())
-  .listen(nearPath(host, 8946))
-  .unref()
-
 const coordinator: Coordinator | undefined = options.postgres
   ? postgres(...options.postgres)
   : options.kubernetes && kubernetes(options.kubernetes)
 const cluster = await joinCluster({ logger: false, ...(coordinator && { coordinator }) })
-const running = new Set<string>()
+const singletons = new Set<string>()
 const heard: unknown[] = []
 let atStep: ((step: Step) => Promise<void>) | undefined
+let resume = () => {}
 cluster.topic('news').subscribe((data) => void heard.push(data))
 cluster.handle('name', () => cluster.self.name)
 
 /** Reads and writes in two statements, so only the lock keeps increments from being lost. */
-async function increment(pool: pg.Pool, lease: Lease | undefined) {
+async function incrementOnce(pool: pg.Pool, lease: Lease | undefined) {
   const client = await pool.connect()
   try {
     await atStep?.('before the fence')
@@ -65,59 +58,62 @@ async function keepIncrementing(connectionString: string, isFenced: boolean) {
   pool.on('error', () => undefined).on('connect', (client) => client.on('error', () => undefined))
   for (;;) {
     // Failures are expected under faults. The row itself counts what was committed.
-    const work = (lease: Lease) => increment(pool, isFenced ? lease : undefined)
+    const work = (lease: Lease) => incrementOnce(pool, isFenced ? lease : undefined)
     await cluster.lock('counter', work).catch(() => undefined)
   }
 }
 
-const operations = {
-  members: () => cluster.members.map(({ name }) => name).sort(),
-  health: () => cluster.health(),
-  claim: (name: string, timeoutMs = 60_000) => cluster.claim(name, { ttlMs: 600_000, timeoutMs }),
-  cron: (key: string) => cron.shouldRun(key, 600_000),
-  lock: (timeoutMs: number) => cluster.lock('lock', () => 'ran', { timeoutMs }).catch(String),
-  singleton: (name: string) => {
-    cluster.singleton(name, async ({ signal }) => {
-      running.add(name)
-      process.send?.({ change: 1, at: Number(process.hrtime.bigint()) })
-      await once(signal, 'abort')
-      process.send?.({ change: -1, at: Number(process.hrtime.bigint()) })
-      running.delete(name)
-    })
-  },
-  running: () => [...running],
-  share: async (text: string) => {
-    await cluster.topic('news').publish(text)
-    await cluster.map('map').set('key', text)
-    cluster.presence('room').track(text, {})
-  },
-  shared: async (asked: string) => ({
+export const members = () => cluster.members.map(({ name }) => name).sort()
+export const health = () => cluster.health()
+export const claim = (name: string, timeoutMs = 60_000) =>
+  cluster.claim(name, { ttlMs: 600_000, timeoutMs })
+export const cron = (key: string) => cronCoordinator.shouldRun(key, 600_000)
+export const lock = (timeoutMs: number) =>
+  cluster.lock('lock', () => 'ran', { timeoutMs }).catch(String)
+export const running = () => [...singletons]
+export const increment = (url: string, isFenced: boolean) => void keepIncrementing(url, isFenced)
+export const proceed = () => resume()
+
+export function singleton(name: string) {
+  cluster.singleton(name, async ({ signal }) => {
+    singletons.add(name)
+    process.send?.({ change: 1, at: Number(process.hrtime.bigint()) })
+    await once(signal, 'abort')
+    process.send?.({ change: -1, at: Number(process.hrtime.bigint()) })
+    singletons.delete(name)
+  })
+}
+
+export async function share(text: string) {
+  await cluster.topic('news').publish(text)
+  await cluster.map('map').set('key', text)
+  cluster.presence('room').track(text, {})
+}
+
+export async function shared(asked: string) {
+  return {
     heard,
     value: cluster.map('map').get('key'),
     online: cluster.presence('room').list().length,
     answer: await cluster.ask(asked, 'name', null),
     taken: await cluster.limiter('limit', { limit: 10_000, windowMs: 60_000 }).take('key'),
-  }),
-  increment: (url: string, isFenced: boolean) => void keepIncrementing(url, isFenced),
-  setClock: (offsetMs: number) => {
-    clockOffsetMs = offsetMs
-  },
-  /** Resolves when this process holds the lock and is at that step. It stays until `proceed`. */
-  stayAt: (wanted: Step) =>
-    new Promise<void>((arrive) => {
-      atStep = async (step) => {
-        if (step !== wanted) return
-        atStep = undefined
-        arrive()
-        await new Promise<void>((resolve) => Object.assign(operations, { proceed: resolve }))
-      }
-    }),
-  proceed: () => undefined,
+  }
 }
-export type Operations = typeof operations
 
-process.on('message', ([id, name, args]: [number, keyof Operations, never[]]) => {
-  const operation: (...given: never[]) => unknown = operations[name]
-  void Promise.resolve(operation(...args)).then((result) => process.send?.({ id, result }))
-})
-process.send?.({ id: 0 })
+export function setClock(offsetMs: number) {
+  clockOffsetMs = offsetMs
+}
+
+/** Resolves when this process holds the lock and is at that step. It stays until `proceed`. */
+export function stayAt(wanted: Step) {
+  return new Promise<void>((arrive) => {
+    atStep = async (step) => {
+      if (step !== wanted) return
+      atStep = undefined
+      arrive()
+      await new Promise<void>((resolve) => {
+        resume = resolve
+      })
+    }
+  })
+}

@@ -1,54 +1,37 @@
-import { execFileSync, fork } from 'node:child_process'
-import { expect, onTestFinished } from 'vitest'
-import type { Operations, ReplicaOptions } from './replica.ts'
-import { kill } from './support.ts'
+import { expect } from 'vitest'
+import { createNetwork, type Host, startProgram } from '../support/index.ts'
+import type * as Exports from './replica.ts'
 
-export const execArgv = ['--import', new URL('../../scripts/typescript.mjs', import.meta.url).href]
-export const KEY = Buffer.alloc(32, 7).toString('base64')
 export type Replica = Awaited<ReturnType<typeof startReplica>>
 
-/** The suite's network namespace has these addresses on its loopback device. */
-export const hostOf = (number: number) => `10.99.0.${number}`
+export const network = await createNetwork()
+const hosts: Host[] = []
 
 /** Each number stands for a host, so tests that run side by side need different ones. */
+export const hostOf = (number: number) => (hosts[number] ??= network.hosts(1)[0])
+export const addressOf = (number: number) => hostOf(number).address
+
+/** The URL at which hosts reach one of our servers. */
+export const urlOf = ({ url }: { url: string }) => url.replace('127.0.0.1', network.gateway)
+
 export async function startReplica(
   number: number,
   variables: object,
-  options: ReplicaOptions = {},
+  options: Exports.ReplicaOptions = {},
 ) {
   const name = `replica-${number}`
-  const gid = 60_000 + number
-  const own = { HEARSAY_NAME: name, HEARSAY_BIND: `${hostOf(number)}:7946`, HEARSAY_KEY: KEY }
-  const program = new URL('replica.ts', import.meta.url)
-  const env = { HEARSAY_LABEL: 'shop', ...own, ...variables }
-  const child = fork(program, [JSON.stringify(options)], { execArgv, env, gid })
-  onTestFinished(() => kill(child))
-  const answers: { resolve(result: unknown): void; reject(error: Error): void }[] = []
-  const nextAnswer = () => new Promise((resolve, reject) => answers.push({ resolve, reject }))
-  const singletonChanges: { change: number; at: number }[] = []
-  child.on('message', (message: { id: number; result: unknown } | (typeof singletonChanges)[0]) => {
-    if ('id' in message) answers[message.id].resolve(message.result)
-    else singletonChanges.push(message)
+  const host = hostOf(number)
+  const program = await startProgram<typeof Exports>(new URL('replica.ts', import.meta.url), {
+    ...{ name, host, args: [JSON.stringify(options)] },
+    env: { HEARSAY_NAME: name, HEARSAY_JOIN: undefined, ...variables },
   })
-  child.on('exit', (code) => {
-    for (const { reject } of answers) reject(new Error(`${name} ended (${code}).`))
-  })
-  await nextAnswer()
-  const call = <Name extends keyof Operations>(
-    what: Name,
-    ...args: Parameters<Operations[Name]>
-  ) => {
-    child.send([answers.length, what, args])
-    return nextAnswer() as Promise<Awaited<ReturnType<Operations[Name]>>>
-  }
-  /** Drops those packets of this process that an nftables expression matches, until it is healed. */
+  /** Drops the outgoing packets that an nftables expression matches, until it is healed. */
   const cut = (match = '') => {
-    const table = `table inet cut${number}`
-    const chain = `type filter hook output priority 0; meta skgid ${gid} ${match} drop;`
-    execFileSync('nft', ['-f', '-'], { input: `${table} { chain out { ${chain} }\n}\n` })
-    return () => execFileSync('nft', [`delete ${table}`])
+    const chain = `type filter hook output priority 0; ${match} drop;`
+    host.shell(`nft 'table inet cut { chain out { ${chain} }; }'`)
+    return () => host.shell('nft delete table inet cut')
   }
-  return { name, child, call, cut, singletonChanges }
+  return Object.assign(program, { call: program.call.bind(program), cut })
 }
 
 /** Waits until all know each other, and `health()` gives only the expected reasons at each. */
@@ -75,7 +58,7 @@ export async function winnersOf(replicas: Replica[], name: string, timeoutMs = 6
 
 /** The most singletons that ran at one moment, by the machine's monotonic clock. */
 export function mostAtOnce(replicas: Replica[]) {
-  const changes = replicas.flatMap((each) => each.singletonChanges).sort((a, b) => a.at - b.at)
+  const changes = replicas.flatMap((each) => each.events).sort((a, b) => a.at - b.at)
   let running = 0
   let most = 0
   for (const { change } of changes) {

@@ -1,10 +1,9 @@
-import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { once } from 'node:events'
 import { leaseStoreChecks } from 'hearsay/conformance'
 import pg from 'pg'
-import { it, onTestFinished } from 'vitest'
+import { it } from 'vitest'
 import type { Coordinator } from '../../packages/toolkit/src/leases/coordinator.ts'
+import { defer } from '../support/index.ts'
 
 export const never = () => new AbortController().signal
 export const unique = () => `a${randomUUID().slice(0, 8)}`
@@ -14,7 +13,7 @@ export const job = { name: 'job', holder: 'one', ttlMs: 600_000, ageMs: 0 }
 /** A connection that is closed when the test ends. */
 export async function connect(coordinator: Coordinator, app = unique(), warn = console.warn) {
   const connection = await coordinator.connect({ app, warn })
-  onTestFinished(() => connection.close())
+  defer(() => connection.close())
   return connection
 }
 
@@ -49,14 +48,4 @@ export async function sql(url: string, text: string, ...values: unknown[]) {
   } finally {
     await client.end()
   }
-}
-
-export function startServer(command: string, args: string[], options: SpawnOptions = {}) {
-  const server = spawn(command, args, { stdio: 'ignore', ...options })
-  process.once('exit', () => server.kill('SIGKILL'))
-  return server
-}
-
-export async function kill(child: ChildProcess, signal: NodeJS.Signals = 'SIGKILL') {
-  if (child.kill(signal)) await once(child, 'exit')
 }

@@ -1,32 +1,27 @@
-import { execFile } from 'node:child_process'
-import { resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { promisify } from 'node:util'
-import { untilNone } from '../until-none.ts'
+import { Agent, hearsayOf, run, untilNone } from '../support/index.ts'
 import { type Event, nameOf } from './history.ts'
-import { Replica } from './replica.ts'
-
-const command = resolve(import.meta.dirname, '../../packages/agent/bin/hearsay.js')
+import { env, Replica } from './replica.ts'
 
 /** An agent, and a client that uses it while it is ready. */
 export class AgentReplica extends Replica {
-  private http = ''
+  protected readonly process: Agent
   private isStopping = false
   private working = Promise.resolve()
 
   constructor(id: string, history: Event[], checkout: string, join: string[], data?: string) {
-    super(id, history, `${checkout}/packages/agent/bin/hearsay.js`, [
-      ...['agent', '--name', nameOf(id), '--output', 'json'],
-      ...['--bind', '127.0.0.1:0', '--http', '127.0.0.1:0'],
-      ...join.flatMap((address) => ['--join', address]),
+    super(id, history)
+    const flags = [
+      ...['--name', nameOf(id), ...join.flatMap((address) => ['--join', address])],
       ...(data === undefined ? [] : ['--data-dir', `${data}/${nameOf(id)}`]),
-    ])
+    ]
+    this.process = new Agent(flags, { name: id, hearsay: hearsayOf(checkout), env })
   }
 
-  override async start() {
-    await super.start()
+  async start() {
+    this.gossip = (await this.process.ready()).gossip
     await untilNone(async () => {
       const { ok, text } = await this.call('GET', '/readyz')
       return ok ? [] : [`${this.id} is not ready: ${text}`]
@@ -34,7 +29,7 @@ export class AgentReplica extends Replica {
     await this.subscribe()
     // The work that is then missing fails the deploy.
     this.working = this.work().catch((error) => {
-      this.log += `The client failed: ${error}\n`
+      this.process.stderr += `The client failed: ${error}\n`
     })
   }
 
@@ -46,8 +41,7 @@ export class AgentReplica extends Replica {
 
   /** Today's `kv export` must work against the agents of the last release too. */
   async contents() {
-    const args = [command, 'kv', 'export', '--http', this.http]
-    const { stdout } = await promisify(execFile)(process.execPath, args, { maxBuffer: 2 ** 28 })
+    const stdout = await run([...hearsayOf(), 'kv', 'export', '--http', this.process.http])
     const lines = stdout
       .trim()
       .split('\n')
@@ -60,14 +54,8 @@ export class AgentReplica extends Replica {
     return [...this.lacks(recent, 'deleted'), ...this.lacks(recent, 'heard', peers)]
   }
 
-  protected read({ gossip, http }: { gossip: string; http?: string }) {
-    if (http === undefined) return
-    this.http = http
-    this.gossip = gossip
-  }
-
   private async subscribe() {
-    const { body } = await fetch(`http://${this.http}/v1/topics/news`)
+    const { body } = await this.process.fetch('/v1/topics/news')
     this.record({ type: 'subscribed' })
     createInterface({ input: Readable.fromWeb(body) })
       // The stream breaks when the agent ends.
@@ -98,7 +86,7 @@ export class AgentReplica extends Replica {
 
   private async call(method: string, path: string, body?: string) {
     const signal = AbortSignal.timeout(60_000)
-    const response = await fetch(`http://${this.http}${path}`, { method, body, signal })
+    const response = await this.process.fetch(path, { method, body, signal })
     return { ok: response.ok, text: await response.text() }
   }
 }

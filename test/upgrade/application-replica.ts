@@ -1,16 +1,23 @@
-import { once } from 'node:events'
+import { Program } from '../support/index.ts'
 import { type Event, only, type Report } from './history.ts'
-import { Replica } from './replica.ts'
+import { env, Replica } from './replica.ts'
 
 export class ApplicationReplica extends Replica {
+  protected readonly process: Program
+
   constructor(id: string, history: Event[], checkout: string, join: string[]) {
-    super(id, history, new URL('application.mjs', import.meta.url), [checkout, id, ...join])
+    super(id, history)
+    const file = new URL('application.mjs', import.meta.url)
+    this.process = new Program(file, { name: id, args: [checkout, id, ...join], env })
+    this.process.onEvent((report) => this.record(report as Report))
   }
 
-  async contents() {
-    this.child.send('contents')
-    const [map] = await once(this.child, 'message', { signal: AbortSignal.timeout(60_000) })
-    return map
+  async start() {
+    this.gossip = await this.process.call('gossip')
+  }
+
+  contents() {
+    return this.process.call('contents')
   }
 
   missingWork(recent: Event[], peers: string[]) {
@@ -22,10 +29,5 @@ export class ApplicationReplica extends Replica {
       ...(only(recent, 'claimed').length < 5 ? ['jobs are not claimed'] : []),
       ...(only(recent, 'singleton').length === 0 ? ['the singleton does not run'] : []),
     ]
-  }
-
-  protected read(line: Report | { type: 'ready'; gossip: string }) {
-    if (line.type === 'ready') this.gossip = line.gossip
-    else this.record(line)
   }
 }

@@ -26,14 +26,15 @@ cluster.singleton('outbox', async ({ signal }) => {
     await sleep(20)
   }
 })
-report('ready', { gossip: `127.0.0.1:${cluster.self.port}` })
+
+export const gossip = () => `127.0.0.1:${cluster.self.port}`
+export const contents = () => Object.fromEntries(map.entries())
 
 let isStopping = false
 process.on('SIGTERM', () => {
   isStopping = true
 })
-process.on('message', () => process.send(Object.fromEntries(map.entries())))
-process.on('disconnect', () => process.exit(1))
+// After SIGTERM it must end by itself, since nothing is left to do.
 process.channel.unref()
 
 async function repeat(everyMs, work) {
@@ -48,7 +49,7 @@ async function claim(job) {
   if (await cluster.claim(key, { ttlMs: 3_600_000 })) report('claimed', { key })
 }
 
-await Promise.all([
+void Promise.all([
   repeat(0, async () => {
     // All processes wake together, as with cron.
     await sleep(JOB_MS - (Date.now() % JOB_MS))

@@ -50,6 +50,6 @@ describe('the rolling deploy check', () => {
   })
 
   it('fails when the release is not in the history', () => {
-    expect(() => buildRelease(process.cwd(), '0'.repeat(40))).toThrow('git fetch --unshallow')
+    return expect(buildRelease('0'.repeat(40))).rejects.toThrow('git fetch --unshallow')
   })
 })

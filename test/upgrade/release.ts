@@ -1,15 +1,16 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { root, runOutside } from '../support/index.ts'
 
 /** The commit of the last release, whose members must work in one cluster with today's. */
 export const LAST_RELEASE = '2609ca0'
 
-/** Builds a commit of `repository` with its own dependencies, once, and returns the folder. */
-export function buildRelease(repository: string, commit: string): string {
-  const folder = join(repository, '.cache/releases', commit)
+/** Builds a commit with its own dependencies, once, and returns the folder. */
+export async function buildRelease(commit: string): Promise<string> {
+  const folder = join(root, '.cache/releases', commit)
   if (existsSync(join(folder, '.built'))) return folder
-  const archive = spawnSync('git', ['archive', commit], { cwd: repository, maxBuffer: 2 ** 30 })
+  const archive = spawnSync('git', ['archive', commit], { cwd: root, maxBuffer: 2 ** 30 })
   if (archive.status !== 0) {
     throw new Error(
       `The release ${commit} is not in this checkout's history: run \`git fetch --unshallow\`.`,
@@ -19,7 +20,7 @@ export function buildRelease(repository: string, commit: string): string {
   mkdirSync(folder, { recursive: true })
   execFileSync('tar', ['-x'], { cwd: folder, input: archive.stdout })
   for (const script of ['scripts/setup.mjs', 'scripts/javascript.mjs']) {
-    execFileSync(process.execPath, [script], { cwd: folder, stdio: 'inherit' })
+    await runOutside([process.execPath, script], folder)
   }
   writeFileSync(join(folder, '.built'), '')
   return folder

@@ -1,55 +1,32 @@
-import { fork } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { createInterface } from 'node:readline'
-import { untilNone } from '../until-none.ts'
+import type { Process } from '../support/index.ts'
 import type { Event, Report } from './history.ts'
 
-const key = randomBytes(32).toString('base64')
+export const env = { HEARSAY_KEY: randomBytes(32).toString('base64') }
 
 /** One process of a deploy, under work from `start` until `stop`. */
 export abstract class Replica {
   readonly id: string
   gossip = ''
-  log = ''
-  protected readonly child
+  protected abstract readonly process: Process
   private readonly history: Event[]
-  private isClosed = false
 
-  constructor(id: string, history: Event[], program: string | URL, args: string[]) {
+  constructor(id: string, history: Event[]) {
     this.id = id
     this.history = history
     this.record({ type: 'started' })
-    const env = { PATH: process.env.PATH, HEARSAY_KEY: key }
-    this.child = fork(program, args, { env, execArgv: [], silent: true })
-    createInterface({ input: this.child.stdout }).on('line', (line) => this.read(JSON.parse(line)))
-    this.child.stderr.on('data', (text) => {
-      this.log += text
-    })
-    this.child.on('close', () => {
-      this.isClosed = true
-    })
   }
 
+  abstract start(): Promise<void>
   abstract contents(): Promise<Record<string, string>>
   /** Returns the work that this process has not done with its peers in `recent`. */
   abstract missingWork(recent: Event[], peers: string[]): string[]
-  protected abstract read(line: unknown): void
-
-  async start(): Promise<void> {
-    await untilNone(() => (this.gossip || this.isClosed ? [] : [`${this.id} does not start`]))
-    if (this.isClosed) throw new Error(`${this.id} ended at its start`)
-  }
 
   async stop(): Promise<void> {
     this.record({ type: 'stopping' })
-    this.child.kill('SIGTERM')
-    await untilNone(() => (this.isClosed ? [] : [`${this.id} does not end`]))
-    if (this.child.exitCode !== 0) throw new Error(`${this.id} exited with ${this.child.exitCode}`)
+    const code = await this.process.stop()
+    if (code !== 0) throw new Error(`${this.id} exited with ${code}`)
     this.record({ type: 'stopped' })
-  }
-
-  kill(): void {
-    this.child.kill('SIGKILL')
   }
 
   protected record(report: Report): void {

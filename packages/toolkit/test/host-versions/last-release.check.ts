@@ -11,7 +11,7 @@ import { next, Servers } from '../adapters/socket.io-servers.ts'
 // The adapters of the last release and of today, on two members of one cluster. An adapter uses the
 // member that HEARSAY_NAME names, which is the old one except while a new adapter is made.
 
-const release = buildRelease(join(import.meta.dirname, '../../../..'), LAST_RELEASE)
+const release = await buildRelease(LAST_RELEASE)
 const requireOld = createRequire(join(release, 'packages/toolkit/package.json'))
 const old = (entry: string) => requireOld(`hearsay/${entry}`)
 const here = { app: 'mixed', thread: false, logger: false } as const

@@ -1,10 +1,6 @@
 // Rolling deploys from the last release to this checkout and back, with a key and under work.
-//   npm run upgrade -- [--release BUILT_CHECKOUT] [toolkit] [agents] [diskless]
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { resolve } from 'node:path'
-import { parseArgs } from 'node:util'
-import { untilNone } from '../until-none.ts'
+import { expect, it } from 'vitest'
+import { root, temporaryFolder, untilNone } from '../support/index.ts'
 import { AgentReplica } from './agent-replica.ts'
 import { ApplicationReplica } from './application-replica.ts'
 import {
@@ -24,14 +20,8 @@ interface Deployment {
   rollouts: { to: 'old' | 'new'; slots: string; surge?: boolean }[]
 }
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: { release: { type: 'string' } },
-})
-const root = resolve(import.meta.dirname, '../..')
-const checkouts = { new: root, old: resolve(values.release ?? buildRelease(root, LAST_RELEASE)) }
-const data = mkdtempSync(resolve(tmpdir(), 'hearsay-upgrade-'))
-process.on('exit', () => rmSync(data, { recursive: true, force: true, maxRetries: 5 }))
+const checkouts = { new: root, old: await buildRelease(LAST_RELEASE) }
+const data = temporaryFolder()
 
 const thereAndBack: Deployment['rollouts'] = [
   { to: 'new', slots: 'abc' },
@@ -57,12 +47,12 @@ const deployments: Record<string, Deployment> = {
   },
 }
 
-async function deploy({ create, rollouts }: Deployment, history: Event[], all: Replica[]) {
+async function deploy({ create, rollouts }: Deployment, history: Event[]) {
   const running = new Set<Replica>()
   const start = async (slot: string, release: 'old' | 'new') => {
     const join = [...running].map(({ gossip }) => gossip)
-    const replica = create(slot, `${release}${all.length}`, history, checkouts[release], join)
-    all.push(replica)
+    const label = release + only(history, 'started').length
+    const replica = create(slot, label, history, checkouts[release], join)
     await replica.start()
     running.add(replica)
   }
@@ -100,21 +90,9 @@ async function allHaveTheKeys(replicas: Replica[], history: Event[]) {
   }
 }
 
-for (const name of positionals.length > 0 ? positionals : Object.keys(deployments)) {
-  if (!(name in deployments)) throw new Error(`There is no deployment "${name}".`)
+it.concurrent.each(Object.keys(deployments))('deploys %s there and back', async (name) => {
   const history: Event[] = []
-  const all: Replica[] = []
-  const problems: string[] = []
-  await deploy(deployments[name], history, all).catch((error) => problems.push(error.message))
-  problems.push(...doubledClaims(history).slice(0, 10), ...doubledSingletons(history))
-  for (const replica of all) replica.kill()
-  const counts = (['started', 'claimed', 'stored', 'heard', 'gap'] as const).map(
-    (type) => `${only(history, type).length} ${type}`,
-  )
-  if (problems.length > 0) {
-    for (const { id, log } of all) console.log(`--- ${id}\n${log}`)
-    console.log(problems.join('\n'))
-    process.exitCode = 1
-  }
-  console.log(`${problems.length > 0 ? 'failed' : 'passed'}: ${name} (${counts.join(', ')})`)
-}
+  await deploy(deployments[name], history)
+  expect(doubledClaims(history)).toEqual([])
+  expect(doubledSingletons(history)).toEqual([])
+})
