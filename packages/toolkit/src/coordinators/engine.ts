@@ -1,9 +1,9 @@
 import { systemClock } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
 import type { CoordinatorConnection, CoordinatorContext } from '../leases/coordinator.ts'
+import { withDeadline } from './deadline.ts'
 
 const CONNECT_WAIT_MS = 1_900
-const CALL_TIMEOUT_MS = 10_000
 const SWEEP_INTERVAL_MS = 60_000
 
 /** A failure that waiting cannot fix, such as a wrong password. */
@@ -53,31 +53,7 @@ export async function startEngine(
     }
     sweepAfter(SWEEP_INTERVAL_MS)
   }
-  return { leases: engine.leases, discovery: engine.discovery, close }
-}
-
-/** Rejects as soon as the caller aborts or the time is up, and aborts the work's signal then. */
-export function withDeadline<Result>(
-  signal: AbortSignal,
-  work: (signal: AbortSignal) => Promise<Result>,
-  timeoutMs = CALL_TIMEOUT_MS,
-): Promise<Result> {
-  return new Promise((resolve, reject) => {
-    const controller = new AbortController()
-    const finish = (): void => {
-      cancelTimer()
-      signal.removeEventListener('abort', abort)
-    }
-    const abort = (): void => {
-      finish()
-      reject(new Error('there was no answer in time'))
-      controller.abort()
-    }
-    const cancelTimer = systemClock.after(timeoutMs, abort, true)
-    signal.addEventListener('abort', abort)
-    if (signal.aborted) abort()
-    else work(controller.signal).finally(finish).then(resolve, reject)
-  })
+  return { leases: engine.leases, discovery: engine.discovery, registry: engine.registry, close }
 }
 
 /** The code and text of an error from a socket or a driver. */

@@ -1,16 +1,25 @@
+import { endpointText } from '@hearsay/memberlist/internal'
 import { checkOptionsOf } from '../../common/checks.ts'
+import { HearsayError } from '../../common/errors.ts'
 import type { Coordinator } from '../../leases/coordinator.ts'
 import { startEngine } from '../engine.ts'
 import { checkLeaseMs } from '../records.ts'
 import { Database } from './database.ts'
 import { PostgresDiscovery } from './discovery.ts'
-import { driverOptions, loadDriver } from './driver.ts'
+import { createClient, loadDriver } from './driver.ts'
 import { PostgresLeases } from './leases.ts'
+import { PostgresRegistry } from './registry.ts'
 import { sweep } from './sweep.ts'
+import { driverOptions, parametersOf } from './url.ts'
 
 export interface PostgresOptions {
   /** How long a crashed holder keeps a lock or singleton: 1,000 to 3,600,000. Default 8,000. */
   readonly leaseMs?: number | undefined
+  /**
+   * The schema for hearsay's tables, which is created if it is missing. Default: the URL's parameter
+   * `hearsay_schema`, or else the search path decides.
+   */
+  readonly schema?: string | undefined
 }
 
 export function postgresCoordinator(
@@ -18,19 +27,28 @@ export function postgresCoordinator(
   options: PostgresOptions = {},
   importDriver?: () => Promise<unknown>,
 ): Coordinator {
-  checkOptionsOf('postgres()', options, 'leaseMs')
+  checkOptionsOf('postgres()', options, 'leaseMs', 'schema')
   const { leaseMs = 8_000 } = options
   checkLeaseMs(leaseMs)
   // This stays in the closure, so that logging the coordinator does not show the password.
   const config = driverOptions(connection)
+  const parameters = parametersOf(config.connectionString)
+  const choice = {
+    schema: checkedSchema(options.schema ?? parameters.get('hearsay_schema') ?? undefined),
+    ignored: parameters.get('schema') ?? undefined,
+  }
   return {
     name: 'PostgreSQL',
     connect: async (context) => {
-      const database = new Database(await loadDriver(importDriver), config, context)
+      const driver = await loadDriver(importDriver)
+      const { host, port } = createClient(driver, config)
+      const warn = (text: string): void => context.warn(text)
+      const database = new Database(() => createClient(driver, config), choice, warn)
       return startEngine(
         {
           leases: new PostgresLeases(database, context.app, leaseMs),
           discovery: new PostgresDiscovery(database, context),
+          registry: new PostgresRegistry(database, context.app, endpointText(host, port)),
           verify: (signal) => database.query(() => ({ text: 'SELECT' }), signal),
           sweep: (signal) => sweep(database, signal),
           close: () => database.close(),
@@ -39,4 +57,12 @@ export function postgresCoordinator(
       )
     },
   }
+}
+
+/** PostgreSQL would cut a longer name short. */
+function checkedSchema(schema: unknown): string | undefined {
+  if (schema === undefined) return undefined
+  const isName = typeof schema === 'string' && /^[^\0]+$/.test(schema)
+  if (isName && Buffer.byteLength(schema) <= 63) return schema
+  throw new HearsayError('ERR_CONFIG', "`schema` must be a schema's name of 1 to 63 bytes.")
 }

@@ -1,9 +1,10 @@
-import type { Pool, PoolClient, PoolConfig, QueryConfig } from 'pg'
+import type { Client, QueryConfig } from 'pg'
 import { HearsayError } from '../../common/errors.ts'
-import type { CoordinatorContext } from '../../leases/coordinator.ts'
-import { failureOf, isCertificateError, SetupError, withDeadline } from '../engine.ts'
-import { closingClient, type Driver } from './driver.ts'
-import { prepareTables } from './schema.ts'
+import { NoAnswerError, withDeadline } from '../deadline.ts'
+import { failureOf, isCertificateError, SetupError } from '../engine.ts'
+import type { Connection } from './connection.ts'
+import { Pool } from './pool.ts'
+import { prepareTables, type SchemaChoice } from './schema.ts'
 
 /** Builds a statement at the moment when it is sent, for the schema that has the tables. */
 export type Statement = (schema: string) => QueryConfig<unknown[]>
@@ -15,125 +16,103 @@ const UNDEFINED_TABLE = '42P01'
 const CONFLICTS = ['40001', '40P01']
 const MAX_ATTEMPTS = 5
 
-// Without a timeout, abandoned statements would pile up on the server while a table is locked.
-// Plans are made once, perhaps while a table is still tiny, so they are told to use its index.
-// A pooler announces a process id of its own, and its shared sessions must stay as they are.
-const CONFIGURE_OWN_SESSION = `
-  SELECT set_config('statement_timeout', '5000', false), set_config('jit', 'off', false),
-    set_config('plan_cache_mode', 'force_generic_plan', false),
-    set_config('enable_seqscan', 'off', false)
-  WHERE pg_backend_pid() = $1`
-
 /** hearsay's own connections. Each statement is a transaction, as poolers need it. */
 export class Database {
-  /** A closure hides them from `inspect` and error reporters: a pool holds the URL and its password. */
-  private readonly pools: () => Readonly<Record<'general' | 'renewals', Pool>>
-  private readonly context: CoordinatorContext
-  private readonly isDirect = new WeakMap<PoolClient, boolean>()
+  /** A closure hides it from `inspect` and error reporters: a client holds the password. */
+  private readonly pool: () => Pool
+  private readonly choice: SchemaChoice
+  private readonly warn: (text: string) => void
+  private readonly warned = new Set<string>()
   private schema: string | undefined
 
-  constructor(driver: Driver, config: PoolConfig, context: CoordinatorContext) {
-    const pool = (max: number): Pool =>
-      new driver.Pool({
-        application_name: 'hearsay',
-        ...config,
-        Client: closingClient(driver),
-        min: 0,
-        max,
-        connectionTimeoutMillis: 10_000,
-        idleTimeoutMillis: 30_000,
-        allowExitOnIdle: true,
-        types: { getTypeParser: () => String },
-      })
-        // A broken connection fails its statement, and the next statement opens a new one.
-        .on('error', () => undefined)
-        .on('connect', (client) => client.on('error', () => undefined))
-    // Renewals must not wait behind a burst of claims.
-    const pools = { general: pool(3), renewals: pool(1) }
-    this.pools = () => pools
-    this.context = context
+  constructor(createClient: () => Client, choice: SchemaChoice, warn: (text: string) => void) {
+    const pool = new Pool(createClient)
+    this.pool = () => pool
+    this.choice = choice
+    this.warn = warn
   }
 
+  /** @param isUrgent renewals must not wait behind a burst of claims */
   async query<Column extends string>(
     statement: Statement,
     signal: AbortSignal,
-    pool: 'general' | 'renewals' = 'general',
+    isUrgent = false,
   ): Promise<Row<Column>[]> {
     try {
       return await withDeadline(signal, (limited) =>
-        this.run(this.pools()[pool], statement, limited),
+        this.pool().run(
+          (connection) => this.send(connection, statement, limited),
+          limited,
+          isUrgent,
+        ),
       )
     } catch (error) {
       if (failureOf(error).code === UNDEFINED_TABLE) this.schema = undefined
-      throw explained(error)
+      throw explained(error instanceof NoAnswerError ? this.silence(error) : error)
     }
+  }
+
+  /** Gets ready for the renewals that follow. */
+  expectRenewals(): void {
+    this.pool().keepSpare()
   }
 
   close(): Promise<void> {
-    // Leaving does not wait for a database that is away.
-    for (const pool of Object.values(this.pools())) pool.end().catch(() => undefined)
-    return Promise.resolve()
+    return this.pool().close()
   }
 
-  private async run(pool: Pool, statement: Statement, signal: AbortSignal): Promise<Row<string>[]> {
-    const client = await pool.connect()
-    if (signal.aborted) {
-      // The connection is kept, so that a slow lookup or handshake serves the next attempt.
-      client.release()
-      return []
+  private async send(
+    connection: Connection,
+    statement: Statement,
+    signal: AbortSignal,
+  ): Promise<Row<string>[]> {
+    const send = <Result>(query: QueryConfig<unknown[]>): Promise<Result[]> => {
+      signal.throwIfAborted()
+      return connection.query(query)
     }
-    const discard = (): void => client.release(true)
-    signal.addEventListener('abort', discard)
-    let hasFailed = true
-    try {
-      const rows = await this.send(client, statement)
-      hasFailed = false
-      return rows
-    } finally {
-      signal.removeEventListener('abort', discard)
-      // After a failure the connection may lead to a server that has become a standby.
-      if (!signal.aborted) client.release(hasFailed)
+    if (this.schema === undefined) {
+      const { schema, warnings } = await prepareTables(send, this.choice)
+      this.schema = schema
+      for (const text of warnings) this.warnOnce(text)
     }
-  }
-
-  private async send(client: PoolClient, statement: Statement): Promise<Row<string>[]> {
-    if (!this.isDirect.has(client)) {
-      const { processID } = client as { processID?: number }
-      const { rows } = await client.query(CONFIGURE_OWN_SESSION, [processID])
-      this.isDirect.set(client, rows.length > 0)
-    }
-    const schema = this.schema ?? (await this.prepare(client))
+    const { schema } = this
     for (let attempt = 1; ; attempt++) {
-      const query = statement(schema)
-      // A named statement is planned once, but does not survive a pooler's change of session.
-      if (this.isDirect.get(client) !== true) delete query.name
       try {
-        return (await client.query<Row<string>>(query)).rows
+        return await send(statement(schema))
       } catch (error) {
         if (attempt === MAX_ATTEMPTS || !CONFLICTS.includes(failureOf(error).code)) throw error
+      } finally {
+        if (connection.hasAwaitedStandby) this.warnOnce(`PostgreSQL is unavailable: ${STANDBY}.`)
       }
     }
   }
 
-  private async prepare(client: PoolClient): Promise<string> {
-    const { schema, isDurable } = await prepareTables(client)
-    if (!isDurable && this.schema === undefined) {
-      this.context.warn(
-        "PostgreSQL has synchronous_commit off, so after a crash it can grant a claim or lock twice. Turn it on for hearsay's role.",
-      )
+  private silence({ message }: NoAnswerError): Error {
+    const { awaitsStandby, refusal } = this.pool()
+    if (awaitsStandby) return new Error(`${message}, because ${STANDBY}`)
+    if (refusal !== undefined && !(refusal.error instanceof NoAnswerError)) {
+      return new Error(`${message}, and no further connection: ${failureOf(refusal.error).text}`)
     }
-    this.schema = schema
-    return schema
+    return new Error(`${message}; check the network, locks on hearsay's tables, and any standby`)
+  }
+
+  private warnOnce(text: string): void {
+    if (!this.warned.has(text)) this.warn(text)
+    this.warned.add(text)
   }
 }
+
+const STANDBY = 'commits wait for a synchronous standby'
 
 /** The driver's error is not kept as the cause, because it can hold the URL. */
 function explained(error: unknown): HearsayError {
   if (error instanceof HearsayError) return error
   const { code, text } = failureOf(error)
   const isWrongSetup =
-    // These are a refused login, an unknown database and a missing privilege.
-    /^(?:28...|3D000|42501)$/.test(code) ||
+    // A refused login, an unknown database, a missing privilege, and a bad setting in `options`.
+    /^(?:28...|3D000|42501|42704|42601|22023|55P02)$/.test(code) ||
+    // A bad port, and a key or certificate that cannot be read.
+    /^ERR_(?:SOCKET_BAD_PORT|OSSL_|INVALID_ARG)/.test(code) ||
     isCertificateError(code) ||
     // pg and pgbouncer have no codes of their own for these.
     /SASL|authentication failed|no such (?:user|database)|support SSL|SSL required|unsupported startup/.test(

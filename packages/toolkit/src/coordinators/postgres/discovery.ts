@@ -3,6 +3,7 @@ import { endpointText } from '@hearsay/memberlist/internal'
 import type { Discovery, DiscoveryContext } from '../../discovery/discovery.ts'
 import { isLoopback } from '../../discovery/loopback.ts'
 import type { CoordinatorContext } from '../../leases/coordinator.ts'
+import { withDeadline } from '../deadline.ts'
 import { storedName } from '../records.ts'
 import type { Database, Statement } from './database.ts'
 
@@ -23,6 +24,8 @@ export class PostgresDiscovery implements Discovery {
   private readonly key: readonly [app: string, instance: string]
   private readonly context: CoordinatorContext
   private isRegistered = false
+  /** The running lookup, which may write the row again after it was deleted. */
+  private pending: Promise<unknown> | undefined
   /** When the latest row of another process with our address expired, at the previous lookup. */
   private twinExpiry = Number.NaN
   private hasWarned = false
@@ -33,8 +36,36 @@ export class PostgresDiscovery implements Discovery {
     this.key = [storedName(context.app), randomUUID()]
   }
 
-  async lookup({ host, port, signal }: DiscoveryContext): Promise<string[]> {
-    const own = endpointText(host, port)
+  lookup({ host, port }: DiscoveryContext): Promise<string[]> {
+    // It is not aborted, so that `withdraw` can tell when it has ended on the server.
+    const listing = this.list(endpointText(host, port), new AbortController().signal)
+    const ended = (): void => {
+      if (this.pending === pending) this.pending = undefined
+    }
+    const pending = listing.then(ended, ended)
+    this.pending = pending
+    return listing
+  }
+
+  /** The statement is sent before this returns, so that it also works while the process exits. */
+  async withdraw(): Promise<void> {
+    const { isRegistered, pending } = this
+    const statement: Statement = (schema) => ({
+      text: `DELETE FROM ${schema}.hearsay_members WHERE app = $1 AND instance = $2`,
+      values: [...this.key],
+    })
+    const remove = async (signal: AbortSignal): Promise<void> => {
+      if (isRegistered) await this.database.query(statement, signal, true)
+      if (pending) await pending.then(() => this.database.query(statement, signal, true))
+      this.isRegistered = false
+    }
+    // If the database is away, the row expires.
+    await withDeadline(new AbortController().signal, remove, WITHDRAW_TIMEOUT_MS).catch(
+      () => undefined,
+    )
+  }
+
+  private async list(own: string, signal: AbortSignal): Promise<string[]> {
     const values = [...this.key, own]
     const statement: Statement = (schema) => ({ text: lookupSql(schema), values })
     // The first row is committed before reading, or two new processes could each seem alone.
@@ -43,17 +74,6 @@ export class PostgresDiscovery implements Discovery {
     const rows = await this.database.query<'address' | 'expiry'>(statement, signal)
     this.watchTwin(own, Number(rows.find(({ address }) => address === own)?.expiry))
     return [...new Set([own, ...rows.map(({ address }) => address)])]
-  }
-
-  async withdraw(): Promise<void> {
-    if (!this.isRegistered) return
-    this.isRegistered = false
-    const statement: Statement = (schema) => ({
-      text: `DELETE FROM ${schema}.hearsay_members WHERE app = $1 AND instance = $2`,
-      values: [...this.key],
-    })
-    // If the database is away, the row expires.
-    await this.database.query(statement, AbortSignal.timeout(WITHDRAW_TIMEOUT_MS)).catch(() => [])
   }
 
   /**

@@ -1,12 +1,11 @@
 import { realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
-import type { Client, Pool, PoolConfig } from 'pg'
-import { HearsayError } from '../../common/errors.ts'
-import { SetupError } from '../engine.ts'
+import type { Client, ClientConfig } from 'pg'
+import { failureOf, SetupError } from '../engine.ts'
+import { ONE_HOST } from './url.ts'
 
 export interface Driver {
   readonly Client: typeof Client
-  readonly Pool: typeof Pool
 }
 
 /** Finds the application's own pg, in a way that bundlers do not follow. */
@@ -34,41 +33,25 @@ export async function loadDriver(importDriver?: () => Promise<unknown>): Promise
 }
 
 /**
- * If a login fails on our side, as without a password, pg leaves the socket open. It would keep the
- * process alive, and occupy the server for a minute at each attempt.
+ * Creates a client that is not connected yet. pg reads the certificates' files now, so each new
+ * connection has the current ones.
+ * @throws SetupError
  */
-export function closingClient(driver: Driver): typeof Client {
-  return class extends driver.Client {
-    constructor(...given: ConstructorParameters<typeof Client>) {
-      super(...given)
-      // pg's native binding has none.
-      const { connection } = this as Partial<Client>
-      connection?.on('error', () => connection.stream.destroy())
-    }
+export function createClient(driver: Driver, config: ClientConfig): Client {
+  let client: Client & { readonly connectionParameters?: object }
+  try {
+    client = new driver.Client({
+      application_name: 'hearsay',
+      ...config,
+      // pg's timers would fail a call whose answer waits behind a blocked event loop.
+      connectionTimeoutMillis: 0,
+      types: { getTypeParser: () => String },
+    })
+  } catch (error) {
+    throw new SetupError(`PostgreSQL cannot be used with these settings: ${failureOf(error).text}.`)
   }
-}
-
-/** No message repeats what was given, because it may hold a password. */
-export function driverOptions(connection: unknown): PoolConfig {
-  if (typeof connection === 'string') return { connectionString: checkedUrl(connection.trim()) }
-  if (connection instanceof URL) return driverOptions(connection.href)
-  if (typeof connection !== 'object' || connection === null || 'query' in connection) {
-    const given = connection === undefined ? ', but got undefined' : ', not a pool or client'
-    throw new HearsayError('ERR_CONFIG', `postgres() takes a URL or the options of pg${given}.`)
-  }
-  // The options of an existing pool hide their password from spreading.
-  const { connectionString, password } = connection as PoolConfig
-  return { ...connection, password, ...(connectionString && driverOptions(connectionString)) }
-}
-
-function checkedUrl(url: string): string {
-  const afterHost = /^postgres(?:ql)?:\/\/[^/?#]*(.*)$/i.exec(url)?.[1]
-  // An unescaped / ? or # would turn part of the password into a host or database name.
-  const isCut = afterHost === undefined || /^[^?]*@|^[^=]*@|#/.test(afterHost)
-  // pg allows a user without a host, for Unix sockets.
-  if (!isCut && URL.canParse(url.replace('@/', '@localhost/'))) return url
-  throw new HearsayError(
-    'ERR_CONFIG',
-    'The URL of PostgreSQL must look like postgres://user:password@host:5432/database, with special characters in the password percent-encoded.',
-  )
+  if (/^[^/].*,/.test(client.host)) throw new SetupError(ONE_HOST)
+  // No option can turn these off once the application has set them in `pg.defaults`.
+  Object.assign(client.connectionParameters ?? {}, { query_timeout: 0 })
+  return Object.assign(client, { binary: false })
 }

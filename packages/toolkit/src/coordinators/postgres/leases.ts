@@ -91,6 +91,7 @@ export class PostgresLeases implements LeaseStore {
       const values = [app, names, holders, leaseMs]
       return { name: 'hearsay_acquire', text: acquireSql(schema), values }
     }, signal)
+    if (rows.length > 0) this.database.expectRenewals()
     const tokens = new Map(rows.map(({ name, token }) => [name, BigInt(token)]))
     return names.map((name) => {
       const token = tokens.get(name)
@@ -103,7 +104,8 @@ export class PostgresLeases implements LeaseStore {
     const tokens = leases.map(({ token }) => String(token))
     const values = [this.app, ...columnsOf(leases), tokens, this.leaseMs]
     const statement: Statement = (schema) => ({ text: renewSql(schema), values })
-    const rows = await this.database.query<'place'>(statement, signal, 'renewals')
+    const rows = await this.database.query<'place'>(statement, signal, true)
+    this.database.expectRenewals()
     const renewed = new Set(rows.map(({ place }) => Number(place) - 1))
     return leases.map((_, index) => renewed.has(index))
   }

@@ -1,55 +1,104 @@
+import type { QueryConfig } from 'pg'
 import { failureOf, SetupError } from '../engine.ts'
-import type { Transaction } from './fence.ts'
 
-/** Creates hearsay's tables. Run it in a migration if the application's role may not do that. */
-export const schemaSql: string = `CREATE TABLE IF NOT EXISTS hearsay_leases (
+const tablesSql = (prefix: string): string => `CREATE TABLE IF NOT EXISTS ${prefix}hearsay_leases (
   app text, name text, holder text, token bigint NOT NULL, expires_at timestamptz NOT NULL,
   PRIMARY KEY (app, name));
-CREATE TABLE IF NOT EXISTS hearsay_claims (
+CREATE TABLE IF NOT EXISTS ${prefix}hearsay_claims (
   app text, name text, holder text NOT NULL, expires_at timestamptz NOT NULL,
   PRIMARY KEY (app, name));
-CREATE INDEX IF NOT EXISTS hearsay_claims_expiry ON hearsay_claims (expires_at);
-CREATE TABLE IF NOT EXISTS hearsay_members (
+CREATE INDEX IF NOT EXISTS hearsay_claims_expiry ON ${prefix}hearsay_claims (expires_at);
+CREATE TABLE IF NOT EXISTS ${prefix}hearsay_members (
   app text, instance text, address text NOT NULL, expires_at timestamptz NOT NULL,
   PRIMARY KEY (app, instance));`
 
+/** Creates hearsay's tables. Run it in a migration if the application's role may not do that. */
+export const schemaSql: string = tablesSql('')
+
+export interface SchemaChoice {
+  /** The schema that was asked for. Without one, the search path decides. */
+  readonly schema: string | undefined
+  /** What Prisma's parameter `schema` in the URL says. */
+  readonly ignored: string | undefined
+}
+
 const INSPECT = `
-  SELECT quote_ident(current_user) AS role, min(relnamespace::regnamespace::text) AS schema,
-    count(DISTINCT oid) = 3 AS complete, bool_and(has_table_privilege(oid, privilege)) AS allowed,
-    current_setting('synchronous_commit') <> 'off' AS durable
-  FROM pg_class, unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) privilege
+  SELECT quote_ident(current_user) AS role, min(quote_ident(nspname)) AS schema, min(nspname) AS name,
+    count(DISTINCT relname) = 3 AS complete,
+    bool_and(has_table_privilege(pg_class.oid, privilege)
+      AND has_schema_privilege(relnamespace, 'USAGE')) AS allowed,
+    current_setting('synchronous_commit') <> 'off' AS durable,
+    EXISTS (SELECT FROM pg_namespace WHERE nspname = $1::text) AS present,
+    (SELECT string_agg(relnamespace::regnamespace::text, ', ') FROM pg_class
+      WHERE relname = 'hearsay_claims' AND NOT pg_table_is_visible(oid)) AS others
+  FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace,
+    unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) privilege
   WHERE relname IN ('hearsay_leases', 'hearsay_claims', 'hearsay_members')
-    AND pg_table_is_visible(oid)`
+    AND coalesce(nspname = $1::text, pg_table_is_visible(pg_class.oid))`
 
 /** Booleans are PostgreSQL's text, `t` or `f`. */
-type Inspection = Record<'role' | 'schema' | 'complete' | 'allowed' | 'durable', string>
+type Inspection = Record<
+  'role' | 'schema' | 'name' | 'complete' | 'allowed' | 'durable' | 'present',
+  string
+> & { readonly others: string | null }
 
 const INSUFFICIENT_PRIVILEGE = '42501'
 const NO_SCHEMA = '3F000'
+const CHOOSE = 'Choose one with hearsay_schema=NAME in the URL, or with the option `schema`.'
 
-/** Finds the tables on the search path or creates them, and returns their schema, quoted. */
+/** Finds the tables or creates them, and returns their schema, quoted. */
 export async function prepareTables(
-  client: Transaction,
-): Promise<{ schema: string; isDurable: boolean }> {
+  send: <Row>(query: QueryConfig<unknown[]>) => Promise<Row[]>,
+  choice: SchemaChoice,
+): Promise<{ schema: string; warnings: string[] }> {
   const inspect = async (): Promise<Inspection> =>
-    (await client.query(INSPECT)).rows[0] as Inspection
+    (await send<Inspection>({ text: INSPECT, values: [choice.schema ?? null] }))[0]
   let found = await inspect()
   const { role } = found
-  const grant = `GRANT SELECT, INSERT, UPDATE, DELETE ON hearsay_leases, hearsay_claims, hearsay_members TO ${role};`
+  const quoted = choice.schema && `"${choice.schema.replaceAll('"', '""')}"`
+  const prefix = quoted ? `${quoted}.` : ''
+  const tables = ['leases', 'claims', 'members'].map((each) => `${prefix}hearsay_${each}`)
+  const usage = quoted ? `GRANT USAGE ON SCHEMA ${quoted} TO ${role}; ` : ''
+  const grant = `${usage}GRANT SELECT, INSERT, UPDATE, DELETE ON ${tables.join(', ')} TO ${role};`
   if (found.complete !== 't') {
+    // IF NOT EXISTS needs the privilege even if the schema is there.
+    const schema = quoted && found.present !== 't' ? `CREATE SCHEMA IF NOT EXISTS ${quoted}; ` : ''
+    const create = schema + tablesSql(prefix).replace(/\n */g, ' ')
     try {
       // Without the lock, IF NOT EXISTS fails when several processes start at once.
-      await client.query(`SELECT pg_advisory_xact_lock(7946, 1); ${schemaSql}`)
+      await send({ text: `SELECT pg_advisory_xact_lock(7946, 1); ${create}` })
     } catch (error) {
       if (![INSUFFICIENT_PRIVILEGE, NO_SCHEMA].includes(failureOf(error).code)) throw error
       throw new SetupError(
-        `The PostgreSQL role ${role} may not create hearsay's tables, so run this as a role that may: ${schemaSql.replace(/\s+/g, ' ')} ${grant}`,
+        `The PostgreSQL role ${role} may not create hearsay's tables, so run this as a role that may: ${create} ${grant}`,
       )
     }
     found = await inspect()
   }
-  if (found.allowed === 't') return { schema: found.schema, isDurable: found.durable === 't' }
+  if (found.allowed === 't') return { schema: found.schema, warnings: warningsOf(found, choice) }
   throw new SetupError(
     `The PostgreSQL role ${role} may not use hearsay's tables, so run this as their owner: ${grant}`,
   )
+}
+
+function warningsOf(found: Inspection, { schema, ignored }: SchemaChoice): string[] {
+  const warnings: string[] = []
+  if (found.durable !== 't') {
+    warnings.push(
+      "PostgreSQL has synchronous_commit off, so after a crash it can grant a claim or lock twice. Turn it on for hearsay's role.",
+    )
+  }
+  if (schema !== undefined) return warnings
+  if (ignored !== undefined && ignored !== found.name) {
+    warnings.push(
+      `hearsay ignores schema=${ignored} in the URL of PostgreSQL. Its tables are in the schema ${found.schema}, where every deployment with the same \`app\` competes for the same jobs. ${CHOOSE}`,
+    )
+  }
+  // Processes that find each other only through their own tables never meet to compare stores.
+  if (found.others !== null) {
+    warnings.push(
+      `This process uses hearsay's tables in the schema ${found.schema}, but there are more in ${found.others}. Processes that use different schemas each run every job. ${CHOOSE}`,
+    )
+  }
+  return warnings
 }

@@ -1,0 +1,50 @@
+import { systemClock } from '@hearsay/memberlist/internal'
+
+const CALL_TIMEOUT_MS = 10_000
+/** However long the event loop is blocked, it uses up no more than this of a timeout. */
+const TICK_MS = 250
+
+export class NoAnswerError extends Error {
+  constructor() {
+    super('there was no answer in time')
+  }
+}
+
+/**
+ * Rejects as soon as the caller aborts or the time is up, and aborts the work's signal then. The work
+ * starts before this returns. An answer that arrives while the event loop is blocked still counts.
+ */
+export function withDeadline<Result>(
+  signal: AbortSignal,
+  work: (signal: AbortSignal) => Promise<Result>,
+  timeoutMs = CALL_TIMEOUT_MS,
+): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const controller = new AbortController()
+    let isOver = false
+    let cancelTimer = (): void => undefined
+    const finish = (): void => {
+      isOver = true
+      cancelTimer()
+      signal.removeEventListener('abort', abort)
+    }
+    const abort = (): void => {
+      if (isOver) return
+      finish()
+      reject(new NoAnswerError())
+      controller.abort()
+    }
+    const wait = (leftMs: number): void => {
+      // Timers run before the sockets are read.
+      if (leftMs <= 0) systemClock.defer(abort)
+      else {
+        const tick = (): void => wait(leftMs - TICK_MS)
+        cancelTimer = systemClock.after(Math.min(leftMs, TICK_MS), tick, true)
+      }
+    }
+    if (signal.aborted) return abort()
+    wait(timeoutMs)
+    signal.addEventListener('abort', abort)
+    work(controller.signal).finally(finish).then(resolve, reject)
+  })
+}

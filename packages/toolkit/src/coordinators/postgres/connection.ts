@@ -1,0 +1,97 @@
+import type { Socket } from 'node:net'
+import { systemClock } from '@hearsay/memberlist/internal'
+import type { Client, QueryConfig } from 'pg'
+import { withDeadline } from '../deadline.ts'
+
+// Without a timeout, statements of a process that has died would wait for as long as a table is locked.
+// Plans are made once, perhaps while a table is still tiny, so they are told to use its index.
+// A pooler announces a process id of its own, and its shared sessions must stay as they are.
+const CONFIGURE_OWN_SESSION = `
+  SELECT set_config('statement_timeout', '5000', false), set_config('jit', 'off', false),
+    set_config('plan_cache_mode', 'force_generic_plan', false),
+    set_config('enable_seqscan', 'off', false)
+  WHERE pg_backend_pid() = $1`
+
+const CANCEL_TIMEOUT_MS = 1_000
+
+/** What pg's own `cancel` uses. That one tells nobody when it is done, and throws its errors. */
+interface Internals {
+  readonly processID: number
+  readonly secretKey: number
+  /** pg's native binding has none. */
+  readonly connection?: NodeJS.EventEmitter & {
+    readonly stream: Socket
+    connect(portOrPath: number | string, host?: string): void
+    cancel(processID: number, secretKey: number): void
+  }
+  ref(): void
+  unref(): void
+}
+
+/** One of hearsay's connections. It never keeps the process alive. */
+export class Connection {
+  /** When the server last answered, on the monotonic clock. */
+  answeredAt = Number.NEGATIVE_INFINITY
+  /** Whether a commit was cancelled while it waited for a synchronous standby. */
+  hasAwaitedStandby = false
+  isClosed = false
+  private readonly createClient: () => Client
+  private readonly client: Client & Internals
+  private isDirect = false
+
+  constructor(createClient: () => Client, lost: (connection: Connection) => void) {
+    this.createClient = createClient
+    this.client = createClient() as Client & Internals
+    this.client.on('error', () => lost(this))
+    this.client.on('notice', ({ routine }) => {
+      if (routine === 'SyncRepWaitForLSN') this.hasAwaitedStandby = true
+    })
+  }
+
+  async open(): Promise<void> {
+    const { client } = this
+    await client.connect()
+    client.unref()
+    const rows = await this.query({ text: CONFIGURE_OWN_SESSION, values: [client.processID] })
+    this.isDirect = rows.length > 0
+  }
+
+  /** On an idle connection the statement is on its way when this returns, as an exit needs it. */
+  async query<Row>({ name, ...query }: QueryConfig<unknown[]>): Promise<Row[]> {
+    // A named statement is planned once, but does not survive a pooler's change of session.
+    const { rows } = await this.client.query({ ...query, ...(this.isDirect && name && { name }) })
+    this.answeredAt = systemClock.now()
+    return rows as Row[]
+  }
+
+  /**
+   * Asks the server to end the running statement, which closing the connection would not do. It works
+   * while the database is full. Unless it gives true, the request may still hit a later statement.
+   */
+  async cancel(signal: AbortSignal): Promise<boolean> {
+    const { host, port, processID, secretKey } = this.client
+    // A name may stand for several poolers, and only ours knows the key.
+    const address = this.client.connection?.stream.remoteAddress ?? host
+    let request: Internals['connection']
+    const send = (): Promise<boolean> =>
+      new Promise((resolve, reject) => {
+        request = (this.createClient() as Client & Internals).connection
+        request.on('error', reject).on('end', () => resolve(true))
+        request.on('connect', () => request?.cancel(processID, secretKey))
+        if (host.startsWith('/')) request.connect(`${host}/.s.PGSQL.${port}`)
+        else request.connect(port, address)
+      })
+    const isDelivered = await withDeadline(signal, send, CANCEL_TIMEOUT_MS).catch(() => false)
+    request?.stream.destroy()
+    return isDelivered
+  }
+
+  /** If a login fails on our side, as without a password, pg's `end` alone leaves the socket open. */
+  close(): void {
+    if (this.isClosed) return
+    this.isClosed = true
+    const { client } = this
+    client.end().catch(() => undefined)
+    client.connection?.stream.destroy()
+  }
+}

@@ -1,0 +1,226 @@
+import { systemClock } from '@hearsay/memberlist/internal'
+import type { Client } from 'pg'
+import type { CancelTimer } from '../../runtime/runtime.ts'
+import { NoAnswerError, withDeadline } from '../deadline.ts'
+import { failureOf } from '../engine.ts'
+import { Connection } from './connection.ts'
+
+const MAX_CONNECTIONS = 4
+const IDLE_MS = 30_000
+/** A database that has refused a connection is left alone for this long, if we have another one. */
+const REFUSED_MS = 5_000
+const PROBE_MS = 1_000
+const CANCEL_INTERVAL_MS = 500
+const FIRST_PATIENCE_MS = 2_000
+const LONGEST_PATIENCE_MS = 64_000
+const CLOSE_MS = 500
+
+/**
+ * A cancellation, a lock timeout, conflicts, a missing table and a missing privilege. After any other
+ * failure the connection may be broken, or lead to a server that has become a standby.
+ */
+const HARMLESS = ['57014', '55P03', '40001', '40P01', '42P01', '42501']
+
+interface Job {
+  readonly isUrgent: boolean
+  readonly signal: AbortSignal
+  work(connection: Connection): Promise<void>
+  fail(error: unknown): void
+}
+
+/**
+ * At most four connections, counted as the server counts them: one whose caller has given up keeps its
+ * place until its statement has ended there. Urgent work goes first and has one place to itself, and
+ * all work shares the connections that exist when the database refuses more.
+ */
+export class Pool {
+  /** Why the database last refused a connection, until it accepts one. */
+  refusal: { readonly error: unknown; readonly at: number } | undefined
+  /** Whether commits were waiting for a synchronous standby when last seen. */
+  awaitsStandby = false
+  private readonly createClient: () => Client
+  private readonly closing = new AbortController()
+  private readonly all = new Set<Connection>()
+  /** The one that was used last is at the end. */
+  private readonly idle: Connection[] = []
+  private readonly running = new Map<Connection, Job>()
+  private readonly cancellations = new Set<Promise<void>>()
+  private readonly urgent = new Set<Job>()
+  private readonly ordinary = new Set<Job>()
+  private opening = 0
+  /** It doubles while cancelling has no effect, in case the server is there and cannot react. */
+  private patienceMs = FIRST_PATIENCE_MS
+  private cancelTrim: CancelTimer | undefined
+
+  constructor(createClient: () => Client) {
+    this.createClient = createClient
+  }
+
+  /** Starts the work before it returns, if a connection is idle. */
+  run<Result>(
+    work: (connection: Connection) => Promise<Result>,
+    signal: AbortSignal,
+    isUrgent: boolean,
+  ): Promise<Result> {
+    return new Promise((resolve, fail) => {
+      this.closing.signal.throwIfAborted()
+      const queue = isUrgent ? this.urgent : this.ordinary
+      const job: Job = { isUrgent, signal, fail, work: (each) => work(each).then(resolve) }
+      signal.addEventListener('abort', () => queue.delete(job))
+      queue.add(job)
+      this.dispatch()
+    })
+  }
+
+  /** Opens a second connection, so that a renewal need not wait for another statement or a login. */
+  keepSpare(): void {
+    if (this.all.size === 1 && this.mayOpen) void this.open()
+  }
+
+  /** Cancels what is running, but does not wait long for a database that is away. */
+  async close(): Promise<void> {
+    const { signal } = this.closing
+    const error = new Error('the connection was closed')
+    const cancelling = [...this.running.keys()].map((each) => each.cancel(signal))
+    for (const job of [...this.running.values(), ...this.takeWaiting()]) job.fail(error)
+    await withDeadline(signal, () => Promise.all(cancelling), CLOSE_MS).catch(() => undefined)
+    this.closing.abort(error)
+    this.cancelTrim?.()
+    for (const connection of this.all) this.remove(connection)
+  }
+
+  private get isWorking(): boolean {
+    return this.all.size > this.opening + this.cancellations.size
+  }
+
+  private get mayOpen(): boolean {
+    const { refusal, all, closing } = this
+    const isRefusing = refusal !== undefined && systemClock.now() < refusal.at + REFUSED_MS
+    return all.size < MAX_CONNECTIONS && !closing.signal.aborted && !(isRefusing && this.isWorking)
+  }
+
+  /** How many more ordinary jobs may run now. */
+  private get ordinaryRoom(): number {
+    let room = MAX_CONNECTIONS - 1
+    for (const { isUrgent } of this.running.values()) if (!isUrgent) room--
+    return room
+  }
+
+  private dispatch(): void {
+    const { urgent, ordinary, idle } = this
+    const ready = (): number => urgent.size + Math.min(ordinary.size, this.ordinaryRoom)
+    while (idle.length > 0 && ready() > 0) {
+      const queue = urgent.size > 0 ? urgent : ordinary
+      const [job] = queue
+      queue.delete(job)
+      void this.start(job, idle.splice(-1)[0])
+    }
+    while (this.opening < ready() && this.mayOpen) void this.open()
+  }
+
+  private async open(): Promise<void> {
+    let connection: Connection | undefined
+    this.opening++
+    try {
+      await withDeadline(this.closing.signal, async () => {
+        connection = new Connection(this.createClient, (lost) => this.remove(lost))
+        this.all.add(connection)
+        await connection.open()
+      })
+      this.refusal = undefined
+    } catch (error) {
+      this.refusal = { error, at: systemClock.now() }
+      if (connection !== undefined) this.remove(connection)
+    }
+    this.opening--
+    if (connection?.isClosed === false) this.release(connection)
+    else if (!this.isWorking && this.opening === 0) {
+      for (const job of this.takeWaiting()) job.fail(this.refusal?.error ?? new NoAnswerError())
+    }
+  }
+
+  private async start(job: Job, connection: Connection): Promise<void> {
+    const startedAt = systemClock.now()
+    this.running.set(connection, job)
+    const ended = job.work(connection).then(
+      () => {
+        if (job.signal.aborted) return
+        this.patienceMs = FIRST_PATIENCE_MS
+        this.awaitsStandby = false
+      },
+      (error: unknown) => {
+        const isSkipped = job.signal.aborted && error === job.signal.reason
+        if (!isSkipped && !HARMLESS.includes(failureOf(error).code)) this.remove(connection)
+        job.fail(error)
+      },
+    )
+    let cancellation: Promise<void> | undefined
+    const abandon = (): void => {
+      cancellation = this.cancel(connection, ended)
+      this.cancellations.add(cancellation)
+      // A firewall or a failover may have cut the others too, and the retry must not take one of them.
+      for (const each of [...this.idle]) if (each.answeredAt < startedAt) void this.probe(each)
+    }
+    job.signal.addEventListener('abort', abandon)
+    await ended
+    job.signal.removeEventListener('abort', abandon)
+    if (cancellation !== undefined) {
+      await cancellation
+      this.cancellations.delete(cancellation)
+    }
+    this.running.delete(connection)
+    this.release(connection)
+  }
+
+  /** A request to cancel is repeated, because it has no effect before the statement has begun. */
+  private async cancel(connection: Connection, ended: Promise<void>): Promise<void> {
+    const { patienceMs, closing } = this
+    const deadline = systemClock.now() + patienceMs
+    let [hasEnded, isReusable] = [false, true]
+    while (!hasEnded && !closing.signal.aborted && systemClock.now() < deadline) {
+      if (!(await connection.cancel(closing.signal))) isReusable = false
+      hasEnded = await withDeadline(closing.signal, () => ended, CANCEL_INTERVAL_MS).then(
+        () => true,
+        () => false,
+      )
+    }
+    this.awaitsStandby ||= connection.hasAwaitedStandby
+    connection.hasAwaitedStandby = false
+    if (!hasEnded) this.patienceMs = Math.min(2 * patienceMs, LONGEST_PATIENCE_MS)
+    if (!hasEnded || !isReusable) this.remove(connection)
+  }
+
+  private async probe(connection: Connection): Promise<void> {
+    this.idle.splice(this.idle.indexOf(connection), 1)
+    const ask = (): Promise<unknown> => connection.query({ text: 'SELECT' })
+    await withDeadline(this.closing.signal, ask, PROBE_MS).catch(() => this.remove(connection))
+    this.release(connection)
+  }
+
+  private release(connection: Connection): void {
+    if (!connection.isClosed) this.idle.push(connection)
+    this.dispatch()
+    this.cancelTrim ??= systemClock.after(IDLE_MS, () => this.trim())
+  }
+
+  /** The last connection stays, because a full database would not give us another. */
+  private trim(): void {
+    this.cancelTrim = undefined
+    const unused = this.idle.filter(({ answeredAt }) => answeredAt + IDLE_MS < systemClock.now())
+    for (const connection of unused) if (this.all.size > 1) this.remove(connection)
+    if (this.all.size > 1) this.cancelTrim = systemClock.after(IDLE_MS, () => this.trim())
+  }
+
+  private remove(connection: Connection): void {
+    connection.close()
+    this.all.delete(connection)
+    if (this.idle.includes(connection)) this.idle.splice(this.idle.indexOf(connection), 1)
+  }
+
+  private takeWaiting(): Job[] {
+    const jobs = [...this.urgent, ...this.ordinary]
+    this.urgent.clear()
+    this.ordinary.clear()
+    return jobs
+  }
+}
