@@ -8,6 +8,7 @@ import { KubernetesDiscovery } from './kubernetes/discovery.ts'
 import { LeaseObjects } from './kubernetes/lease-objects.ts'
 import { KubernetesLeases } from './kubernetes/leases.ts'
 import { checkPermissions } from './kubernetes/permissions.ts'
+import { KubernetesRegistry } from './kubernetes/registry.ts'
 import { checkLeaseMs } from './records.ts'
 
 export interface KubernetesOptions extends AccessOptions {
@@ -41,6 +42,7 @@ export function kubernetes(options: KubernetesOptions = {}): Coordinator {
         {
           leases: new KubernetesLeases(objects, api.clock, leaseMs),
           discovery: new KubernetesDiscovery(api, context.app, service),
+          registry: new KubernetesRegistry(objects, api),
           verify: (signal) => checkPermissions(api, signal),
           sweep: (signal) => objects.sweep(signal),
           close: () => Promise.resolve(api.close()),

@@ -11,6 +11,7 @@ import {
   tlsProblem,
 } from './certificates.ts'
 import { tcpLimits } from './limits.ts'
+import { checkServerIdentity } from './server-identity.ts'
 
 const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true }
 /** Alertmanager keeps idle connections for ever, so only keep-alive finds that its host is gone. */
@@ -106,7 +107,7 @@ export class TlsSockets implements Sockets {
       port,
       secureContext: this.credentials.context,
       rejectUnauthorized: true,
-      checkServerIdentity: (_host, certificate) => tls.checkServerIdentity(serverName, certificate),
+      checkServerIdentity: (_host, certificate) => checkServerIdentity(serverName, certificate),
     }
     const socket = tls.connect(options, ready).setNoDelay()
     return socket.on('error', (error) => this.warn(host, tlsProblem(systemCode(error))))

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { systemClock } from '@hearsay/memberlist/internal'
+import { checkServerIdentity, systemClock } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../../common/errors.ts'
 import { withDeadline } from '../deadline.ts'
 import { failureOf, isCertificateError, SetupError } from '../engine.ts'
@@ -33,18 +33,22 @@ const GONE = 410
 const TOO_MANY_REQUESTS = 429
 const PAGE_ITEMS = 250
 const MAX_ATTEMPTS = 3
+const AGENT = { keepAlive: true, maxSockets: 8, timeout: 30_000, checkServerIdentity }
 
 /** A client for the few calls of the Kubernetes API that hearsay makes. */
 export class Api {
   readonly clock = new ServerClock()
   readonly namespace: string
+  /** The host and port of the API server. */
+  readonly server: string
   private readonly access: Access
-  private readonly general = new Agent({ keepAlive: true, maxSockets: 8, timeout: 30_000 })
-  private readonly renewals = new Agent({ keepAlive: true, maxSockets: 8, timeout: 30_000 })
+  private readonly general = new Agent(AGENT)
+  private readonly renewals = new Agent(AGENT)
 
   constructor(access: Access) {
     this.access = access
     this.namespace = access.namespace
+    this.server = new URL(access.url).host
   }
 
   pathOf(group: string, resource: string): string {

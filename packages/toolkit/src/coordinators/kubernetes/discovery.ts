@@ -1,3 +1,4 @@
+import { networkInterfaces } from 'node:os'
 import { endpointText } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../../common/errors.ts'
 import type { Discovery, DiscoveryContext } from '../../discovery/discovery.ts'
@@ -47,7 +48,9 @@ export class KubernetesDiscovery implements Discovery {
     const listed = await this.api.list<EndpointSlice>(path, selector, signal)
     if (services.length === 0) {
       const named = listed.filter((slice) => serviceOf(slice) === this.app)
-      const selecting = listed.filter((slice) => hostsOf(slice).includes(host))
+      // A dual-stack pod advertises one address, and the Service may list only the other.
+      const own = [host, ...addressesOfPod()]
+      const selecting = listed.filter((slice) => hostsOf(slice).some((each) => own.includes(each)))
       services = [...new Set((named.length > 0 ? named : selecting).map(serviceOf))]
     }
     const slices = listed.filter((slice) => services.includes(serviceOf(slice)))
@@ -57,9 +60,13 @@ export class KubernetesDiscovery implements Discovery {
       this.given.length > 0 ? `is named ${this.given[0]}` : `selects this pod (${host})`
     throw new HearsayError(
       'ERR_DISCOVERY',
-      `No Service in the namespace ${this.api.namespace} ${wanted}: create one, or name one with HEARSAY_COORDINATOR=kubernetes:SERVICE.`,
+      `No Service in the namespace ${this.api.namespace} ${wanted}: create one, or name one with HEARSAY_COORDINATOR=kubernetes:SERVICE. A pod that needs no other sets \`join: []\`.`,
     )
   }
+}
+
+function addressesOfPod(): string[] {
+  return Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
 }
 
 function serviceOf({ metadata }: EndpointSlice): string {

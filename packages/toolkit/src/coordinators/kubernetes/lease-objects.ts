@@ -4,6 +4,8 @@ import { CLAIM_RETENTION_MS, type LeaseRequest } from '../../leases/lease-store.
 import { storedName } from '../records.ts'
 import { type Api, type Caller, CONFLICT, NOT_FOUND } from './api.ts'
 
+type Texts = Readonly<Record<string, string | undefined>>
+
 /** One version of a Lease object. */
 export interface LeaseRecord {
   readonly version: {
@@ -11,6 +13,11 @@ export interface LeaseRecord {
     readonly uid: string
     readonly resourceVersion: string
   }
+  /** Changes with each of hearsay's writes. The resource version also changes with those of others. */
+  readonly writeId: string
+  /** What controllers have added is written back, or they would add it again after each renewal. */
+  readonly labels: Texts
+  readonly annotations: Texts
   /** As `storedName` gives it. */
   readonly holder: string | undefined
   readonly token: bigint
@@ -26,11 +33,12 @@ interface Write extends LeaseRequest {
 }
 
 interface LeaseObject {
-  readonly metadata: LeaseRecord['version'] & { annotations?: Record<string, string | undefined> }
+  readonly metadata: LeaseRecord['version'] & { labels?: Texts; annotations?: Texts }
   readonly spec: { readonly holderIdentity?: string; readonly renewTime?: string }
 }
 
 const TOKEN = 'hearsay/token'
+const WRITE = 'hearsay/write'
 const DURATION = 'hearsay/duration-ms'
 /** This label holds seconds since the epoch, so that the server can select what has expired. */
 const EXPIRES = 'hearsay/expires'
@@ -61,35 +69,25 @@ export class LeaseObjects {
     caller: Caller,
   ): Promise<LeaseRecord | undefined> {
     const now = this.api.clock.latest(systemClock.now())
-    const body = {
-      metadata: {
-        // Without the uid, a late PUT would create a deleted Lease again.
-        ...(previous?.version ?? { name: this.objectName(name) }),
-        labels: { [EXPIRES]: String(Math.ceil((now + durationMs) / 1_000)) },
-        annotations: {
-          'hearsay/app': storedName(this.app),
-          'hearsay/name': storedName(name),
-          // A write that changes nothing would keep its resource version, and look like no renewal.
-          'hearsay/write': randomUUID(),
-          [DURATION]: String(durationMs),
-          [TOKEN]: token?.toString(),
-        },
-      },
-      spec: {
-        holderIdentity: storedName(holder),
-        // Kubernetes takes only six decimals, and a positive 32-bit number.
-        renewTime: new Date(now).toISOString().replace('Z', '000Z'),
-        leaseDurationSeconds: Math.min(Math.ceil(durationMs / 1_000) || 1, 2 ** 31 - 1),
-      },
+    const labels = { [EXPIRES]: String(Math.ceil((now + durationMs) / 1_000)) }
+    const annotations = { [DURATION]: String(durationMs), [TOKEN]: token?.toString() }
+    const spec = {
+      holderIdentity: storedName(holder),
+      // Kubernetes takes only six decimals, and a positive 32-bit number.
+      renewTime: new Date(now).toISOString().replace('Z', '000Z'),
+      leaseDurationSeconds: Math.min(Math.ceil(durationMs / 1_000) || 1, 2 ** 31 - 1),
     }
-    const object = await this.api.call<LeaseObject>({
-      ...caller,
-      body,
-      ...(previous === undefined
-        ? { method: 'POST', path: this.path, tolerated: [CONFLICT] }
-        : { method: 'PUT', ...this.targetOf(previous) }),
-    })
-    return object && recordOf(object)
+    return await this.put(name, previous, { labels, annotations, spec }, caller)
+  }
+
+  /** Writes a Lease that has only annotations, and never expires. Gives undefined as `write` does. */
+  async annotate(
+    name: string,
+    previous: LeaseRecord | undefined,
+    annotations: Texts,
+    caller: Caller,
+  ): Promise<LeaseRecord | undefined> {
+    return await this.put(name, previous, { annotations }, caller)
   }
 
   /** Gives false if somebody else wrote first. */
@@ -111,6 +109,35 @@ export class LeaseObjects {
     }
   }
 
+  private async put(
+    name: string,
+    previous: LeaseRecord | undefined,
+    { labels, annotations, spec }: { labels?: Texts; annotations: Texts; spec?: object },
+    caller: Caller,
+  ): Promise<LeaseRecord | undefined> {
+    const metadata = {
+      // Without the uid, a late PUT would create a deleted Lease again.
+      ...(previous?.version ?? { name: this.objectName(name) }),
+      labels: { ...previous?.labels, ...labels },
+      annotations: {
+        ...previous?.annotations,
+        ...annotations,
+        'hearsay/app': storedName(this.app),
+        'hearsay/name': storedName(name),
+        // A write that changes nothing would keep its resource version, and look like no renewal.
+        [WRITE]: randomUUID(),
+      },
+    }
+    const object = await this.api.call<LeaseObject>({
+      ...caller,
+      body: { metadata, spec: spec ?? {} },
+      ...(previous === undefined
+        ? { method: 'POST', path: this.path, tolerated: [CONFLICT] }
+        : { method: 'PUT', ...this.targetOf(previous) }),
+    })
+    return object && recordOf(object)
+  }
+
   private targetOf({ version }: LeaseRecord): { path: string; tolerated: number[] } {
     return { path: `${this.path}/${version.name}`, tolerated: [CONFLICT, NOT_FOUND] }
   }
@@ -122,10 +149,13 @@ export class LeaseObjects {
 }
 
 function recordOf({ metadata, spec }: LeaseObject): LeaseRecord {
-  const { name, uid, resourceVersion, annotations = {} } = metadata
+  const { name, uid, resourceVersion, labels = {}, annotations = {} } = metadata
   const durationMs = Number(annotations[DURATION] ?? 0)
   return {
     version: { name, uid, resourceVersion },
+    writeId: annotations[WRITE] ?? resourceVersion,
+    labels,
+    annotations,
     holder: spec.holderIdentity,
     token: BigInt(annotations[TOKEN] ?? resourceVersion),
     durationMs,

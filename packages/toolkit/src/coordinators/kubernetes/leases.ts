@@ -51,7 +51,12 @@ export class KubernetesLeases implements LeaseStore {
         const isOwn = record?.holder === storedName(holder)
         if (record !== undefined && !isOwn && !this.hasExpired(name, record)) return undefined
         const token = isOwn ? record.token : undefined
-        const written = await this.extend(record, { name, holder, token }, { signal })
+        // This opens the connection for the first renewal.
+        const written = await this.extend(
+          record,
+          { name, holder, token },
+          { signal, isRenewal: true },
+        )
         return written === undefined ? CHANGED : { token: written.token }
       }),
     )
@@ -101,7 +106,10 @@ export class KubernetesLeases implements LeaseStore {
     change: (record: LeaseRecord) => Promise<boolean>,
   ): Promise<boolean> {
     const attempt: Decide<boolean> = async (record) => {
-      if (record?.holder !== storedName(holder) || record.token !== token) return false
+      if (record?.holder !== storedName(holder)) return false
+      // Until the first renewal the token is the resource version, which a controller's label changes.
+      const known = this.seen.get(name)?.record
+      if ((known?.writeId === record.writeId ? known : record).token !== token) return false
       return (await change(record)) || CHANGED
     }
     if ((await attempt(this.seen.get(name)?.record)) === true) return true
@@ -116,10 +124,10 @@ export class KubernetesLeases implements LeaseStore {
     throw unavailable(`${MAX_ATTEMPTS} writes in a row to one Lease met a conflict`)
   }
 
-  /** Returns since when this version is known. */
+  /** Returns since when this write is known. */
   private remember(name: string, record: LeaseRecord): number {
     const known = this.seen.get(name)
-    if (known?.record.version.resourceVersion === record.version.resourceVersion) return known.since
+    if (known?.record.writeId === record.writeId) return known.since
     const since = systemClock.now()
     this.seen.delete(name)
     this.seen.set(name, { record, since })

@@ -1,5 +1,7 @@
 import { realpathSync } from 'node:fs'
+import { isIPv6 } from 'node:net'
 import { resolve } from 'node:path'
+import { checkServerIdentity } from '@hearsay/memberlist/internal'
 import type { Client, ClientConfig } from 'pg'
 import { failureOf, SetupError } from '../engine.ts'
 import { ONE_HOST } from './url.ts'
@@ -51,7 +53,17 @@ export function createClient(driver: Driver, config: ClientConfig): Client {
     throw new SetupError(`PostgreSQL cannot be used with these settings: ${failureOf(error).text}.`)
   }
   if (/^[^/].*,/.test(client.host)) throw new SetupError(ONE_HOST)
+  if (isIPv6(client.host)) matchIPv6(client)
   // No option can turn these off once the application has set them in `pg.defaults`.
   Object.assign(client.connectionParameters ?? {}, { query_timeout: 0 })
   return Object.assign(client, { binary: false })
+}
+
+/** A URL replaces the option `ssl`, so the check can only be added to the finished client. */
+function matchIPv6({ connection }: { readonly connection?: object }): void {
+  const { ssl = false } = (connection ?? {}) as { ssl?: boolean | object }
+  if (connection === undefined || ssl === false) return
+  // The descriptors keep the private key, which pg hides from spreading.
+  const given = Object.getOwnPropertyDescriptors(ssl === true ? {} : ssl) as PropertyDescriptorMap
+  Object.assign(connection, { ssl: Object.defineProperties({ checkServerIdentity }, given) })
 }
