@@ -15,6 +15,7 @@ import {
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '@hearsay/memberlist/internal'
+import { messageOf } from '../common/errors.ts'
 
 /** Lets a cleaner finish with the folder first. No process starts in so short a time. */
 const RESTORE_AFTER_MS = 50
@@ -33,6 +34,8 @@ interface Neighbour {
  * it at its port. A process of another checkout that took this port would join them.
  */
 export class Neighbours {
+  /** Why this process could not meet the others at the last attempt. */
+  problem: string | undefined
   private readonly home: string
   private readonly folder: string
   private file: string | undefined
@@ -51,14 +54,15 @@ export class Neighbours {
     try {
       mkdirSync(this.folder, { recursive: true, mode: 0o700 })
       // Another user may have created the folder to lead us to other addresses.
-      if (!isOurs(this.folder)) return []
+      if (!isOurs(this.folder)) throw new Error(`${this.folder} belongs to another user`)
       this.register(address)
+      this.problem = undefined
       // Only now: of two that start together, at least one finds the other.
       return neighboursIn(this.folder)
         .filter((each) => each.isRunning && each.address !== address)
         .map((each) => each.address)
-    } catch {
-      // Without a folder for temporary files, each process stays alone.
+    } catch (error) {
+      this.problem = `This process cannot use the temporary folder (${messageOf(error)}), so it does not find the others on this machine, and each of them runs alone. Set TMPDIR to a writable folder, or set HEARSAY_JOIN. If it is the only process, set \`join: []\`.`
       return []
     }
   }

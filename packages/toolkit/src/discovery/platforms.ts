@@ -58,6 +58,11 @@ export function discover(
     if (hasCoordinator) return isolatedOn(platform, SET_KEY)
     throw new HearsayError('ERR_DISCOVERY', `${platform} ${advice}`)
   }
+  // These come last, because the serverless platforms that are built on them set their variables too.
+  for (const [variable, platform] of hostingPlatforms) {
+    if (environment[variable] === undefined) continue
+    return isolatedOn(platform, hasCoordinator ? SET_KEY : SET_KEY_AND_SOURCE)
+  }
   return hasCoordinator ? byCoordinator : byMachine
 }
 
@@ -87,6 +92,16 @@ const replicaPlatforms: readonly ReplicaPlatform[] = [
   { platform: 'Railway', marker: 'RAILWAY_REPLICA_ID', nameVariable: 'RAILWAY_PRIVATE_DOMAIN' },
   { platform: 'Render', marker: 'RENDER', nameVariable: 'RENDER_DISCOVERY_SERVICE' },
   { platform: 'Azure Container Apps', marker: 'CONTAINER_APP_REPLICA_NAME' },
+]
+
+/** A single replica starts without any setting here too. */
+const hostingPlatforms: readonly (readonly [variable: string, platform: string])[] = [
+  ['CLOUD_RUN_WORKER_POOL', 'a Cloud Run worker pool'],
+  ['CLOUD_RUN_JOB', 'a Cloud Run job'],
+  ['GAE_INSTANCE', 'App Engine'],
+  ['WEBSITE_INSTANCE_ID', 'Azure App Service'],
+  ['NOMAD_ALLOC_ID', 'Nomad'],
+  ['CF_INSTANCE_GUID', 'Cloud Foundry'],
 ]
 
 const SERVERLESS =

@@ -143,6 +143,8 @@ export class Search {
   private async lookUp(poll: Poll): Promise<readonly string[]> {
     const { name, host, port } = this.host.self()
     const controller = new AbortController()
+    const { clock } = this.host
+    let isRunning = true
     let cancelTimer: CancelTimer | undefined
     try {
       return await new Promise((resolve, reject) => {
@@ -150,10 +152,13 @@ export class Search {
           reject(new Error(`no answer within ${LOOKUP_TIMEOUT_MS / 1_000} s`))
           controller.abort()
         }
-        cancelTimer = this.host.clock.after(LOOKUP_TIMEOUT_MS, poll.cancel)
+        const { cancel } = poll
+        // After a blocked event loop, timers run before the answer is read.
+        cancelTimer = clock.after(LOOKUP_TIMEOUT_MS, () => clock.defer(() => isRunning && cancel()))
         poll.source.lookup({ name, host, port, signal: controller.signal }).then(resolve, reject)
       })
     } finally {
+      isRunning = false
       cancelTimer?.()
     }
   }

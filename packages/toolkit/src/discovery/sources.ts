@@ -29,7 +29,9 @@ function listSource(addresses: readonly string[]): Discovery {
 function machineSource(neighbours: Neighbours, warning: string | undefined): Discovery {
   return {
     description: 'the temporary folder',
-    warning,
+    get warning() {
+      return warning ?? neighbours.problem
+    },
     lookup: ({ host, port }) => {
       const own = endpointText(host, port)
       return Promise.resolve([own, ...neighbours.meet(own)])
