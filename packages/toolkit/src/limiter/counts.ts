@@ -1,3 +1,4 @@
+import { heapShare } from '@hearsay/memberlist/internal'
 import { Expiring } from '../common/expiring.ts'
 import type { Clock } from '../runtime/runtime.ts'
 
@@ -62,8 +63,15 @@ interface Window {
 }
 
 export const MAX_KEYS = 1_000_000
+/** What a window with a long key takes in memory. */
+const KEY_BYTES = 400
 /** A process that was away for longer than this can bring back a count that was deleted meanwhile. */
 const TOMBSTONE_MS = 3_600_000
+
+/** How many keys fit into this share of the heap, up to `most`. */
+export function keysForHeap(share: number, most: number): number {
+  return Math.floor(heapShare(share, most * KEY_BYTES) / KEY_BYTES)
+}
 
 /**
  * Counts takes. The window of a key starts with its first take and lasts that take's `windowMs`.

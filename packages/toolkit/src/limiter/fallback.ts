@@ -1,5 +1,5 @@
 import type { Clock } from '../runtime/runtime.ts'
-import { type Counted, Counts, type Take } from './counts.ts'
+import { type Counted, Counts, keysForHeap, type Take } from './counts.ts'
 
 const MAX_KEYS = 100_000
 
@@ -11,7 +11,7 @@ export class Fallback {
   private readonly counts: Counts
 
   constructor(clock: Clock) {
-    this.counts = new Counts(clock, MAX_KEYS)
+    this.counts = new Counts(clock, keysForHeap(1 / 32, MAX_KEYS))
   }
 
   /**

@@ -14,7 +14,7 @@ import {
   TAKE,
 } from './wire.ts'
 
-/** A take waits for this, and its caller waits only 50 ms in all. */
+/** The wait beyond the round trip. A take waits for this, so it is less than its caller allows. */
 const FETCH_MS = 30
 const STORE_MS = 2_000
 /** A leaving process gives up when no owner has taken anything for this long. */
@@ -60,7 +60,8 @@ export class Handover {
     const { node, peers } = this
     const keys = encodeKeys(takes)
     const fetchFrom = async (member: string): Promise<void> => {
-      const answer = await peers.request(member, FETCH, keys, FETCH_MS)
+      const timeoutMs = FETCH_MS + 1.5 * peers.roundTrips.msTo(member)
+      const answer = await peers.request(member, FETCH, keys, timeoutMs)
       for (const copy of (answer && decodeCopies(answer)) ?? []) this.counts.merge(copy)
     }
     await Promise.all(peers.unsettled.filter((member) => node.canReach(member)).map(fetchFrom))
@@ -99,11 +100,9 @@ export class Handover {
 
   /** Resolves when this leaving process has nothing left that another one could take. */
   async finish(deadline: number): Promise<void> {
-    const { clock, logger, view } = this.node
+    const { clock, logger } = this.node
     const { windows } = this.counts
-    // The last process to leave has nobody to hand over to, which is no fault.
-    const isLast = (): boolean => view.active.every(({ isLeaving }) => isLeaving)
-    const isFinished = (): boolean => windows.size === 0 || this.isDone || isLast()
+    const isFinished = (): boolean => windows.size === 0 || this.isDone || !this.hasSuccessor
     while (!isFinished()) {
       void this.run()
       const { moved } = this
@@ -114,6 +113,12 @@ export class Handover {
       )
       return
     }
+  }
+
+  /** The last process to leave has nobody to hand over to, which is no fault. */
+  get hasSuccessor(): boolean {
+    const { view, self } = this.node
+    return view.active.some(({ name, isLeaving }) => name !== self.name && !isLeaving)
   }
 
   private get isDone(): boolean {

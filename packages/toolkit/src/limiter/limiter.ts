@@ -15,6 +15,8 @@ export interface LimiterOptions {
 export interface LimiterHost {
   readonly clock: Pick<Clock, 'now'>
   readonly totals: { allowed: number; refused: number }
+  /** @throws HearsayError ERR_CLOSED */
+  checkOpen(): void
   /** Has the take counted by the owner of its key, or here if the owner does not answer in time. */
   count(take: Take, done: (counted: Counted, isFromOwner: boolean) => void): void
 }
@@ -48,12 +50,14 @@ export class Limiter {
 
   /**
    * Takes `cost` for this key, if that much is left.
-   * @throws HearsayError ERR_CONFIG: the key is not a string, or the cost is above the limit
+   * @throws HearsayError ERR_CONFIG: the key is not a string, or the cost is above the limit;
+   * ERR_CLOSED
    */
   take(key: string, cost = 1): Promise<Taken> {
     const { host, refusals } = this
     return new Promise((resolve) => {
       this.check(key, cost)
+      host.checkOpen()
       const take = this.takeOf(key, 'add', cost, this.options.limit)
       const finish = (taken: Taken): void => {
         host.totals[taken.allowed ? 'allowed' : 'refused']++
@@ -75,6 +79,7 @@ export class Limiter {
   /** @internal For adapters, whose hosts compare the count with their own limit. */
   count(key: string, operation: Operation, cost: number): Promise<Counted> {
     return new Promise((resolve) => {
+      this.host.checkOpen()
       this.host.count(this.takeOf(key, operation, cost, Number.POSITIVE_INFINITY), resolve)
     })
   }

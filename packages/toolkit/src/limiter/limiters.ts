@@ -1,14 +1,16 @@
 import { Named } from '../common/named.ts'
 import { every, sleep } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
+import type { HealthReason } from '../node/health.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 import { Batcher } from './batcher.ts'
-import { type Counted, Counts, MAX_KEYS, overwrites, type Take } from './counts.ts'
+import { type Counted, Counts, keysForHeap, MAX_KEYS, overwrites, type Take } from './counts.ts'
 import { Fallback } from './fallback.ts'
 import { Handover } from './handover.ts'
 import { Limiter, type LimiterHost, type LimiterOptions } from './limiter.ts'
 import { Peers } from './peers.ts'
+import { SlowOwners } from './slow-owners.ts'
 import * as wire from './wire.ts'
 
 /** Figures on all limiters of this process. All but `keys` count from its start. */
@@ -26,8 +28,10 @@ export interface LimiterStats {
   readonly evicted: number
 }
 
-/** How long to wait for the owner of a key. The caller's own client waits, too. */
+/** How long the owner of a key may take, beyond the way there. The caller's own client waits, too. */
 const ANSWER_MS = 50
+/** While counts move, the owner has to ask another process, which may be further away. */
+const ROUND_TRIPS = 3
 const UPKEEP_MS = 1_000
 const SWEPT_PER_UPKEEP = 10_000
 const WARN_EVERY_MS = 60_000
@@ -39,6 +43,8 @@ export class Limiters implements Feature {
   private readonly counts: Counts
   private readonly fallback: Fallback
   private readonly handover: Handover
+  private readonly slowOwners: SlowOwners
+  private readonly maxKeys = keysForHeap(1 / 4, MAX_KEYS)
   private readonly own: Batcher
   private readonly forwarded: Batcher
   private readonly host: LimiterHost
@@ -47,6 +53,7 @@ export class Limiters implements Feature {
   /** The last takes that wait for a fetch. Later ones queue behind them, to keep their order. */
   private queue: Promise<unknown> | undefined
   private warned = { evicted: 0, at: Number.NEGATIVE_INFINITY }
+  private hasWarnedOfOptions = false
   private cancelUpkeep: CancelTimer | undefined
 
   constructor(node: ClusterNode) {
@@ -54,14 +61,16 @@ export class Limiters implements Feature {
     const peers = new Peers(node)
     this.node = node
     this.peers = peers
-    this.counts = new Counts(clock)
+    this.counts = new Counts(clock, this.maxKeys)
     this.fallback = new Fallback(clock)
     this.handover = new Handover(node, peers, this.counts)
+    this.slowOwners = new SlowOwners(node)
     this.own = new Batcher(clock, (...batch) => this.send(...batch, false))
     this.forwarded = new Batcher(clock, (...batch) => this.send(...batch, true))
     this.host = {
       clock,
       totals: this.totals,
+      checkOpen: () => node.checkOpen('it cannot count a rate limit'),
       count: (take, done) => this.route(take, this.own, done),
     }
     peers.respond(wire.COUNT, wire.decodeCount, ({ view, takes }) => {
@@ -78,6 +87,7 @@ export class Limiters implements Feature {
   }
 
   get(name: string, options: LimiterOptions): Limiter {
+    this.warnOfUnknown(name, options)
     const known = this.byName.get(name)
     if (known !== undefined) {
       known.change(options)
@@ -99,11 +109,29 @@ export class Limiters implements Feature {
     this.cancelUpkeep = every(this.node.clock, UPKEEP_MS, () => this.upkeep())
   }
 
+  reasons(): HealthReason[] {
+    return this.slowOwners.reasons()
+  }
+
   async handOver(_graceMs: number, deadline: number): Promise<void> {
     const { clock, view } = this.node
     // Takes that were sent before the others learned of our leaving still have to be forwarded.
-    if (this.counts.windows.size > 0 && view.active.length > 1) await sleep(clock, 2 * ANSWER_MS)
+    if (this.counts.windows.size > 0 && view.active.length > 1) {
+      const furthestMs = Math.max(
+        ...view.active.map(({ name }) => this.peers.roundTrips.msTo(name)),
+      )
+      await sleep(clock, 2 * ANSWER_MS + furthestMs)
+    }
     await this.handover.finish(deadline)
+  }
+
+  losses(): string[] {
+    const { windows } = this.counts
+    windows.sweep(this.node.clock.now(), windows.size)
+    const isLost = windows.size > 0 && this.handover.hasSuccessor
+    return isLost
+      ? [`the rate limit counts of ${windows.size} keys, which start again from zero`]
+      : []
   }
 
   stop(): void {
@@ -112,6 +140,18 @@ export class Limiters implements Feature {
 
   private get isSettled(): boolean {
     return this.queue === undefined && this.peers.unsettled.length === 0
+  }
+
+  /** Earlier releases ignored unknown options, so they cannot be refused. */
+  private warnOfUnknown(name: string, options: LimiterOptions): void {
+    if (this.hasWarnedOfOptions) return
+    for (const option in options) {
+      if (option === 'limit' || option === 'windowMs') continue
+      this.hasWarnedOfOptions = true
+      this.node.logger.warn(
+        `The limiter ${JSON.stringify(name)} ignores the option "${option}"; it has limit, windowMs.`,
+      )
+    }
   }
 
   private route(take: Take, batcher: Batcher, done: Parameters<LimiterHost['count']>[1]): void {
@@ -144,18 +184,16 @@ export class Limiters implements Feature {
   ): Promise<Counted[] | undefined> {
     const { peers } = this
     if (member === this.node.self.name) return await this.fetchAndCount(takes, view)
-    if (peers.isLegacy(member)) {
-      const answer = await peers.request(
-        member,
-        wire.TAKE,
-        wire.encodeLegacyTakes(takes),
-        ANSWER_MS,
-      )
-      return answer && wire.decodeLegacyResults(takes, answer)
-    }
-    const data = wire.encodeCount(isForwarded ? wire.FORWARDED : view, takes)
-    const answer = await peers.request(member, wire.COUNT, data, ANSWER_MS)
-    return answer && wire.decodeResults(answer)
+    const isLegacy = peers.isLegacy(member)
+    const data = isLegacy
+      ? wire.encodeLegacyTakes(takes)
+      : wire.encodeCount(isForwarded ? wire.FORWARDED : view, takes)
+    const timeoutMs = ANSWER_MS + ROUND_TRIPS * peers.roundTrips.msTo(member)
+    const answer = await peers.request(member, isLegacy ? wire.TAKE : wire.COUNT, data, timeoutMs)
+    if (answer === undefined) this.slowOwners.timedOut(member)
+    return (
+      answer && (isLegacy ? wire.decodeLegacyResults(takes, answer) : wire.decodeResults(answer))
+    )
   }
 
   private count(take: Take): Counted {
@@ -196,7 +234,7 @@ export class Limiters implements Feature {
     if (dropped === 0 || now < this.warned.at + WARN_EVERY_MS) return
     this.warned = { evicted: windows.evicted, at: now }
     this.node.logger.warn(
-      `Rate limiters dropped ${dropped} counts early, because a process keeps at most ${MAX_KEYS} keys: use shorter windows or more processes.`,
+      `Rate limiters dropped ${dropped} counts early, because this process keeps at most ${this.maxKeys} keys: use shorter windows, more processes or a larger heap.`,
     )
   }
 }

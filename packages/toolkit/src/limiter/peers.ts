@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import type { GivenAnswer } from '@hearsay/memberlist/internal'
 import { BYTES } from '../codec/values.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { RoundTrips } from './round-trips.ts'
 
 /**
  * The id in the member state. Its value is the digest of the view in which the process has only its
@@ -13,6 +14,7 @@ export const MOVING = 'moving'
 
 /** The limiters of the other processes: what they have announced, and requests to them. */
 export class Peers {
+  readonly roundTrips: RoundTrips
   private readonly node: ClusterNode
   private owners: readonly string[] | undefined
   private digest = ''
@@ -20,6 +22,7 @@ export class Peers {
 
   constructor(node: ClusterNode) {
     this.node = node
+    this.roundTrips = new RoundTrips(node)
     node.state.watch(PROGRESS, () => {
       this.holders = undefined
     })
@@ -69,9 +72,19 @@ export class Peers {
     data: Uint8Array,
     timeoutMs: number,
   ): Promise<Uint8Array | undefined> {
+    const { clock, requests } = this.node
+    const sentAt = clock.now()
     return new Promise((resolve) => {
-      const request = { handler, key: undefined, timeoutMs, form: BYTES, data }
-      this.node.requests.requestBytes(member, request, (answer) => {
+      const request = {
+        handler,
+        key: undefined,
+        timeoutMs: Math.ceil(timeoutMs),
+        form: BYTES,
+        data,
+      }
+      requests.requestBytes(member, request, (answer) => {
+        if (answer.outcome === 'value') this.roundTrips.record(member, clock.now() - sentAt)
+        else if (answer.outcome === 'late') this.roundTrips.probe(member)
         // The link reuses its buffer once this callback has returned.
         resolve(answer.outcome === 'value' ? Buffer.from(answer.data) : undefined)
       })

@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer'
-import { detached, type GapReason, type Publication } from '@hearsay/memberlist/internal'
+import { detached } from '@hearsay/memberlist'
+import { type GapReason, heapShare, type Publication } from '@hearsay/memberlist/internal'
 import { BYTES, decodeValues } from '../codec/values.ts'
 import type { Clock } from '../runtime/runtime.ts'
 
@@ -29,7 +30,7 @@ export const inboxLimits = {
   /** With more than this waiting, its publisher is asked to slow down. */
   backlogBytes: 1024 * 1024,
   /** With more than this waiting in all, the older half of the longest queue gives way to gaps. */
-  bytes: 64 * 1024 * 1024,
+  bytes: heapShare(1 / 8, 64 * 1024 * 1024),
   /** A message that has waited for so long causes a warning, at most once in `warnEveryMs`. */
   lateMs: 2_000,
   warnEveryMs: 60_000,

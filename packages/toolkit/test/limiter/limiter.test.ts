@@ -27,6 +27,7 @@ class Processes {
       return new Limiter('logins', options, {
         clock,
         totals: { allowed: 0, refused: 0 },
+        checkOpen: () => undefined,
         count: (take, done) => {
           this.asked++
           const isAnswered = this.answers || index === 0

@@ -1,0 +1,52 @@
+import { type HealthReason, listNames } from '../node/health.ts'
+import type { ClusterNode } from '../node/node.ts'
+
+/** Fewer or briefer timeouts than these are a pause or a restart, which is normal. */
+const LASTING = { timeouts: 3, ms: 3_000 }
+/** An owner has recovered when no take has timed out for this long. */
+const RECOVERED_MS = 10_000
+
+interface Trouble {
+  readonly firstAt: number
+  lastAt: number
+  timeouts: number
+}
+
+/** The owners whose keys this process keeps having to count alone. Bound: the present members. */
+export class SlowOwners {
+  private readonly node: ClusterNode
+  private readonly troubles = new Map<string, Trouble>()
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    node.departures.add((name) => this.troubles.delete(name))
+  }
+
+  timedOut(owner: string): void {
+    if (this.node.membership.get(owner) === undefined) return
+    const now = this.node.clock.now()
+    this.forgetRecovered(now)
+    const trouble = this.troubles.get(owner) ?? { firstAt: now, lastAt: now, timeouts: 0 }
+    trouble.lastAt = now
+    trouble.timeouts++
+    this.troubles.set(owner, trouble)
+  }
+
+  reasons(): HealthReason[] {
+    this.forgetRecovered(this.node.clock.now())
+    const names = Array.from(this.troubles).flatMap(([owner, { firstAt, lastAt, timeouts }]) =>
+      timeouts >= LASTING.timeouts && lastAt - firstAt >= LASTING.ms ? owner : [],
+    )
+    if (names.length === 0) return []
+    const message =
+      `Rate limits are inexact: answers from ${listNames(names)} keep coming too late, so this ` +
+      'process counts their keys alone. Look for a blocked event loop there, or packet loss.'
+    return [{ code: 'limiter-fallback', message }]
+  }
+
+  private forgetRecovered(now: number): void {
+    for (const [owner, { lastAt }] of this.troubles) {
+      if (now - lastAt > RECOVERED_MS) this.troubles.delete(owner)
+    }
+  }
+}
