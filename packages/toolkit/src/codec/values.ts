@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer'
+import { types } from 'node:util'
 import type { Publication, Run } from '@hearsay/memberlist/internal'
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 import { HearsayError } from '../common/errors.ts'
@@ -32,6 +33,7 @@ export type Piece = Encoded | { readonly form: typeof MARKED_VALUES; readonly te
 /** The deepest nesting. A deeper value probably contains itself. */
 const MAX_DEPTH = 1_000
 const MARK = '\0'
+const HIDDEN = 'is an iterator, or an instance without public fields or toJSON'
 /** JSON would turn these into empty objects. */
 const emptied = [Map, Set, WeakMap, WeakSet, Promise, RegExp, Error, ArrayBuffer]
 
@@ -88,6 +90,11 @@ export function encodeOne(value: unknown): { readonly form: number; readonly dat
 
 export function decodeOne({ form, data }: Pick<Run, 'form' | 'data'>): unknown {
   return decodeValues({ form, data, count: 1 })?.at(0)
+}
+
+/** The value as another process would get it. @throws HearsayError ERR_DATA */
+export function copyValue(value: unknown): unknown {
+  return decodeOne(encodeOne(value))
 }
 
 function decodeMarked(data: Uint8Array): unknown[] | undefined {
@@ -187,13 +194,33 @@ function isPlainAt(value: unknown, depth: number, path: string[] | undefined): b
     for (const each of value) if (!isPlainAt(each, depth + 1, path)) plain = false
     return plain
   }
+  let isEmpty = true
   for (const key in value) {
+    isEmpty = false
     path?.push(key)
     const each: unknown = (value as Record<string, unknown>)[key]
     if (!isPlainAt(each, depth + 1, path)) plain = false
     path?.pop()
   }
+  if ((isEmpty || !isOrdinary(value)) && hidesContent(value)) throw notData(value, path, HIDDEN)
   return plain
+}
+
+/** Whether JSON would miss what the object holds: it is an iterator, or has methods and no fields. */
+function hidesContent(value: object): boolean {
+  if (Array.isArray(value) || types.isBoxedPrimitive(value)) return false
+  if (Symbol.asyncIterator in value) return true
+  if (Object.keys(value).length > 0) return false
+  if (Symbol.iterator in value) return true
+  // The last prototype is `Object.prototype`, perhaps that of another realm, as in Jest.
+  let prototype = Object.getPrototypeOf(value) as object | null
+  while (prototype !== null) {
+    const next = Object.getPrototypeOf(prototype) as object | null
+    if (next !== null && Reflect.ownKeys(prototype).some((key) => key !== 'constructor'))
+      return true
+    prototype = next
+  }
+  return false
 }
 
 /** An array or a plain object, as most are: what else it may be need not be asked. */
@@ -240,11 +267,11 @@ function textOf(value: unknown): string {
   throw notData(value)
 }
 
-function notData(value: unknown, path: readonly string[] = []): HearsayError {
+function notData(value: unknown, path: readonly string[] = [], reason?: string): HearsayError {
   const kind = Array.isArray(value)
     ? 'Array'
     : Object.prototype.toString.call(value).slice('[object '.length, -1)
-  const isTooDeep = kind === 'Object' || kind === 'Array'
+  const isTooDeep = reason === undefined && (kind === 'Object' || kind === 'Array')
   const keys = isTooDeep ? path.slice(0, 3) : path
   const where = keys.length === 0 ? 'The value' : `\`${keys.join('.').slice(0, 100)}\``
   const why = isTooDeep
@@ -252,7 +279,7 @@ function notData(value: unknown, path: readonly string[] = []): HearsayError {
     : `is ${typeof value === 'number' || value === undefined ? value : `of type ${kind}`}`
   return new HearsayError(
     'ERR_DATA',
-    `${where} ${why}, which cannot be sent. ` +
+    `${where} ${reason ?? why}, which cannot be sent. ` +
       'Send what JSON can hold, or Uint8Array, Date and bigint. Nothing was sent.',
   )
 }

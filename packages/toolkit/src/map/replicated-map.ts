@@ -78,14 +78,14 @@ export class ReplicatedMap<Value = unknown> {
    */
   async set(key: string, value: Value, options: SetOptions = {}): Promise<void> {
     checkOptionsOf('set', options, 'ttlMs', 'acks', 'timeoutMs')
-    await this.host.write(checkedKey(key), encodeStored(value), options)
+    await this.host.write(checkedKey(key), encodeStored(value), { ...options })
   }
 
   /** Like `set`. Resolves with whether the key existed here. */
   async delete(key: string, options: DeleteOptions = {}): Promise<boolean> {
     checkOptionsOf('delete', options, 'acks', 'timeoutMs')
     const wasHere = this.has(key)
-    await this.host.write(checkedKey(key), undefined, options)
+    await this.host.write(checkedKey(key), undefined, { ...options })
     return wasHere
   }
 

@@ -1,3 +1,4 @@
+import { copyValue, share } from '../codec/values.ts'
 import { checkTracked } from '../common/checks.ts'
 import { Named } from '../common/named.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -31,7 +32,7 @@ export class Presences {
         checkTracked(key, meta)
         node.checkOpen('nobody can be tracked')
         const id = `${TRACKS}${++this.tracked}`
-        node.state.set(id, [name, key, meta])
+        node.state.set(id, [name, key, share(copyValue(meta))])
         return node.keepAlive.until(() => node.state.set(id, undefined))
       },
       used: () => {

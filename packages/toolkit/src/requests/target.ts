@@ -15,8 +15,9 @@ export function routeTo(node: ClusterNode, to: Target, handler: string): string 
     node.membership.checkPresent(to)
     return typeof to === 'string' ? to : to.name
   }
-  if ('owner' in to) return { key: to.owner, pick: () => pickOwner(node, to.owner, handler) }
-  return { key: undefined, pick: () => pickAny(node, handler) }
+  if (!('owner' in to)) return { key: undefined, pick: () => pickAny(node, handler) }
+  const key = to.owner
+  return { key, pick: () => pickOwner(node, key, handler) }
 }
 
 /** The member that a target names, if it does. The target has not been checked yet. */
