@@ -55,3 +55,29 @@ it.each<[string, (recovery: Recovery, clock: { now: number }) => unknown]>([
   happen(recovery, clock)
   expect(recovery.restore('pid', offset)).toBeUndefined()
 })
+
+it('a client that spoke last recovers at a newer server, unless it missed something', () => {
+  let now = 1_000_000
+  const old = new Recovery('a', 120_000, () => now)
+  const room = { rooms: new Set(['room']) }
+  const missed = old.record(['first'], room, 'a', 1).offset
+  const { offset } = old.record(['second'], room, 'a', 2)
+  for (const sequence of [3, 4]) {
+    old.record(['said'], { ...room, except: new Set(['sid']) }, 'a', sequence)
+  }
+  now += 1_000
+  const young = new Recovery('b', 120_000, () => now)
+  young.adopt(old.persist({ ...state, rooms: ['sid', 'room'] }))
+  expect(young.restore('pid', offset)).toMatchObject({ missedPackets: [] })
+  expect(young.restore('pid', missed)).toBeUndefined()
+})
+
+it('a broadcast is replayed as it was sent', () => {
+  const recovery = new Recovery('a', 120_000, () => 1_000_000)
+  const { offset } = recovery.record(['first'], everyone, 'a', 1)
+  const board = { moves: 1 }
+  recovery.record(['board', board], everyone, 'a', 2)
+  board.moves++
+  recovery.persist(state)
+  expect(recovery.restore('pid', offset)?.missedPackets[0][1]).toEqual({ moves: 1 })
+})

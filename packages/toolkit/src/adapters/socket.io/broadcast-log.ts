@@ -1,3 +1,4 @@
+import { heapShare } from '@hearsay/memberlist/internal'
 import type { BroadcastOptions, Room } from 'socket.io-adapter'
 import { formatOffset, type Position } from './offset.ts'
 
@@ -12,9 +13,15 @@ interface Entry extends LoggedBroadcast {
   readonly index: number
   readonly at: number
   readonly offset: string
+  readonly bytes: number
+  /** For each of its rooms, the index of the broadcast before it there. */
+  readonly previous: readonly (number | undefined)[]
 }
 
 export const MAX_BROADCASTS = 100_000
+const MAX_BYTES = heapShare(1 / 8, Number.POSITIVE_INFINITY)
+/** About what an entry takes in memory beside its data. */
+const ENTRY_BYTES = 1_024
 /** A broadcast reaches every server within this time, or that server is told of a gap. */
 export const MAX_DELAY_MS = 30_000
 const EVERYONE = Symbol('everyone')
@@ -28,6 +35,7 @@ export class BroadcastLog {
   private readonly lastByRoom = new Map<Room | symbol, Entry>()
   private readonly lastBySender = new Map<string, Pick<Entry, 'at' | 'sequence'>>()
   private firstIndex = 0
+  private bytes = 0
   /** The log has every broadcast from this time on. */
   private completeFrom: number
 
@@ -43,8 +51,12 @@ export class BroadcastLog {
     const at = this.now()
     this.lastBySender.set(broadcast.sender, { at, sequence: broadcast.sequence })
     const index = this.firstIndex + this.entries.size
-    const entry = { ...broadcast, index, at, offset: formatOffset(this.position()) }
+    const offset = formatOffset(this.position())
+    const bytes = ENTRY_BYTES + sizeOf(broadcast.data)
+    const previous = roomsOf(broadcast).map((room) => this.lastByRoom.get(room)?.index)
+    const entry = { ...broadcast, index, at, offset, bytes, previous }
     this.entries.set(index, entry)
+    this.bytes += bytes
     for (const room of roomsOf(entry)) this.lastByRoom.set(room, entry)
     this.trim(at)
     return entry.offset
@@ -66,11 +78,15 @@ export class BroadcastLog {
     return { at, since: Math.max(this.startedAt, at - MAX_DELAY_MS), seen }
   }
 
-  /** The offset of the last broadcast to everyone or to one of these rooms. */
+  /** The offset of the last broadcast that reached a client in these rooms. */
   lastOffset(rooms: readonly Room[]): string | undefined {
-    let last = this.lastByRoom.get(EVERYONE)
-    for (const room of rooms) {
-      const entry = this.lastByRoom.get(room)
+    let last: Entry | undefined
+    for (const room of [EVERYONE, ...rooms]) {
+      let entry = this.lastByRoom.get(room)
+      // `socket.to(room).emit()` leaves out the socket that spoke.
+      while (entry !== undefined && !reaches(entry.options, rooms)) {
+        entry = this.entries.get(entry.previous[roomsOf(entry).indexOf(room)] ?? -1)
+      }
       if (entry !== undefined && entry.index > (last?.index ?? -1)) last = entry
     }
     return last?.offset
@@ -95,8 +111,10 @@ export class BroadcastLog {
     for (;;) {
       const oldest = this.entries.get(this.firstIndex)
       if (oldest === undefined) return
-      if (this.entries.size <= MAX_BROADCASTS && oldest.at >= now - this.keepMs) return
+      const hasRoom = this.entries.size <= MAX_BROADCASTS && this.bytes <= MAX_BYTES
+      if (hasRoom && oldest.at >= now - this.keepMs) return
       this.entries.delete(this.firstIndex++)
+      this.bytes -= oldest.bytes
       this.completeFrom = Math.max(this.completeFrom, oldest.at + 1)
       for (const room of roomsOf(oldest)) {
         if (this.lastByRoom.get(room) === oldest) this.lastByRoom.delete(room)
@@ -105,6 +123,19 @@ export class BroadcastLog {
   }
 }
 
-function roomsOf({ options }: Entry): Iterable<Room | symbol> {
-  return options.rooms.size === 0 ? [EVERYONE] : options.rooms
+export function reaches({ rooms, except }: BroadcastOptions, joined: readonly Room[]): boolean {
+  const isIncluded = rooms.size === 0 || joined.some((room) => rooms.has(room))
+  return isIncluded && !joined.some((room) => except?.has(room) === true)
+}
+
+function roomsOf({ options }: LoggedBroadcast): (Room | symbol)[] {
+  return options.rooms.size === 0 ? [EVERYONE] : [...options.rooms]
+}
+
+/** About what a decoded value takes in memory. */
+function sizeOf(value: unknown): number {
+  if (typeof value === 'string') return 16 + value.length
+  if (ArrayBuffer.isView(value)) return 128 + value.byteLength
+  if (typeof value !== 'object' || value === null) return 8
+  return Object.values(value).reduce((sum: number, each) => sum + sizeOf(each), 32)
 }

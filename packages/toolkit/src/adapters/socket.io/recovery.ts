@@ -1,6 +1,8 @@
+import { heapShare } from '@hearsay/memberlist/internal'
 import type { BroadcastOptions, Room, Session, SocketId } from 'socket.io-adapter'
 import { Expiring } from '../../common/expiring.ts'
-import { BroadcastLog, MAX_DELAY_MS } from './broadcast-log.ts'
+import { snapshot } from '../channel/snapshot.ts'
+import { BroadcastLog, MAX_DELAY_MS, reaches } from './broadcast-log.ts'
 import { formatOffset, type Position, parseOffset } from './offset.ts'
 
 export type SocketState = Omit<Session, 'missedPackets'>
@@ -26,7 +28,8 @@ interface Ahead {
   readonly endsAt: number
 }
 
-const MAX_SESSIONS = 100_000
+const SESSION_BYTES = 1_024
+const MAX_SESSIONS = Math.floor(heapShare(1 / 16, 100_000 * SESSION_BYTES) / SESSION_BYTES)
 /** With Socket.IO's defaults, a server takes up to 45 s to notice that a client is gone. */
 const NOTICE_MS = 60_000
 
@@ -42,11 +45,13 @@ export class Recovery {
   private readonly now: () => number
   private readonly sessions = new Expiring<Kept>(MAX_SESSIONS)
   private readonly ahead = new Expiring<Ahead>(1_024)
+  private readonly uid: string
   private readonly localSender: string
   private localSequence = 0
 
   /** @param now whole milliseconds since the epoch, because servers compare these times */
   constructor(uid: string, durationMs: number, now: () => number) {
+    this.uid = uid
     this.localSender = shortened(`_${uid}`)
     this.durationMs = durationMs
     this.now = now
@@ -58,11 +63,13 @@ export class Recovery {
    * @param sequence undefined for a local broadcast, and for one of release 0.1
    */
   record(
-    data: readonly unknown[],
+    given: readonly unknown[],
     options: BroadcastOptions,
     uid: string,
     sequence: number | undefined,
   ): { readonly offset: string; readonly except: Set<Room> } {
+    // The application may change its objects before a client gets them again.
+    const data = uid === this.uid ? (snapshot(given) ?? []) : given
     const except = new Set(options.except)
     if (sequence === undefined) {
       // Without a number, no other server can tell whether a client has it.
@@ -104,7 +111,7 @@ export class Recovery {
     for (const broadcast of broadcasts) {
       position.seen.set(broadcast.sender, broadcast.sequence)
       const isForOthers = broadcast.sender === this.localSender && !kept.isOwn
-      if (isForOthers || !reaches(broadcast.options, rooms)) continue
+      if (isForOthers || broadcast.data.length === 0 || !reaches(broadcast.options, rooms)) continue
       missedPackets.push([...broadcast.data, formatOffset(position)])
     }
     this.skipSeen(sid, position)
@@ -130,9 +137,4 @@ export class Recovery {
 /** Every packet carries these names, and 32 random bits are enough to tell servers apart. */
 function shortened(uid: string): string {
   return uid.slice(0, 8)
-}
-
-function reaches({ rooms, except }: BroadcastOptions, joined: readonly Room[]): boolean {
-  const isIncluded = rooms.size === 0 || joined.some((room) => rooms.has(room))
-  return isIncluded && !joined.some((room) => except?.has(room) === true)
 }
