@@ -7,6 +7,7 @@ export { decodeText, TextReader } from './text.ts'
 export {
   cleanEnvironment,
   cleanJoinAddress,
+  isEmptyList,
   isServiceLink,
   splitList,
   splitPairs,

@@ -29,6 +29,11 @@ export function splitList(text: string): string[] {
     .filter((item) => item !== '')
 }
 
+/** `[]`, which says "none" where an empty variable would count as not set. */
+export function isEmptyList(text: string): boolean {
+  return /^\[\s*\]$/.test(text)
+}
+
 /**
  * Splits `K=V` pairs. A value may have spaces and semicolons, so those separate only where that
  * leaves nothing but simple pairs. Text that is not made of pairs stays whole.

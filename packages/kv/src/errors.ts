@@ -33,6 +33,13 @@ export class KvError extends Error {
   /** What a program needs to act: names, versions, ranges. Plain data. */
   readonly data: Readonly<Record<string, unknown>>
 
+  /** Also true for the errors of another copy of this package, such as a bundled one. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    // biome-ignore lint/complexity/noThisInStatic: a subclass inherits this method
+    const [isOwn, isBase] = [super[Symbol.hasInstance](value), this === KvError]
+    return isOwn || (isBase && value instanceof Error && value.name === 'KvError')
+  }
+
   constructor(
     code: KvErrorCode,
     message: string,

@@ -53,6 +53,13 @@ export class MemberlistError extends Error {
   readonly code: ErrorCode
   readonly data: Readonly<Record<string, unknown>>
 
+  /** Also true for the errors of another copy of this package, such as a bundled one. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    // biome-ignore lint/complexity/noThisInStatic: a subclass inherits this method
+    const [isOwn, isBase] = [super[Symbol.hasInstance](value), this === MemberlistError]
+    return isOwn || (isBase && value instanceof Error && value.name === 'MemberlistError')
+  }
+
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause })
     this.code = code

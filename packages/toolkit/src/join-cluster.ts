@@ -7,12 +7,14 @@ import type { JoinClusterOptions } from './config/settings.ts'
  * because Next.js and hot reload may load the module more than once.
  */
 const key = Symbol.for('hearsay.clusters')
+/** The latest one that has left, or could not join. */
+const endedKey = Symbol.for('hearsay.ended')
 interface Joined {
   readonly cluster: Promise<Cluster>
   /** What it was asked for with. */
   readonly options: JoinClusterOptions
 }
-const shared = globalThis as { [key]?: Map<string, Joined> }
+const shared = globalThis as { [key]?: Map<string, Joined>; [endedKey]?: Joined }
 shared[key] ??= new Map()
 const clusters = shared[key]
 
@@ -30,20 +32,57 @@ const clusters = shared[key]
  * @throws HearsayError ERR_CONFIG, ERR_DISCOVERY, ERR_START, ERR_NAME_TAKEN; nothing is left open then
  */
 export async function joinCluster(options: JoinClusterOptions = {}): Promise<Cluster> {
-  const name = { ...options }.name ?? process.env['HEARSAY_NAME'] ?? ''
-  const known = name === '' ? [...clusters.values()].at(0) : clusters.get(name)
+  const name = nameOf(options)
+  const known = find(name)
   if (known !== undefined) {
     warnOfOthers(options, known.options)
     return await known.cluster
   }
   const forget = (): void => {
     // While it was leaving, another one may have taken its place.
-    if (clusters.get(name)?.cluster === joining) clusters.delete(name)
+    if (clusters.get(name) !== joined) return
+    clusters.delete(name)
+    shared[endedKey] = joined
   }
-  const joining = open(options, forget)
-  clusters.set(name, { cluster: joining, options })
-  joining.catch(forget)
-  return await joining
+  const copy = captured(options, new Map()) as JoinClusterOptions
+  const joined: Joined = { cluster: open(copy, forget), options: copy }
+  clusters.set(name, joined)
+  joined.cluster.catch(forget)
+  return await joined.cluster
+}
+
+/**
+ * The cluster for an adapter. It joins only if the application has not: after `leave()` it is the
+ * cluster that has left, and a join that failed is repeated with its options.
+ */
+export async function currentCluster(): Promise<Cluster> {
+  const ended = shared[endedKey]
+  if (ended === undefined || find(nameOf({})) !== undefined) return await joinCluster()
+  return await ended.cluster.catch(() => joinCluster(ended.options))
+}
+
+function nameOf(options: JoinClusterOptions): string {
+  return { ...options }.name ?? process.env['HEARSAY_NAME'] ?? ''
+}
+
+function find(name: string): Joined | undefined {
+  return name === '' ? [...clusters.values()].at(0) : clusters.get(name)
+}
+
+/** Copies the plain data of the options, which are read only after the rest has been loaded. */
+function captured(value: unknown, copies: Map<unknown, object>): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  if (!Array.isArray(value) && Object.getPrototypeOf(value) !== Object.prototype) return value
+  const known = copies.get(value)
+  if (known !== undefined) return known
+  const copy = Array.isArray(value) ? [...(value as unknown[])] : { ...value }
+  const isOptions = copies.size === 0
+  copies.set(value, copy)
+  for (const [field, each] of Object.entries(copy)) {
+    const isService = isOptions && (field === 'logger' || field === 'coordinator')
+    if (!isService) Reflect.set(copy, field, captured(each, copies))
+  }
+  return copy
 }
 
 /**

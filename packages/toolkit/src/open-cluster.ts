@@ -1,10 +1,11 @@
-import { detached } from '@hearsay/memberlist/internal'
+import { detached } from '@hearsay/memberlist'
 import type { Cluster } from './cluster.ts'
 import { checkOptions } from './config/options.ts'
 import { clusterSettings, type JoinClusterOptions } from './config/settings.ts'
 import { onThisThread, onWorker } from './runtime/member/member-thread.ts'
 import { nodeRuntime } from './runtime/node-runtime.ts'
-import { unwatchProcessEnd, watchProcessEnd } from './runtime/process-end.ts'
+import { watchOtherThreads } from './runtime/other-threads.ts'
+import { watchProcessEnd } from './runtime/process-end.ts'
 import { startCluster } from './start-cluster.ts'
 
 /**
@@ -22,12 +23,11 @@ async function open(options: JoinClusterOptions, leaving: () => void): Promise<C
   const settings = clusterSettings(options)
   const runtime = nodeRuntime(settings.thread ? onWorker : onThisThread)
   const { cluster, node, started } = startCluster(settings, runtime)
-  // The process may be asked to end while it joins, when others know it already.
-  watchProcessEnd(node)
-  node.stopping.add(() => {
-    leaving()
-    unwatchProcessEnd(node)
-  })
+  node.stopping.add(leaving)
+  // The process may be asked to end while it joins, when others know it already, and while it leaves.
+  node.closed.add(watchProcessEnd(node, settings.signals))
+  const isTest = settings.discovery.by === 'nobody' && settings.discovery.isTest === true
+  if (!isTest) node.stopping.add(watchOtherThreads(settings.app, settings.logger))
   await started
   return cluster
 }

@@ -1,4 +1,4 @@
-import { isServiceLink, splitList } from '@hearsay/input'
+import { isEmptyList, isServiceLink, splitList } from '@hearsay/input'
 import { usageFailure } from '../failure.ts'
 import { environmentName, type Flag, type Flags, flagName, type Values } from './flag.ts'
 import { Refusal, readOr } from './refusal.ts'
@@ -64,7 +64,8 @@ function find(
       notes.push(`${name} is ignored: ${text} is what Kubernetes sets for a service of that name.`)
       continue
     }
-    return { texts: flag.partsOf(text), origin: { source: 'environment', label: name } }
+    const texts = key === 'join' && isEmptyList(text) ? [] : flag.partsOf(text)
+    return { texts, origin: { source: 'environment', label: name } }
   }
   const filed = layers.file?.given[key]
   if (layers.file !== undefined && filed !== undefined) {

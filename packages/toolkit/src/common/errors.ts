@@ -58,6 +58,13 @@ export class HearsayError extends Error {
   /** On an error of `ask`: false if the handler certainly did not run, so that a retry is safe. */
   declare readonly mayHaveRun?: boolean
 
+  /** Also true for the errors of another copy of this package, such as a bundled one. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    // biome-ignore lint/complexity/noThisInStatic: a subclass inherits this method
+    const [isOwn, isBase] = [super[Symbol.hasInstance](value), this === HearsayError]
+    return isOwn || (isBase && value instanceof Error && value.name === 'HearsayError')
+  }
+
   constructor(code: ErrorCode, message: string, cause?: unknown, mayHaveRun?: boolean) {
     super(message, cause === undefined ? undefined : { cause })
     this.code = code

@@ -22,7 +22,7 @@ export function findApp(folder: string): App {
   let packageFolder: string | undefined
   for (const each of upwards(folder)) {
     const file = join(each, 'package.json')
-    if (name === undefined && existsSync(file)) {
+    if (name === undefined && exists(file)) {
       try {
         name = packageName(file)
       } catch (error) {
@@ -30,9 +30,18 @@ export function findApp(folder: string): App {
       }
       if (name !== undefined) packageFolder = each
     }
-    if (existsSync(join(each, '.git'))) return { name, problem, checkout: each }
+    if (exists(join(each, '.git'))) return { name, problem, checkout: each }
   }
   return { name, problem, checkout: packageFolder ?? folder }
+}
+
+/** Under Node's permission model, looking outside the allowed folders throws. */
+function exists(path: string): boolean {
+  try {
+    return existsSync(path)
+  } catch {
+    return false
+  }
 }
 
 function* upwards(folder: string): Iterable<string> {

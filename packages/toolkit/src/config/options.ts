@@ -23,6 +23,7 @@ const checks: Readonly<Record<keyof JoinClusterOptions, Check>> = {
   minimum: any,
   insecure: yesOrNo,
   thread: yesOrNo,
+  signals: yesOrNo,
   bind: address,
   advertise: address,
   linkPort: any,

@@ -1,4 +1,4 @@
-import { printableWithStack, splitList } from '@hearsay/input'
+import { isEmptyList, printableWithStack, splitList } from '@hearsay/input'
 import type { Settings } from '@hearsay/memberlist'
 import { detached, LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
@@ -58,6 +58,11 @@ export interface JoinClusterOptions {
    * thread is blocked. Default true.
    */
   readonly thread?: boolean
+  /**
+   * Whether to hand over at SIGTERM and other signals. With `false`, hearsay adds no signal listeners,
+   * and your shutdown code has to `await cluster.leave()`. Default true.
+   */
+  readonly signals?: boolean
   /** Default: all addresses with a key or `insecure`, else 127.0.0.1; the next free port from 7946. */
   readonly bind?: { readonly host?: string; readonly port?: number }
   /** The address that others use. Default: the bound address, or the one that leads to the peers. */
@@ -104,6 +109,7 @@ export interface ClusterSettings {
   readonly bootstrapTimeoutMs: number
   readonly drainTimeoutMs: number
   readonly thread: boolean
+  readonly signals: boolean
   readonly settings: Partial<Settings>
   readonly logger: Logger
 }
@@ -170,6 +176,7 @@ export function clusterSettings(
     coordinator,
     ...timeoutsOf(given, environment),
     thread: given.thread ?? readSwitch('HEARSAY_THREAD', environment['HEARSAY_THREAD']) ?? true,
+    signals: given.signals ?? readSwitch('HEARSAY_SIGNALS', environment['HEARSAY_SIGNALS']) ?? true,
     settings: given.settings ?? readSettings(environment['HEARSAY_SET']),
     logger: logger === false ? silent : escaping(logger),
   }
@@ -204,7 +211,12 @@ function discoveryOf(
   environment: Environment,
   circumstances: Circumstances,
 ): DiscoveryPlan {
-  if (join === 'auto' || join === undefined) return discover(environment, circumstances)
+  if (join === 'auto' || join === undefined) {
+    const isAlone = isEmptyList(environment['HEARSAY_JOIN'] ?? '')
+    return isAlone
+      ? discoveryOf([], environment, circumstances)
+      : discover(environment, circumstances)
+  }
   const why = '`join` names them'
   if (typeof join === 'function') {
     return { by: 'function', source: customSource(join, circumstances.mayUseNetwork), why }

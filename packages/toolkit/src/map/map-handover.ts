@@ -13,6 +13,7 @@ type Outcome = 'running' | 'kept' | 'leaving' | 'silent' | 'stalled'
 export class MapHandover {
   private readonly node: ClusterNode
   private readonly store: EmbeddedStore
+  private isRunning = false
   private running: Promise<void> = Promise.resolve()
 
   constructor(node: ClusterNode, store: EmbeddedStore) {
@@ -27,10 +28,18 @@ export class MapHandover {
     return this.running
   }
 
+  /** Whether a transfer is running, or all processes that stay are still copying the maps. */
+  get isUnfinished(): boolean {
+    const { successors, store, node } = this
+    if (successors.length === 0 || store.stats().keys === 0) return false
+    return this.isRunning || !node.view.joined.some(({ name }) => successors.includes(name))
+  }
+
   private async handOver(deadline: number): Promise<void> {
     const { changed, clock, logger, membership } = this.node
     const { bytes, keys } = this.store.stats()
     if (bytes === 0) return
+    this.isRunning = true
     const outcomes = new Map<string, Outcome>()
     const has = (outcome: Outcome): boolean => [...outcomes.values()].includes(outcome)
     const begin = async (name: string): Promise<void> => {
@@ -48,6 +57,7 @@ export class MapHandover {
       return !has('running')
     }, deadline - clock.now())
     stopWatching()
+    this.isRunning = false
     // A peer that has left does not count: when all stop, the maps are meant to end.
     const lacking = [...this.successors, ...failed].filter((name) => {
       const outcome = outcomes.get(name)

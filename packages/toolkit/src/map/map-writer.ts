@@ -13,10 +13,11 @@ export const MAPS_FULL = 'The maps of this cluster are full. Delete what is not 
 /** Checks the writes of this process, and waits until other processes have them. */
 export class MapWriter {
   readonly counts = { writes: 0, unconfirmed: 0 }
+  /** The number of writes that wait for other processes. */
+  waiting = 0
   private readonly node: ClusterNode
   private readonly store: EmbeddedStore
   private readonly idle: Condition
-  private waiting = 0
   private isClosed = false
   private nextWarningAt = Number.NEGATIVE_INFINITY
   private hasWarnedOfTtl = false

@@ -116,6 +116,12 @@ export class Maps implements Feature {
     this.store?.flush()
   }
 
+  losses(): string[] {
+    const waiting = this.writer?.waiting ?? 0
+    if (this.handover?.isUnfinished === true) return ['the maps, which may lose keys']
+    return waiting > 0 ? [`${waiting} writes to maps that no other process has confirmed`] : []
+  }
+
   async stop(): Promise<void> {
     await this.writer?.close()
     await this.store?.close()

@@ -20,4 +20,6 @@ export interface Feature {
   stop?(): void | Promise<void>
   /** The process exits within this turn, so only synchronous work has an effect. */
   flush?(): void
+  /** The process exits now. Names what only it has and others would need, as in "12 counts". */
+  losses?(): readonly string[]
 }

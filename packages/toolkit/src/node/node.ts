@@ -72,6 +72,8 @@ export class ClusterNode {
   >((error) => this.failed('Removing a member', error))
   /** Emits when `stop` is first called. */
   readonly stopping = new Emitter<[]>((error) => this.failed('Leaving', error))
+  /** Emits when `stop` has handed everything over, and only the goodbye is left. */
+  readonly closed = new Emitter<[]>((error) => this.failed('Leaving', error))
   phase: Phase = 'joining'
   /** The number of messages from other processes that were dropped as malformed. */
   malformed = 0
@@ -248,6 +250,12 @@ export class ClusterNode {
     for (const each of this.all) each.flush?.()
     this.pubsub.end()
     this.membership.leaveNow(timeoutMs, this.links?.leaveNow() ?? [])
+    const losses = this.all.flatMap((each) => each.losses?.() ?? [])
+    if (losses.length === 0) return
+    this.logger.warn(
+      `This process exits before it has handed over ${losses.join(', and ')}. ` +
+        'Call `await cluster.leave()` before it exits, for example in your shutdown hook.',
+    )
   }
 
   private get all(): Feature[] {
@@ -260,6 +268,7 @@ export class ClusterNode {
     this.pubsub.end()
     await this.callAll(CLOSE_STEP_MS, (each) => each.stop?.())
     this.isClosed = true
+    this.closed.emit()
     this.cancelHealthTimer?.()
     this.lag.end()
     this.state.stop()

@@ -27,13 +27,15 @@ export class Ownership {
 
   owner(key: string, { handles }: OwnerOptions): Member | undefined {
     checkKey(key)
+    if (this.node.isClosed) return undefined
     const name = this.node.view.owner(key, handles)
     return name === undefined ? undefined : this.node.membership.get(name)
   }
 
   owners(key: string, count: number, { handles }: OwnerOptions): readonly Member[] {
     checkKey(key)
-    const { view, membership } = this.node
+    const { view, membership, isClosed } = this.node
+    if (isClosed) return []
     return view.owners(key, count, handles).flatMap((name) => membership.get(name) ?? [])
   }
 

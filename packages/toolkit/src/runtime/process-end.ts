@@ -21,6 +21,8 @@ const otherSignals = ['SIGHUP', 'SIGUSR2', 'SIGPWR'] as const
 const signals = [...endSignals, ...otherSignals].filter((signal) => signal in constants.signals)
 
 const nodes = new Set<Leaver>()
+/** Those of them that hand over at a signal. */
+const signalled = new Set<Leaver>()
 
 /**
  * Signal listeners that only exist to end the process, like ours: those of other copies of this
@@ -38,25 +40,31 @@ let isEnding = false
  * Tells the others however the process ends, including `process.exit` and running out of work. At a
  * signal it hands over what it owns. If the application does not listen for the signal, we then end
  * the process. Node would do so by itself, but not as the first process of a container.
+ * @returns a function that stops watching
  */
-export function watchProcessEnd(node: Leaver): void {
+export function watchProcessEnd(node: Leaver, hearsSignals: boolean): () => void {
   if (nodes.size === 0) {
-    listening.copies++
     process.prependListener('exit', guardGoodbye).on('exit', sayGoodbye)
-    // Counted first, because a `once` listener is removed before it is called.
-    for (const signal of signals) process.prependListener(signal, hearSignal)
     if (nodeCluster.isWorker) process.on('disconnect', letGo)
   }
+  if (hearsSignals && signalled.size === 0) {
+    listening.copies++
+    // Counted first, because a `once` listener is removed before it is called.
+    for (const signal of signals) process.prependListener(signal, hearSignal)
+  }
   nodes.add(node)
+  if (hearsSignals) signalled.add(node)
+  return () => unwatch(node)
 }
 
-/** Called when the node leaves by itself. */
-export function unwatchProcessEnd(node: Leaver): void {
-  if (!nodes.delete(node) || nodes.size > 0) return
-  listening.copies--
-  process.off('exit', guardGoodbye).off('exit', sayGoodbye)
-  for (const signal of signals) process.off(signal, hearSignal)
-  process.off('disconnect', letGo)
+function unwatch(node: Leaver): void {
+  if (signalled.delete(node) && signalled.size === 0) {
+    listening.copies--
+    for (const signal of signals) process.off(signal, hearSignal)
+  }
+  if (nodes.delete(node) && nodes.size === 0) {
+    process.off('exit', guardGoodbye).off('exit', sayGoodbye).off('disconnect', letGo)
+  }
 }
 
 function sayGoodbye(): void {
@@ -83,7 +91,7 @@ function hearSignal(signal: NodeJS.Signals): void {
   const code = 128 + constants.signals[signal]
   const isHandled = process.listenerCount(signal) > listening.copies + signalExitCopies()
   if (isHandled && !endSignals.includes(signal)) return
-  const handingOver = handOver()
+  const handingOver = handOver(signalled)
   if (isHandled) return
   // A second signal means that somebody does not want to wait.
   if (isEnding) process.exit(code)
@@ -106,11 +114,11 @@ function hearSignal(signal: NodeJS.Signals): void {
 
 /** The primary of node:cluster no longer needs this worker, which ends when its work is done. */
 function letGo(): void {
-  void handOver()
+  void handOver(nodes)
 }
 
-async function handOver(): Promise<void> {
-  await Promise.all(Array.from(nodes, (node) => node.drain(GOODBYE_MS)))
+async function handOver(leavers: ReadonlySet<Leaver>): Promise<void> {
+  await Promise.all(Array.from(leavers, (node) => node.drain(GOODBYE_MS)))
 }
 
 /** Old and new releases of signal-exit both keep a visible count of their copies. */

@@ -26,6 +26,8 @@ export interface SendOptions {
 const PART_BYTES = 512 * 1_024
 /** As much as a process keeps for those who are behind. */
 const MAX_BYTES = 16 * 1_024 * 1_024
+/** A server that shuts down may send a message for each of its clients, and one warning is enough. */
+const warnedOfLeaving = new WeakSet<Cluster>()
 
 /**
  * A topic for host packages. It takes any name, messages up to 16 MiB, and every value that their
@@ -54,14 +56,17 @@ export class Channel<Message extends object> {
       }
       return true
     } catch (error) {
-      if (codeOf(error) === 'ERR_CLOSED') return true
-      if (!exact) this.warn(error)
-      return false
+      const isClosed = codeOf(error) === 'ERR_CLOSED'
+      if (isClosed ? !warnedOfLeaving.has(this.cluster) : !exact) this.warn(error)
+      if (isClosed) warnedOfLeaving.add(this.cluster)
+      return isClosed
     }
   }
 
   /** @param missed called when a message may have been missed */
   hear(listener: (message: Message) => void, missed: () => void = () => undefined): Stop {
+    // Nobody could catch an error here, and `send` warns that this process has left.
+    if (internalsOf(this.cluster).node.isClosed) return stopOf(() => undefined)
     const partsBySender = new Map<string, Uint8Array[]>()
     const collect = (from: string, { form, bytes, left }: Part): void => {
       const parts = partsBySender.get(from) ?? []

@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from 'node:crypto'
-import { joinCluster } from '../../join-cluster.ts'
+import { currentCluster } from '../../join-cluster.ts'
 import type { ReplicatedMap } from '../../map/replicated-map.ts'
 import { internalsOf } from '../support/internals.ts'
 
@@ -39,9 +39,10 @@ export class Revalidations {
 
   /** Tells the others. @throws HearsayError: it could not */
   async tell(tags: string | string[], durations: Durations | undefined): Promise<void> {
+    const all = [tags].flat()
+    const what = { ...(durations && { durations: { ...durations } }), at: Date.now(), by: this.by }
     const map = await this.join()
-    const what = { ...(durations && { durations }), at: Date.now(), by: this.by }
-    await Promise.all([tags].flat().map((tag) => map.set(keyOf(tag), { tag, ...what })))
+    await Promise.all(all.map((tag) => map.set(keyOf(tag), { tag, ...what })))
   }
 
   private join(): Promise<ReplicatedMap<Revalidation>> {
@@ -50,7 +51,7 @@ export class Revalidations {
   }
 
   private async begin(): Promise<ReplicatedMap<Revalidation>> {
-    const cluster = await joinCluster().catch((error: unknown) => {
+    const cluster = await currentCluster().catch((error: unknown) => {
       console.error(`hearsay: revalidateTag reaches only this process. ${String(error)}`)
       throw error
     })

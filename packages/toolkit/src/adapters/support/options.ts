@@ -1,5 +1,5 @@
 import type { Cluster } from '../../cluster.ts'
-import { joinCluster } from '../../join-cluster.ts'
+import { currentCluster } from '../../join-cluster.ts'
 
 export interface AdapterOptions {
   /** The cluster to use, such as one of `hearsay/testing`. Default: that of `joinCluster()`. */
@@ -7,5 +7,5 @@ export interface AdapterOptions {
 }
 
 export async function clusterOf({ cluster }: AdapterOptions): Promise<Cluster> {
-  return await (cluster ?? joinCluster())
+  return await (cluster ?? currentCluster())
 }
