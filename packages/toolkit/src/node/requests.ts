@@ -22,6 +22,8 @@ export interface Asking {
   readonly signal: AbortSignal
   /** @internal */
   readonly headers?: string | undefined
+  /** @internal Like `signal.aborted`, without the cost of a signal. */
+  readonly isGone?: boolean
 }
 
 /** Answers what other processes ask. */
@@ -275,16 +277,16 @@ export class Requests {
 }
 
 /** Query builders and promises of other realms are no instances of `Promise`. */
-function isThenable(value: unknown): boolean {
+export function isThenable(value: unknown): boolean {
   return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
 }
 
-function returned(result: unknown): GivenAnswer {
+export function returned(result: unknown): GivenAnswer {
   const { form, data } = encodeSmall(result)
   return { outcome: 'value', form, data }
 }
 
-function threw(error: unknown): GivenAnswer {
+export function threw(error: unknown): GivenAnswer {
   try {
     return { outcome: 'threw', ...encodeOne(described(error)) }
   } catch {
@@ -296,7 +298,7 @@ function threw(error: unknown): GivenAnswer {
  * @throws HearsayError ERR_DATA, ERR_TOO_LARGE. Such data would break the connection for everything
  * on it.
  */
-function encodeSmall(value: unknown): ReturnType<typeof encodeOne> {
+export function encodeSmall(value: unknown): ReturnType<typeof encodeOne> {
   const encoded = encodeOne(value)
   if (encoded.data.length <= linkLimits.questionBytes) return encoded
   throw new HearsayError(
