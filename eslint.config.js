@@ -189,6 +189,8 @@ export default tseslint.config(
   // Every other folder is the node or a feature, so a new one is covered without being listed.
   toolkitLayer(['*/*.ts'], sideways(1), [...belowNode, ...aboveFeatures]),
   toolkitLayer(['*/*/*.ts'], sideways(2), [...belowNode, ...aboveFeatures]),
+  // Objects are built on leases.
+  toolkitLayer(['objects/*.ts'], `${sideways(1)}(?!leases/)`),
   {
     files: belowNode.map((folder) => `packages/toolkit/src/${folder}/**/*.ts`),
     rules: {

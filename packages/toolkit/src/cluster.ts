@@ -17,16 +17,24 @@ import type { Member, MemberEvent, MemberListener } from './node/membership.ts'
 import type { ClusterNode } from './node/node.ts'
 import { type ReadyOptions, untilReady } from './node/ready.ts'
 import type { AskOptions, Handler } from './node/requests.ts'
+import {
+  NamedObjects,
+  type ObjectDefinition,
+  type Objects,
+  type ObjectsOptions,
+} from './objects/objects.ts'
 import { type OwnerOptions, Ownership } from './ownership/ownership.ts'
 import type { Presence, PresenceOptions } from './presence/presence.ts'
 import { Presences } from './presence/presences.ts'
 import { Handlers } from './requests/handlers.ts'
 import type { Target } from './requests/target.ts'
+import { StreamStore } from './streams/stream-store.ts'
+import { NamedStreams, type Streams, type StreamsOptions } from './streams/streams.ts'
 import type { Topic } from './topics/topic.ts'
 import { Topics } from './topics/topics.ts'
 
 /** These features serve other processes, so they exist before the application first uses them. */
-const features = [Claims, Limiters, Locks, Maps, Ownership, Presences, Statistics]
+const features = [Claims, Limiters, Locks, Maps, Ownership, Presences, Statistics, StreamStore]
 
 /** Only hearsay creates clusters, so the node stays out of the public types. */
 export let createCluster: (node: ClusterNode) => Cluster
@@ -194,6 +202,26 @@ export class Cluster implements AsyncDisposable {
     const lock = (): Promise<unknown> => this.node.use(Locks).lock(name, work, options)
     if (!channels.lock.hasSubscribers) return lock()
     return trace(channels.lock, { member: this.self.name, name }, lock)
+  }
+
+  /**
+   * One live object for each id in the whole cluster, whose methods every process can call. With
+   * `open`, such objects can live in this process. Without it, this process only calls them.
+   * @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_CLOSED
+   */
+  objects<Live extends object>(name: string, definition: ObjectDefinition<Live>): Objects<Live>
+  objects<Live extends object>(name: string, options?: ObjectsOptions): Objects<Live>
+  objects(name: string, options: ObjectsOptions = {}): Objects<object> {
+    return new NamedObjects(this.node, name, options)
+  }
+
+  /**
+   * Streams that one process produces and every process can read, from the beginning or from where
+   * a reader left off.
+   * @throws HearsayError ERR_NAME, ERR_CONFIG
+   */
+  streams<Data = unknown>(name: string, options: StreamsOptions = {}): Streams<Data> {
+    return new NamedStreams(this.node, name, options)
   }
 
   /** Who is online, at any process. The same name gives the same object. */

@@ -43,7 +43,23 @@ export type { Health, HealthReason, HealthStatus } from './node/health.ts'
 export type { Member, MemberEvent, MemberListener } from './node/membership.ts'
 export type { ReadyOptions } from './node/ready.ts'
 export type { Asking, AskOptions, Handler } from './node/requests.ts'
+export type {
+  ObjectDefinition,
+  ObjectLocation,
+  ObjectStub,
+  Objects,
+  ObjectsOptions,
+} from './objects/objects.ts'
+export type { ObjectStats } from './objects/stats.ts'
 export type { OwnerOptions } from './ownership/ownership.ts'
 export type { Online, Presence, PresenceChange, PresenceOptions } from './presence/presence.ts'
 export type { Target } from './requests/target.ts'
+export type { StreamChunk } from './streams/stream-client.ts'
+export type {
+  Producer,
+  ReadOptions,
+  StreamStats,
+  Streams,
+  StreamsOptions,
+} from './streams/streams.ts'
 export type { Delivery, Gap, Topic, TopicStats } from './topics/topic.ts'

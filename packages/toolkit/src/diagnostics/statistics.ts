@@ -5,7 +5,9 @@ import { type SingletonStats, Singletons } from '../leases/singletons.ts'
 import { type LimiterStats, Limiters } from '../limiter/limiters.ts'
 import { type MapStats, Maps } from '../map/maps.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { ObjectCounts, type ObjectStats } from '../objects/stats.ts'
 import { Handlers, type RequestStats } from '../requests/handlers.ts'
+import { type StreamStats, streamStats } from '../streams/streams.ts'
 import type { TopicStats } from '../topics/topic.ts'
 import { Topics } from '../topics/topics.ts'
 import { reportVisibility } from './visibility.ts'
@@ -27,6 +29,8 @@ export interface ClusterStats extends RequestStats {
   readonly claims: ClaimStats
   readonly singletons: readonly SingletonStats[]
   readonly locks: LockStats
+  readonly objects: ObjectStats
+  readonly streams: StreamStats
   /** The number of messages from other processes that were dropped as malformed. */
   readonly malformed: number
 }
@@ -56,6 +60,8 @@ export class Statistics {
       claims: node.use(Claims).stats(),
       singletons: node.use(Singletons).stats(),
       locks: node.use(Locks).stats(),
+      objects: { ...node.use(ObjectCounts) },
+      streams: streamStats(node),
       maps: node.use(Maps).stats(),
       limiters: node.use(Limiters).stats(),
       ...node.use(Handlers).stats(),

@@ -5,6 +5,7 @@ import { isObject, refuse } from '../config/readers.ts'
 import type { JoinClusterOptions } from '../config/settings.ts'
 import type { Coordinator } from '../leases/coordinator.ts'
 import { Leases } from '../leases/leases.ts'
+import { StreamStore } from '../streams/stream-store.ts'
 import { CallOrder } from './call-order.ts'
 import { Deployment } from './deployment.ts'
 import type { VirtualProcess } from './virtual-process.ts'
@@ -117,6 +118,7 @@ class VirtualTestNetwork implements TestNetwork {
     runtime.setActivity('stopped')
     void node.stop()
     void node.use(Leases).stop()
+    node.use(StreamStore).abortAll()
   }
 
   pause(cluster: Cluster, durationMs: number): void {

@@ -1,0 +1,83 @@
+import { messageOf } from '../common/errors.ts'
+import { Expiring } from '../common/expiring.ts'
+import { Backend } from '../leases/backend.ts'
+import type { Holding } from '../leases/holding.ts'
+import type { LeaseRequest } from '../leases/lease-store.ts'
+import { Leases } from '../leases/leases.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { leaseNameOf, objectLimits } from './protocol.ts'
+
+/** The lease, undefined if another holder has it, or the reason why the store did not decide. */
+export type Decision = Holding | undefined | string
+
+const BATCH = 250
+
+/** Runs queued items in batches, one batch at a time. */
+class Batches<Item, Result> {
+  private readonly queue: { readonly item: Item; resolve(result: Result): void }[] = []
+  private readonly run: (items: Item[]) => Promise<Result[]>
+  private isRunning = false
+
+  /** @param run must not reject */
+  constructor(run: (items: Item[]) => Promise<Result[]>) {
+    this.run = run
+  }
+
+  add(item: Item): Promise<Result> {
+    return new Promise((resolve) => {
+      this.queue.push({ item, resolve })
+      if (!this.isRunning) void this.work()
+    })
+  }
+
+  private async work(): Promise<void> {
+    this.isRunning = true
+    while (this.queue.length > 0) {
+      const batch = this.queue.splice(0, BATCH)
+      const results = await this.run(batch.map(({ item }) => item))
+      for (const [index, each] of batch.entries()) each.resolve(results[index])
+    }
+    this.isRunning = false
+  }
+}
+
+/** Thousands of objects open or close at once in a deploy, and must not swamp the store. */
+export class ObjectLeases {
+  private readonly node: ClusterNode
+  private readonly backend: Backend
+  private readonly acquiring: Batches<LeaseRequest, Decision>
+  private readonly releasing: Batches<Holding, void>
+  /** An attempt without a decision may have got the lease, and only the same holder gets it again. */
+  private readonly undecided = new Expiring<{ holder: string; endsAt: number }>(
+    objectLimits.objects,
+  )
+
+  constructor(node: ClusterNode) {
+    const leases = node.use(Leases)
+    this.node = node
+    this.backend = node.use(Backend)
+    this.acquiring = new Batches<LeaseRequest, Decision>((requests) =>
+      leases.acquire(requests).catch((error: unknown) => requests.map(() => messageOf(error))),
+    )
+    this.releasing = new Batches((holdings) =>
+      Promise.all(holdings.map((holding) => leases.release(holding))),
+    )
+  }
+
+  /** Makes one attempt. There must be no other in progress for this key. */
+  async acquire(key: string): Promise<Decision> {
+    const { node, backend, undecided } = this
+    const holder = undecided.get(node.clock.now(), key)?.holder ?? backend.newHolder()
+    undecided.delete(key)
+    const decision = await this.acquiring.add({ name: leaseNameOf(key), holder })
+    if (typeof decision === 'string') {
+      const now = node.clock.now()
+      undecided.set(now, key, { holder, endsAt: now + backend.leaseMs })
+    }
+    return decision
+  }
+
+  release(holding: Holding): Promise<void> {
+    return this.releasing.add(holding)
+  }
+}

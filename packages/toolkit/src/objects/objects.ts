@@ -1,0 +1,171 @@
+import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
+import { checkName, checkOptionsOf } from '../common/checks.ts'
+import { checkFunction } from '../common/emitter.ts'
+import { HearsayError } from '../common/errors.ts'
+import { keyOf } from '../common/ids.ts'
+import { channels, encodeHeaders, trace } from '../common/tracing.ts'
+import type { Lease } from '../leases/lease-store.ts'
+import type { Member } from '../node/membership.ts'
+import type { ClusterNode } from '../node/node.ts'
+import type { Entry } from './directory.ts'
+import { ObjectHost } from './host.ts'
+import type { ObjectId } from './placement.ts'
+import { type CallRequest, DEFINES } from './protocol.ts'
+import { Router } from './router.ts'
+
+export interface ObjectsOptions {
+  /** How long a call may take, including the wait for the object to open or move. Default 30,000. */
+  readonly timeoutMs?: number
+}
+
+/** Lets objects of a name live in this process. */
+export interface ObjectDefinition<Live extends object> extends ObjectsOptions {
+  /** Creates or loads the object on its first use. The lease's signal aborts if it is lost. */
+  readonly open: (id: string, lease: Lease) => Live | PromiseLike<Live>
+  /** Runs when the object is idle, or before this process leaves. Never after the lease was lost. */
+  readonly close?: (object: Live, lease: Lease) => unknown
+  /** How long an object stays open without a call. Default 30,000. */
+  readonly idleMs?: number
+  /** Lets a call begin while earlier ones are waiting for something. Default false. */
+  readonly concurrent?: boolean
+}
+
+/** The methods of an object, each of which returns a promise. */
+export type ObjectStub<Live> = {
+  readonly [Name in keyof Live & string as Live[Name] extends (...given: never) => unknown
+    ? Name
+    : never]: Live[Name] extends (...given: infer Given) => infer Result
+    ? (...given: Given) => Promise<Awaited<Result>>
+    : never
+}
+
+/** Where an object lives. If that is this process, it does not idle until this is disposed of. */
+export interface ObjectLocation<Live> extends Disposable {
+  readonly member: Member
+  /** The object itself, if it lives in this process. Using it bypasses its queue of calls. */
+  readonly object: Live | undefined
+  /** Aborts when the object no longer lives there. */
+  readonly signal: AbortSignal
+}
+
+/** One live object for each id in the whole cluster. `cluster.objects` returns it. */
+export interface Objects<Live> {
+  /**
+   * Gives a stub whose methods call those of the object, and open it if need be. They reject with a
+   * HearsayError that has `mayHaveRun`.
+   * @throws HearsayError ERR_NAME
+   */
+  get(id: string): ObjectStub<Live>
+  /**
+   * Opens the object if need be, and says where it lives.
+   * @throws HearsayError ERR_NAME, ERR_HANDLER, ERR_NO_HANDLER, ERR_OVERLOAD, ERR_TIMEOUT, ERR_CLOSED
+   */
+  locate(id: string): Promise<ObjectLocation<Live>>
+}
+
+/** A location that is dropped without being disposed of must not keep its object open for good. */
+const dropped = new FinalizationRegistry<() => void>((unpin) => unpin())
+
+export class NamedObjects<Live extends object> implements Objects<Live> {
+  private readonly node: ClusterNode
+  private readonly name: string
+  private readonly defines: string
+  private readonly timeoutMs: number
+  private readonly router: Router
+  private readonly stubs: ProxyHandler<ObjectId> = {
+    get: (object, method) => {
+      if (method === Symbol.toPrimitive) return () => `[${object.name} ${object.id}]`
+      // `await` and `JSON.stringify` look for these, and must not start a call.
+      if (typeof method === 'symbol' || method === 'then' || method === 'toJSON') return undefined
+      return (...given: unknown[]) => this.call(object, method, given)
+    },
+  }
+
+  constructor(node: ClusterNode, name: string, options: Partial<ObjectDefinition<Live>>) {
+    checkName(name)
+    const { timeoutMs = 30_000, ...definition } = { ...options }
+    checkOptionsOf('objects', { ...options }, 'open', 'close', 'idleMs', 'concurrent', 'timeoutMs')
+    this.node = node
+    this.name = name
+    this.defines = DEFINES + name
+    this.timeoutMs = Math.min(timeoutMs, LONGEST_TIMEOUT_MS)
+    this.router = node.use(Router)
+    if (Object.keys(definition).length > 0) this.define(definition as ObjectDefinition<Live>)
+  }
+
+  get(id: string): ObjectStub<Live> {
+    return new Proxy(this.identify(id), this.stubs) as unknown as ObjectStub<Live>
+  }
+
+  async locate(id: string): Promise<ObjectLocation<Live>> {
+    const { node } = this
+    const object = this.identify(id)
+    const deadline = node.clock.now() + this.timeoutMs
+    for (;;) {
+      const leftMs = Math.max(0, deadline - node.clock.now())
+      const entry = (await this.send(object, 'locate', [], leftMs)) as Entry
+      const location =
+        entry.member === node.self.name ? this.local(object, entry) : this.remote(entry)
+      if (location !== undefined) return location
+    }
+  }
+
+  private define(definition: ObjectDefinition<Live>): void {
+    const { open, close = () => undefined, idleMs = 30_000, concurrent = false } = definition
+    const { node, name } = this
+    checkFunction(open, '`open`')
+    checkFunction(close, '`close`')
+    if (typeof concurrent !== 'boolean') {
+      throw new HearsayError('ERR_CONFIG', 'objects takes true or false as `concurrent`.')
+    }
+    node.checkOpen(`it cannot hold the objects "${name}"`)
+    node.use(ObjectHost).define({ name, open, close, idleMs, isConcurrent: concurrent })
+  }
+
+  private identify(id: string): ObjectId {
+    const { name, defines } = this
+    return { name, id, key: keyOf(name, id), defines }
+  }
+
+  private call(object: ObjectId, method: string, given: unknown[]): Promise<unknown> {
+    const request: CallRequest = given.includes(undefined)
+      ? [method, given, [...given.keys()].filter((index) => given[index] === undefined)]
+      : [method, given]
+    return this.send(object, method, request, this.timeoutMs)
+  }
+
+  private send(
+    object: ObjectId,
+    method: string,
+    request: CallRequest,
+    timeoutMs: number,
+  ): Promise<unknown> {
+    const { router } = this
+    if (!channels.ask.hasSubscribers) return router.call(object, request, timeoutMs)
+    const name = `${this.name}.${method.slice(0, 100)}`
+    const context = { member: this.node.self.name, name, to: undefined, headers: {} }
+    return trace(channels.ask, context, () =>
+      router.call(object, request, timeoutMs, encodeHeaders(context.headers)),
+    )
+  }
+
+  /** Gives undefined if the instance has begun to close since it answered. */
+  private local({ key }: ObjectId, entry: Entry): ObjectLocation<Live> | undefined {
+    const instance = this.node.use(ObjectHost).instances.get(key)
+    if (instance?.handler !== entry.handler) return undefined
+    const unpin = instance.pin()
+    // The function is what is watched, because a caller may keep it and drop the location.
+    const dispose = (): void => {
+      if (dropped.unregister(dispose)) unpin()
+    }
+    dropped.register(dispose, unpin, dispose)
+    const { object, signal } = instance
+    return { member: this.node.self, object: object as Live, signal, [Symbol.dispose]: dispose }
+  }
+
+  private remote(entry: Entry): ObjectLocation<Live> | undefined {
+    const member = this.node.membership.get(entry.member)
+    const { signal } = entry
+    return member && { member, object: undefined, signal, [Symbol.dispose]: () => undefined }
+  }
+}

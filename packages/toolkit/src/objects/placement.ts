@@ -1,0 +1,134 @@
+import { HearsayError } from '../common/errors.ts'
+import { labelOf } from '../common/ids.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { ownerOf } from '../node/rendezvous.ts'
+import { Directory, type Entry } from './directory.ts'
+import { OPEN, OPENING, type OpenResult, objectLimits } from './protocol.ts'
+
+/** One object, as a caller names it. */
+export interface ObjectId {
+  readonly name: string
+  readonly id: string
+  readonly key: string
+  /** `DEFINES` and the name. */
+  readonly defines: string
+}
+
+/** What the attempts to open one object have shown so far. */
+export class Attempts {
+  /** Why it is not open yet. Undefined: no process defines it. */
+  problem: string | undefined
+  /** The processes that could not open it, and whether they were full. The others go first. */
+  readonly refusals = new Map<string, boolean>()
+}
+
+/** A slow `open` is waited for in several requests, so that a process that freezes is noticed. */
+const OPEN_MS = 2_000
+
+/** Decides where calls of an object go, and where it opens if it is nowhere. */
+export class Placement {
+  private readonly node: ClusterNode
+  private readonly directory: Directory
+  /** The objects that we have asked each process to open. A burst would all go to one otherwise. */
+  private readonly asked = new Map<string, number>()
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    this.directory = node.use(Directory)
+  }
+
+  /** The instance that takes calls, if there is one. */
+  find(object: ObjectId): Entry | undefined {
+    for (const entry of this.directory.entriesOf(object.key)) {
+      if (entry.handler !== OPENING && this.isUsable(object, entry)) return entry
+    }
+    return undefined
+  }
+
+  /** A call to a silent process would end with `mayHaveRun`, so it had better wait here. */
+  isUsable({ defines }: ObjectId, { member, isOver }: Entry): boolean {
+    return (
+      !isOver && this.node.view.candidates(defines).includes(member) && this.node.canReach(member)
+    )
+  }
+
+  /**
+   * Makes one attempt to have the object opened, and says whether to go on without a pause.
+   * @throws HearsayError ERR_HANDLER, ERR_OVERLOAD, ERR_CLOSED: the waiting calls fail
+   */
+  async open(object: ObjectId, attempts: Attempts): Promise<boolean> {
+    const { node } = this
+    const { name, id, key, defines } = object
+    const isHeard = (member: string): boolean =>
+      node.canReach(member) && !node.membership.isStuck(member)
+    const hosts = node.view.candidates(defines).filter(isHeard)
+    if (hosts.length === 0 && node.phase === 'leaving') {
+      const text = `This process is leaving, and no other can open ${labelOf(name, id)}. Nothing ran.`
+      throw new HearsayError('ERR_CLOSED', text, undefined, false)
+    }
+    const entries = this.directory.entriesOf(key)
+    const holder = entries.find(({ member }) => isHeard(member))
+    if (holder !== undefined) {
+      const isOpening = holder.handler === OPENING && hosts.includes(holder.member)
+      attempts.problem = `It is still ${isOpening ? 'opening' : 'closing'} at ${holder.member}.`
+      return isOpening && (await this.ask(holder.member, object, attempts))
+    }
+    if (entries.length > 0)
+      attempts.problem = `It is at ${entries[0].member}, which does not answer.`
+    const member = this.choose(object, hosts, attempts)
+    if (member === undefined) return false
+    attempts.problem ??= `It is still opening at ${member}.`
+    this.count(member, 1)
+    return await this.ask(member, object, attempts).finally(() => this.count(member, -1))
+  }
+
+  /** Among equals the key decides, so that simultaneous callers ask the same process. */
+  private choose(object: ObjectId, hosts: string[], { refusals }: Attempts): string | undefined {
+    if (hosts.length > 0 && hosts.every((member) => refusals.get(member) === true)) {
+      const text = `Every process that could open ${labelOf(object.name, object.id)} has ${objectLimits.objects} objects. Nothing ran.`
+      throw new HearsayError('ERR_OVERLOAD', text, undefined, false)
+    }
+    if (hosts.every((member) => refusals.has(member))) refusals.clear()
+    const willing = hosts.filter((member) => !refusals.has(member))
+    const loadOf = (member: string): number =>
+      this.directory.loadOf(member) + (this.asked.get(member) ?? 0)
+    const least = Math.min(...willing.map(loadOf))
+    return ownerOf(
+      object.key,
+      willing.filter((member) => loadOf(member) === least),
+    )
+  }
+
+  private async ask(
+    member: string,
+    { name, id, key }: ObjectId,
+    attempts: Attempts,
+  ): Promise<boolean> {
+    let result: OpenResult | undefined
+    try {
+      const asking = this.node.requests.request(member, OPEN, { name, id }, { timeoutMs: OPEN_MS })
+      result = (await asking) as OpenResult | undefined
+    } catch (error) {
+      const { code, cause } = error as HearsayError
+      if (code === 'ERR_HANDLER') {
+        const text = `Opening ${labelOf(name, id)} at ${member} failed: ${(cause as Error).message}`
+        throw new HearsayError('ERR_HANDLER', text, cause, false)
+      }
+      const isListed = this.directory.entriesOf(key).some((entry) => entry.member === member)
+      // Between two requests, a failure of `open` would go unnoticed.
+      if (code === 'ERR_TIMEOUT' && isListed) return true
+      result = { outcome: 'unable', problem: `${member} does not answer.` }
+    }
+    if (result?.outcome === 'unable') attempts.problem = result.problem
+    if (result?.outcome === 'taken') attempts.problem = 'Another process still has its lease.'
+    const isFull = result?.outcome === 'full'
+    if (isFull || result?.outcome === 'unable') attempts.refusals.set(member, isFull)
+    return isFull
+  }
+
+  private count(member: string, change: number): void {
+    const count = (this.asked.get(member) ?? 0) + change
+    if (count > 0) this.asked.set(member, count)
+    else this.asked.delete(member)
+  }
+}

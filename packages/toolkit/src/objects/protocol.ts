@@ -1,0 +1,77 @@
+/**
+ * An object lives at the process that holds its lease. That process lists it in its member state,
+ * with the name of a handler that belongs to this one instance.
+ *
+ * What must hold, and what would break it:
+ * - No twin. Only the lease permits `open`, and it is released after `close`. The directory is a hint:
+ *   a stale entry or a timeout costs a refused attempt.
+ * - No answer from a former holder. The lease is checked against the clock before and after a method,
+ *   because a process that was frozen runs its work before its timers.
+ * - At most once. A call is sent again only if it was refused or never left.
+ * - Order. An instance that has refused a call refuses all later ones, and the caller sends them
+ *   again in their first order.
+ * - No error in a deploy. A call that meets a closing connection may have run, so a process leaves
+ *   only after its callers have confirmed that none is on its way.
+ */
+import { Buffer } from 'node:buffer'
+import { createHash } from 'node:crypto'
+import type { GivenAnswer } from '@hearsay/memberlist/internal'
+import { encodeOne } from '../codec/values.ts'
+import { RESERVED } from '../common/checks.ts'
+import type { ErrorCode } from '../common/errors.ts'
+
+// The names of the requests, and the prefixes in the member state. They are part of the wire.
+export const OPEN = 'hearsay:object-open'
+export const LEAVING = 'hearsay:object-leaving'
+/** With a name, it stands among the handlers of each process that defines such objects. */
+export const DEFINES = 'hearsay:objects:'
+/** With a key, it is the entry of an object. The value is its handler, or `OPENING`. */
+export const OBJECT = 'object:'
+export const OPENING = ''
+
+export const objectLimits = {
+  objects: 10_000,
+  /** The calls that one process waits for. They must leave room on the links for other requests. */
+  calls: 10_000,
+  /** The calls that wait for their turn at one object. */
+  queued: 10_000,
+} as const
+
+export interface OpenRequest {
+  readonly name: string
+  readonly id: string
+}
+
+/** If `open` throws, the request fails instead. */
+export type OpenResult =
+  | { readonly outcome: 'open' | 'taken' | 'full' }
+  /** This process cannot open it now, but another one may. */
+  | { readonly outcome: 'unable'; readonly problem: string }
+
+/**
+ * A method, its arguments, and the positions of those that are undefined, which JSON lacks. An empty
+ * call only confirms that the instance is open.
+ */
+export type CallRequest = readonly [method?: string, given?: unknown[], omitted?: number[]]
+
+/** What hearsay, and not the method, has to say of a call. */
+export interface CallFailure {
+  readonly code: ErrorCode
+  readonly reason: string
+  readonly mayHaveRun: boolean
+}
+
+/** The same as from a process where the instance is gone: nothing ran, and the caller looks again. */
+export const REFUSED: GivenAnswer = { outcome: 'no-handler', form: 0, data: new Uint8Array(0) }
+
+export function failure(code: ErrorCode, reason: string, mayHaveRun: boolean): GivenAnswer {
+  return { outcome: 'threw', ...encodeOne({ code, reason, mayHaveRun } satisfies CallFailure) }
+}
+
+const LEASE_NAME_BYTES = 300
+
+export function leaseNameOf(key: string): string {
+  const name = RESERVED + OBJECT + key
+  if (Buffer.byteLength(name) <= LEASE_NAME_BYTES) return name
+  return `${RESERVED}${OBJECT}#${createHash('sha256').update(key, 'utf16le').digest('base64url')}`
+}

@@ -1,0 +1,266 @@
+import { type Answer, detached } from '@hearsay/memberlist/internal'
+import { decodeOne } from '../codec/values.ts'
+import { errorCodes, HearsayError } from '../common/errors.ts'
+import { labelOf } from '../common/ids.ts'
+import { Condition, sleep } from '../common/timing.ts'
+import type { Feature } from '../node/feature.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { requestError, unsent } from '../node/request-errors.ts'
+import { type Asking, encodeSmall } from '../node/requests.ts'
+import type { CancelTimer } from '../runtime/runtime.ts'
+import { Directory, type Entry } from './directory.ts'
+import { Attempts, type ObjectId, Placement } from './placement.ts'
+import { type CallFailure, type CallRequest, LEAVING, objectLimits } from './protocol.ts'
+import { ObjectCounts } from './stats.ts'
+
+interface Call {
+  readonly number: number
+  /** Undefined: it only locates the object, and resolves with its entry. */
+  readonly method: string | undefined
+  readonly form: number
+  readonly data: Uint8Array
+  readonly headers: string | undefined
+  readonly deadline: number
+  resolve(result: unknown): void
+  reject(error: unknown): void
+}
+
+/** The unanswered calls of this process to one object. */
+class Route {
+  readonly object: ObjectId
+  /** Where the latest call went. */
+  entry: Entry | undefined
+  inFlight = 0
+  /** Set while calls wait for an instance. Later ones must not overtake them. */
+  search: Search | undefined
+
+  constructor(object: ObjectId) {
+    this.object = object
+  }
+}
+
+interface Search {
+  readonly waiting: Map<Call, CancelTimer>
+  readonly attempts: Attempts
+  readonly changed: Condition
+}
+
+const FIRST_PAUSE_MS = 5
+/** Callers poll, because the lease of a process that has crashed expires without a message. */
+const LONGEST_PAUSE_MS = 1_000
+/** How long later calls wait for the former instance to refuse earlier ones. */
+const ORDER_MS = 1_000
+const LEAVING_POLL_MS = 5
+
+/** Takes the calls of this process to wherever their objects live. */
+export class Router implements Feature {
+  private readonly node: ClusterNode
+  private readonly placement: Placement
+  private readonly counts: ObjectCounts
+  private readonly routes = new Map<string, Route>()
+  private readonly idle: Condition
+  private lastNumber = 0
+  private hasStopped = false
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    this.placement = node.use(Placement)
+    this.counts = node.use(ObjectCounts)
+    this.idle = new Condition(node.clock)
+    node.use(Directory).changes.add((key) => this.routes.get(key)?.search?.changed.notify())
+    node.view.changes.add(() => {
+      for (const { search } of this.routes.values()) search?.changed.notify()
+    })
+    node.requests.handle(LEAVING, (_, asking) => this.untilDoneWith(asking))
+  }
+
+  /** The arguments are encoded at once, so that the caller may change them afterwards. */
+  call(
+    object: ObjectId,
+    request: CallRequest,
+    timeoutMs: number,
+    headers?: string,
+  ): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const { node, counts, routes } = this
+      const { form, data } = this.encode(request)
+      const deadline = node.clock.now() + timeoutMs
+      const [method] = request
+      const call = {
+        number: ++this.lastNumber,
+        method,
+        form,
+        data,
+        headers,
+        deadline,
+        resolve,
+        reject,
+      }
+      if (method !== undefined) counts.calls++
+      if (counts.waiting++ === 0) node.keepAlive.began()
+      let route = routes.get(object.key)
+      if (route === undefined) {
+        route = new Route(object)
+        routes.set(object.key, route)
+      }
+      const entry = this.entryFor(route)
+      if (entry === undefined) this.wait(route, call)
+      else this.send(route, entry, call, timeoutMs)
+    })
+  }
+
+  handOver(graceMs: number): Promise<unknown> {
+    return this.idle.until(() => this.counts.waiting === 0, graceMs)
+  }
+
+  stop(): void {
+    this.hasStopped = true
+    for (const route of this.routes.values()) this.rejectWaiting(route, closed())
+  }
+
+  private encode(request: CallRequest): ReturnType<typeof encodeSmall> {
+    if (this.hasStopped || this.node.isClosed) throw closed()
+    if (this.counts.waiting >= objectLimits.calls) {
+      const text = `${objectLimits.calls} calls of objects are waiting already. Nothing ran.`
+      throw new HearsayError('ERR_OVERLOAD', text, undefined, false)
+    }
+    try {
+      return encodeSmall(request)
+    } catch (error) {
+      throw unsent(error)
+    }
+  }
+
+  private entryFor({ object, entry, inFlight, search }: Route): Entry | undefined {
+    if (search !== undefined) return undefined
+    if (entry === undefined || inFlight === 0) return this.placement.find(object)
+    return this.placement.isUsable(object, entry) ? entry : undefined
+  }
+
+  private send(route: Route, entry: Entry, call: Call, timeoutMs: number): void {
+    const { form, data, headers } = call
+    route.entry = entry
+    route.inFlight++
+    const request = { handler: entry.handler, key: undefined, timeoutMs, form, data, headers }
+    this.node.requests.requestBytes(entry.member, request, (answer) => {
+      route.inFlight--
+      route.search?.changed.notify()
+      const { outcome } = answer
+      if (outcome === 'no-handler') entry.end()
+      const isRepeatable = outcome === 'lost' && call.method === undefined
+      if (outcome === 'no-handler' || outcome === 'unsent' || isRepeatable) {
+        return this.wait(route, call)
+      }
+      if (outcome !== 'value') call.reject(callError(route.object, call, entry, answer))
+      else call.resolve(call.method === undefined ? entry : decodeOne(answer))
+      this.ended(route)
+    })
+  }
+
+  private wait(route: Route, call: Call): void {
+    const { clock } = this.node
+    const isNew = route.search === undefined
+    route.search ??= { waiting: new Map(), attempts: new Attempts(), changed: new Condition(clock) }
+    const { search } = route
+    const timeOut = (): void => {
+      search.waiting.delete(call)
+      call.reject(notOpened(route.object, search.attempts))
+      this.ended(route)
+    }
+    search.waiting.set(call, clock.after(Math.max(0, call.deadline - clock.now()), timeOut))
+    if (this.hasStopped) this.rejectWaiting(route, closed())
+    // The search serves all waiting calls, so it runs in the context of none.
+    if (isNew) detached(() => void this.search(route, search))
+  }
+
+  private async search(route: Route, search: Search): Promise<void> {
+    const { node, placement } = this
+    const { object } = route
+    const { waiting, attempts, changed } = search
+    // An entry that looks usable may have just failed a call, and is not tried again within this turn.
+    if (route.entry !== undefined) await changed.wait(FIRST_PAUSE_MS)
+    let entry: Entry | undefined
+    for (let pauseMs = FIRST_PAUSE_MS; waiting.size > 0; ) {
+      if (placement.find(object) !== undefined) {
+        const isInOrder = (): boolean =>
+          route.inFlight === 0 || route.entry === placement.find(object)
+        await changed.until(isInOrder, ORDER_MS)
+        entry = placement.find(object)
+        if (entry !== undefined) break
+      }
+      const isUrgent = await placement.open(object, attempts).catch((error: unknown) => {
+        this.rejectWaiting(route, error)
+        return true
+      })
+      if (isUrgent || placement.find(object) !== undefined) continue
+      await changed.wait(pauseMs * (0.5 + node.random() / 2))
+      pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
+    }
+    route.search = undefined
+    if (entry === undefined || waiting.size === 0) return this.forgetIfUnused(route)
+    const now = node.clock.now()
+    for (const [call, cancel] of [...waiting].sort(([one], [other]) => one.number - other.number)) {
+      cancel()
+      this.send(route, entry, call, Math.max(1, call.deadline - now))
+    }
+  }
+
+  private rejectWaiting(route: Route, error: unknown): void {
+    for (const [call, cancel] of route.search?.waiting ?? []) {
+      route.search?.waiting.delete(call)
+      cancel()
+      call.reject(error)
+      this.ended(route)
+    }
+  }
+
+  private ended(route: Route): void {
+    this.forgetIfUnused(route)
+    if (--this.counts.waiting > 0) return
+    this.node.keepAlive.finished()
+    this.idle.notify()
+  }
+
+  private forgetIfUnused(route: Route): void {
+    const { key } = route.object
+    const isUnused = route.inFlight === 0 && route.search === undefined
+    if (isUnused && this.routes.get(key) === route) this.routes.delete(key)
+  }
+
+  /** Resolves when this process has no call on its way to one that leaves, and will send no more. */
+  private async untilDoneWith(asking: Asking): Promise<void> {
+    const { view, clock } = this.node
+    const isDone = (): boolean =>
+      view.standingOf(asking.from)?.isLeaving !== false &&
+      ![...this.routes.values()].some(
+        ({ entry, inFlight }) => inFlight > 0 && entry?.member === asking.from,
+      )
+    while (!isDone() && asking.isGone !== true) await sleep(clock, LEAVING_POLL_MS)
+  }
+}
+
+function callError({ name, id }: ObjectId, call: Call, entry: Entry, answer: Answer): HearsayError {
+  const method = JSON.stringify(call.method?.slice(0, 100) ?? 'locate')
+  const what = `${method} of ${labelOf(name, id)} at ${entry.member}`
+  const thrown = answer.outcome === 'threw' ? decodeOne(answer) : undefined
+  const { code, reason, mayHaveRun } = (thrown ?? {}) as Partial<CallFailure>
+  if (reason === undefined || code === undefined || !errorCodes.includes(code)) {
+    return requestError(what, answer)
+  }
+  const text = `${what} failed: ${reason}. ${mayHaveRun ? 'It may have run.' : 'Nothing ran.'}`
+  return new HearsayError(code, text, undefined, mayHaveRun === true)
+}
+
+function notOpened({ name, id }: ObjectId, { problem }: Attempts): HearsayError {
+  if (problem === undefined) {
+    const text = `No process that can be reached defines the objects "${name}". Nothing ran.`
+    return new HearsayError('ERR_NO_HANDLER', text, undefined, false)
+  }
+  const text = `${labelOf(name, id)} was not open in time. ${problem} Nothing ran.`
+  return new HearsayError('ERR_TIMEOUT', text, undefined, false)
+}
+
+function closed(): HearsayError {
+  const text = 'This process has left the cluster, so it calls no object. Nothing ran.'
+  return new HearsayError('ERR_CLOSED', text, undefined, false)
+}

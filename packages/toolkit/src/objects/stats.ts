@@ -1,0 +1,22 @@
+export interface ObjectStats {
+  /** The objects that live in this process, including those that are opening or closing. */
+  readonly open: number
+  readonly opened: number
+  /** How many ended without `close`, because their lease was lost. */
+  readonly lost: number
+  /** The calls that this process has made, and those of them that have no answer yet. */
+  readonly calls: number
+  readonly waiting: number
+  /** The calls that its objects have run. */
+  readonly handled: number
+}
+
+/** Stands apart, so that `stats()` starts nothing in a process that uses no objects. */
+export class ObjectCounts implements ObjectStats {
+  open = 0
+  opened = 0
+  lost = 0
+  calls = 0
+  waiting = 0
+  handled = 0
+}

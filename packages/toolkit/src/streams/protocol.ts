@@ -1,0 +1,122 @@
+/**
+ * A stream is a log in the memory of one process, and readers pull pages of it by request.
+ *
+ * What must hold, and what would break it:
+ * - Exact chunks. A pull names a generation and an index, so repeating it is harmless, and chunks of
+ *   a replaced stream cannot mix with those of the new one.
+ * - An end that cannot get lost. It is part of the last page, and every other way out is an error.
+ * - No hang. The holder answers each pull within `POLL_MS`, also with nothing, so silence means trouble.
+ * - No false "unknown". The holder lists the stream in its member state, but that takes a moment to
+ *   spread. So whoever finds no entry asks all processes.
+ * - One stream per id. Generations are ordered, and a process that learns of a later one drops its own.
+ */
+import { Buffer } from 'node:buffer'
+import { inspect } from 'node:util'
+import { linkLimits } from '@hearsay/memberlist/internal'
+import { decodeOne, encodeValue } from '../codec/values.ts'
+import { type ErrorCode, errorCodes, HearsayError } from '../common/errors.ts'
+
+// The names of the requests, and the prefix of the member state. They are part of the wire.
+export const FIND = 'hearsay:stream-find'
+export const PULL = 'hearsay:stream-pull'
+export const CANCEL = 'hearsay:stream-cancel'
+export const REPLACE = 'hearsay:stream-replace'
+export const ADOPT = 'hearsay:stream-adopt'
+export const STREAM = 'stream:'
+
+export const POLL_MS = 2_000
+
+export const streamLimits = {
+  chunkBytes: linkLimits.publicationBytes,
+  /** What a chunk costs besides its data. */
+  chunkOverheadBytes: 64,
+  /** A stream moves in one request, in which escaping can double its size. */
+  streamBytes: 8 * 1024 * 1024,
+  processBytes: 256 * 1024 * 1024,
+  streams: 10_000,
+  /** Calls and readers that wait for an answer. They must leave room on the links for other requests. */
+  waiting: 5_000,
+} as const
+
+/** JSON text, or the form and the bytes of a value that JSON cannot hold. */
+export type Chunk = string | readonly [form: number, data: Uint8Array]
+
+/** How a stream ended: as the producer meant it to, or with an error for its readers. */
+export type End = 'done' | { readonly code: ErrorCode; readonly message: string }
+
+export interface StreamId {
+  readonly key: string
+  /** Sorts after that of every stream which this one replaces. */
+  readonly generation: string
+}
+
+export interface Pull extends StreamId {
+  readonly from: number
+}
+
+export interface Page {
+  readonly chunks: readonly Chunk[]
+  /** Only the last page has it. */
+  readonly end?: End | undefined
+}
+
+export interface Transfer extends StreamId, Page {
+  readonly keepMs: number
+}
+
+const TIME_DIGITS = 9
+const GENERATION = /^[0-9a-z]{17}$/
+const CURSOR = /^([0-9a-z]{17})-([1-9]\d{0,8})$/
+
+/** The wall time orders generations that know nothing of each other, as after a split. */
+export function generationAfter(former: string, wallMs: number, instanceId: string): string {
+  const formerMs = Number.parseInt(former.slice(0, TIME_DIGITS), 36) || 0
+  const time = Math.max(Math.floor(wallMs), formerMs + 1)
+  return time.toString(36).padStart(TIME_DIGITS, '0') + instanceId.slice(0, 8)
+}
+
+export function isGeneration(value: unknown): value is string {
+  return typeof value === 'string' && GENERATION.test(value)
+}
+
+/** A position in a stream: the number of chunks that a reader has had. */
+export interface Cursor {
+  readonly generation: string
+  readonly count: number
+}
+
+export function formatCursor(generation: string, count: number): string {
+  return `${generation}-${count}`
+}
+
+/** A missing header is undefined, null or empty, by framework. @throws HearsayError ERR_CONFIG */
+export function parseCursor(text: unknown): Cursor | undefined {
+  if (text === undefined || text === null || text === '') return undefined
+  const match = typeof text === 'string' ? CURSOR.exec(text) : null
+  if (match !== null) return { generation: match[1], count: Number(match[2]) }
+  const shown = inspect(text).slice(0, 50)
+  throw new HearsayError('ERR_CONFIG', `\`after\` must be the id of a chunk, not: ${shown}`)
+}
+
+/** @throws HearsayError ERR_DATA */
+export function encodeChunk(value: unknown): Chunk {
+  const encoded = encodeValue(value)
+  return 'text' in encoded ? encoded.text : [encoded.form, encoded.data]
+}
+
+export function decodeChunk(chunk: Chunk): unknown {
+  if (typeof chunk === 'string') return JSON.parse(chunk)
+  return decodeOne({ form: chunk[0], data: chunk[1] })
+}
+
+export function sizeOf(chunk: Chunk): number {
+  return typeof chunk === 'string' ? Buffer.byteLength(chunk) : chunk[1].length
+}
+
+export function isPage(value: unknown): value is Page {
+  const { chunks, end } = (value ?? {}) as Partial<Page>
+  const isChunk = (chunk: Chunk | null): boolean =>
+    typeof chunk === 'string' || chunk?.[1] instanceof Uint8Array
+  const isEnd = end === undefined || end === 'done' || errorCodes.includes(end?.code)
+  return Array.isArray(chunks) && chunks.every(isChunk) && isEnd
+}

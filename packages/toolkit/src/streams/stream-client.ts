@@ -1,0 +1,206 @@
+import { HearsayError } from '../common/errors.ts'
+import { sleep } from '../common/timing.ts'
+import type { ClusterNode } from '../node/node.ts'
+import type { AskOptions } from '../node/requests.ts'
+import {
+  type Cursor,
+  decodeChunk,
+  FIND,
+  formatCursor,
+  isGeneration,
+  isPage,
+  POLL_MS,
+  PULL,
+  type Pull,
+  STREAM,
+  streamLimits,
+} from './protocol.ts'
+import { REPLACED } from './stream-store.ts'
+
+/** One chunk of a stream. */
+export interface StreamChunk<Data> {
+  /** Pass it as `after` to go on behind this chunk. It is fit for `Last-Event-ID`. */
+  readonly id: string
+  readonly data: Data
+}
+
+/** A stream that somebody wants. */
+export interface Wanted {
+  readonly key: string
+  readonly label: string
+  readonly signal?: AbortSignal | undefined
+}
+
+/** A process that lists a stream in its member state. */
+export interface Holder {
+  readonly member: string
+  readonly generation: string
+}
+
+/** A process that says it has a stream, and how many chunks that has. */
+export type Found = Holder & Cursor
+
+/** How long a call waits for a process of which nothing says that it has the stream. */
+export const PATIENCE_MS = 500
+const FIND_MS = 10_000
+const PULL_MS = POLL_MS + 3_000
+const RETRY_MS = 100
+const MOST_FAILED_PULLS = 3
+
+/** Finds streams at whichever process has them, and reads them. */
+export class StreamClient {
+  /** The calls and readers that wait for an answer. */
+  waiting = 0
+  private readonly node: ClusterNode
+
+  constructor(node: ClusterNode) {
+    this.node = node
+  }
+
+  /** Runs a call of the application. @throws HearsayError ERR_CLOSED, ERR_OVERLOAD */
+  async call<Result>(work: () => Promise<Result>): Promise<Result> {
+    this.node.checkOpen('it has no streams')
+    if (this.waiting < streamLimits.waiting) return await this.counted(work())
+    const text = `${streamLimits.waiting} readers and calls of streams are waiting already. Nothing ran.`
+    throw new HearsayError('ERR_OVERLOAD', text)
+  }
+
+  /** The processes that list the stream, with the latest generation first. */
+  holders(key: string): Holder[] {
+    const { membership, state } = this.node
+    const holders: Holder[] = []
+    for (const { name } of membership.members) {
+      const generation = state.get(name, STREAM + key)
+      if (isGeneration(generation)) holders.push({ member: name, generation })
+    }
+    return this.sorted(holders)
+  }
+
+  /** Asks all processes that answer soon, since a new entry may not have arrived here yet. */
+  async survey(key: string): Promise<Found[]> {
+    const { node } = this
+    const peers = node.membership.peers.filter(
+      ({ name, isStuck }) => !isStuck && !node.isLost(name),
+    )
+    const answers = await Promise.all(
+      [node.self, ...peers].map(({ name }) =>
+        this.ask(name, key, { timeoutMs: PATIENCE_MS }).catch(() => undefined),
+      ),
+    )
+    return this.sorted(answers.filter((answer) => answer !== undefined))
+  }
+
+  /**
+   * Gives undefined only if there is no sign of the stream.
+   * @throws HearsayError ERR_TIMEOUT, ERR_MEMBER_GONE, ERR_ABORTED, ERR_CLOSED
+   */
+  async find(wanted: Wanted): Promise<Found | undefined> {
+    const { clock } = this.node
+    const { key, label, signal } = wanted
+    const deadline = clock.now() + FIND_MS
+    const denials = new Set<string>()
+    const listed = (): Holder | undefined =>
+      this.holders(key).find(({ member, generation }) => !denials.has(generation + member))
+    let silent: string | undefined
+    for (;;) {
+      this.check(wanted)
+      const holder = listed()
+      if (holder === undefined) {
+        const found = (await this.survey(key)).at(0)
+        if (found !== undefined) return found
+        if (listed() !== undefined) continue
+        this.check(wanted)
+        if (silent === undefined) return undefined
+        throw new HearsayError(
+          'ERR_MEMBER_GONE',
+          `The stream ${label} was at ${silent}, which is gone.`,
+        )
+      }
+      const { member, generation } = holder
+      const timeoutMs = Math.min(POLL_MS, deadline - clock.now())
+      if (timeoutMs <= 0) {
+        throw new HearsayError(
+          'ERR_TIMEOUT',
+          `The stream ${label} is at ${member}, which does not answer.`,
+        )
+      }
+      try {
+        const found = await this.ask(member, key, { timeoutMs, ...(signal && { signal }) })
+        if (found !== undefined) return found
+        denials.add(generation + member)
+        silent = undefined
+      } catch {
+        silent = member
+        await sleep(clock, RETRY_MS)
+      }
+    }
+  }
+
+  /** Yields the chunks from an index on. It follows a stream that moves. */
+  async *read(wanted: Wanted, first: Found, from: number): AsyncGenerator<StreamChunk<unknown>> {
+    const { key, label, signal } = wanted
+    const { generation } = first
+    const failure = ({ code, message }: Pick<HearsayError, 'code' | 'message'>): HearsayError =>
+      new HearsayError(code, `The stream ${label} broke off. ${message}`)
+    const options = { timeoutMs: PULL_MS, ...(signal && { signal }) }
+    let { member } = first
+    for (let failures = 0; failures < MOST_FAILED_PULLS; ) {
+      this.check(wanted)
+      const pull: Pull = { key, generation, from }
+      const pulling = this.node.requests.request(member, PULL, pull, options)
+      const page = await this.counted(pulling).catch(() => undefined)
+      if (isPage(page)) {
+        failures = 0
+        for (const chunk of page.chunks) {
+          if (signal?.aborted) this.check(wanted)
+          yield { id: formatCursor(generation, ++from), data: decodeChunk(chunk) }
+        }
+        if (page.end === 'done') return
+        if (page.end !== undefined) throw failure(page.end)
+        continue
+      }
+      failures++
+      const found = await this.counted(this.find(wanted))
+      if (found === undefined) {
+        throw failure({ code: 'ERR_MEMBER_GONE', message: `It has expired, or ${member} is gone.` })
+      }
+      if (found.generation !== generation) throw failure(REPLACED)
+      member = found.member
+    }
+    throw failure({ code: 'ERR_TIMEOUT', message: `${member} does not send its chunks in time.` })
+  }
+
+  private check({ label, signal }: Wanted): void {
+    this.node.checkOpen(`the stream ${label} cannot be reached`)
+    if (!signal?.aborted) return
+    throw new HearsayError(
+      'ERR_ABORTED',
+      `Reading the stream ${label} was given up.`,
+      signal.reason,
+    )
+  }
+
+  private async ask(member: string, key: string, options: AskOptions): Promise<Found | undefined> {
+    const answer = await this.node.requests.request(member, FIND, key, options)
+    const { generation, count } = (answer ?? {}) as Partial<Cursor>
+    return isGeneration(generation) && typeof count === 'number'
+      ? { member, generation, count }
+      : undefined
+  }
+
+  /** After a handover two processes have the same generation, and the one that stays comes first. */
+  private sorted<Each extends Holder>(holders: Each[]): Each[] {
+    const rank = ({ member, generation }: Holder): string =>
+      generation + (this.node.view.standingOf(member)?.isLeaving ? '0' : '1')
+    return holders.sort((one, other) => (rank(one) < rank(other) ? 1 : -1))
+  }
+
+  private async counted<Result>(work: Promise<Result>): Promise<Result> {
+    this.waiting++
+    try {
+      return await this.node.keepAlive.during(work)
+    } finally {
+      this.waiting--
+    }
+  }
+}

@@ -1,0 +1,186 @@
+import { decodeOne } from '../codec/values.ts'
+import { checkName, checkOptionsOf } from '../common/checks.ts'
+import { checkFunction } from '../common/emitter.ts'
+import { type ErrorCode, HearsayError } from '../common/errors.ts'
+import { keyOf, labelOf } from '../common/ids.ts'
+import { nextTurn } from '../common/timing.ts'
+import { channels, trace } from '../common/tracing.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { threw } from '../node/requests.ts'
+import { CANCEL, encodeChunk, parseCursor, REPLACE } from './protocol.ts'
+import { PATIENCE_MS, type StreamChunk, StreamClient } from './stream-client.ts'
+import type { StreamLog } from './stream-log.ts'
+import { StreamStore } from './stream-store.ts'
+
+export interface StreamsOptions {
+  /** How long a finished stream stays readable: from 1,000 ms to a day. Default 60,000. */
+  readonly keepMs?: number
+}
+
+export interface ReadOptions {
+  /** The id of the last chunk that the reader has. Default: it reads from the beginning. */
+  readonly after?: string | null | undefined
+  /** Ends the reading with ERR_ABORTED. The producer goes on. */
+  readonly signal?: AbortSignal
+}
+
+/** Generates the chunks of a stream. The signal aborts when no more of them are wanted. */
+export type Producer<Data> = (context: {
+  readonly signal: AbortSignal
+}) => AsyncIterable<Data> | Iterable<Data> | PromiseLike<AsyncIterable<Data> | Iterable<Data>>
+
+/** Streams by id, which every process can read from any position. `cluster.streams` returns it. */
+export interface Streams<Data> {
+  /**
+   * Runs the producer in this process, and resolves once readers can find the stream. It replaces
+   * an earlier stream of this id.
+   * @throws HearsayError ERR_NAME, ERR_OVERLOAD, ERR_CLOSED
+   */
+  start(id: string, produce: Producer<Data>): Promise<void>
+  /**
+   * Gives the chunks so far and those to come, or undefined if the stream is unknown or has expired.
+   * The loop throws unless the producer reached its end.
+   * @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_MEMBER_GONE, ERR_TIMEOUT, ERR_OVERLOAD, ERR_ABORTED, ERR_CLOSED
+   */
+  read(id: string, options?: ReadOptions): Promise<AsyncIterable<StreamChunk<Data>> | undefined>
+  /**
+   * Aborts the producer, wherever it runs, and says whether one ran. Readers get its chunks and then
+   * ERR_ABORTED.
+   * @throws HearsayError ERR_NAME, ERR_MEMBER_GONE, ERR_TIMEOUT, ERR_OVERLOAD, ERR_CLOSED
+   */
+  cancel(id: string): Promise<boolean>
+}
+
+export interface StreamStats {
+  /** The streams that this process holds, finished ones included. */
+  readonly count: number
+  readonly producing: number
+  readonly bytes: number
+  readonly maxBytes: number
+  /** The readers and calls in this process that wait for an answer. */
+  readonly waiting: number
+  readonly started: number
+  /** How many producers threw or exceeded a limit. */
+  readonly failed: number
+}
+
+const SHORTEST_KEEP_MS = 1_000
+const LONGEST_KEEP_MS = 86_400_000
+/** A producer that never waits must not starve the event loop. */
+const CHUNKS_PER_TURN = 1_000
+
+export function streamStats(node: ClusterNode): StreamStats {
+  const { logs, bytes, maxBytes, counts } = node.use(StreamStore)
+  return { count: logs.size, bytes, maxBytes, waiting: node.use(StreamClient).waiting, ...counts }
+}
+
+export class NamedStreams<Data> implements Streams<Data> {
+  private readonly node: ClusterNode
+  private readonly name: string
+  private readonly keepMs: number
+  private readonly store: StreamStore
+  private readonly client: StreamClient
+
+  constructor(node: ClusterNode, name: string, options: StreamsOptions) {
+    checkName(name)
+    checkOptionsOf('streams', { ...options }, 'keepMs')
+    const { keepMs = 60_000 } = { ...options }
+    if (keepMs < SHORTEST_KEEP_MS || keepMs > LONGEST_KEEP_MS) {
+      const text = `streams takes keepMs from ${SHORTEST_KEEP_MS} to ${LONGEST_KEEP_MS}, not: ${keepMs}`
+      throw new HearsayError('ERR_CONFIG', text)
+    }
+    this.node = node
+    this.name = name
+    this.keepMs = keepMs
+    this.store = node.use(StreamStore)
+    this.client = node.use(StreamClient)
+  }
+
+  start(id: string, produce: Producer<Data>): Promise<void> {
+    const { node, client } = this
+    return this.call('start', async () => {
+      const key = keyOf(this.name, id)
+      checkFunction(produce, 'A producer')
+      const former = [...(await client.survey(key)), ...client.holders(key)]
+      node.checkOpen('it starts no stream')
+      const latest = former.map(({ generation }) => generation).sort()
+      const log = this.store.create(key, latest.at(-1) ?? '', this.keepMs)
+      const { generation } = log
+      const replaced = [...new Set(former.map(({ member }) => member))].map((member) =>
+        node.requests.request(member, REPLACE, { key, generation }, { timeoutMs: PATIENCE_MS }),
+      )
+      void this.run(log, labelOf(this.name, id), produce)
+      // A holder that does not answer drops its stream when it sees our entry.
+      await Promise.allSettled(replaced)
+    })
+  }
+
+  read(id: string, options?: ReadOptions): Promise<AsyncIterable<StreamChunk<Data>> | undefined> {
+    const { client } = this
+    return this.call('read', async () => {
+      const { after, signal } = { ...options }
+      checkOptionsOf('read', { ...options }, 'after', 'signal')
+      const wanted = { key: keyOf(this.name, id), label: labelOf(this.name, id), signal }
+      const cursor = parseCursor(after)
+      const found = await client.find(wanted)
+      if (found === undefined) return undefined
+      const from = cursor?.generation === found.generation ? cursor.count : 0
+      if (from > found.count) {
+        throw new HearsayError('ERR_CONFIG', `The stream ${wanted.label} has no chunk ${after}.`)
+      }
+      const chunks = { [Symbol.asyncIterator]: () => client.read(wanted, found, from) }
+      return chunks as AsyncIterable<StreamChunk<Data>>
+    })
+  }
+
+  cancel(id: string): Promise<boolean> {
+    return this.call('cancel', async () => {
+      const key = keyOf(this.name, id)
+      const found = await this.client.find({ key, label: labelOf(this.name, id) })
+      if (found === undefined) return false
+      const { member, generation } = found
+      return (await this.node.requests.request(member, CANCEL, { key, generation })) === true
+    })
+  }
+
+  private call<Result>(method: string, work: () => Promise<Result>): Promise<Result> {
+    if (!channels.ask.hasSubscribers) return this.client.call(work)
+    const name = `${this.name}.${method}`
+    const context = { member: this.node.self.name, name, to: undefined, headers: {} }
+    return trace(channels.ask, context, () => this.client.call(work))
+  }
+
+  private async run(log: StreamLog, label: string, produce: Producer<Data>): Promise<void> {
+    const { name: member } = this.node.self
+    const context = { member, name: `${this.name}.produce`, from: member, headers: {} }
+    try {
+      await trace(channels.handle, context, () => this.consume(log, label, produce))
+    } catch (error) {
+      this.fail(log, label, 'ERR_HANDLER', error)
+    }
+  }
+
+  private async consume(log: StreamLog, label: string, produce: Producer<Data>): Promise<void> {
+    for await (const data of await produce({ signal: log.signal })) {
+      if (log.end !== undefined) return
+      try {
+        this.store.append(log, encodeChunk(data))
+      } catch (error) {
+        // The stream ends before the loop does, which waits for the producer to clean up.
+        this.fail(log, label, error instanceof HearsayError ? error.code : 'ERR_DATA', error)
+        throw error
+      }
+      if (log.chunks.length % CHUNKS_PER_TURN === 0) await nextTurn(this.node.clock)
+    }
+    this.store.finish(log, 'done')
+  }
+
+  /** What a producer throws after its signal has aborted is only its way to stop. */
+  private fail(log: StreamLog, label: string, code: ErrorCode, error: unknown): void {
+    // Readers learn as much of the error as the caller of a handler would.
+    const { message } = decodeOne(threw(error)) as { message: string }
+    if (!this.store.finish(log, { code, message })) return
+    this.store.counts.failed++
+    this.node.failed(`The stream ${label}`, error, { kind: 'stream', name: this.name })
+  }
+}
