@@ -10,6 +10,8 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 /**
  * Node gets CommonJS, which `require`, `import` and Jest load as one and the same copy, so a class is
  * the same class for all of them. Bundlers get modules, whose unused parts they can leave out.
+ * Adapters that import their host also give modules to `import`: a bundle in module format could not
+ * `require` a host that it leaves external.
  */
 const forNode = { format: 'cjs', entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs' }
 const forBundlers = { format: 'esm', entryFileNames: '[name].js', chunkFileNames: '[name].js' }
@@ -46,7 +48,7 @@ async function buildPackage(name, plugins) {
       // The simulator's threads look for it beside the file that starts them.
       ...(worker !== undefined && { worker: join(folder, worker) }),
     },
-    plugins,
+    plugins: [...plugins, ...(libraries.includes(name) ? [portable(outputs.length > 1)] : [])],
   })
   const files = new Set()
   for (const options of outputs) {
@@ -55,6 +57,42 @@ async function buildPackage(name, plugins) {
   }
   await bundle.close()
   removeOthers(join(folder, 'dist'), files)
+}
+
+/**
+ * Build tools and Node do not always pick the same file from an export map. With this plugin, the
+ * result runs whichever they pick.
+ */
+function portable(hasModules) {
+  return {
+    name: 'portable',
+    generateBundle({ format }, bundle) {
+      for (const chunk of Object.values(bundle)) {
+        if (format === 'cjs') chunk.code = withoutCommonJsGlobals(chunk.code)
+        else if (hasModules && chunk.isEntry) chunk.code += referenceTo(`${chunk.name}.cjs`)
+      }
+    },
+  }
+}
+
+/**
+ * esbuild takes CommonJS whenever it is given conditions, also into a bundle in module format. That
+ * has neither `__filename` nor a `require` for Node's own modules.
+ */
+function withoutCommonJsGlobals(code) {
+  const given = 'require("url").pathToFileURL(__filename).href'
+  const ownUrl = given.replace('"url"', '"node:url"')
+  return code
+    .replaceAll(given, `(typeof __filename === "string" ? ${ownUrl} : undefined)`)
+    .replace(/\brequire\(("node:[\w/]+")\)/g, '(process.getBuiltinModule?.($1) ?? require($1))')
+}
+
+/** Nitro copies the module and what that refers to, but Node then loads the CommonJS file. */
+function referenceTo(file) {
+  return `
+// Never called. It makes tools that trace this file also copy the one that Node loads.
+() => import(/* webpackIgnore: true */ /* @vite-ignore */ "./${basename(file)}");
+`
 }
 
 /** What an earlier build left. At the end, since a process may be running what it overwrites. */
