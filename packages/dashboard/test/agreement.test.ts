@@ -1,10 +1,10 @@
 import { describe, expect, expectTypeOf, it } from 'vitest'
+import { steps } from '../../agent/src/diagnosis/advice.ts'
+import { type ChangesJson, type ViewJson, verdictCodes } from '../../agent/src/diagnosis/schemas.ts'
 import type { KvChangeJson, KvEntryJson, KvListJson } from '../../agent/src/http/schemas/kv.ts'
 import type { LinksJson, OwnersJson, TopicsJson } from '../../agent/src/http/schemas/topics.ts'
 import type { MemberJson, AgentEvent as Told } from '../../agent/src/http/schemas.ts'
 import type { HistoryJson, SpreadJson } from '../../agent/src/live/schemas.ts'
-import { steps } from '../../agent/src/sight/advice.ts'
-import { type ChangesJson, type ViewJson, verdictCodes } from '../../agent/src/sight/schemas.ts'
 import type {
   AgentEvent,
   Changes,

@@ -2,11 +2,11 @@ import { setMaxListeners } from 'node:events'
 import { isGoExampleMessage, type KeyValueStore } from '@hearsay/kv'
 import { type JoinOptions, type JoinResult, MemberlistError } from '@hearsay/memberlist'
 import { isSerfMessage, type Serf } from '@hearsay/serf'
+import { Diagnosis } from '../diagnosis/diagnosis.ts'
+import { FailureTracker } from '../diagnosis/failure-tracker.ts'
 import type { DismissedJson, JoinedJson, MemberJson } from '../http/schemas.ts'
 import { History } from '../live/history.ts'
 import { SpreadEvents } from '../live/spread.ts'
-import { Lost } from '../sight/lost.ts'
-import { Sight } from '../sight/sight.ts'
 import { Census } from './census.ts'
 import type { DataDirectory } from './data-directory.ts'
 import { eventJson, isVisible, joinedJson } from './event-json.ts'
@@ -50,8 +50,8 @@ export class Agent implements Disposable {
   readonly log: Log
   readonly cluster: AgentCluster | undefined
   readonly readiness: Readiness
-  readonly lost: Lost
-  readonly sight: Sight
+  readonly failures: FailureTracker
+  readonly diagnosis: Diagnosis
   readonly metrics: Metrics
   readonly history: History
   readonly census: Census
@@ -83,14 +83,14 @@ export class Agent implements Disposable {
     this.log = parts.log
     this.cluster = parts.cluster
     this.leaveAsked = parts.onLeaveAsked
-    this.lost = new Lost({
+    this.failures = new FailureTracker({
       list: parts.list,
       forgetAfterMs: parts.forgetFailedMs,
       onForgotten: (member) => this.forgotten(member),
     })
     this.spreads = new SpreadEvents(this)
     this.readiness = new Readiness(parts.list, parts.store)
-    parts.peers.answer(dismissal, (name) => typeof name === 'string' && this.lost.dismiss(name))
+    parts.peers.answer(dismissal, (name) => typeof name === 'string' && this.failures.dismiss(name))
     this.narrator = new Narrator(parts.log, parts.narratesEvents)
     this.tellOfStore()
     this.followSerf()
@@ -99,7 +99,7 @@ export class Agent implements Disposable {
       if (this.hasLeft) return
       if (event.type === 'message' && this.isInternal(event.bytes)) return
       // The protocol forgets it; it is still shown.
-      if (event.type === 'forget' && this.lost.isRemembered(event.member.name)) return
+      if (event.type === 'forget' && this.failures.isRemembered(event.member.name)) return
       if (!isVisible(event)) return
       this.afterReady(() => {
         if (event.type === 'joined') this.joined(joinedJson(event.result))
@@ -108,9 +108,9 @@ export class Agent implements Disposable {
         if (event.type === 'join' || event.type === 'forget') this.saveMembers()
       })
     })
-    this.sight = new Sight({
+    this.diagnosis = new Diagnosis({
       list: parts.list,
-      lost: this.lost,
+      failures: this.failures,
       store: parts.store,
       peers: parts.peers,
       dataDir: parts.data?.path,
@@ -118,7 +118,7 @@ export class Agent implements Disposable {
       http: () => this.http,
       onCutOff: (isCutOff) => this.readiness.foundCutOff(isCutOff),
     })
-    this.metrics = new Metrics(this, () => this.sight.verdicts())
+    this.metrics = new Metrics(this, () => this.diagnosis.verdicts())
     this.history = new History(this)
     this.census = new Census(parts.cluster, parts.node, parts.peers)
     this.dataWatch = setInterval(() => this.lookAtData(), dataWatchMs).unref()
@@ -127,14 +127,14 @@ export class Agent implements Disposable {
   [Symbol.dispose](): void {
     clearInterval(this.dataWatch)
     this.history[Symbol.dispose]()
-    this.sight[Symbol.dispose]()
+    this.diagnosis[Symbol.dispose]()
     this.spreads[Symbol.dispose]()
-    this.lost[Symbol.dispose]()
+    this.failures[Symbol.dispose]()
   }
 
   /** Stops showing a lost member, here and at all other agents. Undefined: there is none. */
   async dismiss(name: string): Promise<DismissedJson | undefined> {
-    if (!this.lost.dismiss(name)) return undefined
+    if (!this.failures.dismiss(name)) return undefined
     const answers = await askAll(this.parts.peers, dismissal, name, dismissalMs)
     const names = (isTold: boolean) =>
       answers.flatMap(([peer, answer]) => ((answer !== undefined) === isTold ? peer : []))
@@ -166,7 +166,7 @@ export class Agent implements Disposable {
     })
     // `serf force-leave` does for a failed member what `hearsay forget` does.
     this.parts.serf?.on('member-leave', ({ member: { name } }) => {
-      if (this.lost.failed.some((each) => each.name === name)) this.lost.dismiss(name)
+      if (this.failures.failed.some((each) => each.name === name)) this.failures.dismiss(name)
     })
   }
 
@@ -201,7 +201,7 @@ export class Agent implements Disposable {
   /** The member's own counters, but with the lost ones that the protocol has forgotten. */
   stats(): ReturnType<AgentMemberlist['stats']> {
     const stats = this.list.stats()
-    return { ...stats, members: { ...stats.members, failed: this.lost.failed.length } }
+    return { ...stats, members: { ...stats.members, failed: this.failures.failed.length } }
   }
 
   announceReady(gossip: string, http: string): void {

@@ -2,9 +2,9 @@ import type { KeyValueStore, KvStats } from '@hearsay/kv'
 import { memberlistMetrics } from '@hearsay/memberlist'
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { deprecatedMetrics } from '../deprecated.ts'
+import type { FailureTracker } from '../diagnosis/failure-tracker.ts'
+import type { VerdictJson } from '../diagnosis/schemas.ts'
 import { printable } from '../output/printable.ts'
-import type { Lost } from '../sight/lost.ts'
-import type { VerdictJson } from '../sight/schemas.ts'
 import { version } from '../version.ts'
 import type { AgentMemberlist } from './memberlist-port.ts'
 
@@ -79,7 +79,7 @@ const ofStore: Rows<KvStats> = {
 }
 
 interface Measured {
-  readonly lost: Pick<Lost, 'failed'>
+  readonly failures: Pick<FailureTracker, 'failed'>
   readonly store: KeyValueStore
   stats(): Stats
 }
@@ -94,7 +94,7 @@ export class Metrics {
   private readonly registry = new Registry()
 
   constructor(agent: Measured, verdicts: Verdicts) {
-    const { lost, store } = agent
+    const { failures, store } = agent
     for (const [name, [help, value]] of Object.entries(ofMember)) {
       this.add(name, help, [], () => [[{}, value(agent.stats())]])
     }
@@ -120,7 +120,7 @@ export class Metrics {
     // A sample for each member, so that an alert can name it.
     const failed = 'When the member failed, as long as it is neither back nor dismissed'
     this.add('hearsay_member_failed_timestamp_seconds', failed, ['member'], () =>
-      lost.failed.map(({ name, since = '' }) => [
+      failures.failed.map(({ name, since = '' }) => [
         { member: printable(name) },
         Date.parse(since) / 1_000,
       ]),

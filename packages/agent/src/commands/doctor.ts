@@ -1,9 +1,9 @@
 import { timeoutFlag } from '../configuration/common-flags.ts'
+import { viewSchema } from '../diagnosis/schemas.ts'
+import { noVerdictLine, verdictLines } from '../diagnosis/verdict-lines.ts'
 import { exitCodes } from '../failure.ts'
 import { type OwnersJson, ownersSchema } from '../http/schemas/topics.ts'
 import { printable } from '../output/printable.ts'
-import { viewSchema } from '../sight/schemas.ts'
-import { calmLine, verdictLines } from '../sight/verdict-lines.ts'
 import { clientCommand } from './command.ts'
 
 export const doctor = clientCommand({
@@ -18,7 +18,7 @@ export const doctor = clientCommand({
   run: async ({ client, output }) => {
     const view = await client.call({ path: '/v1/view' }, viewSchema.loose())
     if (output.format !== 'table') output.list(view.verdicts, [], () => [])
-    else if (view.verdicts.length === 0) output.line(calmLine(view))
+    else if (view.verdicts.length === 0) output.line(noVerdictLine(view))
     else {
       const now = Date.now()
       const blocks = view.verdicts.map((verdict) => verdictLines(verdict, now, output.paint))

@@ -5,11 +5,11 @@ import { Screen } from '../cluster/screen.ts'
 import { timeoutFlag } from '../configuration/common-flags.ts'
 import { readDuration } from '../configuration/duration.ts'
 import { defaulted } from '../configuration/flag.ts'
+import { viewSchema } from '../diagnosis/schemas.ts'
+import { type TopInput, topLines } from '../diagnosis/top-frame.ts'
 import { CommandFailure } from '../failure.ts'
 import { memberSchema } from '../http/schemas.ts'
 import { printable } from '../output/printable.ts'
-import { viewSchema } from '../sight/schemas.ts'
-import { type TopInput, topLines } from '../sight/top-frame.ts'
 import { clientCommand } from './command.ts'
 
 export const top = clientCommand({

@@ -24,7 +24,7 @@ export function memberRoutes(agent: Agent): Route[] {
       query: stateQuery,
       answer: { description: 'The members, by name', json: membersSchema },
       handle: ({ query }) =>
-        agent.lost.members
+        agent.failures.members
           .filter((member) => query.state.has(member.state))
           .sort((a, b) => (a.name < b.name ? -1 : 1)),
     }),
@@ -33,7 +33,7 @@ export function memberRoutes(agent: Agent): Route[] {
       summary: 'One member',
       answer: { description: 'The member', json: memberSchema },
       handle: ({ parameters: { name = '' } }) => {
-        const member = agent.lost.find(name)
+        const member = agent.failures.find(name)
         if (member === undefined) throw unknownMember(name)
         return member
       },
@@ -46,7 +46,7 @@ export function memberRoutes(agent: Agent): Route[] {
       handle: async ({ parameters: { name = '' } }) => {
         const dismissed = await agent.dismiss(name)
         if (dismissed !== undefined) return dismissed
-        const member = agent.lost.find(name)
+        const member = agent.failures.find(name)
         if (member === undefined) throw unknownMember(name)
         const detail = `"${name}" is ${member.state}; only a member that failed can be dismissed.`
         throw new HttpProblem('ERR_NOT_FAILED', detail)
@@ -101,7 +101,7 @@ export function memberRoutes(agent: Agent): Route[] {
 function known(agent: Agent, name = ''): Member {
   const member = agent.list.member(name)
   if (member !== undefined) return member
-  const lost = agent.lost.find(name)
+  const lost = agent.failures.find(name)
   if (lost === undefined) throw unknownMember(name)
   throw new HttpProblem('ERR_UNREACHABLE', `"${name}" failed and has not come back.`, {
     hint: 'GET /v1/view (hearsay doctor) says what is wrong with it.',

@@ -1,24 +1,24 @@
 import type { Agent } from '../agent/agent.ts'
+import { changesSchema, viewSchema } from '../diagnosis/schemas.ts'
 import { HttpProblem } from '../http/problem.ts'
 import { type Route, route } from '../http/route.ts'
-import { changesSchema, viewSchema } from '../sight/schemas.ts'
 import { historyQuery, historySchema, spreadQuery, spreadSchema } from './schemas.ts'
 import { spreadJson } from './spread.ts'
 
 export function viewRoutes(agent: Agent): Route[] {
-  const { history, sight } = agent
+  const { history, diagnosis } = agent
   return [
     route({
       call: 'GET /v1/view',
       summary: 'Who sees whom, gathered from all agents, and what is wrong',
       answer: { description: 'As it is now', json: viewSchema },
-      handle: () => sight.view(),
+      handle: () => diagnosis.view(),
     }),
     route({
       call: 'GET /v1/changes',
       summary: 'What members saw become of each other in the last hour',
       answer: { description: 'Gathered from up to 64 agents', json: changesSchema },
-      handle: () => sight.changes(),
+      handle: () => diagnosis.changes(),
     }),
     route({
       call: 'GET /v1/history',

@@ -1,7 +1,7 @@
 import type { KeyValueStore, Spread } from '@hearsay/kv'
 import type { EventLog } from '../agent/event-log.ts'
 import type { AgentMemberlist } from '../agent/memberlist-port.ts'
-import type { Lost } from '../sight/lost.ts'
+import type { FailureTracker } from '../diagnosis/failure-tracker.ts'
 import type { SpreadJson } from './schemas.ts'
 
 const spreadIntervalMs = 200
@@ -10,17 +10,17 @@ const maxFollowed = 16
 
 interface Replicas {
   readonly list: Pick<AgentMemberlist, 'allMembers'>
-  readonly lost: Pick<Lost, 'replicas'>
+  readonly failures: Pick<FailureTracker, 'replicas'>
 }
 
 /** Which members have the write, and which of those that should have it do not. */
-export function spreadJson(spread: Spread, { list, lost }: Replicas): SpreadJson {
+export function spreadJson(spread: Spread, { list, failures }: Replicas): SpreadJson {
   const present = list.allMembers.filter(
     // One that left no longer needs the write, and others keep no map.
     ({ local, speaks, state }) => speaks?.map === true && state !== 'left' && !local,
   )
   // The protocol forgets failed members, but they lack the write all the same.
-  const all = new Set([...present.map(({ name }) => name), ...lost.replicas])
+  const all = new Set([...present.map(({ name }) => name), ...failures.replicas])
   const holders = new Set(spread.members.map(({ name }) => name))
   return {
     version: spread.version,

@@ -1,6 +1,6 @@
 import { type Flags, flagName } from '../configuration/flag.ts'
 import type { Given } from '../configuration/resolve.ts'
-import { word } from '../sight/advice.ts'
+import { shellQuote } from '../diagnosis/advice.ts'
 
 /** Where its output goes and how fast it comes does not change what comes out. */
 const notRepeated = new Set('seed runs report workers force output color config shrink'.split(' '))
@@ -9,6 +9,6 @@ const notRepeated = new Set('seed runs report workers force output color config 
 export function repeatable(flags: Flags, texts: Given): string {
   const repeated = Object.keys(flags).filter((key) => !notRepeated.has(key))
   return repeated
-    .flatMap((key) => (texts[key] ?? []).map((text) => ` --${flagName(key)} ${word(text)}`))
+    .flatMap((key) => (texts[key] ?? []).map((text) => ` --${flagName(key)} ${shellQuote(text)}`))
     .join('')
 }

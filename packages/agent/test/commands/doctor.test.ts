@@ -15,8 +15,8 @@ async function closedPort(): Promise<number> {
   return typeof address === 'object' && address !== null ? address.port : 0
 }
 
-async function withCrashed() {
-  const bob = memberOf('bob', { state: 'failed', port: await closedPort() })
+async function withCrashed(name = 'bob') {
+  const bob = memberOf(name, { state: 'failed', port: await closedPort() })
   return await listening({ list: new FakeMemberlist([bob, memberOf('amy')]) })
 }
 
@@ -57,6 +57,13 @@ describe('hearsay doctor', () => {
 })
 
 describe('hearsay forget', () => {
+  test.each(['--help', '-x'])('works as doctor advises it for a member named %s', async (name) => {
+    const { ask } = await withCrashed(name)
+    const [{ steps }] = JSON.parse((await ask(['doctor'])).stdout)
+    await ask(steps.at(-1).command.split(' ').slice(1))
+    expect(await ask(['doctor'])).toMatchObject({ exitCode: 0 })
+  })
+
   test('dismisses a member that failed, and no other one', async () => {
     const { ask } = await withCrashed()
     expect(await ask(['forget', 'amy'])).toMatchObject({

@@ -14,7 +14,7 @@ const list = new FakeMemberlist([
   memberOf('d', { state: 'left', speaks }),
   memberOf('go'),
 ])
-const lost = { replicas: [] }
+const failures = { replicas: [] }
 const spreadOf = (version: string, ...names: readonly string[]): Spread => ({
   version,
   key: 'k',
@@ -31,7 +31,7 @@ afterEach(() => {
 function spreadEvents() {
   const store = new FakeStore()
   const events = new EventLog()
-  const spreads = new SpreadEvents({ store, list, lost, events })
+  const spreads = new SpreadEvents({ store, list, failures, events })
   open.push(spreads)
   const told = () => events.after('0').events.map(({ json }) => eventSchema.parse(JSON.parse(json)))
   return { spreads, store, told }
@@ -39,7 +39,7 @@ function spreadEvents() {
 
 describe('How a write spreads', () => {
   test('is who has it, after how long, and who else takes part and is not heard of', () => {
-    const json = spreadJson(spreadOf('v1', 'c'), { list, lost })
+    const json = spreadJson(spreadOf('v1', 'c'), { list, failures })
     expect(spreadSchema.parse(json)).toEqual({
       version: 'v1',
       key: 'k',
@@ -52,7 +52,7 @@ describe('How a write spreads', () => {
 
   test('is not at those that failed, also after the protocol forgot them', () => {
     const withFailed = new FakeMemberlist([memberOf('b', { speaks, state: 'failed' })])
-    const replicas = { list: withFailed, lost: { replicas: ['b', 'long-gone'] } }
+    const replicas = { list: withFailed, failures: { replicas: ['b', 'long-gone'] } }
     expect(spreadJson(spreadOf('v1'), replicas).missing).toEqual(['b', 'long-gone'])
   })
 

@@ -1,17 +1,17 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { Lateness } from '../../src/sight/lateness.ts'
+import { EventLoopDelay } from '../../src/diagnosis/event-loop-delay.ts'
 
 /** @param lateMs how late each timer comes, one after the other */
 function overloadAfter(lateMs: readonly number[]): number | undefined {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
   onTestFinished(() => void vi.useRealTimers())
   let now = 0
-  using lateness = new Lateness(() => now)
+  using delay = new EventLoopDelay(() => now)
   for (const late of lateMs) {
     now += 250 + late
     vi.advanceTimersByTime(250)
   }
-  return lateness.overloadMs
+  return delay.overloadMs
 }
 
 test('A process whose timers always come late is overloaded', () => {

@@ -1,9 +1,9 @@
 import type { AgentMemberlist } from '../agent/memberlist-port.ts'
-import { type Said, warningLastsMs } from './said.ts'
+import { type Report, warningLastsMs } from './report.ts'
 
-/** The library looks at each member once in about as many seconds as there are members. */
+/** A round of probes takes about one second for each member. This allows for two rounds. */
 const perMemberMs = 2_000
-const maxTold = 64
+const maxReported = 64
 
 /** Members that answer this one over TCP alone, since UDP does not get through. */
 export class TcpOnly {
@@ -23,7 +23,7 @@ export class TcpOnly {
     })
   }
 
-  told(): Said['tcpOnly'] {
+  report(): Report['tcpOnly'] {
     const now = this.now()
     const { members } = this.list
     const names = new Map(members.map(({ host, name, port }) => [`${host} ${port}`, name]))
@@ -35,6 +35,6 @@ export class TcpOnly {
         this.known.delete(key)
         return []
       })
-      .slice(0, maxTold)
+      .slice(0, maxReported)
   }
 }

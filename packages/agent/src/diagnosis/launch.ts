@@ -4,19 +4,19 @@ import { z } from 'zod'
 
 /**
  * How an agent was started, so that advice names a command that works there. The name is that of the
- * unit, pod or container. It becomes part of commands that people copy: nothing but a plain word.
+ * unit, pod or container. People copy it into commands, so it is a plain word and never an option.
  */
-export const runsSchema = z.object({
+export const launchSchema = z.object({
   by: z.enum(['systemd', 'kubernetes', 'container', 'hand']),
-  name: z.string().regex(/^[\w.@:-]{0,253}$/),
+  name: z.string().regex(/^(?!-)[\w.@:-]{0,253}$/),
   pid: z.int().positive(),
 })
-export type Runs = z.infer<typeof runsSchema>
+export type Launch = z.infer<typeof launchSchema>
 
 /** Programs that containers run as their first process, to start the real one. */
 const containerInit = /^(docker-init|tini|dumb-init|catatonit)/
 
-export function howThisRuns(): Runs {
+export function detectLaunch(): Launch {
   const { env, pid, ppid } = process
   const isMainProgram = pid === 1 || (ppid === 1 && containerInit.test(read('/proc/1/comm')))
   if (isMainProgram) {

@@ -4,60 +4,60 @@ import { memberJson } from '../agent/member-json.ts'
 import type { AgentMemberlist } from '../agent/memberlist-port.ts'
 import type { MemberJson } from '../http/schemas.ts'
 
-/** Lost members that are remembered; of more, the one that failed first is forgotten. */
-const maxLost = 1_000
+/** Beyond this many failed members, the oldest failure is forgotten. */
+const maxFailures = 1_000
 
-export interface Sighting {
+export interface LastSeen {
   readonly by: string
   readonly at: number
 }
 
-interface LostMember {
+interface Failure {
   readonly member: MemberJson
-  /** It has a replica of the key/value store, as far as was known here. */
+  /** It was known to have a replica of the key/value store. */
   readonly keepsMap: boolean
   readonly since: number
-  seen: Sighting | undefined
+  seen: LastSeen | undefined
 }
 
-export interface LostOptions {
+export interface FailureTrackerOptions {
   readonly list: Pick<
     AgentMemberlist,
     'allMembers' | 'keyring' | 'local' | 'member' | 'members' | 'on'
   >
   readonly forgetAfterMs: number
-  /** One is forgotten: it was dismissed, its time is over, or somebody else has its address. */
+  /** Called when a failed member is dismissed, expires, or loses its address to another. */
   readonly onForgotten: (member: MemberJson) => void
   readonly now?: () => number
 }
 
 /**
- * The members that failed, until they come back or somebody dismisses them. The protocol forgets one
- * after a minute; an operator who looks an hour later still has to see what is missing.
+ * Remembers failed members until they return or are dismissed. The protocol forgets them after a
+ * minute, but an operator who looks an hour later must still see what is missing.
  *
- * Without a key, who never answered anybody is forgotten with the protocol: names can be invented.
+ * Without a key names can be forged, so a member that never answered a probe is not remembered.
  */
-export class Lost implements Disposable {
-  private readonly options: LostOptions
+export class FailureTracker implements Disposable {
+  private readonly options: FailureTrackerOptions
   private readonly now: () => number
-  /** By name, in the order in which they failed. Bound: `maxLost`. */
-  private readonly lost = new Map<string, LostMember>()
-  /** When each was dismissed, so that others who still remember it do not bring it back. Bound: `maxLost`. */
+  /** By name, in the order in which they failed. Bound: `maxFailures`. */
+  private readonly failures = new Map<string, Failure>()
+  /** When each was dismissed, so that reports of others do not bring it back. Bound: `maxFailures`. */
   private readonly dismissed = new Map<string, number>()
-  /** Grows when a lost member is forgotten. A view that was made before still shows it. */
+  /** Grows when a failed member is forgotten, which outdates cached views. */
   forgottenCount = 0
   /** When each member last answered a probe of ours. Bound: the members that the protocol knows. */
   private readonly heard = new Map<string, number>()
-  /** Whom we came to doubt since anybody last answered us. Bound: as above. */
+  /** Members that we have suspected since the last ack from anyone. Bound: as above. */
   private readonly silent = new Set<string>()
 
-  constructor(options: LostOptions) {
+  constructor(options: FailureTrackerOptions) {
     this.options = options
     this.now = options.now ?? Date.now
     for (const member of options.list.allMembers) {
       if (member.state === 'failed') this.add(member, member.since, undefined)
     }
-    options.list.on('event', (event) => this.happened(event))
+    options.list.on('event', (event) => this.onEvent(event))
     subscribe(channels.probe.name, this.probed)
   }
 
@@ -69,12 +69,12 @@ export class Lost implements Disposable {
     return this.heard.get(name)
   }
 
-  /** A member gave us no answer, and nobody has since: perhaps it is our own network. */
+  /** A probe failed and none has succeeded since, so our own network may be down. */
   get hearsNobody(): boolean {
     return this.silent.size > 0
   }
 
-  /** All that an operator is to see: those of the protocol, and the lost ones that it has forgotten. */
+  /** The protocol's members, and the failed ones that it has forgotten. */
   get members(): MemberJson[] {
     const others = this.options.list.allMembers.filter(({ state }) => state !== 'failed')
     return [...others.map((member) => memberJson(member)), ...this.failed]
@@ -82,47 +82,47 @@ export class Lost implements Disposable {
 
   get failed(): MemberJson[] {
     const first = this.now() - this.options.forgetAfterMs
-    for (const [name, { since }] of this.lost) if (since < first) this.forget(name)
-    return [...this.lost.values()].map(shown)
+    for (const [name, { since }] of this.failures) if (since < first) this.forget(name)
+    return [...this.failures.values()].map(failureJson)
   }
 
-  /** Those that lack whatever was written since they failed. */
+  /** The failed replicas of the store. They lack all writes since their failure. */
   get replicas(): readonly string[] {
-    return [...this.lost].flatMap(([name, { keepsMap }]) => (keepsMap ? [name] : []))
+    return [...this.failures].flatMap(([name, { keepsMap }]) => (keepsMap ? [name] : []))
   }
 
   find(name: string): MemberJson | undefined {
-    const lost = this.lost.get(name)
-    if (lost !== undefined) return shown(lost)
+    const failure = this.failures.get(name)
+    if (failure !== undefined) return failureJson(failure)
     const member = this.options.list.member(name)
     return member === undefined || member.state === 'failed' ? undefined : memberJson(member)
   }
 
   isRemembered(name: string): boolean {
-    return this.lost.has(name)
+    return this.failures.has(name)
   }
 
   dismiss(name: string): boolean {
     this.dismissed.delete(name)
     this.dismissed.set(name, this.now())
-    if (this.dismissed.size > maxLost) this.dismissed.delete(first(this.dismissed))
+    if (this.dismissed.size > maxFailures) this.dismissed.delete(first(this.dismissed))
     return this.forget(name)
   }
 
-  /** Another member remembers this one as lost; so we do, unless we know better. */
-  adopt(member: MemberJson, since: number, seen: Sighting | undefined): void {
+  /** Takes over a failure that another agent reports, unless our own knowledge contradicts it. */
+  adopt(member: MemberJson, since: number, seen: LastSeen | undefined): void {
     const { name } = member
     const known = this.options.list.member(name)
     const isElsewhere = known !== undefined && known.state !== 'failed'
     const wasDismissed = (this.dismissed.get(name) ?? 0) >= since
     const isInvented = seen === undefined && this.options.list.keyring === undefined
     if (isInvented || isElsewhere || wasDismissed || this.isReplaced(member)) return
-    const lost = this.lost.get(name)
-    if (lost === undefined) this.add(member, since, seen)
-    else if (seen !== undefined && seen.at > (lost.seen?.at ?? 0)) lost.seen = seen
+    const failure = this.failures.get(name)
+    if (failure === undefined) this.add(member, since, seen)
+    else if (seen !== undefined && seen.at > (failure.seen?.at ?? 0)) failure.seen = seen
   }
 
-  private happened(event: MemberlistEvent): void {
+  private onEvent(event: MemberlistEvent): void {
     switch (event.type) {
       case 'suspect':
         if (event.from === this.options.list.local.name) this.silent.add(event.member.name)
@@ -135,48 +135,48 @@ export class Lost implements Disposable {
         return
       }
       case 'join':
-        for (const { member } of this.lost.values()) {
+        for (const { member } of this.failures.values()) {
           if (member.name !== event.member.name && this.isReplaced(member)) this.forget(member.name)
         }
-        this.lost.delete(event.member.name)
+        this.failures.delete(event.member.name)
         return
       case 'alive':
       case 'leave':
-        this.lost.delete(event.member.name)
+        this.failures.delete(event.member.name)
         return
       case 'forget':
         this.heard.delete(event.member.name)
-        if (!this.isReal(event.member.name)) this.lost.delete(event.member.name)
+        if (!this.isReal(event.member.name)) this.failures.delete(event.member.name)
         return
       default:
         return
     }
   }
 
-  /** Members that have the key invent nobody. One that crashed soon after its start may never have answered us. */
+  /** With a key no name is forged, and a member may crash before it answers its first probe. */
   private isReal(name: string): boolean {
-    return this.options.list.keyring !== undefined || this.lost.get(name)?.seen !== undefined
+    return this.options.list.keyring !== undefined || this.failures.get(name)?.seen !== undefined
   }
 
-  private add(lost: Member | MemberJson, since: number, seen: Sighting | undefined): void {
-    const isOurs = 'speaks' in lost
-    const member = isOurs ? memberJson(lost) : lost
-    const keepsMap = isOurs && lost.speaks?.map === true
-    this.lost.delete(member.name)
-    this.lost.set(member.name, { member, keepsMap, since, seen })
-    if (this.lost.size > maxLost) this.forget(first(this.lost))
+  private add(given: Member | MemberJson, since: number, seen: LastSeen | undefined): void {
+    const isOurs = 'speaks' in given
+    const member = isOurs ? memberJson(given) : given
+    const keepsMap = isOurs && given.speaks?.map === true
+    this.failures.delete(member.name)
+    this.failures.set(member.name, { member, keepsMap, since, seen })
+    if (this.failures.size > maxFailures) this.forget(first(this.failures))
   }
 
   private forget(name: string): boolean {
-    const lost = this.lost.get(name)
-    if (lost === undefined) return false
-    this.lost.delete(name)
+    const failure = this.failures.get(name)
+    if (failure === undefined) return false
+    this.failures.delete(name)
     this.forgottenCount++
-    this.options.onForgotten(shown(lost))
+    this.options.onForgotten(failureJson(failure))
     return true
   }
 
-  /** Somebody else is at its address, so that it cannot come back there: it was started under another name. */
+  /** Another member has its address, which usually means that it restarted under a new name. */
   private isReplaced({ name, host, port }: MemberJson): boolean {
     return this.options.list.members.some(
       (other) => other.name !== name && other.host === host && other.port === port,
@@ -191,7 +191,7 @@ export class Lost implements Disposable {
   }
 }
 
-function shown({ member, since, seen }: LostMember): MemberJson {
+function failureJson({ member, since, seen }: Failure): MemberJson {
   const { roundTripMs: _, suspicion: __, ...others } = member
   return {
     ...others,

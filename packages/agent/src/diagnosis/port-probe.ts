@@ -1,13 +1,15 @@
 import { connect, type Socket } from 'node:net'
 
 /**
- * What a member that is not heard does with a connection. `refused`: its host answers, the process is
- * gone. `open`: something holds the port, but does not answer as a member. `silent`: nothing answers at
- * all. `answers`: it does, so that it is about to be a member again.
+ * The result of connecting to a member's gossip port.
+ * - `refused`: the host is up and the process is gone.
+ * - `open`: the port accepts connections, but no member answers there.
+ * - `silent`: not even the host answers.
+ * - `answers`: the member answers, so it is about to rejoin.
  */
 export type Reachability = 'refused' | 'open' | 'silent' | 'answers'
 
-export interface Place {
+export interface Target {
   readonly name: string
   readonly host: string
   readonly port: number
@@ -20,47 +22,47 @@ interface Known {
 
 const connectMs = 1_000
 const againMs = 10_000
-/** Whether a member answers on an open port. Rejects or resolves with false: it does not. */
-export type Greet = (place: Place) => Promise<boolean>
+/** Resolves with true if a member answers on the open port. A rejection counts as false. */
+export type Handshake = (target: Target) => Promise<boolean>
 
-/** Attempts at a time; further members are tried with the next look. */
+/** Concurrent connection attempts. Further members wait for the next probe. */
 const maxAttempts = 64
 const keepAliveMs = 5_000
 
 /**
- * Tries connections to members that failed. One that is open is kept: a process that stands still
- * accepts none, and each new one would take a place in its queue until the port looks dead. The
- * kernel ends the kept one when the process or its host goes.
+ * Connects to failed members, and keeps each connection that opens. A frozen process accepts none,
+ * so repeated attempts would fill its backlog until the port looked dead. The kernel closes the kept
+ * connection when the process or its host goes away.
  */
-export class Reach implements Disposable {
-  private readonly greet: Greet
-  /** Bound: the members that are looked at. */
+export class PortProbe implements Disposable {
+  private readonly handshake: Handshake
+  /** Bound: the targets of the latest probe. */
   private readonly known = new Map<string, Known>()
   private readonly kept = new Map<string, Socket>()
   private readonly trying = new Map<string, Promise<void>>()
 
-  constructor(greet: Greet) {
-    this.greet = greet
+  constructor(handshake: Handshake) {
+    this.handshake = handshake
   }
 
-  /** Waits for those that were never tried; of the others it tells what was found last. */
-  async look(places: readonly Place[]): Promise<ReadonlyMap<string, Reachability>> {
-    const wanted = new Map(places.map((place) => [placeKey(place), place]))
+  /** Waits for new targets, and gives the latest result for the others. */
+  async probe(targets: readonly Target[]): Promise<ReadonlyMap<string, Reachability>> {
+    const wanted = new Map(targets.map((target) => [targetKey(target), target]))
     for (const key of this.known.keys()) if (!wanted.has(key)) this.forget(key)
     const now = performance.now()
     const waited: Promise<void>[] = []
-    for (const [key, place] of wanted) {
+    for (const [key, target] of wanted) {
       const known = this.known.get(key)
       const isDue = known === undefined || now - known.at > againMs
-      if (isDue && !this.kept.has(key) && this.trying.size < maxAttempts) this.try(key, place)
+      if (isDue && !this.kept.has(key) && this.trying.size < maxAttempts) this.try(key, target)
       const trying = this.trying.get(key)
       if (known === undefined && trying !== undefined) waited.push(trying)
     }
     await Promise.all(waited)
     return new Map(
-      places.flatMap((place) => {
-        const known = this.known.get(placeKey(place))
-        return known === undefined ? [] : [[place.name, known.result]]
+      targets.flatMap((target) => {
+        const known = this.known.get(targetKey(target))
+        return known === undefined ? [] : [[target.name, known.result]]
       }),
     )
   }
@@ -71,17 +73,17 @@ export class Reach implements Disposable {
 
   private forget(key: string): void {
     this.known.delete(key)
-    this.letGo(key)
+    this.disconnect(key)
   }
 
-  private letGo(key: string): void {
+  private disconnect(key: string): void {
     const socket = this.kept.get(key)
     this.kept.delete(key)
     socket?.destroy()
   }
 
-  private try(key: string, place: Place): void {
-    const { host, port } = place
+  private try(key: string, target: Target): void {
+    const { host, port } = target
     const trying = new Promise<void>((resolve) => {
       const found = (result: Reachability): void => {
         clearTimeout(timer)
@@ -91,7 +93,7 @@ export class Reach implements Disposable {
       }
       const socket = connect({ host, port })
       const timer = setTimeout(() => {
-        // If this process is overloaded, the answer may be waiting for it: that is read first.
+        // If this process is overloaded, the answer may be waiting, so poll the socket first.
         setImmediate(() => {
           if (!socket.connecting) return
           socket.destroy()
@@ -103,16 +105,16 @@ export class Reach implements Disposable {
         socket.setKeepAlive(true, keepAliveMs)
         this.kept.set(key, socket)
         clearTimeout(timer)
-        this.greet(place).then(
+        this.handshake(target).then(
           (isThere) => {
-            if (isThere) this.letGo(key)
+            if (isThere) this.disconnect(key)
             found(isThere ? 'answers' : 'open')
           },
           () => found('open'),
         )
       })
       socket.once('close', () => {
-        // What it was is not known any more: the next look tries again.
+        // The result is outdated, so the next probe connects again.
         if (this.kept.get(key) === socket) this.forget(key)
       })
       socket.on('error', (error: NodeJS.ErrnoException) => {
@@ -123,7 +125,7 @@ export class Reach implements Disposable {
   }
 }
 
-/** The same name may come back at another place. */
-function placeKey({ name, host, port }: Place): string {
+/** The same name may come back at another address. */
+function targetKey({ name, host, port }: Target): string {
   return `${name} ${host} ${port}`
 }

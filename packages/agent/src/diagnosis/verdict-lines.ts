@@ -19,14 +19,14 @@ export function headline(verdict: VerdictJson, now: number, paint: Paint): strin
   return `${paint('red', `✗ ${printable(text)}`)}${paint('dim', spread)}`
 }
 
-export function calmLine({ members, sees }: ViewJson): string {
+export function noVerdictLine({ members, sees }: ViewJson): string {
   const observers = Object.keys(sees)
-  // One that has just failed is no verdict until somebody has tried to reach it.
-  const doubted = members.filter((name) =>
+  // A member that has just failed gets no verdict until its port has been probed.
+  const suspects = members.filter((name) =>
     observers.some((observer) => /suspect|failed/.test(sees[observer]?.[name]?.state ?? '')),
   )
-  if (doubted.length > 0) {
-    return `In doubt: ${printable(doubted.join(', '))}. Nothing to do yet; most doubts are answered.`
+  if (suspects.length > 0) {
+    return `In doubt: ${printable(suspects.join(', '))}. Nothing to do yet; most doubts are answered.`
   }
   if (members.length === 1) return 'This member is alone, and nothing is wrong.'
   const silent = members.length - observers.length
@@ -34,10 +34,10 @@ export function calmLine({ members, sees }: ViewJson): string {
   return `All ${members.length} members are heard.${others}`
 }
 
-/** What fits on a screen: all headlines, and of the first verdict what to do. */
+/** All headlines, and the steps of the first verdict only, so that they fit on a screen. */
 export function briefLines(view: ViewJson, now: number, paint: Paint, width: number): string[] {
   const [first] = view.verdicts
-  if (first === undefined) return [paint('bold', fit(calmLine(view), width))]
+  if (first === undefined) return [paint('bold', fit(noVerdictLine(view), width))]
   const [, why = '', ...steps] = verdictLines(first, now, (_hue, text) => text)
   return [
     ...view.verdicts.map((verdict) => headline(verdict, now, paint)),

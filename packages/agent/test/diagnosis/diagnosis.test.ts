@@ -2,9 +2,9 @@ import { channels, type Member } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { Peers } from '../../src/agent/links.ts'
 import { memberJson } from '../../src/agent/member-json.ts'
-import { Lost } from '../../src/sight/lost.ts'
-import type { Said } from '../../src/sight/said.ts'
-import { Sight } from '../../src/sight/sight.ts'
+import { Diagnosis } from '../../src/diagnosis/diagnosis.ts'
+import { FailureTracker } from '../../src/diagnosis/failure-tracker.ts'
+import type { Report } from '../../src/diagnosis/report.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
 
@@ -13,13 +13,13 @@ const agentAt = (name: string, more: Partial<Member> = {}) =>
   memberOf(name, { speaks: { map: true, links }, since: Date.now() - 60_000, ...more })
 
 /** An agent that sees those members, and what the others answer when it asks them. */
-function sightOf(
+function diagnosisOf(
   members: readonly Member[],
   answers: Readonly<Record<string, unknown>> = {},
   onCutOff: (isCutOff: boolean) => void = () => {},
 ) {
   const list = new FakeMemberlist(members)
-  const lost = new Lost({ list, forgetAfterMs: 1e12, onForgotten: () => {} })
+  const failures = new FailureTracker({ list, forgetAfterMs: 1e12, onForgotten: () => {} })
   const asked: string[] = []
   const own = new Map<string, () => unknown>()
   const peers: Peers = {
@@ -31,16 +31,16 @@ function sightOf(
     answer: (question, answer) => own.set(question, () => answer(undefined, 'b')),
   }
   const isDataGone = () => false
-  const parts = { list, lost, store: new FakeStore(), peers, isDataGone, onCutOff }
-  const sight = new Sight({ ...parts, http: () => undefined })
+  const parts = { list, failures, store: new FakeStore(), peers, isDataGone, onCutOff }
+  const diagnosis = new Diagnosis({ ...parts, http: () => undefined })
   onTestFinished(() => {
-    sight[Symbol.dispose]()
-    lost[Symbol.dispose]()
+    diagnosis[Symbol.dispose]()
+    failures[Symbol.dispose]()
   })
-  return { asked, list, lost, own, sight }
+  return { asked, list, failures, own, diagnosis }
 }
 
-const said = (more: Partial<Said> = {}): Said => ({
+const report = (more: Partial<Report> = {}): Report => ({
   now: Date.now(),
   sees: [],
   roundTrips: [],
@@ -55,9 +55,9 @@ const said = (more: Partial<Said> = {}): Said => ({
 describe('Who sees whom', () => {
   test('is what all say; who says nothing is no observer', async () => {
     const sees = [{ name: 'c', state: 'suspect' as const, sinceMs: 1_500, by: ['b'] }]
-    const answers = { b: said({ knows: ['self', 'b', 'c'], sees }), c: undefined }
-    const { sight } = sightOf([agentAt('b'), agentAt('c')], answers)
-    const view = await sight.view()
+    const answers = { b: report({ knows: ['self', 'b', 'c'], sees }), c: undefined }
+    const { diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], answers)
+    const view = await diagnosis.view()
     expect(view.members).toEqual(['b', 'c', 'self'])
     expect(view.sees).toEqual({
       self: {},
@@ -68,33 +68,37 @@ describe('Who sees whom', () => {
 
   test('is also what applications say, which is less', async () => {
     const sees = [{ name: 'c', state: 'failed', sinceMs: 900 }]
-    const { sight } = sightOf([agentAt('b'), agentAt('c')], { b: { now: Date.now(), sees } })
-    expect((await sight.view()).sees['b']).toEqual({ c: { state: 'failed', sinceMs: 900 } })
+    const { diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], {
+      b: { now: Date.now(), sees },
+    })
+    expect((await diagnosis.view()).sees['b']).toEqual({ c: { state: 'failed', sinceMs: 900 } })
   })
 
   test('tells who has never met whom', async () => {
-    const { sight } = sightOf([agentAt('b'), agentAt('c')], { b: said({ knows: ['b', 'self'] }) })
-    expect((await sight.view()).sees['b']).toEqual({ c: { state: 'never', sinceMs: 0 } })
+    const { diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], {
+      b: report({ knows: ['b', 'self'] }),
+    })
+    expect((await diagnosis.view()).sees['b']).toEqual({ c: { state: 'never', sinceMs: 0 } })
   })
 
   test.each([
     ['nothing of ours', 'hello'],
-    ['more than it may say', said({ knows: Array.from({ length: 300 }, (_, at) => `m${at}`) })],
+    ['more than it may say', report({ knows: Array.from({ length: 300 }, (_, at) => `m${at}`) })],
     ['a name that is an insult to objects', JSON.parse('{"now":1,"sees":{"__proto__":1}}')],
   ])('passes over %s', async (_, answer) => {
-    const { sight } = sightOf([agentAt('b')], { b: answer })
-    expect(Object.keys((await sight.view()).sees)).toEqual(['self'])
+    const { diagnosis } = diagnosisOf([agentAt('b')], { b: answer })
+    expect(Object.keys((await diagnosis.view()).sees)).toEqual(['self'])
   })
 
   test('is put together once for all that look at the same time', async () => {
-    const { asked, sight } = sightOf([agentAt('b')], { b: said() })
-    expect(await sight.view()).toBe(await sight.view())
+    const { asked, diagnosis } = diagnosisOf([agentAt('b')], { b: report() })
+    expect(await diagnosis.view()).toBe(await diagnosis.view())
     expect(asked).toEqual(['b hearsay:sees'])
   })
 
   test('is told to other agents when they ask', async () => {
     const failed = agentAt('c', { state: 'failed' })
-    const { own } = sightOf([agentAt('b', { roundTripMs: 0.5 }), failed])
+    const { own } = diagnosisOf([agentAt('b', { roundTripMs: 0.5 }), failed])
     expect(own.get('hearsay:sees')?.()).toMatchObject({
       knows: ['self', 'b', 'c'],
       roundTrips: [['b', 0.5]],
@@ -107,8 +111,10 @@ describe('An agent that nobody answers', () => {
   test('says that it is probably cut off, before any of them counts as failed', async () => {
     const others = ['b', 'c', 'd'].map((name) => agentAt(name, { host: `${name}.invalid` }))
     const found: boolean[] = []
-    const { sight } = sightOf(others, {}, (isCutOff) => found.push(isCutOff))
-    expect((await sight.view()).verdicts).toMatchObject([{ code: 'cut-off', members: ['self'] }])
+    const { diagnosis } = diagnosisOf(others, {}, (isCutOff) => found.push(isCutOff))
+    expect((await diagnosis.view()).verdicts).toMatchObject([
+      { code: 'cut-off', members: ['self'] },
+    ])
     expect(found).toEqual([true])
   })
 })
@@ -117,9 +123,11 @@ describe('An agent that started later', () => {
   test('learns from the others who is missing', async () => {
     const gone = memberJson(memberOf('gone', { port: 9 }))
     const sees = [{ name: 'gone', state: 'failed' as const, sinceMs: 9_000, heardMs: 12_000 }]
-    const { lost, sight } = sightOf([agentAt('b')], { b: said({ lost: [gone], sees }) })
-    await sight.view()
-    expect(lost.find('gone')).toMatchObject({ state: 'failed', lastSeenBy: 'b' })
+    const { failures, diagnosis } = diagnosisOf([agentAt('b')], {
+      b: report({ lost: [gone], sees }),
+    })
+    await diagnosis.view()
+    expect(failures.find('gone')).toMatchObject({ state: 'failed', lastSeenBy: 'b' })
   })
 })
 
@@ -133,28 +141,32 @@ describe('A process with another key', () => {
       // That of the stream by which it tried to join.
       port: 32_906,
     })
-  const codes = async (sight: Sight) => (await sight.view()).verdicts.map(({ code }) => code)
+  const codes = async (diagnosis: Diagnosis) =>
+    (await diagnosis.view()).verdicts.map(({ code }) => code)
 
   test('is told of until it is a member', async () => {
     vi.useFakeTimers({ toFake: ['Date', 'performance'] })
     onTestFinished(() => void vi.useRealTimers())
-    const { list, sight } = sightOf([])
+    const { list, diagnosis } = diagnosisOf([])
     warned(list)
     list.allMembers.push(memberOf('b', { host: '10.0.0.2', since: Date.now() - 9_000 }))
-    expect(await codes(sight)).toEqual(['wrong-key'])
+    expect(await codes(diagnosis)).toEqual(['wrong-key'])
     vi.advanceTimersByTime(2_000)
     list.allMembers.push(memberOf('c', { host: '10.0.0.3', since: Date.now() }))
     channels.probe.publish({ member: 'self', to: 'c', roundTripMs: 1 })
-    expect(await codes(sight)).toEqual([])
+    expect(await codes(diagnosis)).toEqual([])
   })
 })
 
 describe('What became of whom', () => {
   test('is gathered, too, in the order of time by the clock of who asks', async () => {
-    const told = [{ ageMs: 5_000, member: 'c', state: 'suspect', by: 'b' }]
-    const { list, sight } = sightOf([agentAt('b'), agentAt('c')], { b: told, c: 'nonsense' })
+    const reported = [{ ageMs: 5_000, member: 'c', state: 'suspect', by: 'b' }]
+    const { list, diagnosis } = diagnosisOf([agentAt('b'), agentAt('c')], {
+      b: reported,
+      c: 'nonsense',
+    })
     list.tell({ type: 'fail', member: agentAt('c', { state: 'failed' }), from: 'b' })
-    const { changes } = await sight.changes()
+    const { changes } = await diagnosis.changes()
     expect(changes.map(({ time: _, ...change }) => change)).toEqual([
       { observer: 'b', member: 'c', state: 'suspect', by: 'b' },
       { observer: 'self', member: 'c', state: 'failed', by: 'b' },
@@ -163,8 +175,12 @@ describe('What became of whom', () => {
 })
 
 test('Members whose map cannot be read get a verdict', async () => {
-  const { sight } = sightOf([agentAt('b'), memberOf('old')], { b: said({ unreadable: ['old'] }) })
-  expect((await sight.view()).verdicts).toMatchObject([{ code: 'store-version', members: ['old'] }])
+  const { diagnosis } = diagnosisOf([agentAt('b'), memberOf('old')], {
+    b: report({ unreadable: ['old'] }),
+  })
+  expect((await diagnosis.view()).verdicts).toMatchObject([
+    { code: 'store-version', members: ['old'] },
+  ])
 })
 
 test.each([
@@ -175,19 +191,19 @@ test.each([
   onTestFinished(() => void vi.useRealTimers())
   const answers = {}
   const found = []
-  const { lost, sight } = sightOf(
+  const { failures, diagnosis } = diagnosisOf(
     names.map((name) => agentAt(name)),
     answers,
     (is) => found.push(is),
   )
   // The ports of a process that hangs are open, so no verdict blames the network.
-  vi.spyOn(sight, 'view').mockResolvedValue({ verdicts: [] })
-  vi.spyOn(lost, 'hearsNobody', 'get').mockReturnValue(true)
+  vi.spyOn(diagnosis, 'view').mockResolvedValue({ verdicts: [] })
+  vi.spyOn(failures, 'hearsNobody', 'get').mockReturnValue(true)
   await vi.advanceTimersByTimeAsync(4_000)
   expect(found).not.toContain(true)
   await vi.advanceTimersByTimeAsync(1_000)
   expect(found.at(-1)).toBe(expected)
-  answers.b = said()
+  answers.b = report()
   await vi.advanceTimersByTimeAsync(1_000)
   expect(found.at(-1)).toBe(false)
 })

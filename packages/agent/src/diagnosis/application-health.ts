@@ -1,6 +1,6 @@
 import { namesText } from './advice.ts'
-import { type Picture, verdict } from './picture.ts'
 import type { VerdictJson } from './schemas.ts'
+import { type Snapshot, verdict } from './snapshot.ts'
 
 const consequences = {
   degraded:
@@ -11,13 +11,13 @@ const consequences = {
 const MAX_STEPS = 5
 
 /** Turns what the application's processes report in `health()` into one verdict for each status. */
-export function applicationHealth(picture: Picture): VerdictJson[] {
+export function applicationHealth(snapshot: Snapshot): VerdictJson[] {
   return (['degraded', 'joining'] as const).flatMap((code) => {
-    const reports = [...picture.said].filter(([, { health }]) => health?.status === code)
-    if (reports.length === 0) return []
-    const members = reports.map(([name]) => name).sort()
+    const affected = [...snapshot.reports].filter(([, { health }]) => health?.status === code)
+    if (affected.length === 0) return []
+    const members = affected.map(([name]) => name).sort()
     const namesByMessage = new Map<string, string[]>()
-    for (const [name, { health }] of reports) {
+    for (const [name, { health }] of affected) {
       for (const { message } of health?.reasons ?? [])
         namesByMessage.set(message, [...(namesByMessage.get(message) ?? []), name])
     }
@@ -25,6 +25,6 @@ export function applicationHealth(picture: Picture): VerdictJson[] {
       .slice(0, MAX_STEPS)
       .map(([message, names]) => ({ text: `${namesText(names)}: ${message}` }))
     const text = `${namesText(members)} ${members.length === 1 ? 'is' : 'are'} ${code}.`
-    return verdict(picture, { code, text, why: consequences[code], members, steps }, { of: 1 })
+    return verdict(snapshot, { code, text, why: consequences[code], members, steps }, { of: 1 })
   })
 }

@@ -1,22 +1,22 @@
 import { channels, Keyring, type MemberState } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { memberJson } from '../../src/agent/member-json.ts'
-import { Lost } from '../../src/sight/lost.ts'
+import { FailureTracker } from '../../src/diagnosis/failure-tracker.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 
 const dayMs = 86_400_000
 
-function lostOf(...names: readonly string[]) {
+function trackerOf(...names: readonly string[]) {
   const list = new FakeMemberlist(names.map((name, index) => at(name, index)))
   const clock = { now: dayMs }
   const forgotten: string[] = []
-  const lost = new Lost({
+  const failures = new FailureTracker({
     list,
     forgetAfterMs: 7 * dayMs,
     onForgotten: ({ name }) => forgotten.push(name),
     now: () => clock.now,
   })
-  onTestFinished(() => lost[Symbol.dispose]())
+  onTestFinished(() => failures[Symbol.dispose]())
   const tell = (type: 'join' | 'leave' | 'fail' | 'forget', name: string, port?: number) => {
     const states = { join: 'alive', leave: 'left', fail: 'failed', forget: 'failed' } as const
     const state: MemberState = states[type]
@@ -28,8 +28,8 @@ function lostOf(...names: readonly string[]) {
   }
   /** It answers a probe of ours. */
   const answer = (to: string) => channels.probe.publish({ member: 'self', to, roundTripMs: 1 })
-  const failed = () => lost.failed.map(({ name }) => name)
-  return { answer, clock, failed, forgotten, list, lost, tell }
+  const failed = () => failures.failed.map(({ name }) => name)
+  return { answer, clock, failed, forgotten, list, failures, tell }
 }
 
 function at(name: string, index: number) {
@@ -38,30 +38,30 @@ function at(name: string, index: number) {
 
 describe('A member that failed', () => {
   test('is shown after the protocol forgot it, with since when and who saw it last', () => {
-    const { answer, clock, lost, tell } = lostOf('b', 'c')
+    const { answer, clock, failures, tell } = trackerOf('b', 'c')
     answer('b')
     clock.now += 5_000
     tell('fail', 'b')
     clock.now += dayMs
     tell('forget', 'b')
-    expect(lost.find('b')).toMatchObject({
+    expect(failures.find('b')).toMatchObject({
       state: 'failed',
       since: new Date(dayMs + 5_000).toISOString(),
       lastSeenBy: 'self',
       lastSeen: new Date(dayMs).toISOString(),
     })
-    expect(lost.members.map(({ name }) => name)).toEqual(['self', 'c', 'b'])
+    expect(failures.members.map(({ name }) => name)).toEqual(['self', 'c', 'b'])
   })
 
   test('does not show the round trip that it had', () => {
-    const { lost, tell } = lostOf('b')
-    expect(lost.find('b')).toHaveProperty('roundTripMs', 2)
+    const { failures, tell } = trackerOf('b')
+    expect(failures.find('b')).toHaveProperty('roundTripMs', 2)
     tell('fail', 'b')
-    expect(lost.find('b')).not.toHaveProperty('roundTripMs')
+    expect(failures.find('b')).not.toHaveProperty('roundTripMs')
   })
 
   test.each(['join', 'leave'] as const)('is lost no more after its %s', (type) => {
-    const { answer, failed, tell } = lostOf('b')
+    const { answer, failed, tell } = trackerOf('b')
     answer('b')
     tell('fail', 'b')
     expect(failed()).toEqual(['b'])
@@ -70,7 +70,7 @@ describe('A member that failed', () => {
   })
 
   test('is forgotten with the protocol if nobody ever had an answer from it', () => {
-    const { failed, tell } = lostOf('b')
+    const { failed, tell } = trackerOf('b')
     tell('fail', 'b')
     expect(failed()).toEqual(['b'])
     tell('forget', 'b')
@@ -78,16 +78,16 @@ describe('A member that failed', () => {
   })
 
   test('stays if there is a key, because then nobody can invent members', () => {
-    const { failed, list, lost, tell } = lostOf('b')
+    const { failed, list, failures, tell } = trackerOf('b')
     list.keyring = new Keyring([new Uint8Array(32)])
     tell('fail', 'b')
     tell('forget', 'b')
-    lost.adopt(memberJson(at('c', 1)), dayMs, undefined)
+    failures.adopt(memberJson(at('c', 1)), dayMs, undefined)
     expect(failed()).toEqual(['b', 'c'])
   })
 
   test('is forgotten after its time, and when another member has its address', () => {
-    const { answer, clock, failed, forgotten, tell } = lostOf('b', 'c')
+    const { answer, clock, failed, forgotten, tell } = trackerOf('b', 'c')
     answer('b')
     answer('c')
     tell('fail', 'b')
@@ -102,13 +102,13 @@ describe('A member that failed', () => {
 
 describe('A dismissed member', () => {
   test('is not shown, also while the protocol still knows it, until it comes back and fails anew', () => {
-    const { answer, clock, failed, lost, tell } = lostOf('b')
+    const { answer, clock, failed, failures, tell } = trackerOf('b')
     answer('b')
     tell('fail', 'b')
-    expect(lost.dismiss('b')).toBe(true)
-    expect(lost.dismiss('b')).toBe(false)
-    expect(lost.members.map(({ name }) => name)).toEqual(['self'])
-    expect(lost.find('b')).toBeUndefined()
+    expect(failures.dismiss('b')).toBe(true)
+    expect(failures.dismiss('b')).toBe(false)
+    expect(failures.members.map(({ name }) => name)).toEqual(['self'])
+    expect(failures.find('b')).toBeUndefined()
     clock.now += 1_000
     tell('join', 'b')
     tell('fail', 'b')
@@ -116,38 +116,38 @@ describe('A dismissed member', () => {
   })
 
   test('is not brought back by a member that still remembers it', () => {
-    const { failed, lost } = lostOf()
+    const { failed, failures } = trackerOf()
     const seen = { by: 'c', at: dayMs - 9_000 }
     const member = memberJson(at('b', 1))
-    lost.adopt(member, dayMs - 5_000, seen)
+    failures.adopt(member, dayMs - 5_000, seen)
     expect(failed()).toEqual(['b'])
-    lost.dismiss('b')
-    lost.adopt(member, dayMs - 5_000, seen)
+    failures.dismiss('b')
+    failures.adopt(member, dayMs - 5_000, seen)
     expect(failed()).toEqual([])
-    lost.adopt(member, dayMs + 1, seen)
+    failures.adopt(member, dayMs + 1, seen)
     expect(failed()).toEqual(['b'])
   })
 })
 
 describe('What another member remembers', () => {
   test('counts only where this one does not know better', () => {
-    const { answer, clock, failed, lost, tell } = lostOf('b', 'c')
+    const { answer, clock, failed, failures, tell } = trackerOf('b', 'c')
     const seen = { by: 'c', at: dayMs + 3_000 }
-    lost.adopt(memberJson(at('b', 0)), dayMs, seen)
-    lost.adopt(memberJson(at('never-answered', 7)), dayMs, undefined)
+    failures.adopt(memberJson(at('b', 0)), dayMs, seen)
+    failures.adopt(memberJson(at('never-answered', 7)), dayMs, undefined)
     expect(failed()).toEqual([])
     answer('b')
     clock.now += 4_000
     tell('fail', 'b')
-    lost.adopt(memberJson(at('b', 0)), clock.now, seen)
-    expect(lost.find('b')).toMatchObject({ lastSeenBy: 'c' })
+    failures.adopt(memberJson(at('b', 0)), clock.now, seen)
+    expect(failures.find('b')).toMatchObject({ lastSeenBy: 'c' })
   })
 })
 
 test('Of more than a thousand lost members, the first to fail are forgotten', () => {
-  const { failed, lost } = lostOf()
+  const { failed, failures } = trackerOf()
   for (let index = 0; index < 1_005; index++) {
-    lost.adopt(memberJson(at(`m${index}`, index)), dayMs, { by: 'c', at: dayMs })
+    failures.adopt(memberJson(at(`m${index}`, index)), dayMs, { by: 'c', at: dayMs })
   }
   expect(failed().length).toBe(1_000)
   expect(failed()[0]).toBe('m5')
@@ -155,14 +155,14 @@ test('Of more than a thousand lost members, the first to fail are forgotten', ()
 
 describe('A member that gets no answer', () => {
   test('may itself be cut off from its first own doubt on, until anybody answers', () => {
-    const { answer, list, lost } = lostOf('b', 'c', 'd')
+    const { answer, list, failures } = trackerOf('b', 'c', 'd')
     const doubt = (name: string, from: string) =>
       list.tell({ type: 'suspect', member: list.member(name) ?? list.local, from })
     doubt('b', 'd')
-    expect(lost.hearsNobody).toBe(false)
+    expect(failures.hearsNobody).toBe(false)
     doubt('c', 'self')
-    expect(lost.hearsNobody).toBe(true)
+    expect(failures.hearsNobody).toBe(true)
     answer('d')
-    expect(lost.hearsNobody).toBe(false)
+    expect(failures.hearsNobody).toBe(false)
   })
 })

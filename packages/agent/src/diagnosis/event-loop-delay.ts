@@ -1,14 +1,14 @@
 const everyMs = 250
 /** Ten seconds. */
 const maxTicks = 40
-/** A fifth of what a probe waits for an answer. */
+/** A fifth of the probe timeout. */
 const overloadedMs = 100
 
 /**
- * How late the timers of this process come. If they always do, it has too little processor time, and its
- * word about others counts for less: their answers may have been waiting for it.
+ * Measures how late timers fire. A lasting delay means that the process lacks CPU time. Its
+ * suspicions are then unreliable, because the acks may be waiting in its own socket.
  */
-export class Lateness implements Disposable {
+export class EventLoopDelay implements Disposable {
   private readonly now: () => number
   private readonly timer: NodeJS.Timeout
   private readonly ticks: number[] = []
@@ -25,7 +25,7 @@ export class Lateness implements Disposable {
     clearInterval(this.timer)
   }
 
-  /** The median of the last ten seconds, so that a single long pause does not count. Undefined: on time. */
+  /** The median of the last ten seconds, so that a single long pause does not count. Undefined if it is low. */
   get overloadMs(): number | undefined {
     const sorted = this.ticks.toSorted((a, b) => a - b)
     const median = sorted[Math.floor(maxTicks / 2)] ?? 0

@@ -1,11 +1,11 @@
 import { addressText, isLoopback } from '../configuration/address.ts'
-import type { Figure } from './picture.ts'
 import type { VerdictJson } from './schemas.ts'
+import type { MemberInfo } from './snapshot.ts'
 
 type Step = VerdictJson['steps'][number]
-type Place = Pick<Figure, 'host' | 'runs'>
+type Place = Pick<MemberInfo, 'host' | 'launch'>
 
-/** Names in a sentence; of more, the number is told. */
+/** How many names a sentence lists before it says "and N more". */
 const maxNames = 3
 
 export function namesText(names: readonly string[]): string {
@@ -15,28 +15,33 @@ export function namesText(names: readonly string[]): string {
   return all.length < 2 ? (all[0] ?? '') : `${all.slice(0, -1).join(', ')} and ${all.at(-1)}`
 }
 
-export function word(name: string): string {
+export function shellQuote(name: string): string {
   return /^[\w./:=@%,+-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`
 }
 
-/** As it is typed on the machine of that member. */
+/** A last argument that the command must not take for an option. */
+function operand(text: string): string {
+  return `${text.startsWith('-') ? '-- ' : ''}${shellQuote(text)}`
+}
+
+/** Runs the command on the member's machine. */
 function onMachine({ host }: Place, command: string): string {
   return isLoopback(host) ? command : `ssh ${host} ${command}`
 }
 
-/** As it is typed where the process of that member has its files. */
+/** Runs the command in the member's container, or on its machine. */
 function besideProcess(place: Place, command: string): string {
-  const { by, name } = place.runs ?? {}
+  const { by, name } = place.launch ?? {}
   if (by === 'kubernetes') return `kubectl exec ${name} -- ${command}`
   return by === 'container' ? `docker exec ${name} ${command}` : onMachine(place, command)
 }
 
 type Task = 'logs' | 'look' | 'resume' | 'restart'
 
-/** How to look after a process, by how it was started. Undefined: that is not known, or there is no way. */
+/** The command for a task depends on how the process was started. Some have none. */
 function commandFor(task: Task, place: Place): string | undefined {
-  if (place.runs === undefined) return undefined
-  const { by, name, pid } = place.runs
+  if (place.launch === undefined) return undefined
+  const { by, name, pid } = place.launch
   const byHand = { look: `ps -o pid,stat,etime,comm -p ${pid}`, resume: `kill -CONT ${pid}` }
   const commands: Readonly<Record<typeof by, Readonly<Partial<Record<Task, string>>>>> = {
     hand: byHand,
@@ -66,30 +71,30 @@ function step(text: string, command?: string): Step {
   return command === undefined ? { text } : { text, command }
 }
 
-const processorTime = (figure: Place): Step =>
+const processorTime = (info: Place): Step =>
   step(
     'Does its machine have enough processor time?',
-    besideProcess(figure, 'cat /proc/loadavg /proc/pressure/cpu'),
+    besideProcess(info, 'cat /proc/loadavg /proc/pressure/cpu'),
   )
 
 const firewall = 'ip -br addr; ip route; nft list ruleset'
 
-/** What to do next, by verdict: each with a command to copy, if one helps. */
+/** The next steps for each verdict, with a command to copy where one helps. */
 export const steps = {
-  failed: (name: string, figure: Figure): Step[] => [
-    step('Find out why it ended: read the last lines of its log.', commandFor('logs', figure)),
-    step('Start it again.', commandFor('restart', figure)),
-    step('Gone for good? Dismiss it.', `hearsay forget ${word(name)}`),
+  failed: (name: string, info: MemberInfo): Step[] => [
+    step('Find out why it ended: read the last lines of its log.', commandFor('logs', info)),
+    step('Start it again.', commandFor('restart', info)),
+    step('Gone for good? Dismiss it.', `hearsay forget ${operand(name)}`),
   ],
-  hangs: (_name: string, figure: Figure): Step[] => [
+  hangs: (_name: string, info: MemberInfo): Step[] => [
     step(
       'Look at the process. State T: somebody stopped it. D: it waits for a disk.',
-      commandFor('look', figure),
+      commandFor('look', info),
     ),
-    step('If it was stopped, let it continue.', commandFor('resume', figure)),
-    step('Otherwise restart it.', commandFor('restart', figure)),
+    step('If it was stopped, let it continue.', commandFor('resume', info)),
+    step('Otherwise restart it.', commandFor('restart', info)),
   ],
-  cutOff: (_name: string, { host, port }: Figure): Step[] => [
+  cutOff: (_name: string, { host, port }: MemberInfo): Step[] => [
     step('Does its machine answer?', `ping -c 3 ${host}`),
     step('On its console, check address, route and firewall.', firewall),
     step(
@@ -97,7 +102,7 @@ export const steps = {
       `hearsay join ${addressText(host, port)}`,
     ),
   ],
-  alone: (_name: string, { host, http, port }: Figure): Step[] => [
+  alone: (_name: string, { host, http, port }: MemberInfo): Step[] => [
     step(
       'Ask another member what it sees.',
       isLoopback(host)
@@ -107,7 +112,7 @@ export const steps = {
     step('Check address, route and firewall of this machine.', firewall),
     step('Network back, but still alone? Join again.', `hearsay join ${addressText(host, port)}`),
   ],
-  split: (_name: string, { host, port }: Figure): Step[] => [
+  split: (_name: string, { host, port }: MemberInfo): Step[] => [
     step('Does one of them answer from here?', `ping -c 3 ${host}`),
     step('See where the route to it stops.', `tracepath -n ${host}`),
     step(
@@ -115,21 +120,21 @@ export const steps = {
       `hearsay join ${addressText(host, port)}`,
     ),
   ],
-  oneWay: (_name: string, { host, port }: Figure): Step[] => [
+  oneWay: (_name: string, { host, port }: MemberInfo): Step[] => [
     step(
       'Is its gossip port open for TCP and UDP, in both directions?',
       `nc -zv ${host} ${port}; nc -zvu ${host} ${port}`,
     ),
     step('Look for a firewall rule between the two.', 'nft list ruleset'),
   ],
-  overloaded: (_name: string, figure: Figure): Step[] => [
-    processorTime(figure),
-    step('See what uses the processor.', besideProcess(figure, 'top -b -n 1 | head -20')),
+  overloaded: (_name: string, info: MemberInfo): Step[] => [
+    processorTime(info),
+    step('See what uses the processor.', besideProcess(info, 'top -b -n 1 | head -20')),
     step('Stop that, or run fewer agents on that machine.'),
   ],
-  flaps: (_name: string, figure: Figure): Step[] => [
-    processorTime(figure),
-    step('Are packets lost on the way?', `ping -c 50 -i 0.2 ${figure.host}`),
+  flaps: (_name: string, info: MemberInfo): Step[] => [
+    processorTime(info),
+    step('Are packets lost on the way?', `ping -c 50 -i 0.2 ${info.host}`),
     step(
       'Watch it come and go. Ctrl-C ends that.',
       'hearsay events --replay --only join,suspect,alive,fail',
@@ -143,21 +148,18 @@ export const steps = {
       commandFor('restart', place),
     ),
   ],
-  stuck: (_name: string, figure: Figure): Step[] => [
-    step(
-      'See which thread uses the processor.',
-      besideProcess(figure, 'top -H -b -n 1 | head -20'),
-    ),
+  stuck: (_name: string, info: MemberInfo): Step[] => [
+    step('See which thread uses the processor.', besideProcess(info, 'top -H -b -n 1 | head -20')),
     step('If the main thread does not come back, restart the process.'),
   ],
-  clock: (_name: string, figure: Figure): Step[] => [
-    step('Compare its time with the time here.', `${onMachine(figure, 'date -u')}; date -u`),
+  clock: (_name: string, info: MemberInfo): Step[] => [
+    step('Compare its time with the time here.', `${onMachine(info, 'date -u')}; date -u`),
     step('Turn on time synchronisation (NTP) on that machine.'),
   ],
-  dataGone: (_name: string, figure: Figure): Step[] => [
+  dataGone: (_name: string, info: MemberInfo): Step[] => [
     step(
       'Restart it while other members are here: they give it everything again.',
-      commandFor('restart', figure),
+      commandFor('restart', info),
     ),
   ],
   storeVersion: (): Step[] => [
@@ -172,10 +174,10 @@ export const steps = {
     step('See which keys take the room.', 'hearsay kv list'),
     step('Delete some, or start all agents with a higher --kv-max-bytes.'),
   ],
-  store: (path: string | undefined, figure: Figure): Step[] => [
+  store: (path: string | undefined, info: MemberInfo): Step[] => [
     step(
       'Is the disk full, or read-only?',
-      besideProcess(figure, path === undefined ? 'df -h' : `df -h ${word(path)}`),
+      besideProcess(info, path === undefined ? 'df -h' : `df -h ${operand(path)}`),
     ),
     step('Make room. The member then takes writes again by itself.'),
   ],

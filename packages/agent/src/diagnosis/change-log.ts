@@ -1,29 +1,29 @@
 import { z } from 'zod'
 import type { AgentMemberlist } from '../agent/memberlist-port.ts'
-import type { Said } from './said.ts'
+import type { Report } from './report.ts'
 
-/** The last hour, of at most so many changes: some 100 kB. */
+/** The log covers one hour and takes at most about 100 kB. */
 const keptMs = 3_600_000
 const maxChanges = 1_000
-/** What counts as coming and going: so often in such a time. */
+/** A member flaps if it is suspected or fails this often within this time. */
 const flappingMs = 600_000
-const flappingDoubts = 5
+const flappingSuspicions = 5
 const flappingFailures = 2
-/** Who is back sooner was never away: one that was cut off itself said so when it came back. */
+/** A shorter failure is a stale accusation from a member that was itself cut off. */
 const awayMs = 3_000
-/** Who fails within so long of another one is not to blame: it is the network between. */
+/** Failures this close together point at the network, not at one member. */
 const togetherMs = 30_000
 
-const toldSchema = z.object({
+const reportedChangeSchema = z.object({
   ageMs: z.number().nonnegative(),
   member: z.string(),
   state: z.enum(['alive', 'suspect', 'failed', 'left']),
   by: z.string().optional(),
 })
-export const toldChangesSchema = toldSchema.array().max(maxChanges)
+export const reportedChangesSchema = reportedChangeSchema.array().max(maxChanges)
 
 /** `at`: milliseconds since the epoch. */
-type Change = Omit<z.infer<typeof toldSchema>, 'ageMs'> & { readonly at: number }
+type Change = Omit<z.infer<typeof reportedChangeSchema>, 'ageMs'> & { readonly at: number }
 
 const byEvent = {
   join: 'alive',
@@ -33,7 +33,7 @@ const byEvent = {
   leave: 'left',
 } as const
 
-export class Changes {
+export class ChangeLog {
   private readonly now: () => number
   private readonly log: Change[] = []
 
@@ -56,20 +56,20 @@ export class Changes {
     return this.log
   }
 
-  told(): z.infer<typeof toldChangesSchema> {
+  report(): z.infer<typeof reportedChangesSchema> {
     const now = this.now()
     return this.kept.map(({ at, ...change }) => ({ ageMs: Math.max(0, now - at), ...change }))
   }
 
-  /** Members that are doubted or lost again and again, and always come back. */
-  flapping(): Said['flapping'] {
+  /** Members that are repeatedly suspected or declared failed, and always recover. */
+  flapping(): Report['flapping'] {
     const now = this.now()
     const recent = this.kept.filter(({ at }) => at > now - flappingMs)
-    const found: Said['flapping'] = []
+    const found: Report['flapping'] = []
     for (const name of new Set(recent.map(({ member }) => member))) {
       const own = recent.filter(({ member }) => member === name)
       const since = own[0]?.at ?? now
-      const doubts = own.filter(({ state }) => state === 'suspect').length
+      const suspicions = own.filter(({ state }) => state === 'suspect').length
       const isAlone = ({ at }: Change) =>
         recent.every(
           (each) =>
@@ -80,8 +80,8 @@ export class Changes {
         return each.state === 'failed' && isAway && isAlone(each)
       }).length
       const isBack = own.at(-1)?.state === 'alive'
-      const isOften = doubts >= flappingDoubts || failures >= flappingFailures
-      const times = Math.max(doubts, failures)
+      const isOften = suspicions >= flappingSuspicions || failures >= flappingFailures
+      const times = Math.max(suspicions, failures)
       if (isBack && isOften) found.push({ name, times, sinceMs: now - since })
     }
     return found.slice(0, 64)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { TcpOnly } from '../../src/sight/tcp-only.ts'
+import { TcpOnly } from '../../src/diagnosis/tcp-only.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 
 test('A member that answers over TCP alone is told of for as long as the library warns, or until it is gone', () => {
@@ -11,13 +11,13 @@ test('A member that answers over TCP alone is told of for as long as the library
     const host = '127.0.0.1'
     list.tell({ type: 'warning', code: 'udp-blocked', text: 'Open UDP.', host, port })
   }
-  const names = (): string[] => tcpOnly.told().map(({ name }) => name)
+  const names = (): string[] => tcpOnly.report().map(({ name }) => name)
   warn(1)
   warn(2)
   expect(names()).toEqual(['b', 'c'])
   now += 70_000
   warn(1)
-  expect(tcpOnly.told()).toEqual([
+  expect(tcpOnly.report()).toEqual([
     { name: 'b', sinceMs: 70_000 },
     { name: 'c', sinceMs: 70_000 },
   ])

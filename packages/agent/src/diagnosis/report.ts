@@ -1,28 +1,28 @@
 import { z } from 'zod'
 import { memberSchema } from '../http/schemas.ts'
-import { runsSchema } from './runs.ts'
+import { launchSchema } from './launch.ts'
 
-/** Members whose round trips are told to others: for more, the table has no cells for them. */
+/** Larger clusters report no round trips, because the dashboard's table cannot show them. */
 export const maxRoundTrips = 64
-/** Members that are named one by one: in a larger cluster nobody is told who has never met whom. */
+/** Larger clusters do not report which members each observer knows. */
 export const maxKnown = 256
-export const maxLostTold = 64
+export const maxReportedFailures = 64
 
-/** How long a warning of the library holds: it is repeated every half minute while its cause lasts. */
+/** How long a warning counts. memberlist repeats it every 30 s while its cause lasts. */
 export const warningLastsMs = 75_000
 
 const name = z.string().max(1_024)
 const age = z.number().nonnegative()
 
 /**
- * What one agent says of itself and of the others, when another one asks. Times are ages, since
- * clocks may differ. It comes from the network, so that every list has a bound. Applications say
- * less: whom they hear and whom they lost.
+ * One member's report on itself and the others. Times are ages, because clocks may differ. It comes
+ * from the network, so every list has a bound, and earlier releases fix the names of the fields.
+ * Application processes fill in only some of them.
  */
-export const saidSchema = z.object({
+export const reportSchema = z.object({
   now: z.number(),
   http: z.string().max(256).optional(),
-  runs: runsSchema.optional().catch(undefined),
+  runs: launchSchema.optional().catch(undefined),
   sees: z
     .array(
       z.object({
@@ -39,8 +39,8 @@ export const saidSchema = z.object({
     .array(z.tuple([name, z.number()]))
     .max(maxRoundTrips)
     .default([]),
-  /** Those that it remembers as lost, for agents that came later. */
-  lost: z.array(memberSchema.loose()).max(maxLostTold).default([]),
+  /** The failed members that it remembers, for agents that started later. */
+  lost: z.array(memberSchema.loose()).max(maxReportedFailures).default([]),
   flapping: z
     .array(z.object({ name, times: z.number(), sinceMs: age }))
     .max(64)
@@ -51,7 +51,7 @@ export const saidSchema = z.object({
     .max(64)
     .default([]),
   nameTakenBy: z.string().max(256).optional(),
-  /** How late its timers come, if it is overloaded. */
+  /** Its event loop delay, if it is overloaded. */
   overloadMs: age.optional(),
   /** Somebody deleted its data directory. */
   isDataGone: z.boolean().optional(),
@@ -78,13 +78,13 @@ export const saidSchema = z.object({
     .array(z.object({ name, at: z.string().max(256), sinceMs: age }))
     .max(64)
     .default([]),
-  /** Hosts that speak to it in a way that it cannot read. */
+  /** Hosts that send to it with another key or label. */
   strangers: z
     .array(
       z.object({
         kind: z.enum(['key', 'label']),
         host: z.string().max(256),
-        /** That it was heard from: its gossip port, and any that its streams had. */
+        /** The source ports: its gossip port, and those of its streams. */
         ports: z.array(z.number()).max(16),
         text: z.string().max(1_024),
         sinceMs: age,
@@ -93,4 +93,4 @@ export const saidSchema = z.object({
     .max(64)
     .default([]),
 })
-export type Said = z.infer<typeof saidSchema>
+export type Report = z.infer<typeof reportSchema>

@@ -1,12 +1,12 @@
 import type { MemberlistEvent } from '@hearsay/memberlist'
 import type { AgentMemberlist } from '../agent/memberlist-port.ts'
 import { addressText } from '../configuration/address.ts'
-import { Reach } from './reach.ts'
-import { type Said, warningLastsMs } from './said.ts'
+import { PortProbe } from './port-probe.ts'
+import { type Report, warningLastsMs } from './report.ts'
 
-const maxNamesakes = 64
+const maxConflicts = 64
 
-interface Namesake {
+interface Conflict {
   readonly name: string
   readonly host: string
   readonly port: number
@@ -14,37 +14,39 @@ interface Namesake {
   readonly lastAt: number
 }
 
-/** Processes that use the name of a member, until they are gone. */
-export class Namesakes implements Disposable {
+/** Tracks processes that use the name of another member, until they end. */
+export class NameConflicts implements Disposable {
   private readonly list: Pick<AgentMemberlist, 'member' | 'on'>
-  private readonly reach: Pick<Reach, 'look' | typeof Symbol.dispose>
+  private readonly portProbe: Pick<PortProbe, 'probe' | typeof Symbol.dispose>
   private readonly now: () => number
-  /** By name. Bound: `maxNamesakes`. */
-  private readonly known = new Map<string, Namesake>()
+  /** By name. Bound: `maxConflicts`. */
+  private readonly known = new Map<string, Conflict>()
 
   constructor(
     list: Pick<AgentMemberlist, 'member' | 'on'>,
-    // Whoever accepts a connection is there.
-    reach: Pick<Reach, 'look' | typeof Symbol.dispose> = new Reach(() => Promise.resolve(true)),
+    // An open port is proof enough that the process still runs.
+    portProbe: Pick<PortProbe, 'probe' | typeof Symbol.dispose> = new PortProbe(() =>
+      Promise.resolve(true),
+    ),
     now: () => number = Date.now,
   ) {
     this.list = list
-    this.reach = reach
+    this.portProbe = portProbe
     this.now = now
-    list.on('event', (event) => this.happened(event))
+    list.on('event', (event) => this.onEvent(event))
   }
 
   [Symbol.dispose](): void {
-    this.reach[Symbol.dispose]()
+    this.portProbe[Symbol.dispose]()
   }
 
-  /** Forgets those whose process has ended. Nobody else would tell us. */
-  async look(): Promise<void> {
-    const found = await this.reach.look([...this.known.values()])
+  /** Forgets the processes that have ended. They are not members, so gossip does not report that. */
+  async probe(): Promise<void> {
+    const found = await this.portProbe.probe([...this.known.values()])
     for (const [name, result] of found) if (result !== 'answers') this.known.delete(name)
   }
 
-  told(): Said['namesakes'] {
+  report(): Report['namesakes'] {
     const now = this.now()
     for (const [name, { host, lastAt, port }] of this.known) {
       const member = this.list.member(name)
@@ -57,11 +59,11 @@ export class Namesakes implements Disposable {
     })
   }
 
-  private happened(event: MemberlistEvent): void {
+  private onEvent(event: MemberlistEvent): void {
     if (event.type !== 'conflict') return
     const { host, name, port } = event.other
     const known = this.known.get(name)
-    if (known === undefined && this.known.size >= maxNamesakes) return
+    if (known === undefined && this.known.size >= maxConflicts) return
     const now = this.now()
     this.known.set(name, { name, host, port, since: known?.since ?? now, lastAt: now })
   }

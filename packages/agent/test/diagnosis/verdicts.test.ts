@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import type { Figure, Picture } from '../../src/sight/picture.ts'
-import type { Reachability } from '../../src/sight/reach.ts'
-import type { Said } from '../../src/sight/said.ts'
-import { calmLine } from '../../src/sight/verdict-lines.ts'
-import { verdictsOf } from '../../src/sight/verdicts.ts'
+import type { Reachability } from '../../src/diagnosis/port-probe.ts'
+import type { Report } from '../../src/diagnosis/report.ts'
+import type { MemberInfo, Snapshot } from '../../src/diagnosis/snapshot.ts'
+import { noVerdictLine } from '../../src/diagnosis/verdict-lines.ts'
+import { verdictsOf } from '../../src/diagnosis/verdicts.ts'
 
 const now = Date.UTC(2026, 0, 2, 6, 27, 40)
 const minute = 60_000
@@ -14,50 +14,43 @@ interface Given {
   /** Members that nobody speaks for. */
   readonly silent?: readonly string[]
   readonly reach?: Readonly<Record<string, Reachability>>
-  readonly says?: Readonly<Record<string, Partial<Said>>>
+  readonly says?: Readonly<Record<string, Partial<Report>>>
   readonly ahead?: Readonly<Record<string, number>>
-  readonly figures?: Readonly<Record<string, Partial<Figure>>>
+  readonly infos?: Readonly<Record<string, Partial<MemberInfo>>>
 }
 
-const nothing: Said = {
+const nothing: Report = {
   ...{ now, sees: [], roundTrips: [], lost: [] },
   ...{ flapping: [], tcpOnly: [], namesakes: [], strangers: [] },
 }
 
-function pictureOf({
-  failed,
-  silent = [],
-  reach = {},
-  says = {},
-  ahead = {},
-  figures = {},
-}: Given) {
+function snapshotOf({ failed, silent = [], reach = {}, says = {}, ahead = {}, infos = {} }: Given) {
   const observers = Object.keys(failed)
   const names = [...observers, ...silent]
-  const said = observers.map((observer): [string, Said] => {
+  const reports = observers.map((observer): [string, Report] => {
     const sees = Object.entries(failed[observer] ?? {}).map(([name, sinceMs]) => {
       return { name, sinceMs, state: 'failed' as const }
     })
     return [observer, { ...nothing, knows: names, sees, ...says[observer] }]
   })
-  const picture: Picture = {
+  const snapshot: Snapshot = {
     now,
     self: observers[0] ?? '',
     members: new Map(
       names.map((name, index) => {
         const place = { host: `10.0.0.${index + 1}`, port: 7_946 }
-        const figure = { ...place, sinceMs: 60 * minute, isAsked: false, isStuck: false }
-        return [name, { ...figure, ...figures[name] }]
+        const info = { ...place, sinceMs: 60 * minute, hasLinks: false, isStuck: false }
+        return [name, { ...info, ...infos[name] }]
       }),
     ),
-    said: new Map(said),
+    reports: new Map(reports),
     reach: new Map(Object.entries(reach)),
     clocks: new Map(observers.map((name) => [name, { aheadMs: ahead[name] ?? 0, errorMs: 10 }])),
   }
-  return picture
+  return snapshot
 }
 
-const verdicts = (given: Given) => verdictsOf(pictureOf(given))
+const verdicts = (given: Given) => verdictsOf(snapshotOf(given))
 const short = (given: Given) => verdicts(given).map(({ code, members }) => [code, ...members])
 
 describe('A member that nobody hears', () => {
@@ -80,8 +73,8 @@ describe('A member that nobody hears', () => {
     ['container', 'docker kill --signal CONT it', 'docker restart it'],
     ['kubernetes', undefined, 'kubectl delete pod it'],
   ] as const)('is told with what helps where it runs by %s', (by, resume, restart) => {
-    const figures = { d: { runs: { by, name: 'it', pid: 71 } } }
-    const given = { failed: lost, silent: ['d'], reach: { d: 'open' }, figures } as const
+    const infos = { d: { launch: { by, name: 'it', pid: 71 } } }
+    const given = { failed: lost, silent: ['d'], reach: { d: 'open' }, infos } as const
     const [{ steps } = { steps: [] }] = verdicts(given)
     expect(steps.map(({ command }) => command)).toEqual([expect.any(String), resume, restart])
   })
@@ -122,8 +115,8 @@ describe('A member in doubt', () => {
 describe('Members in doubt', () => {
   const doubt = (name: string) => ({ name, sinceMs: 3_000, state: 'suspect' as const })
   const says = { a: { sees: [doubt('b'), doubt('c')] } }
-  const figures = { b: { isAsked: true }, c: { isAsked: true }, d: { isAsked: true } }
-  const given = { failed: { a: {} }, silent: ['b', 'c', 'd'], says, figures }
+  const infos = { b: { hasLinks: true }, c: { hasLinks: true }, d: { hasLinks: true } }
+  const given = { failed: { a: {} }, silent: ['b', 'c', 'd'], says, infos }
 
   test('are no doubt any more when nothing answers at several, and nobody else does', () => {
     const reach = { b: 'silent', c: 'silent' } as const
@@ -184,11 +177,11 @@ describe('Two halves', () => {
     const names = ['w', 'x', 'y', 'z']
     const lost = Object.fromEntries(names.map((name) => [name, minute]))
     const tags = ['role=db', 'zone=c']
-    const figures = {
+    const infos = {
       ...Object.fromEntries(names.map((name) => [name, { tags }])),
       a: { tags: ['role=db', 'zone=a'] },
     }
-    const [only] = verdicts({ failed: { a: lost }, silent: names.concat('g'), figures })
+    const [only] = verdicts({ failed: { a: lost }, silent: names.concat('g'), infos })
     expect(only?.text).toBe('All 4 members with zone=c are cut off from the other 2.')
   })
 
@@ -207,8 +200,8 @@ describe('Two halves', () => {
 describe('One that does not hear another one', () => {
   test('is a disagreement when it lasts, and not when that one has just come back', () => {
     expect(short({ failed: { a: {}, b: { c: 5_000 }, c: {} } })).toEqual([])
-    const figures = { c: { sinceMs: 2_000 } }
-    expect(short({ failed: { a: {}, b: { c: minute }, c: {} }, figures })).toEqual([])
+    const infos = { c: { sinceMs: 2_000 } }
+    expect(short({ failed: { a: {}, b: { c: minute }, c: {} }, infos })).toEqual([])
     expect(short({ failed: { a: {}, b: { c: minute }, c: {} } })).toEqual([['one-way', 'b', 'c']])
   })
 })
@@ -256,7 +249,7 @@ describe('What members say of themselves', () => {
   })
 
   test('is a main thread that does not answer', () => {
-    expect(short({ failed, figures: { b: { isStuck: true } } })).toEqual([['stuck', 'b']])
+    expect(short({ failed, infos: { b: { isStuck: true } } })).toEqual([['stuck', 'b']])
   })
 
   test('is too little processor time, which explains late answers', () => {
@@ -286,9 +279,9 @@ describe('What members say of themselves', () => {
     const [only] = verdicts({ failed, says })
     expect(only).toMatchObject({ code: 'udp-blocked', members: ['b'], agree: 2 })
     expect(only?.text).toBe('b answers over TCP, but not over UDP.')
-    const deaf = { b: { tcpOnly: ['a', 'c'].map((name) => ({ name, sinceMs: minute })) } }
-    expect(short({ failed, says: { ...says, ...deaf } })).toEqual([['udp-blocked', 'b']])
-    expect(short({ failed, says: deaf })).toEqual([['udp-blocked', 'a', 'c']])
+    const found = { b: { tcpOnly: ['a', 'c'].map((name) => ({ name, sinceMs: minute })) } }
+    expect(short({ failed, says: { ...says, ...found } })).toEqual([['udp-blocked', 'b']])
+    expect(short({ failed, says: found })).toEqual([['udp-blocked', 'a', 'c']])
   })
 
   test('is who comes and goes, and who alone says so', () => {
@@ -301,10 +294,10 @@ describe('What members say of themselves', () => {
 
 describe('Who has another key', () => {
   const place = { host: '10.0.0.3', ports: [7_946] }
-  const stranger = { kind: 'key' as const, ...place, text: 'x', sinceMs: 1 }
+  const mismatch = { kind: 'key' as const, ...place, text: 'x', sinceMs: 1 }
 
   test('is named once, however many hear it, and does not count as hanging', () => {
-    const says = { a: { strangers: [stranger] }, b: { strangers: [stranger] } }
+    const says = { a: { strangers: [mismatch] }, b: { strangers: [mismatch] } }
     const sees = [{ name: 'c', sinceMs: minute, state: 'failed' as const }]
     const given = {
       failed: { a: {}, b: {} },
@@ -317,8 +310,8 @@ describe('Who has another key', () => {
 
   test('is this member itself, if it is alone', () => {
     const strangers = [
-      { ...stranger, host: '10.0.0.7' },
-      { ...stranger, host: '10.0.0.8' },
+      { ...mismatch, host: '10.0.0.7' },
+      { ...mismatch, host: '10.0.0.8' },
     ]
     const text = 'This member has another gossip key than 10.0.0.7 and 10.0.0.8.'
     expect(verdicts({ failed: { a: {} }, says: { a: { strangers } } })).toMatchObject([
@@ -327,7 +320,7 @@ describe('Who has another key', () => {
   })
 
   test('may be no member at all', () => {
-    const says = { a: { strangers: [{ ...stranger, host: '10.9.9.9' }] } }
+    const says = { a: { strangers: [{ ...mismatch, host: '10.9.9.9' }] } }
     expect(verdicts({ failed: { a: {}, b: {} }, says })).toMatchObject([
       { code: 'wrong-key', members: [], text: 'Somebody at 10.9.9.9 has another gossip key.' },
     ])
@@ -341,7 +334,7 @@ test('Where all hear each other there is no verdict', () => {
 test('A member that one has just lost is in doubt, not heard', () => {
   const sees = { a: { b: { state: 'failed' as const, sinceMs: 10 } }, c: {} }
   const view = { members: ['a', 'b', 'c'], sees, roundTrips: {}, http: {}, verdicts: [] }
-  expect(calmLine(view)).toMatch(/^In doubt: b\./)
+  expect(noVerdictLine(view)).toMatch(/^In doubt: b\./)
 })
 
 test('processes of the application that are degraded or joining are named, with their reasons', () => {

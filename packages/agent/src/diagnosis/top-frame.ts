@@ -14,7 +14,7 @@ export interface TopInput {
 
 const headings = ['NAME', 'STATE', 'FOR', 'GOSSIP', 'HEARD BY', 'ROUND TRIP']
 
-/** What is wrong and what to do, then who there is: those in trouble first where not all fit. */
+/** The verdicts, then the members. If not all members fit, those in trouble come first. */
 export function topLines(
   { members, view, now }: TopInput,
   size: { readonly columns: number; readonly rows: number },

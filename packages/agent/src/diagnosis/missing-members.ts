@@ -1,0 +1,75 @@
+import type { Reachability } from './port-probe.ts'
+import { observationOf, type Snapshot } from './snapshot.ts'
+
+/** Failures this close together have one cause. Suspicions take this long to time out. */
+const togetherMs = 30_000
+
+/** A member that most of its observers suspect or consider failed. */
+export interface MissingMember {
+  readonly name: string
+  readonly sinceMs: number
+  readonly agree: number
+  readonly of: number
+  readonly reach: Reachability
+  /** No majority has declared it failed yet. */
+  readonly isSuspect: boolean
+}
+
+/**
+ * Most suspicions are refuted, so a suspect member does not count as missing, unless the hosts of
+ * several members are silent at once.
+ */
+export function missingMembers(snapshot: Snapshot): MissingMember[] {
+  const missing = unheardMembers(snapshot)
+  const silent = missing.filter(({ reach }) => reach === 'silent')
+  return missing.filter(
+    ({ isSuspect, reach }) => !isSuspect || (reach === 'silent' && silent.length > 1),
+  )
+}
+
+function unheardMembers({ members, reach, reports }: Snapshot): MissingMember[] {
+  const missing: MissingMember[] = []
+  for (const name of members.keys()) {
+    // A member that answers this agent is present, whatever the others report.
+    const reachability = reach.get(name) ?? 'silent'
+    if (reports.has(name) || reachability === 'answers') continue
+    const observations = [...reports.values()].map((each) => observationOf(each, name))
+    if (observations.some((observation) => observation?.state === 'left')) continue
+    const knowing = observations.filter(
+      (observation) => observation !== undefined && observation.state !== 'never',
+    )
+    const ages = (...states: string[]) =>
+      knowing.flatMap((observation) =>
+        states.includes(observation?.state ?? '') &&
+        observation !== undefined &&
+        'sinceMs' in observation
+          ? [observation.sinceMs]
+          : [],
+      )
+    const isMost = (count: number) => count * 2 > knowing.length
+    const isFailed = isMost(ages('failed').length)
+    const unheard = ages('failed', 'suspect')
+    if (!isMost(unheard.length)) continue
+    missing.push({
+      name,
+      sinceMs: Math.max(...(isFailed ? ages('failed') : unheard)),
+      agree: isFailed ? ages('failed').length : unheard.length,
+      of: knowing.length,
+      reach: reachability,
+      isSuspect: !isFailed,
+    })
+  }
+  return missing
+}
+
+/** Groups the members that disappeared at about the same time, latest first. */
+export function groupByTime(missing: readonly MissingMember[]): MissingMember[][] {
+  const groups: MissingMember[][] = []
+  for (const one of missing.toSorted((a, b) => a.sinceMs - b.sinceMs)) {
+    const last = groups.at(-1)
+    const before = last?.at(-1)
+    if (before !== undefined && one.sinceMs - before.sinceMs <= togetherMs) last?.push(one)
+    else groups.push([one])
+  }
+  return groups.map((group) => group.toSorted((a, b) => (a.name < b.name ? -1 : 1)))
+}

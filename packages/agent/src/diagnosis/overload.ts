@@ -1,0 +1,26 @@
+import { namesText, steps } from './advice.ts'
+import type { VerdictJson } from './schemas.ts'
+import { infoOf, type Snapshot, verdict } from './snapshot.ts'
+
+/** Members that lack CPU time. Their reports about others may be wrong. */
+export function overloadedMembers({ reports }: Snapshot): ReadonlySet<string> {
+  return new Set([...reports].flatMap(([name, { overloadMs }]) => (overloadMs ? [name] : [])))
+}
+
+/** One verdict for all of them: they are often on the same machine. */
+export function overload(snapshot: Snapshot): VerdictJson[] {
+  const names = [...overloadedMembers(snapshot)].sort()
+  const [first] = names
+  if (first === undefined) return []
+  const lateMs = Math.max(...names.map((name) => snapshot.reports.get(name)?.overloadMs ?? 0))
+  const about = {
+    code: 'overloaded' as const,
+    text: `${namesText(names)} ${names.length === 1 ? 'is' : 'are'} overloaded.`,
+    why:
+      `Timers come up to ${lateMs} ms late there: the processor is busy. ` +
+      'Answers then come late, too, and look like a bad network. Mend this first.',
+    members: names,
+    steps: steps.overloaded(first, infoOf(snapshot, first)),
+  }
+  return [verdict(snapshot, about, { agree: names.length })]
+}
