@@ -9,12 +9,16 @@ export const changes: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> 
   'surge deploy': surgeDeploy,
   scaling,
   'one restart': (fleet) => replace(fleet, fleet.draws.pick(fleet.running)),
-  crash: (fleet) => killAndRestart(fleet, 1, 'crash'),
-  'power loss': (fleet) => killAndRestart(fleet, 1, 'powerOff'),
-  'majority restart': (fleet) => {
-    const { length } = fleet.running
-    return killAndRestart(fleet, fleet.draws.whole(Math.floor(length / 2) + 1, length), 'crash')
+  crash: (fleet) => killAndRestart(fleet, [fleet.draws.pick(fleet.running)]),
+  crashes: (fleet) => killAndRestart(fleet, fleet.drawVictims()),
+  'crashes in a row': async (fleet) => {
+    const restart = async (victim: Replica): Promise<void> => {
+      await fleet.world.advance(fleet.draws.between(0, 10_000))
+      await killAndRestart(fleet, [victim])
+    }
+    await Promise.all(fleet.drawVictims().map(restart))
   },
+  'crash loop': crashLoop,
 }
 
 export async function coldStart(fleet: Fleet): Promise<void> {
@@ -67,17 +71,29 @@ async function scaling(fleet: Fleet): Promise<void> {
   else await Promise.all(draws.sample(running, -more).map((each) => fleet.stop(each)))
 }
 
-async function killAndRestart(
-  fleet: Fleet,
-  count: number,
-  how: 'crash' | 'powerOff',
-): Promise<void> {
+async function killAndRestart(fleet: Fleet, victims: readonly Replica[]): Promise<void> {
   const { draws, plan, episode } = fleet
-  const victims = draws.sample(fleet.running, count)
-  fleet.kill(victims, how)
-  if (count === 1 && episode.fault === undefined && fleet.running.length >= plan.minimum) {
+  fleet.kill(victims, draws.pick(['crash', 'crash', 'powerOff'] as const))
+  if (victims.length === 1 && episode.faults.length === 0 && fleet.running.length >= plan.minimum) {
     fleet.emit('failover', victims, FAILOVER_MS)
   }
   await fleet.world.advance(draws.pick([300, 3_000, 12_000]))
   await fleet.untilReady(victims.map((each) => fleet.start(each)))
+}
+
+/** One replica crashes again and again, a few seconds after each start. */
+async function crashLoop(fleet: Fleet): Promise<void> {
+  const { draws, world } = fleet
+  const upMs = draws.pick([200, 2_000, 8_000])
+  const restarts: Replica[] = []
+  let victim = draws.pick(fleet.running)
+  for (let left = 3; left >= 0; left--) {
+    fleet.kill([victim], 'crash')
+    await world.advance(draws.between(100, 1_000))
+    if (left === 0) fleet.emit('looped', restarts)
+    victim = fleet.start(victim)
+    restarts.push(victim)
+    if (left > 0) await world.advance(upMs * draws.between(0.7, 1.3))
+  }
+  await fleet.untilReady([victim])
 }

@@ -1,29 +1,53 @@
 import { Generator } from '@hearsay/virtual'
 import { changes } from './changes.ts'
+import { featureCheckers, leaseCheckers } from './checkers/all.ts'
 import { faults } from './faults.ts'
 import type { Episode, Plan } from './plan.ts'
+import { stalls } from './stalls.ts'
 
-const MOST_PROCESSES = 7
+/** Every so many seeds have 30 processes. One of them costs as much as 30 others. */
+const LARGE_EVERY = 100
+const LARGE = 30
 
 export function drawPlan(seed: number): Plan {
   const draws = new Generator(seed, 'plan')
-  const size = draws.pick([1, 2, 2, 3, 3, 3, 3, 4, 5, 6, 7])
-  const hasMinimum = size > 1 && draws.chance(0.4)
-  const most = Math.min(MOST_PROCESSES, hasMinimum ? size + draws.whole(0, 1) : 2 * size + 1)
+  const isLarge = seed % LARGE_EVERY === 0
+  const size = isLarge ? LARGE : draws.pick([1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 7])
+  const hasMinimum = size > 1 && draws.chance(0.35)
+  const most = size + (hasMinimum ? draws.whole(0, 1) : Math.min(size + 1, 3))
+  const hasCoordinator = draws.chance(0.15)
+  const possible = Object.keys(faults).filter(
+    (fault) => hasCoordinator || fault !== 'coordinator outage',
+  )
+  const drawFault = (): string => draws.pick(draws.chance(0.3) ? Object.keys(stalls) : possible)
   const drawEpisode = (): Episode => {
-    const change = draws.pick(Object.keys(changes))
-    const fault = draws.pick(Object.keys(faults))
-    return draws.pick([{ change }, { fault }, { change, fault }])
+    const count = draws.pick([0, 0, 1, 1, 1, 1, 2, 2, 3])
+    const drawn = Array.from({ length: count }, drawFault)
+    // Replacing 30 processes one by one takes long, and shows nothing that seven do not.
+    const change = draws.pick(Object.keys(changes).filter((each) => !isLarge || !isDeploy(each)))
+    return draws.chance(count === 0 ? 0.9 : 0.5) ? { change, faults: drawn } : { faults: drawn }
   }
   return {
     size,
     most,
     minimum: hasMinimum ? Math.floor(most / 2) + 1 : 1,
-    dnsLagMs: draws.pick([0, 0, 2_000, 10_000]),
-    dnsOutageMs: draws.chance(0.15) ? draws.pick([5_000, 20_000, 70_000]) : 0,
-    hasKey: draws.chance(0.25),
+    hasCoordinator,
+    roundTripMs: draws.pick([0, 0, 0, 0, 10, 80, 300]),
+    dnsLagMs: draws.pick([0, 0, 0, 2_000, 10_000]),
+    dnsOutageMs: draws.chance(0.06) ? draws.pick([5_000, 20_000, 70_000]) : 0,
+    hasKey: draws.chance(0.1),
     hasWrongClocks: draws.chance(0.3),
     keeps: draws.pick(['nothing', 'nothing', 'name', 'name and address'] as const),
-    episodes: Array.from({ length: draws.whole(1, 3) }, drawEpisode),
+    // A load that is always on hides what happens on idle links, and costs time.
+    checkers: [
+      ...Object.keys(leaseCheckers),
+      ...Object.keys(featureCheckers).filter(() => draws.chance(0.4)),
+      'health',
+    ],
+    episodes: Array.from({ length: isLarge ? 1 : draws.pick([1, 1, 2]) }, drawEpisode),
   }
+}
+
+function isDeploy(change: string): boolean {
+  return change.endsWith('deploy') || change === 'scaling'
 }

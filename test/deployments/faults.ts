@@ -1,16 +1,15 @@
 import type { Heal } from '../../packages/toolkit/src/testing/deployment.ts'
-import { type Fleet, ids, type Replica } from './fleet.ts'
+import type { VirtualProcess } from '../../packages/toolkit/src/testing/virtual-process.ts'
+import { type Fleet, type Inject, ids, type Replica } from './fleet.ts'
+import { stalls } from './stalls.ts'
 
 export const LINK_PORT = 8946
 /** With `minimum`, a singleton has to move to the larger side of a split within this time. */
 const SPLIT_FAILOVER_MS = 15_000
-/** A connection that a firewall has forgotten is replaced within this time. */
-const RECONNECT_MS = 3_000
 
-type Inject = (fleet: Fleet, victim: Replica, durationMs: number) => Heal | undefined
-
-/** What can go wrong around the processes. A fault that does not end by itself returns its end. */
+/** What can go wrong around the processes. */
 export const faults: Readonly<Record<string, Inject>> = {
+  ...stalls,
   split,
   'cut pair': (fleet, { process }) => {
     // The other end may be the next process that starts.
@@ -18,22 +17,18 @@ export const faults: Readonly<Record<string, Inject>> = {
     const index = other?.process.machine.index ?? fleet.replicas.length + 1
     fleet.log('', `the other end is p${index}`)
     const pair = [process.machine.index, index]
-    return fleet.world.drop((...ends) => ends.every(({ machine }) => pair.includes(machine.index)))
+    return fleet.cut((...ends) => ends.every(({ machine }) => pair.includes(machine.index)))
   },
   'cut from newcomers': (fleet, { process }) => {
     const { length } = fleet.replicas
-    return fleet.world.drop(
+    return fleet.cut(
       (...ends) => ends.includes(process) && ends.some(({ machine }) => machine.index > length),
     )
   },
-  'inbound loss': ({ world }, { process }) => world.drop((_from, to) => to === process),
-  'outbound loss': ({ world }, { process }) => world.drop((from) => from === process),
+  'inbound loss': (fleet, { process }) => fleet.cut((_from, to) => to === process),
+  'outbound loss': (fleet, { process }) => fleet.cut((from) => from === process),
   'lossy network': ({ world }) => world.drop(() => true, 0.05),
-  'forgotten connections': (fleet, { process }) => {
-    process.machine.forgetConnections()
-    fleet.emit('silent', RECONNECT_MS)
-    return undefined
-  },
+  'forgotten connections': (_fleet, { process }) => void process.machine.forgetConnections(),
   'reset connections': (_fleet, { process }) => void process.machine.resetConnections(),
   'closed link ports': ({ running }) => {
     const machines = running.map(({ process }) => process.machine)
@@ -45,8 +40,11 @@ export const faults: Readonly<Record<string, Inject>> = {
       for (const machine of machines) machine.filteredPorts.clear()
     }
   },
-  'blocked thread': freeze('block'),
-  pause: freeze('pause'),
+  'coordinator outage': (fleet) => {
+    const victims = fleet.drawVictims()
+    fleet.log('', `cut off from the coordinator: ${ids(victims)}`)
+    return fleet.coordinator?.cut(victims.map(({ process }) => process.runtime))
+  },
   'DNS failure': ({ world: { dns }, draws }) => {
     dns.failure = draws.pick(['ENOTFOUND', 'ESERVFAIL', 'ETIMEOUT'] as const)
     return () => {
@@ -63,14 +61,16 @@ export const faults: Readonly<Record<string, Inject>> = {
 }
 
 export async function injectFault(fleet: Fleet, fault: string): Promise<void> {
-  const { draws } = fleet
-  const victim = draws.pick(fleet.running)
-  const durationMs = draws.pick([2_000, 8_000, 25_000]) * draws.between(0.6, 1.4)
-  fleet.log(victim.id, `FAULT for ${Math.round(durationMs)} ms: ${fault}`)
+  const { draws, running, troubles } = fleet
+  if (running.length === 0) return
+  const victim = draws.pick(running)
+  const durationMs = draws.pick([3_000, 8_000, 20_000]) * draws.between(0.6, 1.4)
+  fleet.log(fault in stalls ? '' : victim.id, `FAULT for ${Math.round(durationMs)} ms: ${fault}`)
+  if (!(fault in stalls)) troubles.push({ kind: 'other', victims: [victim] })
   const heal = faults[fault](fleet, victim, durationMs)
   await fleet.world.advance(durationMs)
   heal?.()
-  fleet.log('', 'THE FAULT ENDS')
+  fleet.log('', `THE FAULT ENDS: ${fault}`)
 }
 
 function split(fleet: Fleet, victim: Replica, durationMs: number): Heal {
@@ -79,17 +79,15 @@ function split(fleet: Fleet, victim: Replica, durationMs: number): Heal {
   const side = [victim, ...draws.sample(others, draws.below(others.length))]
   fleet.log('', `cut off: ${ids(side)}`)
   const hasQuorum = plan.minimum > 1 && running.length - side.length >= plan.minimum
-  if (hasQuorum && episode.change === undefined && durationMs > SPLIT_FAILOVER_MS) {
+  const isOnlyFault = episode.change === undefined && episode.faults.length === 1
+  if (hasQuorum && isOnlyFault && durationMs > SPLIT_FAILOVER_MS + 10 * plan.roundTripMs) {
     fleet.emit('failover', side, SPLIT_FAILOVER_MS)
   }
-  return fleet.world.partition(side.map(({ process }) => process))
-}
-
-function freeze(how: 'block' | 'pause'): Inject {
-  return (fleet, victim, durationMs) => {
-    victim.frozenUntil = fleet.now + durationMs
-    fleet.emit('silent', durationMs)
-    victim.process[how](durationMs)
-    return undefined
+  // A process that starts during the split is on either side.
+  const sides = new Map(running.map((each) => [each.process, side.includes(each)]))
+  const sideOf = (process: VirtualProcess): boolean => {
+    if (!sides.has(process)) sides.set(process, draws.chance(0.3))
+    return sides.get(process) === true
   }
+  return fleet.cut((from, to) => sideOf(from) !== sideOf(to))
 }

@@ -1,11 +1,30 @@
 import { EventEmitter } from 'node:events'
 import { Generator } from '@hearsay/virtual'
 import type { Cluster } from '../../packages/toolkit/src/index.ts'
-import { Deployment } from '../../packages/toolkit/src/testing/deployment.ts'
+import { Deployment, type Heal } from '../../packages/toolkit/src/testing/deployment.ts'
+import type { VirtualCoordinator } from '../../packages/toolkit/src/testing/virtual-coordinator.ts'
 import type { VirtualProcess } from '../../packages/toolkit/src/testing/virtual-process.ts'
 import type { Episode, Plan } from './plan.ts'
 
 const KEY = Buffer.alloc(32, 7).toString('base64')
+
+export interface Stall {
+  readonly how: 'block' | 'pause' | 'suspend'
+  readonly from: number
+  readonly until: number
+}
+
+/** A fault or a crash of the current episode. It decides what progress is promised. */
+export interface Trouble {
+  readonly kind: Stall['how'] | 'steps' | 'crash' | 'other'
+  readonly victims: readonly Replica[]
+  readonly stepMs?: number
+}
+
+/** Begins a fault. One that does not end by itself returns its end. */
+export type Inject = (fleet: Fleet, victim: Replica, durationMs: number) => Heal | undefined
+
+type Route = (from: VirtualProcess, to: VirtualProcess) => boolean
 
 /** One process of the application, as the orchestrator sees it. */
 export interface Replica {
@@ -16,18 +35,28 @@ export interface Replica {
   readonly startedAt: number
   /** It is `running` once `joinCluster` has resolved. */
   state: 'starting' | 'running' | 'leaving' | 'left' | 'crashed'
-  /** The end of its last pause or block. */
-  frozenUntil: number
+  /** The latest time in which its event loop did not run. */
+  stall: Pick<Stall, 'from' | 'until'>
+  /** The end of the latest pause or suspension, in which gossip stops too. */
+  stoppedUntil: number
+  endedAt: number
+  endedInFault: boolean
 }
 
 interface Events {
+  started: [replica: Replica]
   running: [replica: Replica]
+  warning: [replica: Replica, text: string]
+  /** It has logged a recovery, which is founded if enough processes were lost. */
+  recovery: [replica: Replica, isFounded: boolean]
+  /** It runs again after a stall, which began for all its victims at that time. */
+  woke: [replica: Replica, stalledAt: number]
+  /** A crash loop is over, in which these were started and crashed. */
+  looped: [restarts: readonly Replica[]]
   /** The singleton has started there. */
   singleton: [replica: Replica, signal: AbortSignal]
   /** These have just crashed or left together. */
   ended: [replicas: readonly Replica[]]
-  /** One process answers nothing on its links for this long, although no route is cut. */
-  silent: [durationMs: number]
   /** These are out of service, and their singletons have to move within the time. */
   failover: [replicas: readonly Replica[], withinMs: number]
 }
@@ -39,7 +68,15 @@ export class Fleet extends EventEmitter<Events> {
   readonly draws: Generator
   readonly replicas: Replica[] = []
   readonly trace: string[] = []
-  episode: Episode = {}
+  readonly coordinator: VirtualCoordinator | undefined
+  /** The routes that lose all packets. */
+  readonly cuts = new Set<Route>()
+  episode: Episode = { faults: [] }
+  troubles: Trouble[] = []
+  /** When the cluster was last found in order. It is 0 during the cold start. */
+  convergedAt = 0
+  /** The fewest processes that were ready since then, those that crashed included. */
+  fewestReady = 1
   /** The application makes no calls while the cluster is expected to converge. */
   isUnderLoad = true
 
@@ -47,7 +84,8 @@ export class Fleet extends EventEmitter<Events> {
     super()
     this.setMaxListeners(0)
     this.plan = plan
-    this.world = new Deployment(seed)
+    this.world = new Deployment(seed, plan.roundTripMs / 2)
+    this.coordinator = plan.hasCoordinator ? this.world.coordinator() : undefined
     this.draws = new Generator(seed, 'fleet')
   }
 
@@ -63,6 +101,49 @@ export class Fleet extends EventEmitter<Events> {
     return this.replicas.filter(({ state }) => state === 'running')
   }
 
+  /** The process that is blocked, if that is all that happens in this episode. */
+  get onlyBlocked(): Replica | undefined {
+    const { troubles, episode } = this
+    if (troubles.length !== 1 || episode.change !== undefined) return undefined
+    const [{ kind, victims }] = troubles
+    return (kind === 'block' || kind === 'steps') && victims.length === 1 ? victims[0] : undefined
+  }
+
+  /** Begins a time without faults. */
+  converged(): void {
+    this.convergedAt = this.now
+    this.fewestReady = this.running.length
+    this.troubles = []
+  }
+
+  /** One process, all, the oldest few, or any subset. */
+  drawVictims(): Replica[] {
+    const { draws, running } = this
+    const count = draws.pick([1, 1, 2, 3, running.length, draws.whole(1, running.length)])
+    return draws.chance(0.4) ? running.slice(0, count) : draws.sample(running, count)
+  }
+
+  noteStall(replica: Replica, how: Stall['how'], durationMs: number): void {
+    const { now } = this
+    const { from, until } = replica.stall
+    replica.stall = { from: until > now ? from : now, until: Math.max(until, now + durationMs) }
+    if (how !== 'block') replica.stoppedUntil = Math.max(replica.stoppedUntil, now + durationMs)
+  }
+
+  cut(route: Route): Heal {
+    const heal = this.world.drop(route)
+    this.cuts.add(route)
+    return () => {
+      this.cuts.delete(route)
+      heal()
+    }
+  }
+
+  isCut(from: Replica, to: Replica): boolean {
+    for (const route of this.cuts) if (from !== to && route(from.process, to.process)) return true
+    return false
+  }
+
   log(who: string, text: string): void {
     this.trace.push(`${(this.now / 1_000).toFixed(3).padStart(8)}  ${who.padEnd(4)} ${text}`)
   }
@@ -71,13 +152,23 @@ export class Fleet extends EventEmitter<Events> {
     const { plan, draws } = this
     const id = `p${this.replicas.length + 1}`
     const former = plan.keeps === 'nothing' ? undefined : replaces?.process
-    const logger = { info: () => undefined, warn: (text: string) => this.log(id, `warns: ${text}`) }
+    const warn = (text: string): void => {
+      this.log(id, `warns: ${text}`)
+      this.emit('warning', replica, text)
+    }
+    const { coordinator } = this
     const clocks = plan.hasWrongClocks && {
       clockRate: draws.between(0.986, 1.015),
       wallOffsetMs: draws.pick([0, 0, -2_000, 2_000, -600_000, 600_000]),
     }
     const process = this.world.start(
-      { name: former?.name ?? id, minimum: plan.minimum, logger, ...(plan.hasKey && { key: KEY }) },
+      {
+        name: former?.name ?? id,
+        minimum: plan.minimum,
+        logger: { info: () => undefined, warn },
+        ...(plan.hasKey && { key: KEY }),
+        ...(coordinator && { coordinator }),
+      },
       {
         dnsLagMs: plan.dnsLagMs,
         ...(former && plan.keeps === 'name and address' && { host: former.machine.host }),
@@ -89,8 +180,19 @@ export class Fleet extends EventEmitter<Events> {
     if (plan.keeps === 'name and address') process.runtime.onStopped = undefined
     const { cluster, name, machine } = process
     const startedAt = this.now
-    const replica: Replica = { id, process, cluster, startedAt, state: 'starting', frozenUntil: 0 }
+    const replica: Replica = {
+      id,
+      process,
+      cluster,
+      startedAt,
+      state: 'starting',
+      stall: { from: 0, until: 0 },
+      stoppedUntil: 0,
+      endedAt: Infinity,
+      endedInFault: false,
+    }
     this.replicas.push(replica)
+    this.emit('started', replica)
     this.log(id, `STARTS as ${name} at ${machine.host} ${clocks ? JSON.stringify(clocks) : ''}`)
     for (const event of ['join', 'leave', 'fail'] as const) {
       cluster.on(event, ({ member }) => this.log(id, `sees ${member.name} ${event}`))
@@ -117,8 +219,10 @@ export class Fleet extends EventEmitter<Events> {
     await new Promise<void>((resolve) => process.runtime.clock.post(resolve))
     this.log(replica.id, 'BEGINS TO LEAVE')
     replica.state = 'leaving'
+    const staying = this.replicas.filter((each) => isReady(each) || isRecentCrash(each, this))
+    this.fewestReady = Math.min(this.fewestReady, staying.length)
     await process.stop()
-    replica.state = 'left'
+    this.end(replica, 'left')
     this.log(replica.id, 'HAS LEFT')
     this.emit('ended', [replica])
     // The address of a deleted pod stops answering.
@@ -130,9 +234,10 @@ export class Fleet extends EventEmitter<Events> {
   kill(replicas: readonly Replica[], how: 'crash' | 'powerOff'): void {
     for (const replica of replicas) {
       this.log(replica.id, how === 'crash' ? 'CRASHES' : 'LOSES POWER')
-      replica.state = 'crashed'
+      this.end(replica, 'crashed')
       replica.process[how]()
     }
+    this.troubles.push({ kind: 'crash', victims: replicas })
     this.emit('ended', replicas)
   }
 
@@ -144,6 +249,16 @@ export class Fleet extends EventEmitter<Events> {
       if (this.isUnderLoad) task()
     })
   }
+
+  private end(replica: Replica, state: 'left' | 'crashed'): void {
+    replica.state = state
+    replica.endedAt = this.now
+    replica.endedInFault = this.troubles.some(({ kind }) => kind !== 'crash')
+  }
+}
+
+function isRecentCrash({ state, endedAt }: Replica, { convergedAt }: Fleet): boolean {
+  return state === 'crashed' && endedAt >= convergedAt
 }
 
 export function isAlive({ state }: Replica): boolean {

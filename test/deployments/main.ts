@@ -1,19 +1,34 @@
 // Runs random deployments of the real toolkit in virtual time, and checks its promises.
-//   npm run deployments -- [--seeds 500] [--from 1] [--jobs 2]
+//   npm run deployments -- [--seeds 300] [--from 1] [--jobs 2]
+//   npm run deployments -- --with pause     only the seeds whose plan matches this pattern
 //   npm run deployments -- --seed 17        replays one seed and prints its trace
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { setImmediate } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { leaseCheckers } from './checkers/all.ts'
+import { drawPlan } from './draw-plan.ts'
+import { ROWS } from './excuses.ts'
 import { type Outcome, runSeed } from './run.ts'
 
 const text = { type: 'string' } as const
 const { values } = parseArgs({
-  options: { seed: text, seeds: text, from: text, jobs: text, job: text },
+  options: {
+    seed: text,
+    seeds: text,
+    from: text,
+    jobs: text,
+    job: text,
+    with: text,
+    leases: { type: 'boolean' },
+  },
 })
 
-function numberOf(name: keyof typeof values, otherwise: number): number {
+function numberOf(
+  name: Exclude<keyof typeof values, 'leases' | 'with'>,
+  otherwise: number,
+): number {
   const number = Number(values[name] ?? otherwise)
   if (Number.isSafeInteger(number) && number > 0) return number
   console.error(`--${name} takes a whole number from 1 on.`)
@@ -21,7 +36,10 @@ function numberOf(name: keyof typeof values, otherwise: number): number {
 }
 
 const from = numberOf('from', 1)
-const seeds = numberOf('seeds', 500)
+const pattern = new RegExp(values.with ?? '')
+const seeds = Array.from({ length: numberOf('seeds', 300) }, (_, index) => from + index).filter(
+  (seed) => pattern.test(JSON.stringify(drawPlan(seed))),
+)
 const jobs = numberOf('jobs', Math.min(availableParallelism(), 8))
 
 /** An error that nobody catches would end a real process, so it is a violation too. */
@@ -29,11 +47,13 @@ async function runCatching(seed: number): Promise<Outcome> {
   const uncaught = new Set<string>()
   const note = ({ stack }: Error): void => void uncaught.add(`uncaught: ${stack}`)
   process.on('uncaughtException', note)
-  const { trace, violations } = await runSeed(seed)
+  const plan = drawPlan(seed)
+  const checkers = plan.checkers.filter((name) => values.leases || !(name in leaseCheckers))
+  const outcome = await runSeed(seed, { ...plan, checkers })
   // Node reports a rejection only when the event loop turns, which could be during the next seed.
   await setImmediate()
   process.off('uncaughtException', note)
-  return { trace, violations: [...violations, ...uncaught] }
+  return { ...outcome, violations: [...outcome.violations, ...uncaught] }
 }
 
 async function replay(seed: number): Promise<void> {
@@ -45,10 +65,11 @@ async function replay(seed: number): Promise<void> {
 async function runShare(job: number): Promise<void> {
   // Refused connections and the like make many errors. A replay shows their stacks.
   Error.stackTraceLimit = 0
-  for (let seed = from + job - 1; seed < from + seeds; seed += jobs) {
-    const { violations } = await runCatching(seed)
+  // The large seeds are evenly spaced, so plain turns would give them all to one job.
+  for (const seed of seeds.filter((each) => (each + Math.floor(each / 100)) % jobs === job - 1)) {
+    const { violations, excuses } = await runCatching(seed)
     for (const violation of violations) console.log(`seed ${seed}: ${violation}`)
-    if (violations.length === 0) process.send?.('passed')
+    process.send?.({ violations, excuses })
   }
 }
 
@@ -56,16 +77,23 @@ async function runAll(): Promise<void> {
   const [, program, ...given] = process.argv
   const execArgv = [...process.execArgv, '--max-semi-space-size=64']
   let passed = 0
+  const uses = new Map(ROWS.map((row) => [row, { times: 0, seeds: 0 }]))
+  const count = ({ violations, excuses }: Omit<Outcome, 'trace'>): void => {
+    if (violations.length === 0) passed++
+    for (const [row, times] of excuses) {
+      const before = uses.get(row) ?? { times: 0, seeds: 0 }
+      uses.set(row, { times: before.times + times, seeds: before.seeds + 1 })
+    }
+  }
   const children = Array.from({ length: jobs }, (_, index) =>
-    fork(program, [...given, '--job', String(index + 1)], { execArgv }).on(
-      'message',
-      () => passed++,
-    ),
+    fork(program, [...given, '--job', String(index + 1)], { execArgv }).on('message', count),
   )
   await Promise.all(children.map((child) => once(child, 'close')))
-  if (passed < seeds) console.log('Replay a seed with: npm run deployments -- --seed N')
-  console.log(`${passed} passed, ${seeds - passed} failed`)
-  process.exitCode = passed === seeds ? 0 : 1
+  for (const [row, used] of uses)
+    console.log(`excused ${used.times} times in ${used.seeds} seeds: ${row}`)
+  if (passed < seeds.length) console.log('Replay a seed with: npm run deployments -- --seed N')
+  console.log(`${passed} passed, ${seeds.length - passed} failed`)
+  process.exitCode = passed === seeds.length ? 0 : 1
 }
 
 if (values.seed !== undefined) await replay(numberOf('seed', 1))

@@ -1,7 +1,7 @@
-/** A change of the deployment, a fault, or one during the other. Afterwards the cluster must recover. */
+/** A change of the deployment and faults, which overlap. Afterwards the cluster must recover. */
 export interface Episode {
   readonly change?: string
-  readonly fault?: string
+  readonly faults: readonly string[]
 }
 
 /** What a seed decides before anything runs. */
@@ -12,6 +12,9 @@ export interface Plan {
   readonly most: number
   /** 1, or more than half of `most`. */
   readonly minimum: number
+  readonly hasCoordinator: boolean
+  /** In addition to the millisecond of a LAN. */
+  readonly roundTripMs: number
   readonly dnsLagMs: number
   /** How long DNS fails at the cold start. */
   readonly dnsOutageMs: number
@@ -19,5 +22,7 @@ export interface Plan {
   readonly hasWrongClocks: boolean
   /** What a replacement keeps: nothing in a Deployment, the name in a StatefulSet, both on a VM. */
   readonly keeps: 'nothing' | 'name' | 'name and address'
+  /** The checkers that run, each with its load. */
+  readonly checkers: readonly string[]
   readonly episodes: readonly Episode[]
 }

@@ -3,20 +3,25 @@ import { changes, coldStart } from './changes.ts'
 import { checkers } from './checkers/all.ts'
 import type { Checker } from './checkers/checker.ts'
 import { drawPlan } from './draw-plan.ts'
-import { Excuses, TICK_MS } from './excuses.ts'
+import { Excuses, type Row } from './excuses.ts'
 import { injectFault } from './faults.ts'
 import { Fleet } from './fleet.ts'
+import { TICK_MS } from './outages.ts'
 import type { Episode, Plan } from './plan.ts'
 
 /** The load goes on for this long after an episode, while the cluster recovers. */
-const AFTERMATH_MS = 5_000
-const CONVERGE_MS = 60_000
+const AFTERMATH_MS = 4_000
+/** New acceptors report a recovery for a minute. */
+const CONVERGE_MS = 100_000
+const CALM_MS = 15_000
 /** A run that takes longer waits for a call that never settles. */
 const LONGEST_RUN_MS = 900_000
 
 export interface Outcome {
   /** The first violation that each checker found. */
   readonly violations: readonly string[]
+  /** How often each row of the guarantees has excused something. */
+  readonly excuses: readonly (readonly [row: Row, count: number])[]
   readonly trace: readonly string[]
 }
 
@@ -37,9 +42,9 @@ class Run {
     this.fleet = fleet
     this.excuses = excuses
     fleet.log('', `seed ${seed}: ${JSON.stringify(plan)}`)
-    for (const [name, create] of Object.entries(checkers)) {
+    for (const name of plan.checkers) {
       const fail = (text: string): void => this.fail(name, text)
-      const checker = create({ fleet, excuses, fail, draws: new Generator(seed, name) })
+      const checker = checkers[name]({ fleet, excuses, fail, draws: new Generator(seed, name) })
       fleet.on('running', (replica) => checker.attach?.(replica))
       this.checkers.set(name, checker)
     }
@@ -54,20 +59,23 @@ class Run {
     await world
       .during(Promise.race([this.playAll(), overdue]))
       .catch((error: unknown) => this.fail('run', String(error)))
-    const outcome = { violations: [...this.violations.values()], trace: [...trace] }
+    const outcome = {
+      violations: [...this.violations.values()],
+      excuses: [...this.excuses.used],
+      trace: [...trace],
+    }
     await world[Symbol.asyncDispose]()
     return outcome
   }
 
   private fail(name: string, text: string): void {
     if (this.violations.has(name)) return
-    const during = Object.values(this.fleet.episode).join(' + ') || 'cold start'
-    this.violations.set(name, `${name}: ${text} [${during}, minimum ${this.fleet.plan.minimum}]`)
+    this.violations.set(name, `${name}: ${text} [${describe(this.fleet)}]`)
     this.fleet.log('', `VIOLATION ${name}: ${text}`)
   }
 
   private tick(): void {
-    this.excuses.tick()
+    this.excuses.outages.tick()
     for (const checker of this.checkers.values()) checker.tick?.()
     this.fleet.world.after(TICK_MS, () => this.tick())
   }
@@ -83,14 +91,21 @@ class Run {
 
   private async play(episode: Episode): Promise<void> {
     const { fleet } = this
-    const { change, fault } = episode
+    const { change, faults } = episode
+    const { world, draws } = fleet
     fleet.episode = episode
     fleet.isUnderLoad = true
-    await fleet.world.advance(fleet.draws.between(1_000, 3_000))
+    await world.advance(draws.between(1_000, 3_000))
     fleet.log('', `EPISODE ${JSON.stringify(episode)}`)
-    const faulting = fault && injectFault(fleet, fault)
-    await fleet.world.advance(fault === undefined ? 0 : fleet.draws.between(0, 3_000))
-    await Promise.all([faulting, change && changes[change](fleet)])
+    const parts = faults.map((fault) => () => injectFault(fleet, fault))
+    if (change !== undefined) parts.push(() => changes[change](fleet))
+    if (parts.length === 0) parts.push(() => world.advance(CALM_MS))
+    const playing: Promise<void>[] = []
+    for (const part of draws.sample(parts, parts.length)) {
+      if (playing.length > 0) await world.advance(draws.between(0, draws.pick([100, 3_000, 8_000])))
+      playing.push(part())
+    }
+    await Promise.all(playing)
   }
 
   private async recover(): Promise<void> {
@@ -100,9 +115,11 @@ class Run {
     const deadline = fleet.now + CONVERGE_MS
     do await fleet.world.advance(1_000)
     while (this.unsettled().length > 0 && fleet.now < deadline)
-    for (const [name, text] of this.unsettled()) this.fail(name, `a minute later, ${text}`)
+    for (const [name, text] of this.unsettled())
+      this.fail(name, `${CONVERGE_MS / 1_000} s later, ${text}`)
     fleet.log('', 'CONVERGED')
     for (const checker of this.checkers.values()) await checker.probe?.()
+    fleet.converged()
   }
 
   private unsettled(): [name: string, text: string][] {
@@ -111,4 +128,15 @@ class Run {
       return text === undefined ? [] : [[name, text]]
     })
   }
+}
+
+function describe({ plan, episode, convergedAt }: Fleet): string {
+  const parts = [...(episode.change === undefined ? [] : [episode.change]), ...episode.faults]
+  return [
+    parts.join(' + ') || (convergedAt === 0 ? 'cold start' : 'calm'),
+    `size ${plan.size}`,
+    `minimum ${plan.minimum}`,
+    ...(plan.hasCoordinator ? ['coordinator'] : []),
+    ...(plan.roundTripMs > 0 ? [`round trip ${plan.roundTripMs} ms`] : []),
+  ].join(', ')
 }

@@ -7,20 +7,26 @@ import { limiter } from './limiter.ts'
 import { locks } from './locks.ts'
 import { maps } from './maps.ts'
 import { presence } from './presence.ts'
+import { recovery } from './recovery.ts'
 import { requests } from './requests.ts'
 import { singleton } from './singleton.ts'
 import { topics } from './topics.ts'
+import { waits } from './waits.ts'
 
-export const checkers: Readonly<Record<string, (context: Context) => Checker>> = {
+type Checkers = Readonly<Record<string, (context: Context) => Checker>>
+
+/** Every seed runs these, and `health`. */
+export const leaseCheckers: Checkers = {
   claimsOnce,
   claimsNotLost,
   singleton,
   failover,
   locks,
-  topics,
-  requests,
-  maps,
-  limiter,
-  presence,
-  health,
+  waits,
+  recovery,
 }
+
+/** Each seed runs some of these. */
+export const featureCheckers: Checkers = { topics, requests, maps, limiter, presence }
+
+export const checkers: Checkers = { ...leaseCheckers, ...featureCheckers, health }

@@ -4,25 +4,35 @@ import { allowing, type Checker, type Context } from './checker.ts'
 const JOB_INTERVAL_MS = 5_000
 /** How long a claim waits by default, on the fastest clock. */
 const TIMEOUT_MS = 88_000
+const WARNING = /^The claim ".*" could not be decided/
+/** It is logged at most this often. */
+const WARN_INTERVAL_MS = 10_000
 
 interface Call {
   readonly replica: Replica
-  /** A call may give up at its timeout, or because its process leaves. */
-  result?: 'won' | 'refused' | 'may have given up'
+  /** A call gives up at its timeout or when its process leaves, and that is counted and logged. */
+  result?: 'won' | 'refused' | 'gave up'
 }
 
 /** Somebody wins each claim. If all give up, there is a warning: no job is skipped in silence. */
 export function claimsNotLost(context: Context): Checker {
   const { fleet } = context
   const jobs = new Map<number, Call[]>()
+  const warnedAt = new Map<Replica, number>()
+  fleet.on('warning', (replica, text) => {
+    if (WARNING.test(text)) warnedAt.set(replica, replica.process.runtime.clock.now())
+  })
 
   const claim = async (replica: Replica, job: number): Promise<void> => {
     const call: Call = { replica }
     const askedAt = fleet.now
     jobs.set(job, [...(jobs.get(job) ?? []), call])
+    const before = undecidedAt(replica)
     const hasWon = await replica.cluster.claim(`report ${job}`, { ttlMs: 3_600_000 })
     const mayGiveUp = replica.state !== 'running' || fleet.now - askedAt >= TIMEOUT_MS
-    call.result = hasWon ? 'won' : mayGiveUp ? 'may have given up' : 'refused'
+    const silentMs = replica.process.runtime.clock.now() - (warnedAt.get(replica) ?? -Infinity)
+    const hasGivenUp = mayGiveUp && silentMs <= WARN_INTERVAL_MS && undecidedAt(replica) > before
+    call.result = hasWon ? 'won' : hasGivenUp ? 'gave up' : 'refused'
   }
 
   const attach = (replica: Replica): void => {
@@ -51,7 +61,9 @@ function isWaiting({ replica, result }: Call): boolean {
 function isAccountedFor({ replica, result }: Call): boolean {
   // A process that crashes during its call may have won.
   if (result === undefined) return replica.state === 'crashed'
-  if (result === 'may have given up')
-    return replica.process.warnings.some((text) => /claim/i.test(text))
-  return result === 'won'
+  return result !== 'refused'
+}
+
+function undecidedAt({ cluster }: Replica): number {
+  return cluster.stats().claims.undecided
 }

@@ -1,18 +1,37 @@
 import { ids, isAlive, type Replica } from '../fleet.ts'
 import type { Checker, Context } from './checker.ts'
 
-/** After a crash, a power loss or a split with `minimum`, the singleton moves in the promised time. */
+/** The steps of a take-over, on a slow network. */
+const ROUND_TRIPS = 10
+
+/**
+ * After a crash, a power loss or a split with `minimum`, the singleton moves in the promised time.
+ * It does not keep going to a process that keeps crashing.
+ */
 export function failover({ fleet, fail }: Context): Checker {
   const runs: { readonly replica: Replica; readonly signal: AbortSignal }[] = []
   fleet.on('singleton', (replica, signal) => runs.push({ replica, signal }))
-  fleet.on('failover', (gone, withinMs) => {
+  fleet.on('failover', (gone, promisedMs) => {
     const before = runs.length
+    const withinMs = promisedMs + ROUND_TRIPS * fleet.plan.roundTripMs
     const holder = runs.findLast(({ replica, signal }) => isAlive(replica) && !signal.aborted)
     if (holder !== undefined && !gone.includes(holder.replica)) return
+    const { troubles } = fleet
     fleet.world.after(withinMs, () => {
-      if (runs.slice(before).some(({ replica }) => !gone.includes(replica))) return
+      if (
+        troubles.length > 1 ||
+        runs.slice(before).some(({ replica }) => !gone.includes(replica))
+      ) {
+        return
+      }
       fail(`the singleton did not move from ${ids(gone)} within ${withinMs} ms`)
     })
+  })
+  fleet.on('looped', (restarts) => {
+    const { episode, running, plan } = fleet
+    if (episode.faults.length > 0 || running.length < Math.max(2, plan.minimum)) return
+    const chosen = restarts.filter((each) => runs.some(({ replica }) => replica === each))
+    if (chosen.length > 1) fail(`the singleton went to ${ids(chosen)} of a crash loop`)
   })
   return {}
 }

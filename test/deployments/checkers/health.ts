@@ -26,12 +26,17 @@ export function health({ fleet, fail }: Context): Checker {
 
   const tick = (): void => {
     const { alive, now } = fleet
-    const late = alive.find((each) => each.state === 'starting' && now - each.startedAt > JOIN_MS)
+    const late = alive.find(
+      (each) =>
+        each.state === 'starting' && now - Math.max(each.startedAt, each.stall.until) > JOIN_MS,
+    )
     if (late) fail(`joinCluster has not resolved at ${late.id}`)
     const closed = alive.filter(({ process }) => process.machine.filteredPorts.has(LINK_PORT))
     if (closed.length < 2) portsOpenAt = now
     if (now - portsOpenAt < NOTICE_MS) return
-    const unaware = closed.find((each) => statusOf(each) === 'healthy')
+    const unaware = closed.find(
+      (each) => each.stall.until < portsOpenAt && statusOf(each) === 'healthy',
+    )
     if (unaware) fail(`${unaware.id} is healthy although the link ports are closed`)
   }
 

@@ -1,57 +1,105 @@
 import { isAlive, type Replica } from '../fleet.ts'
 import type { Context } from './checker.ts'
 
+/** A holder keeps its lease if its event loop runs this often. */
+const LONGEST_STEP_MS = 2_500
+/** With steps this short, a renewal is in time even if the acceptors take them too. */
+const LONGEST_COMMON_STEP_MS = 500
+/** Work takes this long to end after its process has begun to leave. */
+const WIND_DOWN_MS = 700
+
 interface Holder {
   readonly replica: Replica
   readonly signal: AbortSignal
+  /** It was asked to end because its process leaves, and still has the lease until it has. */
+  isEnding: boolean
+  /** The holders that it is known to be allowed beside. */
+  readonly excused: Set<Holder>
 }
 
-/** The processes that believe they hold one lease. It reports any two that do so at once. */
+/**
+ * The processes that believe they hold one lease. It reports any two that do so at once, and any that
+ * loses the lease without a cause.
+ */
 export class Holders {
   private readonly context: Context
   private readonly name: string
   private readonly holders = new Set<Holder>()
 
-  constructor(context: Context, name: string) {
+  constructor(context: Context, name: 'singleton' | 'lock') {
     this.context = context
     this.name = name
   }
 
-  /** A frozen holder does not count, but its signal has to be aborted when it wakes. */
-  get active(): Replica[] {
-    const { now } = this.context.fleet
-    return [...this.holders]
-      .filter(
-        ({ replica, signal }) => isAlive(replica) && replica.frozenUntil < now && !signal.aborted,
-      )
-      .map(({ replica }) => replica)
+  /** A stalled holder does not count, but its signal has to be aborted when it wakes. */
+  get active(): Holder[] {
+    const { now, troubles } = this.context.fleet
+    return [...this.holders].filter(
+      ({ replica, signal, isEnding }) =>
+        isAlive(replica) &&
+        replica.stall.until < now &&
+        (!signal.aborted || (isEnding && troubles.length === 0)),
+    )
   }
 
-  /** Holds the lease until the signal aborts or the time is over. */
-  async hold(replica: Replica, signal: AbortSignal, durationMs = Infinity): Promise<void> {
+  /** Holds the lease until the signal aborts or the time is over. Returns whether it was lost. */
+  async hold(replica: Replica, signal: AbortSignal, durationMs = Infinity): Promise<boolean> {
     const { fleet } = this.context
-    const holder = { replica, signal }
+    const { clock } = replica.process.runtime
+    const holder = { replica, signal, isEnding: false, excused: new Set<Holder>() }
     fleet.log(replica.id, `takes the ${this.name}`)
-    for (const { replica: former } of this.holders) {
-      const frozenMs = former.frozenUntil - fleet.now
-      if (frozenMs >= 0) fleet.world.after(frozenMs + 0.01, () => this.check())
-    }
+    for (const former of this.holders) this.checkAtWaking(former)
     this.holders.add(holder)
     this.check()
-    await new Promise<void>((resolve) => {
-      signal.addEventListener('abort', () => resolve())
-      replica.process.runtime.clock.after(signal.aborted ? 0 : durationMs, resolve)
+    const isAborted = await new Promise<boolean>((resolve) => {
+      signal.addEventListener('abort', () => resolve(true))
+      clock.after(signal.aborted ? 0 : durationMs, () => resolve(signal.aborted))
     })
+    holder.isEnding = isAborted && this.name === 'singleton' && replica.state === 'leaving'
+    const isLost = isAborted && !holder.isEnding
+    if (holder.isEnding) await new Promise<void>((resolve) => clock.after(WIND_DOWN_MS, resolve))
     this.holders.delete(holder)
-    fleet.log(replica.id, `${signal.aborted ? 'loses' : 'releases'} the ${this.name}`)
+    fleet.log(replica.id, `${isLost ? 'loses' : 'releases'} the ${this.name}`)
+    if (isLost) this.checkLoss(replica)
+    return isLost
   }
 
   check(): void {
-    const { fleet, excuses, fail } = this.context
+    const { excuses, fail } = this.context
     const { active } = this
     for (const [index, one] of active.entries()) {
-      const other = active.slice(index + 1).find((each) => !excuses.wereSplit(one, each, fleet.now))
-      if (other) fail(`${one.id} and ${other.id} both hold the ${this.name}`)
+      for (const other of active.slice(index + 1)) {
+        const row = excuses.forHolders(one.replica, other.replica)
+        if (row === undefined) {
+          fail(`${one.replica.id} and ${other.replica.id} both hold the ${this.name}`)
+        } else if (!one.excused.has(other)) excuses.use(row)
+        one.excused.add(other)
+      }
+    }
+  }
+
+  private checkAtWaking({ replica }: Holder): void {
+    const { fleet, excuses } = this.context
+    const stalledMs = replica.stall.until - fleet.now
+    if (stalledMs < 0 || !isAlive(replica)) return
+    excuses.use('a holder is paused beyond its lease: aborted when it wakes')
+    fleet.world.after(stalledMs + 0.01, () => this.check())
+  }
+
+  private checkLoss(replica: Replica): void {
+    const { fleet, fail } = this.context
+    const { troubles, plan, episode, onlyBlocked } = fleet
+    // With too few processes, or before they have found each other, no lease is promised.
+    const mayLackMinimum = episode.change !== undefined || fleet.running.length <= plan.minimum
+    if (fleet.convergedAt === 0 || (plan.minimum > 1 && mayLackMinimum)) return
+    const lost = `${replica.id} lost the ${this.name}`
+    const [{ kind, victims, stepMs = Infinity } = { kind: 'none', victims: [] }] = troubles
+    if (kind === 'none') fail(`${lost} without any fault`)
+    else if (onlyBlocked !== undefined && onlyBlocked !== replica) {
+      fail(`${lost} because ${onlyBlocked.id} is blocked`)
+    } else if (troubles.length === 1 && kind === 'steps') {
+      const longestMs = victims.length === 1 ? LONGEST_STEP_MS : LONGEST_COMMON_STEP_MS
+      if (stepMs <= longestMs) fail(`${lost} in steps of ${stepMs} ms`)
     }
   }
 }

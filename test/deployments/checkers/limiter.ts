@@ -19,7 +19,7 @@ export function limiter(context: Context): Checker {
     const askedAt = fleet.now
     const logins = replica.cluster.limiter('logins', { limit: LIMIT, windowMs: 3_600_000 })
     const taken = await logins.take(key)
-    const tookMs = Math.round(fleet.now - Math.max(askedAt, replica.frozenUntil))
+    const tookMs = Math.round(fleet.now - Math.max(askedAt, replica.stall.until))
     if (tookMs > LONGEST_TAKE_MS) fail(`a take at ${replica.id} took ${tookMs} ms`)
     return taken
   }
@@ -38,7 +38,9 @@ export function limiter(context: Context): Checker {
       fleet.repeat(replica, 4_000, () => take(replica, `client ${draws.below(50)}`).catch(failed))
     },
     probe: async () => {
-      if (fleet.episode.fault === undefined && !excuses.hasForgotten(countedAt)) {
+      // Over a slow network, each caller counts for itself.
+      if (fleet.plan.roundTripMs > 10) return
+      if (fleet.troubles.length === 0 && !excuses.wereAllLost(countedAt)) {
         for (const key of counted) await expectAllowed(key, LIMIT - 1)
       }
       countedAt = Math.floor(fleet.now)

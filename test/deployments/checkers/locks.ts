@@ -2,26 +2,54 @@ import { ids, type Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 import { Holders } from './holders.ts'
 
-/** One process holds a lock at a time, and no waiter starves. */
+/** Calls that are closer together than this and two round trips may arrive in either order. */
+const SAME_TIME_MS = 20
+
+/** One process holds a lock at a time, no waiter starves, and without faults none is overtaken. */
 export function locks(context: Context): Checker {
-  const { fleet, draws } = context
+  const { fleet, draws, fail } = context
   const holders = new Holders(context, 'lock')
-  const waiting = new Set<Replica>()
-  return {
-    attach: (replica) => {
-      fleet.repeat(replica, 5_000, async () => {
-        if (waiting.has(replica)) return
-        waiting.add(replica)
-        const durationMs = draws.pick([10, 300, 3_000])
-        await replica.cluster
-          .lock('invoice', ({ signal }) => holders.hold(replica, signal, durationMs))
-          .catch(allowing(context, 'ERR_LEASE_LOST', 'ERR_CLOSED'))
+  const waiting = new Map<Replica, number>()
+  const busy = new Set<Replica>()
+
+  const checkOrder = (replica: Replica, askedAt: number): void => {
+    const { troubles, episode, plan, convergedAt } = fleet
+    if (troubles.length > 0 || episode.change !== undefined || convergedAt === 0) return
+    const latest = askedAt - SAME_TIME_MS - 2 * plan.roundTripMs
+    for (const [other, at] of waiting) {
+      if (other.state !== 'running' || at >= latest) continue
+      fail(
+        `${replica.id} overtook ${other.id}, which had asked ${Math.round(askedAt - at)} ms before`,
+      )
+    }
+  }
+
+  const lock = async (replica: Replica): Promise<void> => {
+    if (busy.has(replica)) return
+    const askedAt = fleet.now
+    // The queue of a large cluster has to drain in time too.
+    const durationMs = draws.pick([10, 10, 300, fleet.plan.size > 10 ? 300 : 3_000])
+    busy.add(replica)
+    waiting.set(replica, askedAt)
+    await replica.cluster
+      .lock('invoice', ({ signal }) => {
         waiting.delete(replica)
+        checkOrder(replica, askedAt)
+        return holders.hold(replica, signal, durationMs)
       })
-    },
+      .catch(allowing(context, 'ERR_LEASE_LOST', 'ERR_CLOSED'))
+    waiting.delete(replica)
+    busy.delete(replica)
+  }
+
+  fleet.on('woke', (replica) => {
+    if (replica.state === 'running') void lock(replica)
+  })
+  return {
+    attach: (replica) => fleet.repeat(replica, 4_000, () => lock(replica)),
     tick: () => holders.check(),
     unsettled: () => {
-      const starving = fleet.running.filter((each) => waiting.has(each))
+      const starving = fleet.running.filter((each) => busy.has(each))
       return starving.length === 0 ? undefined : `${ids(starving)} still waits for the lock`
     },
   }

@@ -1,9 +1,8 @@
+import type { Deed } from '../excuses.ts'
 import type { Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 
-interface Write {
-  readonly replica: Replica
-  readonly at: number
+interface Write extends Deed {
   readonly isSet: boolean
 }
 
@@ -16,7 +15,7 @@ export function maps(context: Context): Checker {
   let warnedAt = -1
   fleet.on('ended', ([{ process }]) => {
     const hasWarned = process.warnings.some((text) => text.includes('maps may be lost'))
-    if (hasWarned && fleet.episode.fault !== undefined) warnedAt = fleet.now
+    if (hasWarned && fleet.troubles.length > 0) warnedAt = fleet.now
   })
 
   const write = async (replica: Replica): Promise<void> => {
@@ -28,7 +27,7 @@ export function maps(context: Context): Checker {
     await map.set(key, ++count, { acks: 1 })
     const isSet = draws.chance(0.7)
     if (!isSet) await map.delete(key, { acks: 1 })
-    confirmed.set(key, { replica, at, isSet })
+    confirmed.set(key, { replica, askedAt: at, doneAt: fleet.now, isSet })
   }
 
   const contentOf = ({ cluster }: Replica): string =>
@@ -43,10 +42,12 @@ export function maps(context: Context): Checker {
       const other = others.find((each) => contentOf(each) !== content)
       if (other) return `the maps of ${first.id} and ${other.id} differ`
       const map = first.cluster.map('flags')
-      for (const [key, { replica, at, isSet }] of confirmed) {
-        if (map.has(key) === isSet || at < warnedAt || excuses.hasForgotten(at)) continue
-        if (excuses.hasSideEnded(replica, at)) continue
-        return `the confirmed ${isSet ? 'write' : 'delete'} of "${key}" is lost`
+      for (const [key, write] of confirmed) {
+        if (map.has(key) === write.isSet) continue
+        const warned =
+          write.askedAt < warnedAt ? 'maps: not handed over, with a warning' : undefined
+        if (excuses.use(warned ?? excuses.forWrite(write))) confirmed.delete(key)
+        else return `the confirmed ${write.isSet ? 'write' : 'delete'} of "${key}" is lost`
       }
       return undefined
     },

@@ -1,16 +1,30 @@
+import type { Replica } from '../fleet.ts'
 import type { Checker, Context } from './checker.ts'
 import { Holders } from './holders.ts'
 
-/** A singleton never runs twice at once, and runs once in a cluster that has recovered. */
+const NAME = 'outbox'
+
+/**
+ * A singleton never runs twice at once, and runs once in a cluster that has recovered. An abort that
+ * the application did not ask for is logged.
+ */
 export function singleton(context: Context): Checker {
+  const { fleet, fail } = context
   const holders = new Holders(context, 'singleton')
+
+  const run = async (replica: Replica, signal: AbortSignal): Promise<void> => {
+    const { warnings, runtime } = replica.process
+    const before = warnings.length
+    fleet.emit('singleton', replica, signal)
+    if (!(await holders.hold(replica, signal))) return
+    runtime.clock.after(100, () => {
+      if (warnings.slice(before).some((text) => text.includes(`"${NAME}"`))) return
+      fail(`the singleton was aborted at ${replica.id} without a warning`)
+    })
+  }
+
   return {
-    attach: (replica) => {
-      replica.cluster.singleton('outbox', ({ signal }) => {
-        context.fleet.emit('singleton', replica, signal)
-        return holders.hold(replica, signal)
-      })
-    },
+    attach: (replica) => void replica.cluster.singleton(NAME, ({ signal }) => run(replica, signal)),
     tick: () => holders.check(),
     unsettled: () => {
       const { length } = holders.active

@@ -1,0 +1,43 @@
+import type { Replica } from '../fleet.ts'
+import { allowing, type Checker, type Context } from './checker.ts'
+
+/** One blocked process holds up the others for 10 s at most, here on a slow clock. */
+const BLOCKED_MS = 10_200
+/** Without any fault, a call may have to wait for the acceptors to change. */
+const CALM_MS = 2_000
+const ROUND_TRIPS = 10
+
+/** A claim or a free lock is decided soon, also while one other process is blocked. */
+export function waits(context: Context): Checker {
+  const { fleet, draws, fail } = context
+  let count = 0
+
+  const limitFor = (caller: Replica): number => {
+    const { troubles, plan, episode, running } = fleet
+    const travelMs = ROUND_TRIPS * plan.roundTripMs
+    if (episode.change !== undefined && plan.minimum > 1) return Infinity
+    if (troubles.length === 0)
+      return episode.change === 'rolling deploy' && plan.size === 1 ? Infinity : CALM_MS + travelMs
+    const blocked = fleet.onlyBlocked
+    const isPromised = blocked !== undefined && blocked !== caller && running.length > plan.minimum
+    return isPromised ? BLOCKED_MS + travelMs : Infinity
+  }
+
+  const call = async (replica: Replica): Promise<void> => {
+    const { id, cluster } = replica
+    if (fleet.convergedAt === 0 || !cluster.health().ready) return
+    const askedAt = fleet.now
+    const { troubles } = fleet
+    const name = `free ${++count}`
+    const isClaim = draws.chance(0.5)
+    await (isClaim ? cluster.claim(name, { ttlMs: 100_000 }) : cluster.lock(name, () => undefined))
+    const tookMs = Math.round(fleet.now - askedAt)
+    if (replica.state !== 'running' || troubles !== fleet.troubles) return
+    if (tookMs > limitFor(replica)) {
+      fail(`a ${isClaim ? 'claim' : 'free lock'} at ${id} took ${tookMs} ms`)
+    }
+  }
+
+  const failed = allowing(context, 'ERR_LEASE_LOST', 'ERR_CLOSED')
+  return { attach: (replica) => fleet.repeat(replica, 6_000, () => call(replica).catch(failed)) }
+}

@@ -1,0 +1,143 @@
+import { type Fleet, isAlive, type Replica } from './fleet.ts'
+
+/** How often the network is sampled. */
+export const TICK_MS = 250
+/** `bootstrapTimeoutMs` on the fastest clock. */
+const BOOTSTRAP_MS = 59_000
+/** A process that is stuck for 10 s counts as lost, here on the fastest clock. */
+const STUCK_MS = 9_800
+/** Once all members see each other again, one of two holders gives way within a lease. */
+const MERGE_MS = 6_000
+
+class Pairs {
+  private readonly keys = new Set<string>()
+
+  add(from: Replica, to: Replica): void {
+    this.keys.add(`${from.id} ${to.id}`)
+  }
+
+  has(from: Replica, to: Replica): boolean {
+    return this.keys.has(`${from.id} ${to.id}`)
+  }
+
+  hasEither(one: Replica, other: Replica): boolean {
+    return this.has(one, other) || this.has(other, one)
+  }
+}
+
+/** A time during which some live processes could not hear others, until all have merged again. */
+export class Outage {
+  readonly from: number
+  until = Infinity
+  /** The network had no path between the two. */
+  readonly cut = new Pairs()
+  /** The second was out of the first one's reach for so long that it counts as lost. */
+  readonly lost = new Pairs()
+  /** The two ran at the same time, while the outage lasted. */
+  readonly met = new Pairs()
+  /** These were paused or suspended. */
+  readonly stopped = new Set<Replica>()
+  /** The processes that were alive when the sides had merged, or are alive now. */
+  survivors: readonly Replica[] = []
+  /** A cut has outlasted failure detection, or a newcomer's wait for the others. */
+  isLongSplit = false
+
+  constructor(from: number) {
+    this.from = from
+  }
+
+  /**
+   * Whether what `one` knew could not reach `other`: they were separated and have not merged by that
+   * time, or the whole side of `one` ended before it could merge.
+   */
+  separates(by: Pairs, one: Replica, other: Replica, at: number, all: readonly Replica[]): boolean {
+    const side = new Set([one])
+    for (const known of side) {
+      for (const each of all) {
+        const isBeside = this.met.has(known, each) && !by.hasEither(known, each)
+        if (isBeside && !by.hasEither(one, each)) side.add(each)
+      }
+    }
+    if (side.has(other) || !this.met.has(one, one)) return false
+    return at <= this.until || !this.survivors.some((each) => side.has(each))
+  }
+}
+
+/** Records outages from what was done to the network and the processes, not from what they believe. */
+export class Outages {
+  readonly all: Outage[] = []
+  open: Outage | undefined
+  private readonly fleet: Fleet
+
+  constructor(fleet: Fleet) {
+    this.fleet = fleet
+    fleet.on('started', (replica) => {
+      replica.cluster.on('fail', ({ member: { name } }) => {
+        const { open } = this
+        const failed = fleet.replicas.findLast(({ process }) => process.name === name)
+        if (open === undefined || failed === undefined) return
+        const isCut = open.cut.has(replica, failed)
+        open.isLongSplit ||= isCut
+        if (isCut || open.stopped.has(failed)) open.lost.add(replica, failed)
+      })
+    })
+  }
+
+  tick(): void {
+    const { alive, running, now } = this.fleet
+    if (this.open !== undefined) this.open.survivors = alive
+    if (this.sample() || this.open === undefined) return
+    const isMerged = running.every(({ cluster }) =>
+      alive.every(({ process }) => cluster.members.some(({ name }) => name === process.name)),
+    )
+    this.open.until = isMerged ? Math.min(this.open.until, now + MERGE_MS) : Infinity
+    if (now > this.open.until) this.open = undefined
+  }
+
+  /** Returns whether some process is out of another's reach now. */
+  private sample(): boolean {
+    const { alive, now, plan, cuts } = this.fleet
+    const areAllAlone = now >= BOOTSTRAP_MS && now < plan.dnsOutageMs && !plan.hasCoordinator
+    const stalled = alive.filter(({ stall }) => stall.until > now)
+    const stopped = stalled.filter(({ stoppedUntil }) => stoppedUntil > now)
+    const stuck = stalled.filter(({ stall }) => now + TICK_MS - stall.from >= STUCK_MS)
+    if (!areAllAlone && cuts.size + stopped.length + stuck.length === 0) return false
+    if (this.open === undefined) {
+      this.open = new Outage(now - TICK_MS)
+      this.all.push(this.open)
+    }
+    const { open } = this
+    open.until = Infinity
+    open.survivors = alive
+    open.isLongSplit ||= areAllAlone
+    for (const each of stopped) open.stopped.add(each)
+    for (const from of alive) {
+      const reached = areAllAlone ? new Set([from]) : this.reachedBy(from, stopped)
+      for (const to of alive) {
+        open.met.add(from, to)
+        if (!reached.has(to)) open.cut.add(from, to)
+        const isNeverSeen = !reached.has(to) && now - from.startedAt >= BOOTSTRAP_MS - TICK_MS
+        if (from !== to && (stuck.includes(to) || (isNeverSeen && !knows(from, to)))) {
+          open.lost.add(from, to)
+        }
+      }
+    }
+    return true
+  }
+
+  /** A paused process relays nothing. */
+  private reachedBy(origin: Replica, stopped: readonly Replica[]): Set<Replica> {
+    const { fleet } = this
+    const alive = fleet.replicas.filter(isAlive)
+    const reached = new Set([origin])
+    for (const from of reached) {
+      if (from !== origin && stopped.includes(from)) continue
+      for (const to of alive) if (!fleet.isCut(from, to) && !fleet.isCut(to, from)) reached.add(to)
+    }
+    return reached
+  }
+}
+
+function knows(one: Replica, { process }: Replica): boolean {
+  return one.state !== 'starting' && one.cluster.members.some(({ name }) => name === process.name)
+}
