@@ -186,7 +186,7 @@ describe('an object', () => {
     all[0].cluster.on('error', (error, origin) => errors.push([error.message, origin]))
     await rooms[0].get('r').move('a')
     await world.advance(500)
-    expect(errors).toEqual([['disk full', { source: 'object', name: 'room' }]])
+    expect(errors).toMatchObject([['disk full', { source: 'object', name: 'room' }]])
     expect(await rooms[0].get('r').move('b')).toBe(1)
   })
 

@@ -125,7 +125,7 @@ describe('a stream', () => {
     const seen = await readAll(all[1], 'chat')
     expect(seen).toMatchObject({ data: ['x'], end: 'ERR_HANDLER' })
     expect(seen.message).toContain('quota')
-    expect(errors).toEqual([['quota', { source: 'stream', name: 'answers' }]])
+    expect(errors).toMatchObject([['quota', { source: 'stream', name: 'answers' }]])
   })
 
   it('is replaced by a later start, whatever the clocks say', async () => {

@@ -25,17 +25,17 @@ export class ObjectHost implements Feature {
   private readonly definitions = new Map<string, Definition>()
   private readonly emptied: Condition
   private readonly warnSoon: () => void
-  /** The leases that were lost in this turn. They usually go all at once. */
-  private losses: string[] = []
+  /** Why leases were lost in this turn. They usually go all at once. */
+  private causes: string[] = []
 
   constructor(node: ClusterNode) {
     this.node = node
     this.counts = node.use(ObjectCounts)
     this.emptied = new Condition(node.clock)
     this.warnSoon = oncePerTurn(node.clock, () => {
-      const { losses } = this
-      this.losses = []
-      node.logger.warn(`${losses.length} objects were dropped without \`close\`. ${losses[0]}`)
+      const { causes } = this
+      this.causes = []
+      node.logger.warn(`${causes.length} objects were dropped without \`close\`. ${causes[0]}`)
     })
     node.requests.handle(OPEN, (request: OpenRequest) => this.open(request))
     node.keepAlive.hold()
@@ -73,6 +73,11 @@ export class ObjectHost implements Feature {
     )
   }
 
+  losses(): string[] {
+    const { size } = this.instances
+    return size > 0 ? [`${size} objects that were not closed`] : []
+  }
+
   stop(): void {
     for (const instance of this.instances.values()) instance.abandon()
   }
@@ -98,7 +103,7 @@ export class ObjectHost implements Feature {
     }
     const lost = (reason: string): void => {
       counts.lost++
-      this.losses.push(reason)
+      this.causes.push(reason)
       this.warnSoon()
     }
     const instance = new Instance(node, definition, { id, key }, { removed, lost })

@@ -188,9 +188,9 @@ export class Instance {
     const { idleMs } = this.definition
     const isBusy = this.pins > 0 || this.calls?.running !== 0
     const leftMs = isBusy ? idleMs : this.idleAt - clock.now()
-    if (leftMs <= 0 && !isBusy) return this.close()
     const delayMs = Math.max(SHORTEST_CHECK_MS, Math.min(leftMs, idleMs, LONGEST_CHECK_MS))
-    this.cancelTimer = clock.after(delayMs, () => this.checkIdle())
+    if (leftMs <= 0 && !isBusy) this.close()
+    else this.cancelTimer = clock.after(delayMs, () => this.checkIdle())
   }
 
   private remove(): void {

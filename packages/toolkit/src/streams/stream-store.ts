@@ -124,6 +124,11 @@ export class StreamStore implements Feature {
     return handOverStreams(this.node, this, deadline)
   }
 
+  losses(): string[] {
+    const { length } = [...this.logs.values()].filter((log) => !log.isHandedOver)
+    return length > 0 ? [`${length} streams`] : []
+  }
+
   stop(): void {
     this.abortAll()
     for (const cancel of this.expiries.values()) cancel()
