@@ -1,6 +1,6 @@
 export { HearsayIoAdapter } from './nestjs/io-adapter.ts'
 export {
-  HEARSAY_CLUSTER,
+  CLUSTER_TOKEN,
   type HearsayAsyncOptions,
   HearsayModule,
   InjectCluster,

@@ -5,7 +5,7 @@ import type { Cluster } from '../../cluster.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { createAdapter } from '../socket.io.ts'
 import { attempt } from '../support/attempt.ts'
-import { HEARSAY_CLUSTER } from './module.ts'
+import { CLUSTER_TOKEN } from './module.ts'
 
 /** Socket.IO's `Server`, as loosely typed as Nest has it. */
 type Server = ReturnType<WebSocketAdapter['create']>
@@ -41,7 +41,7 @@ export class HearsayIoAdapter extends Base {
   /** @throws HearsayError ERR_CONFIG */
   constructor(app: INestApplicationContext, options?: object) {
     super(app, options)
-    const cluster = app.get<Cluster>(HEARSAY_CLUSTER, { strict: false })
+    const cluster = app.get<Cluster>(CLUSTER_TOKEN, { strict: false })
     const socketIo = load<{ createAdapter: typeof createAdapter }>('hearsay/socket.io')
     this.socketAdapter = socketIo.createAdapter(cluster)
   }

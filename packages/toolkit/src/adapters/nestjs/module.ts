@@ -17,11 +17,11 @@ import { checkHost } from '../support/check-host.ts'
 import { Jobs } from './jobs.ts'
 
 /** The cluster's injection token, for `app.get()` and for `overrideProvider()` in tests. */
-export const HEARSAY_CLUSTER = 'HEARSAY_CLUSTER'
+export const CLUSTER_TOKEN = 'hearsay:cluster'
 
 /** Injects the `Cluster` into a constructor parameter or a property. */
 export function InjectCluster(): PropertyDecorator & ParameterDecorator {
-  return Inject(HEARSAY_CLUSTER)
+  return Inject(CLUSTER_TOKEN)
 }
 
 export interface HearsayAsyncOptions {
@@ -66,10 +66,10 @@ export class HearsayModule implements OnApplicationShutdown {
       global: true,
       imports,
       providers: [
-        { provide: HEARSAY_CLUSTER, inject, useFactory: join },
-        { provide: Jobs, inject: [HEARSAY_CLUSTER, ModulesContainer], useFactory: createJobs },
+        { provide: CLUSTER_TOKEN, inject, useFactory: join },
+        { provide: Jobs, inject: [CLUSTER_TOKEN, ModulesContainer], useFactory: createJobs },
       ],
-      exports: [HEARSAY_CLUSTER],
+      exports: [CLUSTER_TOKEN],
     }
   }
 
