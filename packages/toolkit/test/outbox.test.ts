@@ -12,23 +12,23 @@ function open(heard: (value: unknown) => void = () => undefined) {
   const outbox = new Outbox(
     {
       clock: systemClock,
-      send: (batches) => {
-        for (const { publication, settled } of batches) {
+      send: (publications) => {
+        for (const publication of publications) {
           const values = decodeValues(publication)
           const forVersion1 = publication.unbatch?.(publication) ?? [publication]
           expect(forVersion1.filter(({ form }) => form > 2)).toEqual([])
           expect(forVersion1.flatMap((each) => decodeValues({ count: 1, ...each }))).toEqual(values)
           theirs.push(...values)
-          settled(2)
+          publication.settle(2)
         }
       },
       isSubscribed: () => true,
-      deliver: ({ publication, settled }) => {
+      deliver: (publication) => {
         for (const value of decodeValues(publication) ?? []) {
           ours.push(value)
           heard(value)
         }
-        settled(1)
+        publication.settle(1)
       },
     },
     new KeepAlive(() => undefined),

@@ -1,33 +1,41 @@
-import {
-  type Answer,
-  LONGEST_TIMEOUT_MS,
-  type Request,
-  systemClock,
-} from '@hearsay/memberlist/internal'
+import { LONGEST_TIMEOUT_MS, systemClock } from '@hearsay/memberlist/internal'
+import type { RequestResult } from '@hearsay/memberlist/links'
 import { describe, expect, it, vi } from 'vitest'
 import { encodeOne } from '../src/codec/values.ts'
 import { Requests } from '../src/node/requests.ts'
 
 const value = { outcome: 'value', ...encodeOne('done') } as const
-const host = { clock: systemClock, self: () => 'self', answer: () => undefined, owns: () => true }
+const host = { clock: systemClock, self: () => 'self', links: () => undefined, owns: () => true }
 
 /** Asks whoever comes next in the list. Each member has its answer. */
-async function ask(targets: readonly string[], answers: Readonly<Record<string, Answer>>) {
+async function ask(targets: readonly string[], answers: Readonly<Record<string, RequestResult>>) {
   const asked: string[] = []
-  const requests = new Requests({
-    ...host,
-    ask: (name, { answered }) => {
-      asked.push(name)
-      answered(answers[name])
-      return () => false
-    },
-  })
+  const request = (name, outgoing) => {
+    asked.push(name)
+    outgoing.settle(answers[name])
+    return () => false
+  }
+  const requests = new Requests({ ...host, links: () => ({ request }) })
   const target = (): string => targets[Math.min(asked.length, targets.length - 1)]
   const result = await requests
     .request({ pick: target, key: 'doc' }, 'edit', 1)
     .catch((error: unknown) => String(error))
   return { asked, result }
 }
+
+it('the error of a request has the function that awaits it in its stack', async () => {
+  const request = (_name, outgoing) => {
+    setImmediate(() => outgoing.settle({ outcome: 'lost' }))
+    return () => false
+  }
+  const requests = new Requests({ ...host, links: () => ({ request }) })
+  async function loadProfile() {
+    await requests.request('a', 'h', 1)
+  }
+  await expect(loadProfile()).rejects.toMatchObject({
+    stack: expect.stringContaining('loadProfile'),
+  })
+})
 
 describe('a question to the owner of a key', () => {
   it('goes to the next owner when the first one was gone before it was sent', async () => {
@@ -49,10 +57,17 @@ describe('a question to the owner of a key', () => {
 it('a process that ends does not wait for a handler that never answers once its caller gave up', async () => {
   const requests = new Requests(host)
   requests.handle('stuck', () => new Promise(() => undefined))
-  const link = { peer: { name: 'other' } } as Request['link']
   const { form, data } = encodeOne(1)
-  const asked = { id: 1, handler: 'stuck', key: undefined, timeoutMs: 100, form, data, link }
-  const request: Request = { ...asked, isOpen: true, cancelled: undefined }
+  const asked = {
+    id: 1,
+    handler: 'stuck',
+    key: undefined,
+    timeoutMs: 100,
+    form,
+    data,
+    from: 'other',
+  }
+  const request = { ...asked, isOpen: true, cancelled: undefined }
   requests.receive(request)
   const settled = requests.untilIdle(LONGEST_TIMEOUT_MS)
   request.cancelled?.()
@@ -93,8 +108,11 @@ describe('a question to this process', () => {
 })
 
 it('a key or a name that is too long for a frame stays off the link', async () => {
-  const ask = vi.fn((_name, { answered }) => answered(value))
-  const requests = new Requests({ ...host, ask })
+  const ask = vi.fn((_name, outgoing) => {
+    outgoing.settle(value)
+    return () => false
+  })
+  const requests = new Requests({ ...host, links: () => ({ request: ask }) })
   const long = 'é'.repeat(128)
   expect(await requests.request({ pick: () => 'a', key: long }, 'h', 1)).toBe('done')
   await expect(requests.request('a', long, 1)).rejects.toMatchObject({ code: 'ERR_NO_HANDLER' })

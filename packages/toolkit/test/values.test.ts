@@ -10,7 +10,7 @@ function collecting(sent: Publication[]): Outbox {
   return new Outbox(
     {
       clock: { defer: () => undefined },
-      send: (batches) => sent.push(...batches.map(({ publication }) => publication)),
+      send: (publications) => sent.push(...publications),
       deliver: () => undefined,
     },
     new KeepAlive(() => undefined),

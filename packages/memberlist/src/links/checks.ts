@@ -1,24 +1,38 @@
 import { Buffer } from 'node:buffer'
 import { MemberlistError } from '../errors.ts'
-import type { Ask } from './frame.ts'
 import { type LinkLimits, linkLimits } from './limits.ts'
+import type { OutgoingRequest } from './requests/types.ts'
+import type { Publication } from './topics/topic.ts'
 
 // A peer closes the link for a frame beyond its limits, so each limit is checked at the call.
 
-/** The most that the type, numbers and lengths of a request or an answer take. */
+/** The most that the type, numbers and lengths of a request or a response take in version 1. */
 export const HEAD_BYTES = 20
 
 /** @throws MemberlistError ERR_TOO_LARGE */
 export function checkRequest(
-  { handler, key = '', data }: Omit<Ask, 'id'>,
+  { handler, key = '', headers = '', data }: Omit<OutgoingRequest, 'settle' | 'timeoutMs'>,
   limits: LinkLimits,
 ): void {
   checkName('The name of a handler', handler)
   checkName('A key', key)
-  if (data.length <= limits.questionBytes) return
-  // The largest value of a map comes with a header, for which a frame has room.
-  const room = limits.frameBytes - HEAD_BYTES - Buffer.byteLength(handler) - Buffer.byteLength(key)
-  checkBytes('A request', data.length, room)
+  checkSize('Headers', headers, limits.headersBytes)
+  if (typeof data === 'string') checkSize('A request', data, limits.requestBytes)
+  else if (data.length > limits.requestBytes) {
+    // The largest value of a map comes with a prefix, for which a frame has room.
+    const names = Buffer.byteLength(handler) + Buffer.byteLength(key)
+    checkSize('A request', data, limits.frameBytes - HEAD_BYTES - names)
+  }
+}
+
+/** @throws MemberlistError ERR_TOO_LARGE */
+export function checkPublication(
+  { topic, headers = '', data }: Publication,
+  limits: LinkLimits,
+): void {
+  checkName('The name of a topic', topic)
+  checkSize('Headers', headers, limits.headersBytes)
+  checkSize('A publication', data, limits.requestBytes)
 }
 
 /** @throws MemberlistError ERR_TOO_LARGE */
@@ -26,14 +40,13 @@ export function checkName(what: string, name: string): void {
   checkSize(what, name, linkLimits.nameBytes)
 }
 
-/** @throws MemberlistError ERR_TOO_LARGE */
-export function checkSize(what: string, data: Uint8Array | string, limit: number): void {
+export function fits(data: Uint8Array | string, limitBytes: number): boolean {
   // No UTF-16 code unit takes more than three bytes, so most text needs no counting.
-  if (3 * data.length > limit) checkBytes(what, Buffer.byteLength(data), limit)
+  return 3 * data.length <= limitBytes || Buffer.byteLength(data) <= limitBytes
 }
 
-function checkBytes(what: string, bytes: number, limit: number): void {
-  if (bytes <= limit) return
-  const text = `${what} may have ${limit} bytes, not ${bytes}. Nothing was sent.`
+function checkSize(what: string, data: Uint8Array | string, limitBytes: number): void {
+  if (fits(data, limitBytes)) return
+  const text = `${what} may have ${limitBytes} bytes, not ${Buffer.byteLength(data)}. Nothing was sent.`
   throw new MemberlistError('ERR_TOO_LARGE', text)
 }

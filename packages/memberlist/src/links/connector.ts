@@ -1,17 +1,17 @@
 import type { Frame, FrameOf } from './frame.ts'
 import type { Pipe } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
-import { Connection, type Dialling, Link, Peer } from './link.ts'
+import { Connection, type DialAttempt, Link, Peer } from './link.ts'
 
-/** The version of the frames that we write; a link speaks the lower of both sides' highest. */
-const VERSION = 2
-/** How long an attempt of ours that does not get through keeps out one of the peer. */
+/** Our highest version of the frames. A link uses the lower of both sides' highest. */
+const VERSION = 3
+/** For this long, a dial of ours that has not connected takes precedence over the peer's. */
 const OUR_TURN_MS = 1_000
 
 export interface ConnectorOptions {
   readonly name: string
   /** 8 random bytes in hex, drawn when the process starts. */
-  readonly life: string
+  readonly instanceId: string
   /** From 0 up to 1. */
   readonly random: () => number
   readonly limits: LinkLimits
@@ -22,26 +22,26 @@ export interface ConnectorOptions {
 /** What the connector asks and tells the rest of the links. */
 export interface ConnectorHooks {
   /** To be answered by `dialled` or `dialFailed`. */
-  dial(dialling: Dialling): void
-  /** Whether we have something to say to that peer. */
+  dial(attempt: DialAttempt): void
+  /** Whether we have something to send to that peer, or to resume from it. */
   isNeeded(peer: Peer): boolean
   /** There is something to do in `tick` by then. */
   wakeAfter(now: number, delayMs: number): void
   opened(now: number, link: Link): void
   closed(now: number, link: Link): void
-  /** Gossip says that it is gone, and there is no link that says otherwise. */
+  /** Gossip reports it as gone, and it has no link. */
   lost(now: number, peer: Peer): void
-  /** There are more peers than links, so from now on they take turns. Told once. */
+  /** There are more peers than links, so from now on they take turns. Called once. */
   crowded(): void
 }
 
 /**
- * One link for each peer, opened by whoever first has something to say.
+ * One link for each peer, opened by the side that first needs it.
  *
- *   dialler    connects ─ hello ──────────▶            ◀── open at `welcome` ─ listens ─▶
- *   acceptor              ◀────────── welcome                              open at `listens`
+ *   dialler    sends `hello`, opens at `welcome`, and then sends `subscriptions`
+ *   acceptor   answers `hello` with `welcome`, and opens at `subscriptions`
  *
- * The acceptor waits for `listens` because a process that has died cannot send it: a late `hello` of
+ * The acceptor waits for `subscriptions` because a process that has died cannot send it: a late `hello` of
  * one would otherwise take the place of its successor. When both dial at once, the one whose name is
  * smaller goes first. Whichever connection opens closes all others with that peer.
  *
@@ -54,7 +54,7 @@ export class Connector {
   private isCrowded = false
   private readonly options: ConnectorOptions
   private readonly hooks: ConnectorHooks
-  /** Connections of others that are not open yet. Bound: what the listener lets in. */
+  /** Incoming connections that are still in the greeting. Bound: what the listener lets in. */
   private readonly greeting = new Set<Connection>()
 
   /** Peers that we are dialling. Bound: `limits.attempts`. */
@@ -87,38 +87,38 @@ export class Connector {
 
   dialIfNeeded(now: number, peer: Peer): void {
     const isPossible = peer.isPresent && !this.isLeaving && now >= peer.retryAt
-    if (!isPossible || peer.dialling !== undefined) return
+    if (!isPossible || peer.attempt !== undefined) return
     if (this.attempts.size >= this.options.limits.attempts || !this.needsConnection(peer)) return
     peer.awaitedSince ??= now
-    peer.dialling = { peer, since: now, connection: undefined }
+    peer.attempt = { peer, since: now, connection: undefined }
     this.attempts.add(peer)
     this.hooks.wakeAfter(now, this.options.limits.greetingMs)
-    this.hooks.dial(peer.dialling)
+    this.hooks.dial(peer.attempt)
   }
 
   /** Something came on the peer's link, so that needs no replacement. */
   answered(now: number, peer: Peer): void {
     peer.answered()
-    peer.dialling?.connection?.pipe.close()
+    peer.attempt?.connection?.pipe.close()
     this.endAttempt(now, peer)
   }
 
-  dialled(now: number, dialling: Dialling, pipe: Pipe): Connection {
-    const { peer } = dialling
+  dialled(now: number, attempt: DialAttempt, pipe: Pipe): Connection {
+    const { peer } = attempt
     const connection = new Connection(pipe, now)
-    if (peer.dialling !== dialling) {
+    if (peer.attempt !== attempt) {
       pipe.close()
       return connection
     }
-    dialling.connection = connection
+    attempt.connection = connection
     connection.peer = peer
-    const { name, life, version = VERSION } = this.options
-    connection.send({ type: 'hello', from: name, to: peer.name, life, version })
+    const { name, instanceId, version = VERSION } = this.options
+    connection.send({ type: 'hello', from: name, to: peer.name, instanceId, version })
     return connection
   }
 
-  dialFailed(now: number, dialling: Dialling): void {
-    if (dialling.peer.dialling === dialling) this.retryLater(now, dialling.peer)
+  dialFailed(now: number, attempt: DialAttempt): void {
+    if (attempt.peer.attempt === attempt) this.retryLater(now, attempt.peer)
   }
 
   accepted(now: number, pipe: Pipe): Connection {
@@ -128,32 +128,33 @@ export class Connector {
     return connection
   }
 
-  /** A frame on a connection that is not open. False: it has no place there. */
+  /** Takes a frame on a connection that is not open yet. Returns false if it is out of place. */
   greeted(now: number, connection: Connection, frame: Frame): boolean {
     const { peer } = connection
     if (frame.type === 'hello' && peer === undefined && this.greeting.has(connection)) {
-      return this.answer(now, connection, frame)
+      return this.welcome(now, connection, frame)
     }
     if (peer === undefined) return false
-    if (frame.type === 'welcome' && peer.dialling?.connection === connection) {
-      connection.life = frame.life
+    if (frame.type === 'welcome' && peer.attempt?.connection === connection) {
+      connection.instanceId = frame.instanceId
       connection.version = frame.version
-      if (peer.link?.life === frame.life) {
-        peer.dialling.opensAt = now + this.options.limits.replaceAfterMs
-        this.hooks.wakeAfter(now, this.options.limits.replaceAfterMs)
+      if (peer.link?.instanceId === frame.instanceId) {
+        const waitMs = this.options.limits.replaceAfterMs + peer.link.allowanceMs
+        peer.attempt.opensAt = now + waitMs
+        this.hooks.wakeAfter(now, waitMs)
       } else this.open(now, connection, peer)
       return true
     }
-    if (frame.type !== 'listens' || !this.greeting.has(connection)) return false
+    if (frame.type !== 'subscriptions' || !this.greeting.has(connection)) return false
     this.open(now, connection, peer)
     return true
   }
 
-  /** The connection ended, by whomever. */
+  /** The connection has ended, whichever side closed it. */
   closed(now: number, connection: Connection): void {
     this.greeting.delete(connection)
     const { peer } = connection
-    if (peer?.dialling?.connection === connection) this.retryLater(now, peer)
+    if (peer?.attempt?.connection === connection) this.retryLater(now, peer)
     if (peer?.link?.connection !== connection) return
     peer.hasHungUp = true
     this.drop(now, peer.link)
@@ -164,14 +165,20 @@ export class Connector {
     this.closed(now, connection)
   }
 
-  /** @param isTooMuch for one of the two: they wait as long as may be before they try again */
-  drop(now: number, link: Link, isTooMuch = false): void {
+  /** Closes a connection whose peer broke the protocol or a limit. */
+  refuse(now: number, connection: Connection, reason: FrameOf<'bye'>['reason']): void {
+    if (connection.peer?.link?.connection === connection) connection.send({ type: 'bye', reason })
+    this.close(now, connection)
+  }
+
+  /** @param isOverLimit one side has reached a limit, so the next dial waits for the longest time */
+  drop(now: number, link: Link, isOverLimit = false): void {
     const { peer } = link
     this.end(now, link)
-    if (isTooMuch || (link.hasLasted && !peer.isOverdue)) peer.forgive()
-    if (isTooMuch) peer.retryMs = this.options.limits.longestRetryMs
-    if (peer.dialling === undefined) this.retryLater(now, peer)
-    if (isTooMuch) {
+    if (isOverLimit || (link.hasLasted && !peer.isOverdue)) peer.resetFailures()
+    if (isOverLimit) peer.retryMs = this.options.limits.longestRetryMs
+    if (peer.attempt === undefined) this.retryLater(now, peer)
+    if (isOverLimit) {
       // Taking turns is no failure.
       peer.failingSince = undefined
       peer.answered()
@@ -179,19 +186,19 @@ export class Connector {
     if (!peer.isPresent) this.hooks.lost(now, peer)
   }
 
-  /** Gives up what takes too long, and dials again where it is time. */
+  /** Ends greetings and dials that have timed out, and starts the dials that are due. */
   tick(now: number): void {
     for (const connection of this.greeting) {
       if (now - connection.since >= this.options.limits.greetingMs) this.close(now, connection)
     }
     for (const peer of this.peers.values()) {
-      const { dialling } = peer
-      if (dialling?.opensAt !== undefined && dialling.connection !== undefined) {
-        if (now >= dialling.opensAt) this.open(now, dialling.connection, peer)
-        else this.hooks.wakeAfter(now, Math.ceil(dialling.opensAt - now))
-      } else if (dialling !== undefined && now - dialling.since >= this.options.limits.greetingMs) {
+      const { attempt } = peer
+      if (attempt?.opensAt !== undefined && attempt.connection !== undefined) {
+        if (now >= attempt.opensAt) this.open(now, attempt.connection, peer)
+        else this.hooks.wakeAfter(now, Math.ceil(attempt.opensAt - now))
+      } else if (attempt !== undefined && now - attempt.since >= this.options.limits.greetingMs) {
         this.retryLater(now, peer)
-        dialling.connection?.pipe.close()
+        attempt.connection?.pipe.close()
       }
       this.dialIfNeeded(now, peer)
     }
@@ -203,50 +210,50 @@ export class Connector {
     return peer.failingSince !== undefined || this.hooks.isNeeded(peer)
   }
 
-  private answer(now: number, connection: Connection, hello: FrameOf<'hello'>): boolean {
-    const { name, life, version = VERSION } = this.options
+  private welcome(now: number, connection: Connection, hello: FrameOf<'hello'>): boolean {
+    const { name, instanceId, version = VERSION } = this.options
     // The address belongs to another process than the peer thinks.
     if (hello.to !== name || hello.from === name || this.isLeaving) return false
     const peer = this.peer(hello.from)
-    const { dialling } = peer
-    if (dialling !== undefined && name < peer.name) {
-      const isOurTurn = dialling.connection !== undefined || now - dialling.since < OUR_TURN_MS
+    const { attempt } = peer
+    if (attempt !== undefined && name < peer.name) {
+      const isOurTurn = attempt.connection !== undefined || now - attempt.since < OUR_TURN_MS
       if (isOurTurn) return false
       // It gets through and we do not, as where a firewall lets nobody in at its end.
       this.endAttempt(now, peer)
     }
     connection.peer = peer
-    connection.life = hello.life
+    connection.instanceId = hello.instanceId
     connection.version = Math.min(version, hello.version)
-    connection.send({ type: 'welcome', life, version: connection.version })
+    connection.send({ type: 'welcome', instanceId, version: connection.version })
     return true
   }
 
   private open(now: number, connection: Connection, peer: Peer): void {
     // A replacement that was being greeted during the goodbye would deliver the whole log again.
-    if (connection.life === peer.departedInstance) {
+    if (connection.instanceId === peer.departedInstanceId) {
       this.close(now, connection)
       return
     }
     this.greeting.delete(connection)
     for (const other of this.greeting) if (other.peer === peer) this.close(now, other)
-    const ours = peer.dialling?.connection
+    const ours = peer.attempt?.connection
     this.endAttempt(now, peer)
     if (ours !== connection) ours?.pipe.close()
     const former = peer.link
-    // Whoever hears that the former link has ended must not cause another dial.
+    // Callbacks for the end of the former link must not cause another dial.
     peer.retryAt = Number.POSITIVE_INFINITY
     if (former !== undefined) this.end(now, former)
     peer.answered()
     peer.retryAt = now
     peer.link = new Link(connection, peer, now, this.options.limits)
     // The greeting of a replacement includes a wait.
-    if (former?.life === connection.life) peer.link.roundTripMs = former.roundTripMs
+    if (former?.instanceId === connection.instanceId) peer.link.roundTripMs = former.roundTripMs
     this.makeRoom(now, peer.link)
     this.hooks.opened(now, peer.link)
   }
 
-  /** Others had to wait for their place, so those that nobody uses go first. */
+  /** Closes the least recently used link if there are too many. */
   private makeRoom(now: number, newest: Link): void {
     const links = [...this.peers.values()].flatMap(({ link }) => link ?? [])
     if (links.length <= this.options.limits.links) return
@@ -265,7 +272,7 @@ export class Connector {
   }
 
   private endAttempt(now: number, peer: Peer): void {
-    peer.dialling = undefined
+    peer.attempt = undefined
     const wereAll = this.attempts.size >= this.options.limits.attempts
     // Others may have waited for it.
     if (this.attempts.delete(peer) && wereAll) this.hooks.wakeAfter(now, 0)
@@ -273,7 +280,7 @@ export class Connector {
 
   private retryLater(now: number, peer: Peer): void {
     const { retryMs, longestRetryMs } = this.options.limits
-    const waitedMs = now - (peer.dialling?.since ?? now)
+    const waitedMs = now - (peer.attempt?.since ?? now)
     this.endAttempt(now, peer)
     peer.failingSince ??= now
     peer.retryMs = Math.min(longestRetryMs, Math.max(retryMs, peer.retryMs * 2))

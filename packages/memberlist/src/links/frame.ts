@@ -1,85 +1,70 @@
 import { Buffer } from 'node:buffer'
 import { ByteReader, ByteWriter } from '../wire/bytes.ts'
 import { linkLimits } from './limits.ts'
+import {
+  decodeRequests,
+  decodeResponses,
+  REQUESTS_TYPE,
+  RESPONSES_TYPE,
+  type ReceivedResponse,
+  readOutcome,
+} from './requests/codec.ts'
+import { type Request, responseOutcomes } from './requests/types.ts'
+import { decodeRuns, RUNS_TYPE, type Run } from './topics/codec.ts'
 
 // frame     length u32 big-endian (of type and body) | type u8 | body
 //
-// Integers are unsigned varints in their shortest form; text has its length before it. New fields
-// are added at the end of a body, and readers pass over what they do not know.
+// Integers are unsigned varints in their shortest form, and text is preceded by its length. New fields
+// are added at the end of a body, and readers skip what they do not know.
 
-/** `value`: what the handler returned; `threw`: what it threw. The others ran nothing. */
-export const askOutcomes = ['value', 'threw', 'no-handler', 'overload', 'not-owner'] as const
-
-/** `protocol`: what came is not of this protocol; `limit`: it is more than we take. */
+/** `protocol`: a frame was malformed or out of place. `limit`: the peer exceeded a limit. */
 export const byeReasons = ['leaving', 'protocol', 'limit'] as const
 
-/** That a member listens to a topic, and how far it got. */
-export interface Wish {
+/** Tells a publisher of a subscription, and how far it has got. */
+export interface Announcement {
   readonly topic: string
-  /** Names this subscription: a later one of the same topic has another. */
-  readonly ticket: number
-  /** The last number that it had from this life of the publisher; undefined: none yet. */
+  /** A later subscription to the same topic has another id. */
+  readonly id: number
+  /** The last number that it got from this instance of the publisher. Undefined if none. */
   readonly have: number | undefined
-  /** How long ago it subscribed. */
+  /** The age of the subscription. */
   readonly elapsedMs: number
 }
 
-interface Content {
-  /** How `data` is to be read; the protocol does not look at it. */
-  readonly form: number
-  readonly data: Uint8Array
-}
-
-/** Messages of one topic that were published in one turn, numbered from `first`. */
-export interface Run extends Content {
-  readonly topicId: number
-  readonly first: number
-  readonly count: number
-}
-
-/** A run to be sent. Its data may be text, which is then encoded right into the frame. */
-export interface OutgoingRun extends Omit<Run, 'data'> {
-  readonly data: Uint8Array | string
-}
-
-export interface Ask extends Content {
-  readonly id: number
-  readonly handler: string
-  /** The peer is asked because it owns this key; undefined: it is meant itself. */
-  readonly key: string | undefined
-  /** For how long the answer is of use. */
-  readonly timeoutMs: number
-}
-
-/** What is in a frame of each type. A `life` is 8 bytes, as hex. */
+/** The body of each type of frame. An instance id is 8 bytes, in hex. */
 interface Bodies {
-  hello: { from: string; to: string; life: string; version: number }
-  welcome: { life: string; version: number }
-  /** Topics that the sender listens to. The first frame of both sides on every link. */
-  listens: { wishes: readonly Wish[]; hasMore: boolean }
-  listen: { wish: Wish }
-  unlisten: { ticket: number }
+  hello: { from: string; to: string; instanceId: string; version: number }
+  welcome: { instanceId: string; version: number }
+  /** The first frame of both sides on every link. */
+  subscriptions: { announcements: readonly Announcement[]; hasMore: boolean }
+  subscribe: { announcement: Announcement }
+  unsubscribe: { subscriptionId: number }
   position: {
     topicId: number
-    ticket: number
+    subscriptionId: number
     /** The messages that follow have greater numbers. */
     number: number
-    /** Since the message with that number was published; undefined: nothing was, before. */
+    /** The age of the message with that number. Undefined if there is none. */
     ageMs: number | undefined
   }
-  messages: Run
-  ask: Ask
-  answer: { id: number; outcome: (typeof askOutcomes)[number] } & Content
+  /** Up to version 2 these three carry one item each. Probes use the last two in every version. */
+  run: Run
+  request: Request
+  response: ReceivedResponse
+  /** From version 3 on. They have encoders of their own. */
+  runs: { runs: readonly Run[] }
+  requests: { requests: readonly Request[] }
+  responses: { responses: readonly ReceivedResponse[] }
   cancel: { id: number }
-  /** A piece of a frame that is too large to travel at once. */
+  /** A piece of a large frame. */
   part: {
-    /** Parts of one lane come one after the other, and so do the frames in it. */
+    /** The parts of one lane arrive in order. */
     lane: number
-    /** Bytes of the frame that are still to come. Nothing here and nothing to come: it was given up. */
+    /** Bytes of the frame that are still to come. With 0 and no data, the frame is cancelled. */
     left: number
     data: Uint8Array
   }
-  /** So many more bytes may follow in that lane. */
+  /** Acknowledges parts, so that as many bytes may follow in that lane. */
   taken: { lane: number; bytes: number }
   ping: object
   /** Whether the sender's application is behind with its messages. From version 2 on. */
@@ -91,31 +76,42 @@ export type FrameOf<Type extends keyof Bodies> = {
   [Each in Type]: { readonly type: Each } & Readonly<Bodies[Each]>
 }[Type]
 export type Frame = FrameOf<keyof Bodies>
-type OutgoingFrame = Frame | ({ readonly type: 'messages' } & OutgoingRun)
+export type OutgoingFrame = FrameOf<Exclude<keyof Bodies, 'runs' | 'requests' | 'responses'>>
 
-/** Frames of a type from here on may be passed over; an unknown one below closes the link. */
+/** Unknown frames of this type and above are skipped. An unknown one below closes the link. */
 export const FIRST_OPTIONAL_TYPE = 128
 
-// Small frames share memory with those that live as long: messages stay in the log for a while.
-const logged = new ByteWriter(8_192)
-const brief = new ByteWriter(8_192)
+const writer = new ByteWriter(8_192)
 
-/** With its length before it, as it goes on the wire. */
+/** Returns the frame with its length before it. */
 export function encodeFrame(frame: OutgoingFrame): Uint8Array {
-  const writer = frame.type === 'messages' ? logged : brief
   return writeBody(writer.beginFrame(), frame).takeFrame()
 }
 
 /**
- * What is in a frame, from its type byte on. `unknown` may be passed over; undefined is not of this
- * protocol. `data` is a view of the bytes.
+ * Reads a frame from its type byte on. Returns `unknown` for one that may be skipped, and undefined
+ * for a malformed one. Any `data` is a view of the bytes.
  */
 export function decodeFrame(bytes: Uint8Array): Frame | 'unknown' | undefined {
-  const reader = new ByteReader(bytes)
-  const type = reader.byte()
+  const type = bytes[0]
+  if (type >= RUNS_TYPE && type <= RESPONSES_TYPE) return decodeBatch(type, bytes)
+  const reader = new ByteReader(bytes, 1)
   if (type >= FIRST_OPTIONAL_TYPE) return 'unknown'
   const frame = readBody(reader, type)
   return reader.failed ? undefined : frame
+}
+
+function decodeBatch(type: number, bytes: Uint8Array): Frame | undefined {
+  if (type === RUNS_TYPE) {
+    const runs = decodeRuns(bytes)
+    return runs && { type: 'runs', runs }
+  }
+  if (type === REQUESTS_TYPE) {
+    const requests = decodeRequests(bytes)
+    return requests && { type: 'requests', requests }
+  }
+  const responses = decodeResponses(bytes)
+  return responses && { type: 'responses', responses }
 }
 
 // Both directions are spelt out. A table of fields is shorter, but Node cannot compile it to fast code.
@@ -124,29 +120,29 @@ function writeBody(out: ByteWriter, frame: OutgoingFrame): ByteWriter {
   switch (frame.type) {
     case 'hello':
       out.byte(1).text(frame.from).text(frame.to)
-      return out.raw(Buffer.from(frame.life, 'hex')).byte(frame.version)
+      return out.raw(Buffer.from(frame.instanceId, 'hex')).byte(frame.version)
     case 'welcome':
-      return out.byte(2).raw(Buffer.from(frame.life, 'hex')).byte(frame.version)
-    case 'listens':
-      frame.wishes.reduce(writeWish, out.byte(3).uint(frame.wishes.length))
+      return out.byte(2).raw(Buffer.from(frame.instanceId, 'hex')).byte(frame.version)
+    case 'subscriptions':
+      frame.announcements.reduce(writeAnnouncement, out.byte(3).uint(frame.announcements.length))
       return out.byte(Number(frame.hasMore))
-    case 'listen':
-      return writeWish(out.byte(4), frame.wish)
-    case 'unlisten':
-      return out.byte(5).uint(frame.ticket)
+    case 'subscribe':
+      return writeAnnouncement(out.byte(4), frame.announcement)
+    case 'unsubscribe':
+      return out.byte(5).uint(frame.subscriptionId)
     case 'position':
-      out.byte(6).uint(frame.topicId).uint(frame.ticket).uint(frame.number)
+      out.byte(6).uint(frame.topicId).uint(frame.subscriptionId).uint(frame.number)
       return writeOptional(out, frame.ageMs)
-    case 'messages':
+    case 'run':
       out.byte(7).uint(frame.topicId).uint(frame.first).uint(frame.count).byte(frame.form)
-      return typeof frame.data === 'string' ? out.utf8(frame.data) : out.raw(frame.data)
-    case 'ask':
+      return out.raw(frame.data)
+    case 'request':
       out.byte(8).uint(frame.id).text(frame.handler)
       if (frame.key === undefined) out.byte(0)
       else out.byte(1).text(frame.key)
       return out.uint(frame.timeoutMs).byte(frame.form).raw(frame.data)
-    case 'answer':
-      out.byte(9).uint(frame.id).byte(askOutcomes.indexOf(frame.outcome))
+    case 'response':
+      out.byte(9).uint(frame.id).byte(responseOutcomes.indexOf(frame.outcome))
       return out.byte(frame.form).raw(frame.data)
     case 'cancel':
       return out.byte(10).uint(frame.id)
@@ -171,25 +167,25 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
       return { type: 'welcome', ...readGreeting(from) }
     case 3:
       return {
-        type: 'listens',
-        wishes: readWishes(from),
+        type: 'subscriptions',
+        announcements: readAnnouncements(from),
         hasMore: from.left > 0 && from.byte() === 1,
       }
     case 4:
-      return { type: 'listen', wish: readWish(from) }
+      return { type: 'subscribe', announcement: readAnnouncement(from) }
     case 5:
-      return { type: 'unlisten', ticket: from.uint() }
+      return { type: 'unsubscribe', subscriptionId: from.uint() }
     case 6:
       return {
         type: 'position',
         topicId: from.uint(),
-        ticket: from.uint(),
+        subscriptionId: from.uint(),
         number: from.uint(),
         ageMs: readOptional(from),
       }
     case 7:
       return {
-        type: 'messages',
+        type: 'run',
         topicId: from.uint(),
         first: from.uint(),
         count: from.uint(),
@@ -198,7 +194,7 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
       }
     case 8:
       return {
-        type: 'ask',
+        type: 'request',
         id: from.uint(),
         handler: readName(from),
         key: from.byte() === 0 ? undefined : readName(from),
@@ -208,10 +204,9 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
       }
     case 9:
       return {
-        type: 'answer',
+        type: 'response',
         id: from.uint(),
-        // One of a later release means at least that nothing ran.
-        outcome: askOutcomes.at(from.byte()) ?? 'overload',
+        outcome: readOutcome(from),
         form: from.byte(),
         data: from.rest(),
       }
@@ -232,26 +227,30 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
   }
 }
 
-function writeWish(out: ByteWriter, { topic, ticket, have, elapsedMs }: Wish): ByteWriter {
-  return writeOptional(out.text(topic).uint(ticket), have).uint(elapsedMs)
+function writeAnnouncement(
+  out: ByteWriter,
+  { topic, id, have, elapsedMs }: Announcement,
+): ByteWriter {
+  return writeOptional(out.text(topic).uint(id), have).uint(elapsedMs)
 }
 
-function readWish(from: ByteReader): Wish {
+function readAnnouncement(from: ByteReader): Announcement {
   return {
     topic: readName(from),
-    ticket: from.uint(),
+    id: from.uint(),
     have: readOptional(from),
     elapsedMs: from.uint(),
   }
 }
 
-function readWishes(from: ByteReader): Wish[] {
-  const wishes: Wish[] = []
-  for (let left = from.count(5); left > 0 && !from.failed; left--) wishes.push(readWish(from))
-  return wishes
+function readAnnouncements(from: ByteReader): Announcement[] {
+  const announcements: Announcement[] = []
+  for (let left = from.count(5); left > 0 && !from.failed; left--)
+    announcements.push(readAnnouncement(from))
+  return announcements
 }
 
-/** 0: none; else the value and one. */
+/** Writes 0 for undefined, and otherwise the value plus one. */
 function writeOptional(out: ByteWriter, value: number | undefined): ByteWriter {
   return out.uint(value === undefined ? 0 : value + 1)
 }
@@ -266,5 +265,5 @@ function readName(from: ByteReader): string {
 }
 
 function readGreeting(from: ByteReader): Bodies['welcome'] {
-  return { life: Buffer.from(from.raw(8)).toString('hex'), version: from.byte() }
+  return { instanceId: Buffer.from(from.raw(8)).toString('hex'), version: from.byte() }
 }

@@ -1,16 +1,17 @@
 import { encodeFrame } from './frame.ts'
 import type { LinkLimits } from './limits.ts'
 
-/** A connection, as whoever drives the links gives it. */
+/** A connection, as the driver of the links provides it. */
 export interface Pipe {
   /** Bytes written that the socket has not taken yet. */
   readonly waitingBytes: number
+  /** The frame's bytes may be overwritten once `waitingBytes` no longer counts them. */
   write(frame: Uint8Array): void
   close(): void
 }
 
-/** A frame that goes out as parts: what has not gone yet. */
-export interface Parcel {
+/** A frame that travels in parts. `rest` is what has not been sent yet. */
+export interface LargeFrame {
   rest: Uint8Array
   isBegun: boolean
 }
@@ -19,13 +20,13 @@ const NOTHING = new Uint8Array(0)
 const LENGTH_BYTES = 4
 
 /**
- * Frames that go out one after the other, in parts. Not more than `untakenBytes` are ahead of what the
- * peer has taken: that is the most that another frame on the same connection has to wait for.
+ * Sends frames in order, in parts. At most `windowBytes` are unacknowledged, which limits how long
+ * another frame on the same connection has to wait.
  */
 class Lane {
   waitingBytes = 0
-  private readonly parcels: Parcel[] = []
-  private untaken = 0
+  private readonly frames: LargeFrame[] = []
+  private unacknowledged = 0
   private readonly id: number
   private readonly pipe: Pipe
   private readonly limits: LinkLimits
@@ -36,46 +37,46 @@ class Lane {
     this.limits = limits
   }
 
-  add(frame: Uint8Array): Parcel {
-    // Where one ends is known by the parts.
-    const parcel = { rest: frame.subarray(LENGTH_BYTES), isBegun: false }
-    this.waitingBytes += parcel.rest.length
-    this.parcels.push(parcel)
+  add(frame: Uint8Array): LargeFrame {
+    // The parts carry the length.
+    const large = { rest: frame.subarray(LENGTH_BYTES), isBegun: false }
+    this.waitingBytes += large.rest.length
+    this.frames.push(large)
     this.advance()
-    return parcel
+    return large
   }
 
-  /** False: the peer takes more than it was sent. */
+  /** Returns false if the peer acknowledges more than it was sent. */
   taken(bytes: number): boolean {
-    if (bytes > this.untaken) return false
-    this.untaken -= bytes
+    if (bytes > this.unacknowledged) return false
+    this.unacknowledged -= bytes
     this.advance()
     return true
   }
 
-  giveUp(parcel: Parcel): void {
-    const place = this.parcels.indexOf(parcel)
-    if (place < 0) return
-    if (parcel.isBegun) this.send(0, NOTHING)
-    this.waitingBytes -= parcel.rest.length
-    this.parcels.splice(place, 1)
+  cancel(large: LargeFrame): void {
+    const index = this.frames.indexOf(large)
+    if (index < 0) return
+    if (large.isBegun) this.send(0, NOTHING)
+    this.waitingBytes -= large.rest.length
+    this.frames.splice(index, 1)
     this.advance()
   }
 
   private advance(): void {
-    const { partBytes, untakenBytes } = this.limits
-    for (let [parcel] = this.parcels; this.parcels.length > 0; [parcel] = this.parcels) {
-      const part = parcel.rest.subarray(0, partBytes)
-      if (this.untaken + part.length > untakenBytes) return
-      parcel.isBegun = true
-      parcel.rest = parcel.rest.subarray(part.length)
+    const { partBytes, windowBytes } = this.limits
+    for (let [large] = this.frames; this.frames.length > 0; [large] = this.frames) {
+      const part = large.rest.subarray(0, partBytes)
+      if (this.unacknowledged + part.length > windowBytes) return
+      large.isBegun = true
+      large.rest = large.rest.subarray(part.length)
       this.waitingBytes -= part.length
-      this.untaken += part.length
-      this.send(parcel.rest.length, part)
-      if (parcel.rest.length > 0) continue
-      // Whoever still knows the parcel does not keep its bytes.
-      parcel.rest = NOTHING
-      this.parcels.shift()
+      this.unacknowledged += part.length
+      this.send(large.rest.length, part)
+      if (large.rest.length > 0) continue
+      // A request may keep this object until its response comes.
+      large.rest = NOTHING
+      this.frames.shift()
     }
   }
 
@@ -85,8 +86,8 @@ class Lane {
 }
 
 /**
- * What goes out on a link: small frames at once, large ones as parts with small ones in between. What
- * is said of topics has a lane of its own, in which also small frames wait for a large one in front.
+ * Sends small frames at once, and large ones in parts with small ones in between. Topics have a lane
+ * of their own, in which small frames wait for a large one before them.
  */
 export class Lanes {
   private readonly topics: Lane
@@ -107,8 +108,8 @@ export class Lanes {
     else this.pipe.write(frame)
   }
 
-  /** Returns what still waits, if it could not go out at once. */
-  write(frame: Uint8Array): Parcel | undefined {
+  /** Returns the frame's progress if it travels in parts. */
+  write(frame: Uint8Array): LargeFrame | undefined {
     if (frame.length <= 2 * this.limits.partBytes) {
       this.pipe.write(frame)
       return undefined
@@ -119,17 +120,17 @@ export class Lanes {
     return emptiest.add(frame)
   }
 
-  /** It has not gone out whole, and will not. */
-  giveUp(parcel: Parcel): void {
-    for (const lane of this.others) lane.giveUp(parcel)
+  /** Stops sending a frame that is not complete yet. */
+  cancel(large: LargeFrame): void {
+    for (const lane of this.others) lane.cancel(large)
   }
 
-  /** False: there is no such lane, or the peer takes more than it was sent. */
+  /** Returns false if there is no such lane, or the peer acknowledges more than it was sent. */
   taken(lane: number, bytes: number): boolean {
     return [this.topics, ...this.others].at(lane)?.taken(bytes) === true
   }
 
-  /** Something of a topic waits for the peer to take what is in front. */
+  /** Frames of topics wait for an acknowledgement. */
   get isBehind(): boolean {
     return this.topics.waitingBytes > 0
   }
@@ -139,7 +140,7 @@ export class Lanes {
     return this.topics.waitingBytes + this.waitingBytes + this.pipe.waitingBytes
   }
 
-  /** Beside topics, whose log has a bound of its own. */
+  /** In the lanes for requests and responses. The log limits the lane for topics. */
   get waitingBytes(): number {
     return this.others.reduce((sum, lane) => sum + lane.waitingBytes, 0)
   }

@@ -1,81 +1,87 @@
-/** What bounds the links, and what happens there. Times are in ms. */
+/** The limits of links, and what happens at each. Times are in ms. */
 export const linkLimits = {
-  /** What a publisher keeps for those that are behind; the oldest goes first, the last one never. */
+  /** What a publisher keeps for peers that are behind. The oldest entry goes first; the last stays. */
   logBytes: 16 * 1024 * 1024,
   logMs: 30_000,
-  /** Messages of one turn of the event loop go in one frame, up to about this size. */
+  /** The log's index is on the JavaScript heap. With very small messages, this limit comes first. */
+  logHeapBytes: 32 * 1024 * 1024,
+  /** A run of messages is closed at this size. A frame holds runs up to twice this size. */
   runBytes: 32 * 1024,
   /** With more than this waiting in its socket, a peer gets no more of the log until a write ends. */
   waitingBytes: 256 * 1024,
-  /** One publication of ours; more is refused with ERR_TOO_LARGE. */
+  /** One message. A larger one is refused with ERR_TOO_LARGE. */
   publicationBytes: 1024 * 1024,
-  /** One frame with its type; more closes the link. */
+  /** One frame with its type, not counting headers. A larger one closes the link. */
   frameBytes: 16 * 1024 * 1024 + 1024,
-  /** A frame of more than twice this size travels as parts of this size, with others in between. */
+  /** The headers of a message or request. Longer ones are refused with ERR_TOO_LARGE. */
+  headersBytes: 8 * 1024,
+  /** A frame of more than twice this size travels in parts of this size, between other frames. */
   partBytes: 64 * 1024,
-  /** Bytes of parts that a lane sends ahead of what the peer has taken; more closes the link. */
-  untakenBytes: 256 * 1024,
-  /** Large frames that travel at the same time on one link. One is for topics, to keep their order. */
+  /** Bytes of parts that a lane may have unacknowledged. More closes the link. */
+  windowBytes: 256 * 1024,
+  /** Large frames that travel at the same time on one link. Topics use one, to keep their order. */
   lanes: 4,
-  /** Large frames of all peers that are being put together; for more, the peers have to wait. */
-  arrivingBytes: 64 * 1024 * 1024,
-  /** One question or answer; more is refused with ERR_TOO_LARGE. */
-  questionBytes: 16 * 1024 * 1024,
-  /** Name of a topic or handler, in bytes. */
+  /** Large frames of all peers that are being reassembled. Beyond it, peers have to wait. */
+  reassemblyBytes: 64 * 1024 * 1024,
+  /** One request or response. A larger one is refused with ERR_TOO_LARGE. */
+  requestBytes: 16 * 1024 * 1024,
+  /** The name of a topic or handler. */
   nameBytes: 255,
-  /** Topics that we have published on. Beyond it, those that nobody needs are forgotten. */
+  /** Topics that we have published on. Beyond it, idle ones are forgotten. */
   topics: 65_536,
-  /** Topics that one process may subscribe to; one more is refused with ERR_TOO_LARGE. */
-  wishes: 1_000_000,
-  /** A peer that speaks version 1 is told of no more subscriptions than this. */
-  firstVersionWishes: 65_536,
-  /** A peer is told of so many subscriptions in one round trip. */
-  wishesAtOnce: 2_000,
-  /** Links that are open at the same time. One more, and the one that was not used for longest closes. */
+  /** Topics that one process may subscribe to. One more is refused with ERR_TOO_LARGE. */
+  subscriptions: 1_000_000,
+  /** A peer of version 1 learns of no more subscriptions than this. */
+  firstVersionSubscriptions: 65_536,
+  /** Subscriptions that are announced to a peer in one round trip. */
+  subscriptionsAtOnce: 2_000,
+  /** Open links. With one more, the least recently used one closes. */
   links: 1_024,
-  /** Peers that are gone and remembered, so that a false alarm costs nothing. */
+  /** Absent peers that are remembered, so that a false alarm of gossip loses nothing. */
   absentPeers: 1_024,
-  /** Without a byte from a peer for so long, the link is closed and a gap is told. */
+  /** After this long without a byte from a peer, the link closes and subscribers get a gap. */
   silenceMs: 15_000,
-  /** A ping goes out after so long without a byte to send. */
+  /** A ping is sent after this long with nothing else to send. */
   pingAfterMs: 5_000,
-  /** A link on which nothing has come for so long gets a probe. */
+  /** A probe is sent after this long without a byte from the peer. */
   probeAfterMs: 500,
-  /** So many bytes from a peer earn it a sign of life. */
+  /** After receiving this much, we send a ping to show that we are reading. */
   acknowledgeBytes: 32 * 1024,
-  /** Without an answer to a probe or a dial for so long, the peer counts as unreachable. */
+  /** A peer that has not answered a probe or a dial for this long counts as unreachable. */
   overdueMs: 1_000,
-  /** Without an answer for so long, it counts as lost. */
+  /** After this long it counts as lost. */
   unansweredMs: 3_000,
-  /** Without an answer for so long, there is a warning. */
+  /** After this long there is a warning. */
   reportMs: 8_000,
-  /** Once a second connection is ready, an overdue link has this long to answer after all. */
+  /** Once a second connection is ready, an overdue link has this long to answer. */
   replaceAfterMs: 150,
-  /** To connect, and for each step of the greeting. */
+  /** The timeout for connecting, and for each step of the greeting. */
   greetingMs: 5_000,
-  /** The first bytes of a connection, which prove the key, have to come within this. */
-  knockMs: 5_000,
-  /** Connections that have proved nothing yet; the oldest gives way. */
+  /** The timeout for the preamble, which proves the key. */
+  preambleMs: 5_000,
+  /** Connections without a preamble yet. With one more, the oldest closes. */
   unproven: 1_024,
-  /** Attempts of ours to connect at the same time; the others wait until some are over. */
+  /** Dials in progress. Further ones wait. */
   attempts: 64,
-  /** Connections that are being encrypted; the oldest gives way. */
+  /** TLS handshakes in progress. With one more, the oldest closes. */
   handshakes: 64,
-  /** A lost link is tried again after this, doubled each time up to the longest. */
+  /** A lost link is dialled again after this, doubled each time up to the longest. */
   retryMs: 100,
   longestRetryMs: 5_000,
-  /** After so long without success, a new process does not wait for that peer. */
+  /** A new process stops waiting for a peer that has refused connections for this long. */
   lostMs: 1_000,
-  /** Questions to a peer that failed end after this, so that answers that have come are read first. */
-  lastAnswersMs: 100,
-  /** Questions under way to one peer, and from one; more are refused. */
-  questions: 16_384,
+  /** Requests to a failed peer end after this, so that responses that have arrived are read first. */
+  lastResponsesMs: 100,
+  /** A one-way message waits this long for a link, and is then dropped. */
+  oneWayMs: 1_000,
+  /** Requests in flight to one peer, and from one. More are refused. */
+  inFlightRequests: 16_384,
   /**
-   * All questions under way to one peer; more are refused. A peer that leaves more than this of our
-   * answers waiting loses its link.
+   * The size of all requests in flight to one peer. More are refused. A peer that leaves more than
+   * this of our responses unread loses its link.
    */
-  questionsBytes: 64 * 1024 * 1024,
-  /** A peer may hold up those who wait for a publication for this long. */
+  inFlightBytes: 64 * 1024 * 1024,
+  /** A slow peer may delay the result of a publish by this long. */
   holdUpMs: 1_000,
   /** It may do so again once it has kept up for this long. */
   keptUpMs: 60_000,

@@ -1,25 +1,25 @@
-import { encodeFrame, type Frame } from './frame.ts'
-import { Lanes, type Parcel, type Pipe } from './lanes.ts'
+import { encodeFrame, type OutgoingFrame } from './frame.ts'
+import { Lanes, type LargeFrame, type Pipe } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
 
 /** A probe is a request with an id that no other has. Every version answers it: "no handler". */
 export const PROBE_ID = 0
 const EMPTY = { id: PROBE_ID, form: 0, data: new Uint8Array(0) }
-const PROBE = encodeFrame({ ...EMPTY, type: 'ask', handler: '', key: undefined, timeoutMs: 0 })
-const PROBE_ANSWER = encodeFrame({ ...EMPTY, type: 'answer', outcome: 'no-handler' })
+const PROBE = encodeFrame({ ...EMPTY, type: 'request', handler: '', key: undefined, timeoutMs: 0 })
+const PROBE_ANSWER = encodeFrame({ ...EMPTY, type: 'response', outcome: 'no-handler' })
 
-/** A member as the links see it: present or not, and on the way to a link or with one. */
+/** Another member, whether or not there is a link to it. */
 export class Peer {
   /** The instance id of the process that last said goodbye under this name. */
-  departedInstance: string | undefined
+  departedInstanceId: string | undefined
   readonly name: string
-  /** Gossip says that it is there, and speaks links. */
+  /** Gossip reports it as a member that has links. */
   isPresent = false
   link: Link | undefined
-  dialling: Dialling | undefined
+  attempt: DialAttempt | undefined
   retryAt = 0
   retryMs = 0
-  /** Since when no link has lasted. */
+  /** Since when every dial has failed, or every link has broken early. */
   failingSince: number | undefined
   /** When we dialled or probed it, if nothing has come since. */
   awaitedSince: number | undefined
@@ -29,33 +29,32 @@ export class Peer {
   hasHungUp = false
   /** We have warned that it cannot be reached. */
   isReported = false
-  /** The life of it that we know to publish on topics of ours. */
-  publisher: { readonly life: string; isSilent: boolean } | undefined
-  lastHeardAt = 0
-  /** When it last was behind after it had held up a publication. */
+  /** The instance of it that has published on topics that we subscribe to. */
+  publisher: { readonly instanceId: string; isSilent: boolean } | undefined
+  lastReceivedAt = 0
+  /** When it was last behind, if it has delayed a publication. */
   excusedAt: number | undefined
 
   constructor(name: string) {
     this.name = name
   }
 
-  /** There is a sign of life. */
+  /** Something has arrived from it. */
   answered(): void {
     this.awaitedSince = undefined
     this.isOverdue = false
     this.hasHungUp = false
   }
 
-  /** What failed before no longer counts. */
-  forgive(): void {
+  resetFailures(): void {
     this.retryMs = 0
     this.failingSince = undefined
     this.isReported = false
   }
 }
 
-/** An attempt of ours to connect; its identity tells a late answer from that of a later attempt. */
-export interface Dialling {
+/** One dial. Its identity tells a late result from that of a later dial. */
+export interface DialAttempt {
   readonly peer: Peer
   readonly since: number
   connection: Connection | undefined
@@ -67,10 +66,10 @@ export interface Dialling {
 export class Connection {
   readonly pipe: Pipe
   readonly since: number
-  /** Who is at the other end: as we dialled it, or as its `hello` says. */
+  /** The peer that we dialled, or the one that its `hello` names. */
   peer: Peer | undefined
-  /** Which process that is; empty until it says so. */
-  life = ''
+  /** Empty until the greeting has given it. */
+  instanceId = ''
   /** The lower of both ends' highest versions. */
   version = 1
 
@@ -79,12 +78,12 @@ export class Connection {
     this.since = since
   }
 
-  send(frame: Frame): void {
+  send(frame: OutgoingFrame): void {
     this.pipe.write(encodeFrame(frame))
   }
 }
 
-/** How an open link is doing. */
+/** Statistics of an open link. */
 export interface LinkState {
   readonly member: string
   readonly openMs: number
@@ -100,24 +99,26 @@ export class Link {
   readonly connection: Connection
   readonly lanes: Lanes
   /** Of the process at the other end. */
-  readonly life: string
-  /** How long the peer took to answer the greeting: a bound for what is on its way. */
+  readonly instanceId: string
+  /** How long the peer took to answer the greeting: an upper bound for a frame's travel time. */
   roundTripMs: number
   readonly openedAt: number
-  /** The next entry of our log to be looked at for this peer. */
-  place = Number.POSITIVE_INFINITY
-  lastHeardAt: number
+  /** The offset of the next entry of our log for this peer. */
+  cursor = Number.POSITIVE_INFINITY
+  lastReceivedAt: number
   lastSentAt: number
   /** When something other than a ping last went over it. */
   lastUsedAt: number
-  saidBye = false
-  /** It has said what it listens to. */
-  hasListened = false
+  sentBye = false
+  /** It has sent all its initial subscriptions. */
+  hasSubscribed = false
   /** Its application is behind with the messages that it has received. */
   hasBacklog = false
-  /** We have told it the same of ours. */
-  toldBacklog = false
+  /** What we last sent it about our own backlog. */
+  sentBacklog = false
   probesAnswered = 0
+  /** The bytes that were passed to `sendInOrder`, without the lengths, which lanes do not count. */
+  handedBytes = 0
   private probesSent = 0
   private bytesSinceProbe = 0
   private unacknowledgedBytes = 0
@@ -129,28 +130,45 @@ export class Link {
     this.limits = limits
     this.lanes = new Lanes(connection.pipe, limits)
     this.peer = peer
-    this.life = connection.life
+    this.instanceId = connection.instanceId
     this.roundTripMs = now - connection.since
     this.openedAt = now
-    this.lastHeardAt = now
+    this.lastReceivedAt = now
     this.lastSentAt = now
     this.lastUsedAt = now
   }
 
-  /** Returns what still waits, if the frame is too large to go out at once. */
-  send(now: number, frame: Frame): Parcel | undefined {
+  get isOpen(): boolean {
+    return this.peer.link === this
+  }
+
+  /** Frames are sent in order, so all but the last `unsentBytes` have left. */
+  get releasedBytes(): number {
+    return this.handedBytes - this.lanes.unsentBytes
+  }
+
+  /** Returns the frame's progress if it travels in parts. */
+  send(now: number, frame: OutgoingFrame): LargeFrame | undefined {
     this.lastSentAt = now
     if (frame.type !== 'ping') this.lastUsedAt = now
     const bytes = encodeFrame(frame)
-    const parcel = this.lanes.write(bytes)
+    const large = this.lanes.write(bytes)
     this.count(now, bytes)
-    return parcel
+    return large
   }
 
-  /** For all that is said of topics. */
+  /** Like `send`, for a batch of requests or responses. */
+  sendEncoded(now: number, frame: Uint8Array): LargeFrame | undefined {
+    this.lastSentAt = now
+    this.lastUsedAt = now
+    return this.lanes.write(frame)
+  }
+
+  /** For positions and messages, which must not overtake each other. */
   sendInOrder(now: number, frame: Uint8Array): void {
     this.lastSentAt = now
     this.lastUsedAt = now
+    this.handedBytes += frame.length - 4
     this.lanes.writeInOrder(frame)
     this.count(now, frame)
   }
@@ -168,11 +186,16 @@ export class Link {
     this.connection.pipe.write(PROBE_ANSWER)
   }
 
-  heardListens(now: number, hasMore: boolean): void {
-    this.hasListened ||= !hasMore
+  receivedSubscriptions(now: number, hasMore: boolean): void {
+    this.hasSubscribed ||= !hasMore
     // The first one answers ours, unless it opened the link.
     if (!this.isTimed) this.roundTripMs = Math.max(this.roundTripMs, now - this.openedAt)
     this.isTimed = true
+  }
+
+  /** What short timeouts add for a distant peer. A blocked thread can inflate the measured time. */
+  get allowanceMs(): number {
+    return Math.ceil(Math.min(this.roundTripMs, this.limits.probeAfterMs))
   }
 
   get version(): number {
@@ -181,10 +204,10 @@ export class Link {
 
   /** A link that opens and then brings nothing is another failure, as where large packets get lost. */
   get hasLasted(): boolean {
-    return this.lastHeardAt - this.openedAt >= this.limits.pingAfterMs
+    return this.lastReceivedAt - this.openedAt >= this.limits.pingAfterMs
   }
 
-  /** On a slow network the peer's probe waits behind its own data, so much data gets a sign of life. */
+  /** On a slow network the peer's probe waits behind its own data, so much data is answered with a ping. */
   acknowledge(now: number, bytes: number): void {
     this.unacknowledgedBytes += bytes
     if (this.unacknowledgedBytes < this.limits.acknowledgeBytes) return
@@ -199,13 +222,13 @@ export class Link {
     if (this.bytesSinceProbe >= this.limits.acknowledgeBytes) this.probe(now)
   }
 
-  /** Nothing has come for too long. If gossip misses the peer as well, one ping that is late will do. */
+  /** Nothing has come for too long. If gossip has lost the peer too, one late ping is enough. */
   isSilent(now: number): boolean {
     const { silenceMs, pingAfterMs } = this.limits
-    return now - this.lastHeardAt >= (this.peer.isPresent ? silenceMs : 1.5 * pingAfterMs)
+    return now - this.lastReceivedAt >= (this.peer.isPresent ? silenceMs : 1.5 * pingAfterMs)
   }
 
-  /** The peer's connection took all that we had for it. */
+  /** No parts are waiting to be sent. */
   get hasAll(): boolean {
     return !this.lanes.isBehind && this.lanes.waitingBytes === 0
   }

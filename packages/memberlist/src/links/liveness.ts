@@ -46,19 +46,19 @@ export class Liveness {
     return peer.link === undefined && now - (peer.failingSince ?? now) >= this.limits.lostMs
   }
 
-  /** Returns after how many ms this peer needs the next look. */
+  /** Returns after how many ms this peer must be checked again. */
   watch(now: number, peer: Peer): number {
     const { link } = peer
     if (!peer.isPresent) return Number.POSITIVE_INFINITY
     if (link !== undefined && peer.awaitedSince === undefined) {
-      if (link.hasLasted) peer.forgive()
+      if (link.hasLasted) peer.resetFailures()
       if (this.isQuiet(now, link)) {
         link.probe(now)
         peer.awaitedSince = now
       }
       return Number.POSITIVE_INFINITY
     }
-    // This look comes late, so our own thread stood still. That time is not held against the peer.
+    // This check is late, so our own thread was blocked. That time does not count against the peer.
     if (!peer.isOverdue && now - (peer.awaitedSince ?? now) > 2 * this.limits.overdueMs) {
       peer.awaitedSince = now
     }
@@ -71,8 +71,8 @@ export class Liveness {
   }
 
   private isQuiet(now: number, link: Link): boolean {
-    const idleMs = link.lastUsedAt > link.lastHeardAt ? 0 : IDLE_MS_PER_PEER * this.peers.size
-    return now - link.lastHeardAt >= Math.max(this.limits.probeAfterMs, idleMs)
+    const idleMs = link.lastUsedAt > link.lastReceivedAt ? 0 : IDLE_MS_PER_PEER * this.peers.size
+    return now - link.lastReceivedAt >= Math.max(this.limits.probeAfterMs, idleMs)
   }
 
   /** Returns after how many ms the report is due. */

@@ -2,7 +2,8 @@ import { Buffer } from 'node:buffer'
 import { realTimers } from '../clock.ts'
 import { detached } from '../context.ts'
 import { LONGEST_TIMEOUT_MS } from '../limits.ts'
-import type { Request } from '../links/asks.ts'
+import { toBytes } from '../links/content.ts'
+import type { IncomingRequest, OutgoingResponse } from '../links/requests/types.ts'
 import { LinkNode, linkPorts } from '../links/sockets/link-node.ts'
 import type { MemberlistEvent } from './events.ts'
 import type { Member } from './member.ts'
@@ -64,8 +65,8 @@ export class MemberLinks implements AsyncDisposable {
       hosts: [list.bound.host],
       ports: linkPorts(port, list.bound.port),
       security: list.linkSecurity,
-      asked: (request) => {
-        if (!list.messages.take(request)) node.answer(request, answerTo(request, answers))
+      requested: (request) => {
+        if (!list.messages.take(request)) node.respond(request, answerTo(request, answers))
       },
       warn: (...given) => {
         list.messages.warn(...given)
@@ -98,15 +99,15 @@ export class MemberLinks implements AsyncDisposable {
     timeoutMs = LONGEST_TIMEOUT_MS,
   ): Promise<LinkContent | undefined> {
     return new Promise((resolve) => {
-      const giveUp = this.node.ask(member, {
+      const cancel = this.node.request(member, {
         handler: name,
         key: undefined,
         timeoutMs: Math.min(timeoutMs, LONGEST_TIMEOUT_MS),
         form,
         data,
-        answered: (answer) => resolve(answer.outcome === 'value' ? answer : undefined),
+        settle: (result) => resolve(result.outcome === 'value' ? toBytes(result) : undefined),
       })
-      if (giveUp === undefined) resolve(undefined)
+      if (cancel === undefined) resolve(undefined)
     })
   }
 
@@ -129,14 +130,15 @@ export class MemberLinks implements AsyncDisposable {
 }
 
 function answerTo(
-  { handler, form, data, link }: Request,
+  request: IncomingRequest,
   answers: ReadonlyMap<string, LinkAnswer>,
-): Parameters<LinkNode['answer']>[1] {
-  const answer = answers.get(handler)
+): OutgoingResponse {
+  const { form, data } = toBytes(request)
+  const answer = answers.get(request.handler)
   if (answer === undefined) return { outcome: 'no-handler', form, data: new Uint8Array() }
   try {
     const question = { form, data: Buffer.from(data) }
-    return { outcome: 'value', ...detached(() => answer(question, link.peer.name)) }
+    return { outcome: 'value', ...detached(() => answer(question, request.from)) }
   } catch (error) {
     // Uncaught, as from any listener, but not before the frames behind this one are read.
     realTimers.queueMicrotask(() => {

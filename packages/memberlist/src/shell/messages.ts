@@ -1,14 +1,14 @@
 import type { BroadcastOutcome, NodeRecord } from '../core/index.ts'
 import { MemberlistError } from '../errors.ts'
 import { LONGEST_TIMEOUT_MS } from '../limits.ts'
-import type { Answer, Request } from '../links/asks.ts'
 import { linkLimits } from '../links/limits.ts'
+import type { IncomingRequest, RequestResult } from '../links/requests/types.ts'
 import type { LinkNode, LinkWarning } from '../links/sockets/link-node.ts'
 import { abortedError } from '../transport/errors.ts'
 import type { Endpoint } from '../transport/transport.ts'
 import type { MemberlistNode } from './node.ts'
 
-/** Messages travel on links as questions by this name. The answer says that they arrived. */
+/** Messages travel on links as requests by this name. The response says that they arrived. */
 const MESSAGE = 'hearsay:message'
 const NOTHING = new Uint8Array(0)
 /** How often a message that waits looks whether there still is a way for it. */
@@ -34,14 +34,14 @@ export class Messages {
     this.node.warnings.warn(code, text, host, port)
   }
 
-  /** A question came by link. True: it was a message, and the application has it. */
-  take(request: Request): boolean {
+  /** A request came by link. True: it was a message, and the application has it. */
+  take(request: IncomingRequest): boolean {
     if (request.handler !== MESSAGE) return false
-    const from = this.node.snapshots.byName(request.link.peer.name)
+    const from = this.node.snapshots.byName(request.from)
     const { host, port } = from ?? { host: '', port: 0 }
     const bytes = Uint8Array.from(request.data)
     this.node.events.emit({ type: 'message', bytes, via: 'stream', from, host, port })
-    this.links?.answer(request, { outcome: 'value', form: 0, data: NOTHING })
+    this.links?.respond(request, { outcome: 'value', form: 0, data: NOTHING })
     return true
   }
 
@@ -86,8 +86,8 @@ export class Messages {
     signal: AbortSignal | undefined,
   ): Promise<boolean> {
     const { links } = this
-    if (bytes.length > linkLimits.questionBytes || links?.mayDeliver(member) !== true) return false
-    const outcome = signal?.aborted ? 'aborted' : await this.ask(links, member, bytes, signal)
+    if (bytes.length > linkLimits.requestBytes || links?.mayDeliver(member) !== true) return false
+    const outcome = signal?.aborted ? 'aborted' : await this.request(links, member, bytes, signal)
     if (signal !== undefined && outcome === 'aborted') {
       throw abortedError(signal, `Sending to ${member}`)
     }
@@ -99,34 +99,34 @@ export class Messages {
     )
   }
 
-  private ask(
+  private request(
     links: LinkNode,
     member: string,
     data: Uint8Array,
     signal: AbortSignal | undefined,
-  ): Promise<Answer['outcome'] | 'aborted'> {
+  ): Promise<RequestResult['outcome'] | 'aborted'> {
     return new Promise((resolve) => {
-      const end = (outcome: Answer['outcome'] | 'aborted'): void => {
+      const end = (outcome: RequestResult['outcome'] | 'aborted'): void => {
         clearInterval(looking)
         signal?.removeEventListener('abort', abort)
         resolve(outcome)
       }
       const abort = (): void => {
-        giveUp?.()
+        cancel?.()
         end('aborted')
       }
       // What was sent is confirmed, or lost with the connection. What was not has to get one.
       const looking = setInterval(() => {
-        if (!links.mayDeliver(member)) end(giveUp?.() === true ? 'unsent' : 'lost')
+        if (!links.mayDeliver(member)) end(cancel?.() === true ? 'unsent' : 'lost')
       }, LOOK_MS)
       signal?.addEventListener('abort', abort)
-      const answered = ({ outcome }: Answer): void => {
+      const settle = ({ outcome }: RequestResult): void => {
         end(outcome)
       }
       const timeoutMs = LONGEST_TIMEOUT_MS
-      const question = { handler: MESSAGE, key: undefined, timeoutMs, form: 1, data, answered }
-      const giveUp = links.ask(member, question)
-      if (giveUp === undefined) end('overload')
+      const request = { handler: MESSAGE, key: undefined, timeoutMs, form: 1, data, settle }
+      const cancel = links.request(member, request)
+      if (cancel === undefined) end('overload')
     })
   }
 }

@@ -15,7 +15,7 @@ export interface ConnectionHandler {
 }
 
 /** What becomes of an attempt to connect. */
-export interface Dialling<Listener extends Host> {
+export interface DialAttempt<Listener extends Host> {
   /** Who listens there when the attempt arrives; undefined: nobody, and it is refused. */
   readonly find: () => Listener | undefined
   readonly connected: (ours: ConnectionEnd, theirs: ConnectionEnd, to: Listener) => void
@@ -26,9 +26,9 @@ export function dial<Listener extends Host>(
   world: NetworkWorld,
   from: Host,
   to: number,
-  dialling: Dialling<Listener>,
+  attempt: DialAttempt<Listener>,
 ): void {
-  const { find, connected, failed } = dialling
+  const { find, connected, failed } = attempt
   world.after(world.network.delayMs(from.index, to), () => {
     if (world.network.isCut(from.index, to, world.now)) {
       world.after(CONNECT_TIMEOUT_MS, () => from.whenAwake(failed))
@@ -76,7 +76,7 @@ export class ConnectionEnd {
   write(bytes: Uint8Array): void {
     if (!this.isOpen) return
     this.unreadBytes += bytes.length
-    this.send(bytes)
+    this.send(new Uint8Array(bytes))
   }
 
   /** What was written still arrives; then the other end closes, too. */

@@ -9,7 +9,7 @@ const unused = (): never => {
 it('peers that are gone are remembered up to a bound, the latest for longest', () => {
   const limits = { ...linkLimits, absentPeers: 2 }
   const connector = new Connector(
-    { name: 'a', life: '0'.repeat(16), random: () => 0, limits },
+    { name: 'a', instanceId: '0'.repeat(16), random: () => 0, limits },
     {
       dial: unused,
       isNeeded: unused,

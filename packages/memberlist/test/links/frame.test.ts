@@ -2,11 +2,11 @@ import { Buffer } from 'node:buffer'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  askOutcomes,
   byeReasons,
   decodeFrame,
   encodeFrame,
   type Frame,
+  responseOutcomes,
 } from '../../src/links/frame.ts'
 import { FrameSplitter } from '../../src/links/sockets/frame-splitter.ts'
 
@@ -16,31 +16,37 @@ const uint = fc.maxSafeNat()
 const optional = fc.option(fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER - 1 }), {
   nil: undefined,
 })
-const life = fc
+const instanceId = fc
   .uint8Array({ minLength: 8, maxLength: 8 })
   .map((each) => Buffer.from(each).toString('hex'))
 const data = fc.uint8Array({ maxLength: 300 })
-const wish = fc.record({ topic: text, ticket: uint, have: optional, elapsedMs: uint })
+const announcement = fc.record({ topic: text, id: uint, have: optional, elapsedMs: uint })
 const frame: fc.Arbitrary<Frame> = fc.oneof(
-  fc.record({ type: fc.constant('hello' as const), from: text, to: text, life, version: byte }),
-  fc.record({ type: fc.constant('welcome' as const), life, version: byte }),
   fc.record({
-    type: fc.constant('listens' as const),
-    wishes: fc.array(wish, { maxLength: 5 }),
+    type: fc.constant('hello' as const),
+    from: text,
+    to: text,
+    instanceId,
+    version: byte,
+  }),
+  fc.record({ type: fc.constant('welcome' as const), instanceId, version: byte }),
+  fc.record({
+    type: fc.constant('subscriptions' as const),
+    announcements: fc.array(announcement, { maxLength: 5 }),
     hasMore: fc.boolean(),
   }),
   fc.record({ type: fc.constant('backlog' as const), hasBacklog: fc.boolean() }),
-  fc.record({ type: fc.constant('listen' as const), wish }),
-  fc.record({ type: fc.constant('unlisten' as const), ticket: uint }),
+  fc.record({ type: fc.constant('subscribe' as const), announcement }),
+  fc.record({ type: fc.constant('unsubscribe' as const), subscriptionId: uint }),
   fc.record({
     type: fc.constant('position' as const),
     topicId: uint,
-    ticket: uint,
+    subscriptionId: uint,
     number: uint,
     ageMs: optional,
   }),
   fc.record({
-    type: fc.constant('messages' as const),
+    type: fc.constant('run' as const),
     topicId: uint,
     first: uint,
     count: uint,
@@ -48,7 +54,7 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
     data,
   }),
   fc.record({
-    type: fc.constant('ask' as const),
+    type: fc.constant('request' as const),
     id: uint,
     handler: text,
     key: fc.option(text, { nil: undefined }),
@@ -57,9 +63,9 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
     data,
   }),
   fc.record({
-    type: fc.constant('answer' as const),
+    type: fc.constant('response' as const),
     id: uint,
-    outcome: fc.constantFrom(...askOutcomes),
+    outcome: fc.constantFrom(...responseOutcomes),
     form: byte,
     data,
   }),
@@ -103,7 +109,7 @@ describe('a frame', () => {
       {
         type: 'position',
         topicId: 5,
-        ticket: 7,
+        subscriptionId: 7,
         number: 128,
         ageMs: undefined,
       },
@@ -112,7 +118,7 @@ describe('a frame', () => {
     ['a type that may not', '7f', undefined],
     ['nothing', '', undefined],
     ['a number in a longer form than it needs', '058000', undefined],
-    ['more wishes than there are bytes', '03ff7f', undefined],
+    ['more announcements than there are bytes', '03ff7f', undefined],
     ['a topic that is not UTF-8', `04 02 c328 01 00 00`.replaceAll(' ', ''), undefined],
   ])('is %s', (_what, hex, expected) => {
     expect(decodeFrame(Buffer.from(hex, 'hex'))).toEqual(expected)
@@ -123,7 +129,7 @@ describe('a frame', () => {
       fc.property(frame, fc.nat(), (written, cut) => {
         const whole = encodeFrame(written).subarray(4)
         const bytes = whole.subarray(0, cut % whole.length)
-        const isOfVersion1 = written.type === 'listens' && bytes.length === whole.length - 1
+        const isOfVersion1 = written.type === 'subscriptions' && bytes.length === whole.length - 1
         const isCutInFields = !('data' in written) && !isOfVersion1
         const read = decodeFrame(bytes)
         if (isCutInFields) expect(read).toBeUndefined()

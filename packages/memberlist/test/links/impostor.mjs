@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import * as tls from 'node:tls'
-import { linkSecret, writeKnock } from '../../src/links/sockets/knock.ts'
+import { linkSecret, writePreamble } from '../../src/links/sockets/preamble.ts'
 import { encryptOutgoing } from '../../src/links/sockets/tls.ts'
 
 const read = (name) => readFileSync(new URL(`fixtures/trusted-${name}.pem`, import.meta.url))
@@ -19,7 +19,7 @@ const server = createServer((socket) => {
 
 const dial = () => {
   const socket = connect(server.address().port, '127.0.0.1')
-  socket.write(writeKnock(secret))
+  socket.write(writePreamble(secret))
   return socket
 }
 const report = (link) => {

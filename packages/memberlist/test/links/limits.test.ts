@@ -5,7 +5,7 @@ import { Network } from './network.ts'
 
 const names = (count) => Array.from({ length: count }, (_, index) => `t${index}`)
 
-function linked(limits, version = 2) {
+function linked(limits, version = 3) {
   const network = new Network(1, limits)
   network.versions.set('a', version)
   const [a, b] = network.meet('a', 'b')
@@ -24,30 +24,34 @@ it('no call makes a frame that the peer refuses', () => {
     name,
     key: fc.option(name, { nil: undefined }),
     timeoutMs: fc.oneof(fc.double(), fc.constantFrom(Number.NaN, Infinity, -1, 127.5, 2 ** 53)),
+    headers: fc.option(
+      fc.constantFrom(1, 8_192, 8_193).map((size) => 'h'.repeat(size)),
+      { nil: undefined },
+    ),
     count: fc.nat(3),
     data: fc
-      .constantFrom(0, 1, 201, 2_000, 2_001, 2_600, 3_003, 3_020, 4_000)
-      .map((size) => new Uint8Array(size)),
+      .tuple(fc.constantFrom(0, 1, 201, 666, 2_000, 2_001, 2_600, 3_003, 3_020, 4_000), fc.nat(2))
+      .map(([size, kind]) => (kind === 0 ? `"${'€'.repeat(size)}"` : new Uint8Array(size))),
   })
   const limits = {
-    questionBytes: 2_000,
+    requestBytes: 2_000,
     frameBytes: 3_024,
     partBytes: 100,
-    wishes: 4,
-    wishesAtOnce: 2,
+    subscriptions: 4,
+    subscriptionsAtOnce: 2,
   }
   const calls = fc.array(call, { minLength: 20, maxLength: 40 })
   fc.assert(
-    fc.property(calls, fc.constantFrom(1, 2), (all, version) => {
-      const { network, a, b } = linked({ ...limits, firstVersionWishes: 3 }, version)
+    fc.property(calls, fc.constantFrom(1, 2, 3), (all, version) => {
+      const { network, a, b } = linked({ ...limits, firstVersionSubscriptions: 3 }, version)
       const [end] = a.ends
       for (const { kind, name, ...fields } of all) {
-        const content = { ...fields, form: 1, handler: name, answered: () => undefined }
+        const content = { ...fields, form: 1, topic: name, handler: name, settle: () => undefined }
         const actions = {
-          publish: () => a.links.publish(network.now, name, content, () => undefined),
+          publish: () => a.links.publish(network.now, [content]),
           subscribe: () => b.subscribe(name),
           unsubscribe: () => b.links.unsubscribe(network.now, name),
-          ask: () => a.links.ask(network.now, 'b', content),
+          ask: () => a.links.requests.request(network.now, 'b', content),
           'give up': () => actions.ask()(network.now),
           wait: () => network.run(30),
         }
@@ -65,7 +69,7 @@ it('no call makes a frame that the peer refuses', () => {
 
 describe('many subscriptions', () => {
   it('go out bit by bit behind a request, and miss nothing that is published meanwhile', () => {
-    const { network, a, b } = linked({ wishesAtOnce: 10 })
+    const { network, a, b } = linked({ subscriptionsAtOnce: 10 })
     for (const name of names(500)) b.subscribe(name)
     for (const name of names(500)) a.publish(name, name)
     b.ask('a', 'one')
@@ -75,11 +79,11 @@ describe('many subscriptions', () => {
     expect(names(500).flatMap((name) => b.log(name))).toEqual(names(500))
   })
 
-  it.each([1, 2])(
+  it.each([1, 2, 3])(
     'get the message or a gap when a publisher of version %i leaves meanwhile',
     (version) => {
       for (let delayMs = 0; delayMs < 200; delayMs += 10) {
-        const { network, a, b } = linked({ wishesAtOnce: 10 }, version)
+        const { network, a, b } = linked({ subscriptionsAtOnce: 10 }, version)
         for (const name of names(55)) b.subscribe(name)
         a.publish('t54', 'last')
         network.run(delayMs)
@@ -106,7 +110,7 @@ describe('many subscriptions', () => {
   })
 
   it('beyond the limit are refused at the call, and the others go on', () => {
-    const { network, a, b } = linked({ wishes: 2 })
+    const { network, a, b } = linked({ subscriptions: 2 })
     for (const name of names(2)) b.subscribe(name)
     expect(() => b.subscribe('more')).toThrow('may subscribe to 2 topics')
     a.publish('t1', 'one')
@@ -115,7 +119,7 @@ describe('many subscriptions', () => {
   })
 
   it('beyond what version 1 takes cause a warning, move up, or end in a gap', () => {
-    const { network, a, b } = linked({ firstVersionWishes: 2 }, 1)
+    const { network, a, b } = linked({ firstVersionSubscriptions: 2 }, 1)
     for (const name of names(4)) b.subscribe(name)
     for (const name of names(4)) a.publish(name, name)
     network.run(500)
@@ -137,7 +141,7 @@ it('version 1 gets a run message by message, each once, wherever the connection 
     const { network, a, b } = linked({}, 1)
     a.subscribe('t')
     network.run(100)
-    b.links.publish(network.now, 't', run, () => undefined)
+    b.links.publish(network.now, [{ ...run, topic: 't', settle: () => undefined }])
     network.run(delayMs)
     for (const end of [...a.ends, ...b.ends]) end.reset()
     network.run(2_000)
@@ -148,12 +152,12 @@ it('version 1 gets a run message by message, each once, wherever the connection 
 it('a subscriber with a backlog slows the publisher down, but still gets its messages', () => {
   const { network, a, b } = linked({})
   b.subscribe('t')
-  b.links.setBacklog(network.now, 'a', true)
+  b.links.topics.setBacklog(network.now, 'a', true)
   network.run(100)
   a.publish('t', 'one')
   network.run(300)
   expect([b.log('t'), a.settled.length]).toEqual([['one'], 1])
-  b.links.setBacklog(network.now, 'a', false)
+  b.links.topics.setBacklog(network.now, 'a', false)
   network.run(30)
   expect(a.settled).toHaveLength(2)
 })

@@ -35,7 +35,7 @@ async function start(name: string, ports = [0]) {
     deliver: (topic, from, { data }) => {
       note(`${topic} ${from} ${Buffer.from(data).toString()}`)
     },
-    asked: () => undefined,
+    requested: () => undefined,
     warn: () => undefined,
     gap: (topic, from, reason) => {
       note(`${topic} ${from} (${reason})`)
@@ -51,7 +51,7 @@ async function start(name: string, ports = [0]) {
       if (heard.length >= count) done()
     })
   const publish = (topic: string, text: string): void => {
-    node.publish(topic, { count: 1, form: 0, data: Buffer.from(text) }, () => undefined)
+    node.publish([{ topic, count: 1, form: 0, data: Buffer.from(text), settle: () => undefined }])
   }
   return { name, node, keyring, heard, hears, publish }
 }
@@ -122,10 +122,10 @@ describe('links on real sockets', () => {
       timeoutMs: 60_000,
       form: 1,
       data,
-      answered: () => undefined,
+      settle: () => undefined,
     }
     for (let turn = 0; turn < 100 && b.heard.length < 2; turn++) {
-      for (let count = 0; count < 10; count++) a.node.ask('b', question)
+      for (let count = 0; count < 10; count++) a.node.request('b', question)
       if (turn === 3) a.publish('t', 'second')
       await new Promise((resolve) => setImmediate(resolve))
     }

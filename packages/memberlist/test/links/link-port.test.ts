@@ -7,11 +7,11 @@ import { promisify } from 'node:util'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { linkLimits } from '../../src/links/limits.ts'
-import { linkSecret, writeKnock } from '../../src/links/sockets/knock.ts'
-import { decodeRest, encodeRest } from '../../src/links/sockets/last-words.ts'
 import { LinkPort } from '../../src/links/sockets/link-port.ts'
+import { linkSecret, writePreamble } from '../../src/links/sockets/preamble.ts'
 import { LinkSecrets } from '../../src/links/sockets/secrets.ts'
 import { SocketPipe } from '../../src/links/sockets/socket-pipe.ts'
+import { decodeTail, encodeTail } from '../../src/links/sockets/tail.ts'
 import { Keyring } from '../../src/wire/keyring.ts'
 import type { PacketSecurity } from '../../src/wire/packet-security.ts'
 
@@ -210,16 +210,16 @@ describe('the rest of an encrypted connection', () => {
       fc.property(
         fc.record({ connection: fc.string(), offset: fc.maxSafeNat(), bytes }),
         (rest) => {
-          expect(decodeRest(encodeRest(rest).subarray(4))).toEqual(rest)
-          decodeRest(rest.bytes)
+          expect(decodeTail(encodeTail(rest).subarray(4))).toEqual(rest)
+          decodeTail(rest.bytes)
         },
       ),
     )
   })
 })
 
-it('a link may be quiet for longer than a knock may take', async () => {
-  const limits = { knockMs: 50 }
+it('a link may be quiet for longer than a preamble may take', async () => {
+  const limits = { preambleMs: 50 }
   const [a, b] = [await side([one]), await side([one], { limits })]
   const ours = await dial(a, b)
   const heard = frames(await b.accepted(), 1)
@@ -239,10 +239,10 @@ describe('a peer', () => {
   it.each([
     ['with a key', one],
     ['without one', undefined],
-  ])('that ends amid its knock is turned away, %s', async (_what, key) => {
+  ])('that ends amid its preamble is turned away, %s', async (_what, key) => {
     const b = await side(key ? [key] : [])
     const socket = connect({ host: HOST, port: b.number })
-    socket.end(writeKnock(linkSecret(key, new Uint8Array(0))).subarray(0, 20))
+    socket.end(writePreamble(linkSecret(key, new Uint8Array(0))).subarray(0, 20))
     await closes(socket)
     expect(b.port.counters.strangers).toBe(1)
   })
@@ -286,7 +286,7 @@ describe('a peer', () => {
 
 describe('an outsider', () => {
   it('that says nothing is closed, and does not keep others out', async () => {
-    const limits = { unproven: 3, knockMs: 60_000 }
+    const limits = { unproven: 3, preambleMs: 60_000 }
     const [a, b] = [await side([one]), await side([one], { limits })]
     const silent = Array.from({ length: 5 }, () => connect(b.number, HOST))
     await Promise.all(silent.slice(0, 2).map(closes))
@@ -315,8 +315,8 @@ describe('an outsider', () => {
     if (psk === undefined) throw new Error('a key has one')
     const enter = (options: tls.ConnectionOptions): tls.TLSSocket => {
       const socket = connect(b.number, HOST)
-      // Anybody can repeat a knock that it heard.
-      socket.write(writeKnock(linkSecret(one, new Uint8Array(0))))
+      // Anybody can repeat a preamble that it heard.
+      socket.write(writePreamble(linkSecret(one, new Uint8Array(0))))
       return tls.connect({
         socket,
         minVersion: 'TLSv1.3',
@@ -342,11 +342,11 @@ describe('an outsider', () => {
     expect(outcome).toBe('refused')
   })
 
-  it('that repeats a knock it heard gets no further', async () => {
+  it('that repeats a preamble it heard gets no further', async () => {
     const b = await side([one])
-    const knock = writeKnock(linkSecret(one, new Uint8Array(0)))
+    const preamble = writePreamble(linkSecret(one, new Uint8Array(0)))
     const socket = connect(b.number, HOST)
-    socket.write(Buffer.concat([knock, framed('hello')]))
+    socket.write(Buffer.concat([preamble, framed('hello')]))
     await closes(socket)
     expect(b.port.counters).toEqual({ strangers: 0, silent: 0, crowdedOut: 0 })
   })

@@ -8,18 +8,20 @@ import {
   VirtualTime,
 } from '@hearsay/virtual'
 import { LONGEST_TIMEOUT_MS } from '../../src/limits.ts'
-import type { Request } from '../../src/links/asks.ts'
-import { decodeFrame, type Run } from '../../src/links/frame.ts'
+import { type Content, type OutgoingContent, PARSED } from '../../src/links/content.ts'
+import { decodeFrame } from '../../src/links/frame.ts'
 import type { Pipe } from '../../src/links/lanes.ts'
 import { type LinkLimits, linkLimits } from '../../src/links/limits.ts'
-import type { Connection, Dialling } from '../../src/links/link.ts'
+import type { Connection, DialAttempt } from '../../src/links/link.ts'
 import { Links } from '../../src/links/links.ts'
-import type { GapReason } from '../../src/links/subscriber.ts'
+import type { IncomingRequest } from '../../src/links/requests/types.ts'
+import type { Run } from '../../src/links/topics/codec.ts'
+import type { GapReason } from '../../src/links/topics/subscriber.ts'
 import { type ConnectionEnd, dial } from './connection.ts'
 
 /** What a process heard on a topic, in order. */
 export type Heard =
-  | { readonly at: number; readonly from: string; readonly text: string }
+  | { readonly at: number; readonly from: string; readonly text: string; readonly headers?: string }
   | { readonly at: number; readonly from: string; readonly gap: GapReason }
 
 /** Processes with links in virtual time, on the network of the simulator. */
@@ -100,20 +102,20 @@ export class Network implements NetworkWorld {
     return this.network.isCut(this.placeOf(one), this.placeOf(other), this.now)
   }
 
-  connect(from: Process, dialling: Dialling): void {
-    const target = dialling.peer.name
+  connect(from: Process, attempt: DialAttempt): void {
+    const target = attempt.peer.name
     if (this.walled.has(target)) return
     dial(this, from, this.placeOf(target), {
       find: () => this.find(target),
       connected: (ours, theirs) => {
-        const connection = from.links.dialled(this.now, dialling, this.pipe(ours))
+        const connection = from.links.dialled(this.now, attempt, this.pipe(ours))
         from.holds(ours, connection, target)
         const to = this.find(target)
         to?.act((now) => {
           to.holds(theirs, to.links.accepted(now, this.pipe(theirs)), from.name)
         })
       },
-      failed: () => from.links.dialFailed(this.now, dialling),
+      failed: () => from.links.dialFailed(this.now, attempt),
     })
   }
 
@@ -133,7 +135,7 @@ export class Network implements NetworkWorld {
   }
 }
 
-/** One life of a process. */
+/** One instance of a process. */
 export class Process implements Host {
   readonly index: number
   readonly name: string
@@ -141,7 +143,7 @@ export class Process implements Host {
   private readonly held = new Set<ConnectionEnd>()
   readonly heard = new Map<string, Heard[]>()
   /** What others asked here; all but "keep waiting" is answered at once. */
-  readonly requests: Request[] = []
+  readonly requests: IncomingRequest[] = []
   readonly cancelled: string[] = []
   readonly answers: string[] = []
   /** Of each publication of ours: when its publisher was told, and how many listen. */
@@ -167,13 +169,13 @@ export class Process implements Host {
     this.name = name
     this.index = network.placeOf(name)
     this.startedAt = network.now
-    const life = network.processes.length.toString(16).padStart(16, '0')
+    const instanceId = network.processes.length.toString(16).padStart(16, '0')
     const { limits, random } = network
     this.links = new Links(
-      { name, life, random, limits, version: network.versions.get(name) },
+      { name, instanceId, random, limits, version: network.versions.get(name) },
       {
-        dial: (dialling) => {
-          network.connect(this, dialling)
+        dial: (attempt) => {
+          network.connect(this, attempt)
         },
         unreachable: (peer) => {
           this.unreachable.push(peer)
@@ -193,15 +195,23 @@ export class Process implements Host {
           })
         },
         deliver: (topic, from, run) => {
-          this.record(topic, { at: network.now, from, text: textOf(run).trimStart() })
+          this.record(topic, {
+            at: network.now,
+            from,
+            text: textOf(run).trimStart(),
+            headers: run.headers,
+          })
         },
-        asked: (request) => {
+        flushSoon: () => {
+          network.time.after(0, () => this.act((now) => this.links.requests.flush(now)))
+        },
+        requested: (request) => {
           this.requests.push(request)
           const text = textOf(request)
           request.cancelled = () => this.cancelled.push(text)
           if (text !== 'keep waiting') {
-            const data = new TextEncoder().encode(`${text}, says ${name}`)
-            this.links.answer(network.now, request, { outcome: 'value', form: 0, data })
+            const response = { outcome: 'value', ...contentOf(`${text}, says ${name}`) }
+            this.links.requests.respond(network.now, request, response)
           }
         },
         gap: (topic, from, gap) => {
@@ -266,12 +276,24 @@ export class Process implements Host {
   }
 
   publish(topic: string, text: string): void {
-    const data = new TextEncoder().encode(text)
+    this.publishAll([[topic, text]])
+  }
+
+  /** In one call, and so in one frame if they are small. Texts of odd length travel as bytes. */
+  publishAll(messages: readonly (readonly [topic: string, text: string])[]): void {
     const { now } = this.network
-    const settled = (receivers: number): void => {
+    const settle = (receivers: number): void => {
       this.settled.push({ afterMs: this.network.now - now, receivers })
     }
-    this.links.publish(now, topic, { count: 1, form: 0, data }, settled)
+    const publications = messages.map(([topic, text]) => {
+      const { form, data } = contentOf(text)
+      return { topic, count: 1, form, data: typeof data === 'string' ? `[${data}]` : data, settle }
+    })
+    this.links.publish(now, publications)
+  }
+
+  send(name: string, text: string): void {
+    this.links.requests.send(this.network.now, name, 'h', contentOf(text))
   }
 
   /** Notes the answer, by default in `answers`. Returns what gives the question up. */
@@ -281,13 +303,12 @@ export class Process implements Host {
     answers = this.answers,
     timeoutMs = LONGEST_TIMEOUT_MS,
   ): () => void {
-    const giveUp = this.links.ask(this.network.now, name, {
+    const giveUp = this.links.requests.request(this.network.now, name, {
       handler: 'h',
       key: undefined,
       timeoutMs,
-      form: 0,
-      data: new TextEncoder().encode(text),
-      answered: (answer) => {
+      ...contentOf(text),
+      settle: (answer) => {
         const isUnsent = answer.outcome === 'late' && answer.isUnsent
         const outcome = isUnsent ? 'late, unsent' : answer.outcome
         answers.push(answer.outcome === 'value' ? textOf(answer) : `(${outcome})`)
@@ -329,6 +350,15 @@ export class Process implements Host {
   }
 }
 
-export function textOf({ data }: Pick<Run, 'data'>): string {
-  return new TextDecoder().decode(data)
+/** Texts of even length travel as JSON, and the others as bytes. */
+export function contentOf(text: string): OutgoingContent {
+  if (text.length % 2 === 0) return { form: 0, data: JSON.stringify(text) }
+  return { form: 1, data: new TextEncoder().encode(text) }
+}
+
+export function textOf({ form, data, value, parsed }: Content & Pick<Run, 'parsed'>): string {
+  if (form === PARSED) return value
+  if (parsed !== undefined) return parsed[0]
+  const text = new TextDecoder().decode(data)
+  return form === 0 ? JSON.parse(text)[0] : text
 }

@@ -4,7 +4,7 @@ import { encodeFrame, type Frame } from '../../src/links/frame.ts'
 import { type LinkLimits, linkLimits } from '../../src/links/limits.ts'
 import { Network, type Process } from './network.ts'
 
-const limits = { partBytes: 100, untakenBytes: 400, arrivingBytes: 5_000, frameBytes: 4_000 }
+const limits = { partBytes: 100, windowBytes: 400, reassemblyBytes: 5_000, frameBytes: 4_000 }
 const TAKEN = 12
 const LARGE = 'large '.padEnd(3_000, 'x')
 
@@ -45,7 +45,7 @@ describe('a large question', () => {
     a.ask('b', 'small')
     network.run(2_000)
     expect(answered(a)).toEqual(['small', 'large'])
-    expect(b.requests.at(-1)?.data).toHaveLength(LARGE.length)
+    expect(b.requests.at(-1)?.value).toHaveLength(LARGE.length)
   })
 
   it('goes out anew on the next connection, since it cannot have run', () => {
@@ -66,7 +66,7 @@ describe('a large question', () => {
   })
 
   it('is refused when more than enough is under way', () => {
-    const network = new Network(1, { questionsBytes: 5_000 })
+    const network = new Network(1, { inFlightBytes: 5_000 })
     const [a] = network.meet('a', 'b')
     a.ask('b', LARGE)
     const question = {
@@ -76,7 +76,9 @@ describe('a large question', () => {
       form: 0,
       data: Buffer.from(LARGE),
     }
-    expect(a.links.ask(0, 'b', { ...question, answered: () => undefined })).toBeUndefined()
+    expect(
+      a.links.requests.request(0, 'b', { ...question, settle: () => undefined }),
+    ).toBeUndefined()
   })
 })
 
@@ -110,7 +112,7 @@ describe('a link closes when the peer', () => {
     ['takes more than it was sent', [{ type: 'taken', lane: 1, bytes: 1 }]],
     ['takes from a lane that there is not', [{ type: 'taken', lane: 99, bytes: 0 }]],
     ['sends a part in a lane that there is not', [part(10, 10, 99)]],
-    ['begins a frame that is too large', [part(4_000, 1)]],
+    ['begins a frame that is too large', [part(4_100 + linkLimits.headersBytes, 1)]],
     ['does not count as it should', [part(100, 10), part(100, 10)]],
     ['sends parts without end that have nothing in them', [part(100, 10), part(100, 0)]],
     ['sends on without room', [part(3_000, 100), part(3_000, 100, 2), part(2_500, 500, 2)]],
@@ -127,13 +129,13 @@ describe('a link closes when the peer', () => {
   })
 
   it('asks on and takes no answers', () => {
-    const { network, a, b } = meet({ questionsBytes: 5_000 })
+    const { network, a, b } = meet({ inFlightBytes: 5_000 })
     // As if the others never said that they took something.
     write(a)
     const [end] = b.ends
     const ask = (id: number): void => {
-      const question = { handler: 'h', key: undefined, timeoutMs: 1_000, form: 0 }
-      end.write(encodeFrame({ type: 'ask', id, ...question, data: Buffer.from(LARGE) }))
+      const question = { handler: 'h', key: undefined, timeoutMs: 1_000, form: 1 }
+      end.write(encodeFrame({ type: 'request', id, ...question, data: Buffer.from(LARGE) }))
       network.run(60)
     }
     ask(101)

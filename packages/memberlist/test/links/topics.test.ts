@@ -113,12 +113,12 @@ describe('a process that ends at once', () => {
 
 describe('a member', () => {
   it('closes the link of a peer that listens to more topics than it may', () => {
-    const { network, a, b } = pair({ wishes: 2 })
+    const { network, a, b } = pair({ subscriptions: 2 })
     b.subscribe('second')
     network.run(100)
     expect([network.refusals, a.ends.size]).toEqual([0, 1])
-    const wish = { topic: 'third', ticket: 3, have: undefined, elapsedMs: 0 }
-    for (const end of b.ends) end.write(encodeFrame({ type: 'listen', wish }))
+    const announcement = { topic: 'third', id: 3, have: undefined, elapsedMs: 0 }
+    for (const end of b.ends) end.write(encodeFrame({ type: 'subscribe', announcement }))
     network.run(50)
     expect(network.refusals).toBe(1)
   })

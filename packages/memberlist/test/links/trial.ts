@@ -39,11 +39,14 @@ const smallLimits: Partial<LinkLimits> = {
   logBytes: 600,
   waitingBytes: 100,
   partBytes: 20,
-  wishesAtOnce: 2,
-  untakenBytes: 100,
-  arrivingBytes: 400,
+  subscriptionsAtOnce: 2,
+  windowBytes: 100,
+  reassemblyBytes: 400,
   frameBytes: 300,
+  runBytes: 100,
 }
+/** With these, several requests fit into one frame. */
+const batchingLimits = { ...smallLimits, partBytes: 120, windowBytes: 240 }
 /** Among them some that get room only when others are done. */
 const LARGEST = 250
 /** Every other question is given up after so long without an answer. */
@@ -66,6 +69,7 @@ class Trial {
   private readonly publications: Publication[] = []
   private readonly subscriptions: Subscription[] = []
   private readonly numbers = new Map<string, number>()
+  private oneWayCount = 0
   private readonly questions: Question[] = []
   private readonly blocked: {
     readonly who: Process
@@ -74,7 +78,9 @@ class Trial {
   }[] = []
 
   constructor(seed: number, withFaults: boolean) {
-    this.network = new Network(seed, withFaults ? smallLimits : {})
+    const limits = seed % 2 === 0 ? batchingLimits : smallLimits
+    this.network = new Network(seed, withFaults ? limits : {})
+    if (seed % 3 === 0) this.network.versions.set('a', 1).set('b', 2)
     this.withFaults = withFaults
     this.names = NAMES.slice(0, 3 + this.below(3))
   }
@@ -101,6 +107,7 @@ class Trial {
         ...this.covered(),
         ...this.recovered(),
         ...this.answered(),
+        ...this.oneWayInOrder(),
       ],
       delivered: heard.filter((each) => 'text' in each).length,
       gaps: heard.filter((each) => 'gap' in each).length,
@@ -133,21 +140,38 @@ class Trial {
   }
 
   private publish(process: Process, topic: string, count = 1): void {
-    for (let left = count; left > 0; left--) {
-      const key = `${this.network.processes.indexOf(process)} ${topic}`
+    const instance = this.network.processes.indexOf(process)
+    const next = (name: string): [string, string] => {
+      const key = `${instance} ${name}`
       const number = (this.numbers.get(key) ?? 0) + 1
       this.numbers.set(key, number)
-      this.publications.push({ by: process, topic, number, at: this.network.now })
-      process.publish(topic, this.long(`${this.network.processes.indexOf(process)}:${number}`))
+      this.publications.push({ by: process, topic: name, number, at: this.network.now })
+      return [name, this.long(`${instance}:${number}`)]
+    }
+    for (let left = count; left > 0; left--) {
+      const first = next(topic)
+      // Some share their frame with messages of any topic.
+      const more = Array.from({ length: this.chance() < 0.3 ? this.below(4) : 0 }, () =>
+        next(TOPICS[this.below(TOPICS.length)]),
+      )
+      process.publishAll([first, ...more])
     }
   }
 
+  /** A few to one member, so that they share a frame. */
   private ask(process: Process): void {
-    const text = this.long(`question ${this.questions.length}`)
-    const answers: string[] = []
-    this.questions.push({ by: process, text, answers })
-    const timeoutMs = this.questions.length % 2 === 0 ? LATE_MS : undefined
-    process.ask(this.names[this.below(this.names.length)], text, answers, timeoutMs)
+    const name = this.names[this.below(this.names.length)]
+    for (let left = 1 + this.below(4); left > 0; left--) {
+      if (this.chance() < 0.3) {
+        process.send(name, `one-way ${++this.oneWayCount}`)
+        continue
+      }
+      const text = this.long(`question ${this.questions.length}`)
+      const answers: string[] = []
+      this.questions.push({ by: process, text, answers })
+      const timeoutMs = this.questions.length % 2 === 0 ? LATE_MS : undefined
+      process.ask(name, text, answers, timeoutMs)
+    }
   }
 
   /** One of four travels as parts. */
@@ -277,16 +301,16 @@ class Trial {
     return by.heard.get(topic)?.slice(from, to) ?? []
   }
 
-  /** Numbers of a publisher's life only rise. */
+  /** Numbers of a publisher's instance only rise. */
   private inOrder(): string[] {
     return this.subscriptions.flatMap((subscription) => {
       const last = new Map<string, number>()
       return this.heardBy(subscription).flatMap((each) => {
         if ('gap' in each) return []
-        const [life, number] = each.text.split(':')
-        const former = last.get(life) ?? 0
-        last.set(life, Number(number))
-        return Number(number) > former ? [] : [`order: ${life}:${number} after ${former}`]
+        const [instanceId, number] = each.text.split(':')
+        const former = last.get(instanceId) ?? 0
+        last.set(instanceId, Number(number))
+        return Number(number) > former ? [] : [`order: ${instanceId}:${number} after ${former}`]
       })
     })
   }
@@ -300,11 +324,11 @@ class Trial {
         const { by, topic, number, at } = publication
         const isMeant = topic === subscription.topic && by.name !== subscription.by.name
         if (!isMeant || at < subscription.since || at >= subscription.until) return []
-        const life = String(this.network.processes.indexOf(by))
-        if (texts.has(`${life}:${number}`)) return []
-        const what = `${subscription.by.name} misses ${topic} ${life}:${number} of ${by.name}, published at ${at}`
+        const instanceId = String(this.network.processes.indexOf(by))
+        if (texts.has(`${instanceId}:${number}`)) return []
+        const what = `${subscription.by.name} misses ${topic} ${instanceId}:${number} of ${by.name}, published at ${at}`
         const gap = heard.find((each) => 'gap' in each && each.from === by.name && each.at >= at)
-        const knewIt = [...texts].some((text) => text.startsWith(`${life}:`))
+        const knewIt = [...texts].some((text) => text.startsWith(`${instanceId}:`))
         if (gap === undefined) {
           const isExcused = subscription.until < Infinity || (!by.isRunning && !knewIt)
           return isExcused ? [] : [`cover: ${what}`]
@@ -343,6 +367,20 @@ class Trial {
           .filter((text) => !texts.includes(text))
           .map((text) => `recovery: ${subscription.by.name} never gets ${text}`)
       })
+  }
+
+  /** One-way messages of a sender arrive at most once, and in order. */
+  private oneWayInOrder(): string[] {
+    return this.network.processes.flatMap(({ name, requests }) => {
+      const last = new Map<string, number>()
+      return requests.flatMap((request) => {
+        const number = Number(/^one-way (\d+)/.exec(textOf(request))?.[1])
+        if (Number.isNaN(number)) return []
+        const former = last.get(request.from) ?? 0
+        last.set(request.from, number)
+        return number > former ? [] : [`one-way: ${name} got ${number} after ${former}`]
+      })
+    })
   }
 
   /** Each question ran once at most, and whoever asked was told once what became of it. */

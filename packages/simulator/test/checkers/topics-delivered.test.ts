@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Links } from '../../../memberlist/src/links/links.ts'
-import { Publisher } from '../../../memberlist/src/links/publisher.ts'
-import { Subscriber } from '../../../memberlist/src/links/subscriber.ts'
+import { Publisher } from '../../../memberlist/src/links/topics/publisher.ts'
+import { Subscriber } from '../../../memberlist/src/links/topics/subscriber.ts'
 import type { Scenario, Step } from '../../src/scenario.ts'
 import { simulate } from '../../src/simulate.ts'
 import { TopicMember } from '../../src/world/topic-member.ts'
@@ -71,15 +71,15 @@ describe('the checker of topics is green, and turns red when', () => {
   })
 
   it('messages come once more after a reconnect', () => {
-    const { listen } = Publisher.prototype
+    const { subscribe } = Publisher.prototype
     expectRed([cutOff(8_000, 17_000)], /got message \d+ .* after/, () => {
-      vi.spyOn(Publisher.prototype, 'listen').mockImplementation(function (
+      vi.spyOn(Publisher.prototype, 'subscribe').mockImplementation(function (
         this: Publisher,
         now,
         link,
-        wish,
+        announcement,
       ) {
-        listen.call(this, now, link, { ...wish, have: undefined })
+        subscribe.call(this, now, link, { ...announcement, have: undefined })
       })
     })
   })

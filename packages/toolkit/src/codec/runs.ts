@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer'
-import { linkLimits, type Publication } from '@hearsay/memberlist/internal'
+import { linkLimits, type Messages, type Publication } from '@hearsay/memberlist/links'
 import { ByteWriter } from '@hearsay/memberlist/wire'
 import {
   BYTES,
@@ -12,16 +12,17 @@ import {
 } from './values.ts'
 
 /** Messages of one form, which are encoded, sent and decoded together. */
-export class RunBuilder {
-  private form = JSON_VALUES
-  private count = 0
-  private text = ''
-  /** The data of the only message, until a second one turns it into a list. */
-  private single: Uint8Array | undefined
+export class RunBuilder implements Messages {
+  form = JSON_VALUES
+  count = 0
+  /** Complete only after `finish`. While bytes are collected, it has the first message. */
+  data: Uint8Array | string = ''
+  unbatch: Publication['unbatch']
+  /** All byte arrays, once there are two. */
   private list: ByteWriter | undefined
 
   get isFull(): boolean {
-    const { length } = this.list ?? this.single ?? this.text
+    const { length } = this.list ?? this.data
     return length >= linkLimits.runBytes || this.form === MARKED_JSON
   }
 
@@ -31,21 +32,23 @@ export class RunBuilder {
 
   /** Copies the application's bytes, unless they fill the run: then it must be sent at once. */
   add(piece: Piece): void {
-    if ('text' in piece) this.text += (this.count === 0 ? '[' : ',') + piece.text
-    else if (this.single === undefined) {
-      this.single = piece.form === BYTES && !fillsRun(piece) ? Buffer.from(piece.data) : piece.data
-    } else {
-      this.list ??= new ByteWriter().bytes(this.single)
-      this.list.bytes(piece.data)
-    }
+    const { data } = this
+    if (typeof data !== 'string') {
+      this.list ??= new ByteWriter().bytes(data)
+      if ('data' in piece) this.list.bytes(piece.data)
+    } else if ('text' in piece) this.data = data + (this.count === 0 ? '[' : ',') + piece.text
+    else this.data = piece.form === BYTES && !fillsRun(piece) ? Buffer.from(piece.data) : piece.data
     this.form = piece.form
     this.count++
   }
 
-  finish(): Publication {
-    const form = this.list === undefined ? this.form : BYTES_LIST
-    const data = this.list?.take() ?? this.single ?? `${this.text}]`
-    return { count: this.count, form, data, unbatch: form > MARKED_JSON ? unbatch : undefined }
+  finish(): void {
+    if (typeof this.data === 'string') this.data += ']'
+    else if (this.list !== undefined) {
+      this.form = BYTES_LIST
+      this.data = this.list.take()
+    }
+    if (this.form > MARKED_JSON) this.unbatch = unbatch
   }
 }
 
@@ -55,6 +58,6 @@ export function fillsRun(piece: Piece): boolean {
 }
 
 /** For peers that speak version 1 of the links, which has runs only of plain JSON. */
-function unbatch(run: Publication): ReturnType<typeof encodeOne>[] {
-  return (decodeValues(run) ?? []).map(encodeOne)
+function unbatch({ count, form, data }: Messages): ReturnType<typeof encodeOne>[] {
+  return (decodeValues({ count, form, data }) ?? []).map(encodeOne)
 }

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer'
 import { types } from 'node:util'
-import type { Publication, Run } from '@hearsay/memberlist/internal'
+import { type Content, type Messages, PARSED } from '@hearsay/memberlist/links'
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 import { HearsayError } from '../common/errors.ts'
 
@@ -62,22 +62,25 @@ function withAttachments(text: string, attached: readonly Uint8Array[]): Encoded
 }
 
 /** The values of a run in order. Undefined if the data does not come from `encodeValue`. */
-export function decodeValues({
-  form,
-  count,
-  data,
-}: Pick<Publication, 'form' | 'count' | 'data'>): unknown[] | undefined {
-  if (typeof data === 'string') return decodeText(form, count, data)
+export function decodeValues(messages: Messages): unknown[] | undefined {
+  const { form, count } = messages
+  if (form === JSON_VALUES || form === MARKED_VALUES) return decodeJson(messages)
+  const { data } = messages
+  if (typeof data === 'string') return undefined
   if (form === BYTES) return count === 1 ? [copyOf(data)] : undefined
   if (form === MARKED_JSON) return count === 1 ? decodeMarked(data) : undefined
-  if (form === BYTES_LIST) return readByteArrays(new ByteReader(data), count)
-  return decodeText(form, count, (Buffer.isBuffer(data) ? data : Buffer.from(data)).toString())
+  return form === BYTES_LIST ? readByteArrays(new ByteReader(data), count) : undefined
 }
 
-function decodeText(form: number, count: number, text: string): unknown[] | undefined {
-  if (form !== JSON_VALUES && form !== MARKED_VALUES) return undefined
-  const values = parse(text, form === MARKED_VALUES ? [] : undefined)
-  return Array.isArray(values) && values.length === count ? values : undefined
+function decodeJson(messages: Messages): unknown[] | undefined {
+  const values = messages.parsed ?? parse(textIn(messages.data))
+  if (!Array.isArray(values) || values.length !== messages.count) return undefined
+  return (messages.form === MARKED_VALUES ? revived(values, []) : values) as unknown[] | undefined
+}
+
+function textIn(data: Uint8Array | string): string {
+  if (typeof data === 'string') return data
+  return (Buffer.isBuffer(data) ? data : Buffer.from(data)).toString()
 }
 
 /** A single value. Undefined is encoded as an empty array. */
@@ -88,7 +91,8 @@ export function encodeOne(value: unknown): { readonly form: number; readonly dat
   return { form: JSON_VALUES, data: Buffer.from(`[${encoded.text}]`) }
 }
 
-export function decodeOne({ form, data }: Pick<Run, 'form' | 'data'>): unknown {
+export function decodeOne({ form, data, value }: Content): unknown {
+  if (form === PARSED) return value
   return decodeValues({ form, data, count: 1 })?.at(0)
 }
 
@@ -101,7 +105,7 @@ function decodeMarked(data: Uint8Array): unknown[] | undefined {
   const reader = new ByteReader(data)
   const text = reader.text(data.length)
   const attached = readByteArrays(reader, reader.count(1))
-  const value = attached && parse(text, attached)
+  const value = attached && revived(parse(text), attached)
   return value === undefined ? undefined : [value]
 }
 
@@ -127,11 +131,18 @@ export function frozen(value: unknown): unknown {
   return Object.freeze(value)
 }
 
-/** @param attached given if the text has marks */
-function parse(text: string, attached: readonly Uint8Array[] | undefined): unknown {
+function parse(text: string): unknown {
   try {
-    const value: unknown = JSON.parse(text)
-    return attached === undefined ? value : revive(value, attached)
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}
+
+/** Returns undefined for a value that is nested too deeply. */
+function revived(value: unknown, attached: readonly Uint8Array[]): unknown {
+  try {
+    return revive(value, attached)
   } catch {
     return undefined
   }
@@ -145,8 +156,8 @@ function revive(value: unknown, attached: readonly Uint8Array[]): unknown {
   const fields = value as Record<string, unknown>
   for (const key in fields) {
     const each = fields[key]
-    const revived = revive(each, attached)
-    if (revived !== each) fields[key] = revived
+    const restored = revive(each, attached)
+    if (restored !== each) fields[key] = restored
   }
   return value
 }

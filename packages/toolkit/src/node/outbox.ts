@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer'
-import { linkLimits, type Publication } from '@hearsay/memberlist/internal'
+import { linkLimits, type Publication } from '@hearsay/memberlist/links'
 import { fillsRun, RunBuilder } from '../codec/runs.ts'
 import { encodePiece, encodeValue, type Piece } from '../codec/values.ts'
 import { HearsayError } from '../common/errors.ts'
@@ -14,38 +14,59 @@ export interface Published {
 
 export interface OutboxHost {
   readonly clock: Clock
-  /** To the others. */
-  send(batches: readonly Batch[]): void
+  /** To the other processes. */
+  send(publications: readonly Publication[]): void
   isSubscribed(topic: string): boolean
   /** To this process. */
-  deliver(batch: Batch): void
+  deliver(publication: Publication): void
 }
 
-/** Messages of one topic that travel together. */
-export interface Batch {
+/** Messages of one topic that travel together, and share a promise. */
+class OutgoingRun extends RunBuilder implements Publication {
   readonly topic: string
   /** Whether this process should get them, too. */
   readonly self: boolean
-  readonly run: RunBuilder
-  publication: Publication
+  readonly headers: string | undefined
   readonly published: Promise<Published>
-  /** Is told how many listen: once for the others, and once for this process. */
-  readonly settled: (receivers: number) => void
+  private readonly keepAlive: KeepAlive
+  private resolve: ((published: Published) => void) | undefined
+  private receivers: number | undefined
+
+  constructor(topic: string, self: boolean, headers: string | undefined, keepAlive: KeepAlive) {
+    super()
+    this.topic = topic
+    this.self = self
+    this.headers = headers
+    this.keepAlive = keepAlive
+    this.published = new Promise((resolve) => (this.resolve = resolve))
+    keepAlive.began()
+  }
+
+  /** Called twice: for the other processes, and for this one. */
+  settle(receivers: number): void {
+    if (this.receivers === undefined) {
+      this.receivers = receivers
+      return
+    }
+    this.keepAlive.finished()
+    this.resolve?.({ receivers: this.receivers + receivers })
+  }
 }
 
-const UNFINISHED: Publication = { count: 0, form: 0, data: new Uint8Array(0) }
-
 /**
- * The first message in a turn of the event loop goes to the others at once. Those after it are
- * collected by topic, so that they are encoded once and written once to each peer. This process gets
- * its own when the turn ends. Bound: what the application publishes in one turn.
+ * The first message in a turn of the event loop goes to the others at once. Later ones are collected
+ * by topic and sent together, as one frame for each peer. This process gets its own when the turn
+ * ends. Bound: what the application publishes in one turn.
  */
 export class Outbox {
   private readonly host: OutboxHost
   private readonly keepAlive: KeepAlive
-  private collecting = new Map<string, Batch>()
+  /** The runs that have not been sent, in the order in which they began. */
+  private collected: OutgoingRun[] = []
+  /** The latest of them for each topic. */
+  private latest = new Map<string, OutgoingRun>()
   /** What went to the others in this turn. */
-  private sent: Batch[] = []
+  private sent: OutgoingRun[] = []
   private hasCollected = false
   private isEnding = false
 
@@ -55,26 +76,16 @@ export class Outbox {
   }
 
   /** @throws HearsayError ERR_DATA, ERR_TOO_LARGE; nothing is published then */
-  add(topic: string, value: unknown, self: boolean): Promise<Published> {
+  add(topic: string, value: unknown, self: boolean, headers?: string): Promise<Published> {
     const piece = encodePiece(value)
     if ('data' in piece) checkSize(piece.data.length)
     // No character takes more than three bytes.
     else if (piece.text.length * 3 > linkLimits.publicationBytes)
       checkSize(Buffer.byteLength(piece.text))
-    if (!self || !fillsRun(piece)) return this.append(topic, piece, self)
+    if (!self || !fillsRun(piece)) return this.append(topic, piece, self, headers)
     // The links copy the bytes at once, but this process would read them only after this turn.
     const isHeardHere = this.host.isSubscribed(topic)
-    return this.append(topic, isHeardHere ? encodeValue(value) : piece, isHeardHere)
-  }
-
-  private append(topic: string, piece: Piece, self: boolean): Promise<Published> {
-    const open = this.collecting.get(topic)
-    const batch = open?.self === self && open.run.takes(piece) ? open : this.begin(topic, self)
-    if (open !== undefined && open !== batch) this.close(open)
-    batch.run.add(piece)
-    if (this.sent.length === 0 || this.isEnding || batch.run.isFull) this.close(batch)
-    else if (open !== batch) this.collect(batch)
-    return batch.published
+    return this.append(topic, isHeardHere ? encodeValue(value) : piece, isHeardHere, headers)
   }
 
   /** There may be no other turn: sends what waits, and at once what listeners publish because of it. */
@@ -83,18 +94,40 @@ export class Outbox {
     this.flush()
   }
 
-  private collect(batch: Batch): void {
+  private append(
+    topic: string,
+    piece: Piece,
+    self: boolean,
+    headers: string | undefined,
+  ): Promise<Published> {
+    const open = this.latest.get(topic)
+    const isContinued = open?.self === self && open.headers === headers && open.takes(piece)
+    const run = isContinued ? open : new OutgoingRun(topic, self, headers, this.keepAlive)
+    if (!isContinued) this.collected.push(run)
+    run.add(piece)
+    if (this.sent.length === 0 || this.isEnding || run.isFull) this.sendCollected()
+    else if (!isContinued) this.collect(run)
+    return run.published
+  }
+
+  private collect(run: OutgoingRun): void {
     // TLS takes one write in a turn. What the running code publishes can still be part of it.
     if (!this.hasCollected) void Promise.resolve().then(this.sendCollected)
     this.hasCollected = true
-    this.collecting.set(batch.topic, batch)
+    this.latest.set(run.topic, run)
   }
 
   private readonly sendCollected = (): void => {
-    if (this.collecting.size === 0) return
-    const batches = [...this.collecting.values()]
-    this.collecting = new Map()
-    this.send(batches)
+    const runs = this.collected
+    if (runs.length === 0) return
+    this.collected = []
+    if (this.latest.size > 0) this.latest = new Map()
+    if (this.sent.length === 0) this.host.clock.defer(this.flush)
+    for (const run of runs) {
+      run.finish()
+      this.sent.push(run)
+    }
+    this.host.send(runs)
   }
 
   /** Ends the turn. */
@@ -103,39 +136,10 @@ export class Outbox {
     this.hasCollected = false
     const { sent } = this
     this.sent = []
-    for (const batch of sent) {
-      if (batch.self) this.host.deliver(batch)
-      else batch.settled(0)
+    for (const run of sent) {
+      if (run.self) this.host.deliver(run)
+      else run.settle(0)
     }
-  }
-
-  private begin(topic: string, self: boolean): Batch {
-    let settle: (published: Published) => void
-    const published = new Promise<Published>((resolve) => (settle = resolve))
-    let first: number | undefined
-    const settled = (receivers: number): void => {
-      if (first === undefined) first = receivers
-      else {
-        this.keepAlive.finished()
-        settle({ receivers: first + receivers })
-      }
-    }
-    this.keepAlive.began()
-    return { topic, self, run: new RunBuilder(), publication: UNFINISHED, published, settled }
-  }
-
-  private close(batch: Batch): void {
-    this.collecting.delete(batch.topic)
-    this.send([batch])
-  }
-
-  private send(batches: readonly Batch[]): void {
-    if (this.sent.length === 0) this.host.clock.defer(this.flush)
-    for (const batch of batches) {
-      batch.publication = batch.run.finish()
-      this.sent.push(batch)
-    }
-    this.host.send(batches)
   }
 }
 

@@ -1,10 +1,5 @@
-import {
-  type GapReason,
-  type LinkNode,
-  linkLimits,
-  type Publication,
-  SegmentedMap,
-} from '@hearsay/memberlist/internal'
+import { SegmentedMap } from '@hearsay/memberlist/internal'
+import { type GapReason, type LinkNode, linkLimits, type Messages } from '@hearsay/memberlist/links'
 import { decodeValues } from '../codec/values.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { Logger } from '../config/settings.ts'
@@ -30,15 +25,15 @@ export class PubSub {
     this.outbox = new Outbox(
       {
         clock,
-        send: (batches) => {
-          if (this.links !== undefined) this.links.publishAll(batches)
-          else for (const { settled } of batches) settled(0)
+        send: (publications) => {
+          if (this.links !== undefined) this.links.publish(publications)
+          else for (const publication of publications) publication.settle(0)
         },
         isSubscribed: (topic) => this.receivers.has(topic),
-        deliver: ({ topic, publication, settled }) => {
-          const receiver = this.receivers.get(topic)
-          if (receiver === undefined) settled(0)
-          else this.inbox.add(receiver, this.self, publication, () => settled(1))
+        deliver: (publication) => {
+          const receiver = this.receivers.get(publication.topic)
+          if (receiver === undefined) publication.settle(0)
+          else this.inbox.add(receiver, this.self, publication, () => publication.settle(1))
         },
       },
       keepAlive,
@@ -52,8 +47,8 @@ export class PubSub {
   }
 
   /** @throws HearsayError ERR_DATA, ERR_TOO_LARGE */
-  publish(topic: string, value: unknown, self: boolean, _headers?: string): Promise<Published> {
-    return this.outbox.add(topic, value, self)
+  publish(topic: string, value: unknown, self: boolean, headers?: string): Promise<Published> {
+    return this.outbox.add(topic, value, self, headers)
   }
 
   /**
@@ -62,8 +57,8 @@ export class PubSub {
    * @throws HearsayError ERR_TOO_LARGE
    */
   subscribe(topic: string, subscription: Subscription, isUrgent = true): void {
-    if (this.receivers.size >= linkLimits.wishes) {
-      const most = linkLimits.wishes.toLocaleString('en')
+    if (this.receivers.size >= linkLimits.subscriptions) {
+      const most = linkLimits.subscriptions.toLocaleString('en')
       const text = `A process may subscribe to ${most} topics at a time. End other subscriptions first.`
       throw new HearsayError('ERR_TOO_LARGE', text)
     }
@@ -79,7 +74,7 @@ export class PubSub {
     this.links?.unsubscribe(topic)
   }
 
-  deliver(topic: string, from: string, run: Publication): void {
+  deliver(topic: string, from: string, run: Messages): void {
     const receiver = this.receivers.get(topic)
     if (receiver?.isUrgent === false) {
       this.inbox.add(receiver, from, run)

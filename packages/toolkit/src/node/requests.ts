@@ -1,18 +1,22 @@
-import {
-  type Answer,
-  detached,
-  type GivenAnswer,
-  LONGEST_TIMEOUT_MS,
-  linkLimits,
-  type Question,
-  type Request,
-} from '@hearsay/memberlist/internal'
-import { decodeOne, encodeOne } from '../codec/values.ts'
-import { fitsName } from '../common/checks.ts'
-import { HearsayError } from '../common/errors.ts'
-import { Condition, sleep } from '../common/timing.ts'
+import { detached } from '@hearsay/memberlist/internal'
+import type {
+  Content,
+  IncomingRequest,
+  LinkNode,
+  OutgoingRequest,
+  OutgoingResponse,
+  RequestResult,
+} from '@hearsay/memberlist/links'
+import { asReceived, encodeContent } from '../codec/content.ts'
+import { decodeOne } from '../codec/values.ts'
+import { Condition } from '../common/timing.ts'
 import type { Clock } from '../runtime/runtime.ts'
-import { abortedError, requestError } from './request-errors.ts'
+import { type AskOptions, Call, type Route } from './call.ts'
+import type { KeepAlive } from './keep-alive.ts'
+import { unsent } from './request-errors.ts'
+import { isThenable, NO_HANDLER, returned, threw } from './responses.ts'
+
+export type { AskOptions, Route }
 
 /** What a handler gets besides the data. */
 export interface Asking {
@@ -32,50 +36,34 @@ export type Handler<Data = never, Result = unknown> = (
   asking: Asking,
 ) => Result | Promise<Result>
 
-/** A handler that reads and writes the bytes itself. It neither throws nor rejects. */
+/** A handler that decodes and encodes the content itself. It neither throws nor rejects. */
 export type Responder = (
-  request: Pick<Request, 'form' | 'data'>,
+  request: Content,
   asking: Asking,
-) => GivenAnswer | Promise<GivenAnswer>
-
-export interface AskOptions {
-  /** Default 5,000. */
-  readonly timeoutMs?: number
-  readonly signal?: AbortSignal
-}
-
-/** Chooses the member for a request, and chooses again if that one is gone or no longer the owner. */
-export interface Route {
-  pick(): string | undefined
-  /** The key that the member must own. */
-  readonly key: string | undefined
-}
-
-type EncodedRequest = Omit<Question, 'answered'>
+) => OutgoingResponse | Promise<OutgoingResponse>
 
 export interface RequestHost {
   readonly clock: Clock
+  readonly keepAlive: Pick<KeepAlive, 'began' | 'finished'>
   self(): string
-  /** Returns a function that cancels the request, or undefined if too many are in flight. */
-  ask(name: string, request: Question): (() => unknown) | undefined
-  answer(request: Request, answer: GivenAnswer): void
+  /** Undefined until the links are open. */
+  links(): Pick<LinkNode, 'request' | 'send' | 'respond'> | undefined
   owns(key: string, handler: string): boolean
 }
 
-/** How long two members may disagree on the owner of a key before they see the same members. */
-const AGAIN_MS = 50
+const NOT_OWNER = { ...NO_HANDLER, outcome: 'not-owner' } as const
+const OVERLOAD = { ...NO_HANDLER, outcome: 'overload' } as const
 
-const NOTHING = new Uint8Array(0)
-const NO_HANDLER: GivenAnswer = { outcome: 'no-handler', form: 0, data: NOTHING }
-
-/** Who waits for an answer. A signal costs a lot, and most handlers never look at it: it is made on demand. */
+/** The sender of a request. A signal is expensive and rarely used, so it is made on demand. */
 class Caller implements Asking {
   readonly from: string
+  readonly headers: string | undefined
   isGone = false
   private controller: AbortController | undefined
 
-  constructor(from: string) {
+  constructor(from: string, headers: string | undefined) {
     this.from = from
+    this.headers = headers
   }
 
   get signal(): AbortSignal {
@@ -90,11 +78,9 @@ class Caller implements Asking {
   }
 }
 
-/**
- * The requests that this process sends, and its handlers for those of others. A request does not keep
- * the process alive; a feature does that while the application waits for it.
- */
+/** The requests that this process sends, and its handlers for those of others. */
 export class Requests {
+  readonly clock: Clock
   private readonly host: RequestHost
   private readonly handlers = new Map<string, Responder>()
   /** Handlers that others wait for. */
@@ -103,6 +89,7 @@ export class Requests {
 
   constructor(host: RequestHost) {
     this.host = host
+    this.clock = host.clock
     this.idle = new Condition(host.clock)
   }
 
@@ -128,112 +115,86 @@ export class Requests {
     return () => this.handlers.get(name) === responder && this.handlers.delete(name)
   }
 
-  /** Resolves with the handler's result. @throws HearsayError as `Cluster.ask` */
-  async request(
+  /**
+   * Resolves with the handler's result, or rejects as `Cluster.ask` does. It does not keep the
+   * process alive.
+   */
+  request(
     to: string | Route,
     handler: string,
     value: unknown,
-    { timeoutMs = 5_000, signal }: AskOptions = {},
-    _headers?: string,
+    options?: AskOptions,
+    headers?: string,
   ): Promise<unknown> {
-    const { clock } = this.host
-    const route: Route = typeof to === 'string' ? { pick: () => to, key: undefined } : to
-    const { form, data } = encodeSmall(value)
-    let leftMs = Math.min(timeoutMs, LONGEST_TIMEOUT_MS)
-    const deadline = clock.now() + leftMs
-    for (;;) {
-      const member = route.pick()
-      if (member === undefined || !fitsName(handler)) throw requestError(`"${handler}"`, NO_HANDLER)
-      const request = {
-        handler,
-        // A longer key still chooses the member, but that member cannot check it.
-        key: fitsName(route.key ?? '') ? route.key : undefined,
-        timeoutMs: Math.ceil(leftMs),
-        form,
-        data,
-      }
-      const answer = await this.askOnce(member, request, signal)
-      if (answer.outcome === 'value') return decodeOne(answer)
-      // Nothing ran: another member owns the key by now, or takes the place of one that is gone.
-      const isMoving =
-        answer.outcome === 'not-owner' || (answer.outcome === 'unsent' && route.pick() !== member)
-      leftMs = deadline - clock.now() - AGAIN_MS
-      if (!isMoving || leftMs <= 0) throw requestError(`"${handler}" at ${member}`, answer)
-      await sleep(clock, AGAIN_MS)
+    try {
+      return new Call(this, to, handler, encodeContent(value), options, headers).start()
+    } catch (error) {
+      return Promise.reject(unsent(error as Error))
     }
-  }
-
-  private askOnce(
-    member: string,
-    request: EncodedRequest,
-    signal: AbortSignal | undefined,
-  ): Promise<Answer> {
-    if (signal === undefined)
-      return new Promise((resolve) => this.requestBytes(member, request, resolve))
-    const aborted = (): HearsayError =>
-      abortedError(`"${request.handler}" at ${member}`, signal, true)
-    if (signal.aborted)
-      return Promise.reject(abortedError(`"${request.handler}" at ${member}`, signal, false))
-    return new Promise((resolve, reject) => {
-      const abort = (): void => {
-        giveUp()
-        reject(aborted())
-      }
-      signal.addEventListener('abort', abort, { once: true })
-      const giveUp = this.requestBytes(member, request, (answer) => {
-        signal.removeEventListener('abort', abort)
-        resolve(answer)
-      })
-    })
   }
 
   /**
-   * Sends a one-way message to a handler: at most once, and in order with the others to that member.
-   * It is dropped if the member cannot be reached.
+   * Like `request`, but it keeps the process alive.
+   * @throws HearsayError ERR_DATA, ERR_TOO_LARGE, at once
+   */
+  ask(
+    to: string | Route,
+    handler: string,
+    value: unknown,
+    options?: AskOptions,
+    headers?: string,
+  ): Promise<unknown> {
+    const call = new Call(this, to, handler, encodeContent(value), options, headers)
+    this.host.keepAlive.began()
+    call.ended = this.finished
+    return call.start()
+  }
+
+  /**
+   * Sends a one-way message to a handler: at most once, and in order with other small messages and
+   * requests to that member. It is dropped if the member cannot be reached within a second.
+   * @throws HearsayError ERR_DATA, ERR_TOO_LARGE
    */
   send(member: string, handler: string, value: unknown): void {
-    const request = { handler, key: undefined, timeoutMs: 1_000, ...encodeSmall(value) }
-    this.requestBytes(member, request, () => undefined)
+    const content = encodeContent(value)
+    if (member !== this.host.self()) this.host.links()?.send(member, handler, content)
+    else {
+      const caller = new Caller(member, undefined)
+      void Promise.resolve().then(() => this.run(handler, undefined, asReceived(content), caller))
+    }
   }
 
-  /** Sends one request that is encoded already. Returns a function that cancels it. */
+  /** Sends one request that is encoded already. Returns what `dispatch` does. */
   requestBytes(
     member: string,
-    request: EncodedRequest,
-    answered: (answer: Answer) => void,
-  ): () => void {
-    const { handler, key, timeoutMs, form, data } = request
-    const outgoing = { handler, key, timeoutMs, form, data, answered }
-    if (member === this.host.self()) return this.sendToSelf(member, outgoing)
-    const cancel = this.host.ask(member, outgoing)
-    if (cancel !== undefined) return cancel
-    answered({ outcome: 'overload', form: 0, data: NOTHING })
-    return () => undefined
+    { handler, key, timeoutMs, headers, form, data }: Omit<OutgoingRequest, 'settle'>,
+    settle: (result: RequestResult) => void,
+  ): () => boolean {
+    return this.dispatch(member, { handler, key, timeoutMs, headers, form, data, settle })
   }
 
-  receive(request: Request): void {
-    const caller = new Caller(request.link.peer.name)
+  /** Returns a function that cancels the request, and tells whether it was never sent. */
+  dispatch(member: string, request: OutgoingRequest): () => boolean {
+    if (member === this.host.self()) return this.dispatchLocally(member, request)
+    const cancel = this.host.links()?.request(member, request)
+    if (cancel !== undefined) return cancel
+    request.settle(OVERLOAD)
+    return () => true
+  }
+
+  receive(request: IncomingRequest): void {
+    const caller = new Caller(request.from, request.headers)
     this.running++
-    const answer = this.run(request, caller)
-    const reply = (given: GivenAnswer): void => {
-      this.host.answer(request, given)
-      if (!caller.isGone) this.ended()
-    }
-    if (!(answer instanceof Promise)) {
-      reply(answer)
+    const response = this.run(request.handler, request.key, request, caller)
+    if (!(response instanceof Promise)) {
+      this.reply(request, caller, response)
       return
     }
     request.cancelled = () => {
       caller.abort()
-      this.ended()
+      this.handlerEnded()
     }
-    void answer.then(reply)
-  }
-
-  /** One that never answers ends when the caller gives up. */
-  private ended(): void {
-    this.running--
-    if (this.running === 0) this.idle.notify()
+    void response.then((given) => this.reply(request, caller, given))
   }
 
   /** Resolves when no other process waits for a handler, or after the timeout. */
@@ -241,82 +202,58 @@ export class Requests {
     return this.idle.until(() => this.running === 0, timeoutMs)
   }
 
-  /** Asks this process. The data goes through the same encoding as to any other member. */
-  private sendToSelf(name: string, { answered, ...request }: Question): () => void {
-    const caller = new Caller(name)
+  private readonly finished = (): void => this.host.keepAlive.finished()
+
+  private reply(request: IncomingRequest, caller: Caller, response: OutgoingResponse): void {
+    this.host.links()?.respond(request, response)
+    if (!caller.isGone) this.handlerEnded()
+  }
+
+  /** A handler that never answers ends when its caller gives up. */
+  private handlerEnded(): void {
+    this.running--
+    if (this.running === 0) this.idle.notify()
+  }
+
+  /** The data goes through the same encoding as to any other member. */
+  private dispatchLocally(self: string, request: OutgoingRequest): () => boolean {
+    const { handler, key, headers, timeoutMs } = request
+    const caller = new Caller(self, headers)
     let isAnswered = false
     const late = (): void => {
       if (isAnswered || caller.isGone) return
       caller.abort()
-      answered({ outcome: 'late', isUnsent: false })
+      request.settle({ outcome: 'late', isUnsent: false })
     }
     // If this thread was blocked, what the handler waits for may have come already.
-    const { clock } = this.host
-    const cancelTimer = clock.after(request.timeoutMs, () => clock.defer(late))
-    // Not within the call, as at any other member.
-    const running = Promise.resolve().then(() => this.run(request, caller))
-    void running.then((answer) => {
+    const cancelTimer = this.clock.after(timeoutMs, () => this.clock.defer(late))
+    // As at any other member, the handler does not run within the call.
+    const running = Promise.resolve().then(() =>
+      this.run(handler, key, asReceived(request), caller),
+    )
+    void running.then((response) => {
       isAnswered = true
       cancelTimer()
-      if (!caller.isGone) answered(answer)
+      if (caller.isGone) return
+      const { form, data, value } = asReceived(response)
+      request.settle({ outcome: response.outcome, form, data, value })
     })
     return () => {
       cancelTimer()
       caller.abort()
+      return false
     }
   }
 
-  private run(request: EncodedRequest, asking: Asking): ReturnType<Responder> {
-    const { handler, key } = request
+  private run(
+    handler: string,
+    key: string | undefined,
+    content: Content,
+    asking: Asking,
+  ): ReturnType<Responder> {
     const responder = this.handlers.get(handler)
     if (responder === undefined) return NO_HANDLER
-    const isOwner = key === undefined || this.host.owns(key, handler)
-    if (!isOwner) return { ...NO_HANDLER, outcome: 'not-owner' }
-    return detached(() => responder(request, asking))
+    if (key !== undefined && !this.host.owns(key, handler)) return NOT_OWNER
+    return detached(() => responder(content, asking))
   }
-}
-
-/** Query builders and promises of other realms are no instances of `Promise`. */
-export function isThenable(value: unknown): boolean {
-  return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
-}
-
-export function returned(result: unknown): GivenAnswer {
-  const { form, data } = encodeSmall(result)
-  return { outcome: 'value', form, data }
-}
-
-export function threw(error: unknown): GivenAnswer {
-  try {
-    return { outcome: 'threw', ...encodeOne(described(error)) }
-  } catch {
-    return threw('It threw something that cannot be shown as text.')
-  }
-}
-
-/**
- * @throws HearsayError ERR_DATA, ERR_TOO_LARGE. Such data would break the connection for everything
- * on it.
- */
-export function encodeSmall(value: unknown): ReturnType<typeof encodeOne> {
-  const encoded = encodeOne(value)
-  if (encoded.data.length <= linkLimits.questionBytes) return encoded
-  throw new HearsayError(
-    'ERR_TOO_LARGE',
-    `A request or a response may have ${linkLimits.questionBytes} bytes, not ${encoded.data.length}.`,
-  )
-}
-
-/** Some messages have a whole query in them, or what it was about. */
-const MESSAGE_LENGTH = 10_000
-
-/** The part of an error that another process gets: no stack, and nothing that may be secret. */
-function described(error: unknown): {
-  readonly message: string
-  readonly code: string | undefined
-} {
-  const message = String(error instanceof Error ? error.message : error).slice(0, MESSAGE_LENGTH)
-  if (!(error instanceof Error)) return { message, code: undefined }
-  const code = 'code' in error && typeof error.code === 'string' ? error.code : undefined
-  return { message, code }
 }

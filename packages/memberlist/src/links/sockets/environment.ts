@@ -1,5 +1,6 @@
 import type { Clock } from '../../clock.ts'
 import type { Pipe } from '../lanes.ts'
+import type { LinkLimits } from '../limits.ts'
 import type { LinkSecrets } from './secrets.ts'
 
 /** Everything that a `LinkNode` takes from its surroundings: Node.js, or a virtual network. */
@@ -7,6 +8,8 @@ export interface LinkEnvironment {
   readonly clock: Clock
   /** Returns a number from 0 up to, but not including, 1. */
   random(): number
+  /** Default: `linkLimits`. */
+  readonly limits?: LinkLimits
   /** Creates the sockets of one node. */
   sockets(secrets: LinkSecrets): LinkSockets
 }
@@ -29,9 +32,9 @@ export interface LinkPipe extends Pipe {
   readonly keyId?: string
   start(handler: PipeHandler): void
   /** The process ends now. Sends what waits, or returns what cannot be sent any more. */
-  finish?(): Rest | undefined
+  finish?(): Tail | undefined
   /** Takes what the other end's `finish` returned, if it belongs to this connection. */
-  append?(rest: Rest): void
+  append?(tail: Tail): void
 }
 
 export interface PipeHandler {
@@ -44,7 +47,7 @@ export interface PipeHandler {
 }
 
 /** The end of what was written to a connection, to be brought to the peer in another way. */
-export interface Rest {
+export interface Tail {
   readonly connection: string
   /** How many bytes come before it. */
   readonly offset: number

@@ -1,18 +1,21 @@
 import { randomInt } from 'node:crypto'
 import { type CancelTimer, type Clock, systemClock } from '../../clock.ts'
-import type { AskEffects, GivenAnswer, Question, Request } from '../asks.ts'
+import { heapShare } from '../../heap.ts'
+import type { OutgoingContent } from '../content.ts'
 import { linkLimits } from '../limits.ts'
-import type { Connection, Dialling, LinkState } from '../link.ts'
+import type { Connection, DialAttempt, LinkState } from '../link.ts'
 import { Links } from '../links.ts'
-import type { Publication } from '../publisher.ts'
-import type { SubscriberEffects } from '../subscriber.ts'
+import type { ResponderEffects } from '../requests/responder.ts'
+import type { IncomingRequest, OutgoingRequest, OutgoingResponse } from '../requests/types.ts'
+import type { SubscriberEffects } from '../topics/subscriber.ts'
+import type { Publication } from '../topics/topic.ts'
 import type { LinkEnvironment, LinkPipe, LinkSockets } from './environment.ts'
-import { decodeRest, type LastWords, REST_TYPE } from './last-words.ts'
 import { LinkPort } from './link-port.ts'
 import { LinkSecrets, type LinkSecurity } from './secrets.ts'
+import { type AddressedTail, decodeTail, TAIL_TYPE } from './tail.ts'
 
-/** `deliver` gets a view of the bytes that came: who keeps them, copies them. */
-export interface LinkNodeOptions extends SubscriberEffects, AskEffects {
+/** `deliver` and `requested` get views of the socket's bytes, and must copy what they keep. */
+export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
   /** The member's name in the cluster. */
   readonly name: string
   /** 16 hex digits that tell this process from others of the same name. Default: random. */
@@ -24,7 +27,7 @@ export interface LinkNodeOptions extends SubscriberEffects, AskEffects {
   /** The first port that is free at one of the hosts is taken. 0: any free one. */
   readonly hosts: readonly string[]
   readonly ports: readonly number[]
-  /** The text says what happened and what to do; `host` and `port` of whom, if it is about one member. */
+  /** The text says what happened and what to do. The address is given if it concerns one member. */
   warn(code: LinkWarning, text: string, host?: string, port?: number): void
 }
 
@@ -37,17 +40,11 @@ export type LinkWarning =
 /** How many ports are tried, from the gossip port + 1000 on, so that a firewall rule can name them. */
 const PORT_RANGE = 100
 
-/** Where to take links: at the given port, else the first free one of the range, else at any. */
+/** The ports to try for links: the given one, or else the default range and then any free one. */
 export function linkPorts(given: number | undefined, gossipPort: number): readonly number[] {
   if (given !== undefined) return [given]
   const range = Array.from({ length: PORT_RANGE }, (_, index) => gossipPort + 1_000 + index)
   return [...range.filter((port) => port <= 65_535), 0]
-}
-
-interface Outgoing {
-  readonly topic: string
-  readonly publication: Publication
-  readonly settled: (receivers: number) => void
 }
 
 /** Where a member takes links. */
@@ -55,14 +52,25 @@ interface Address {
   readonly host: string
   readonly port: number
   /** Which of our keys is tried next. */
-  attempt: number
+  keyIndex: number
 }
 
-const systemEnvironment: LinkEnvironment = {
-  clock: systemClock,
-  // Instance ids must differ even where an application has seeded Math.random.
-  random: () => randomInt(2 ** 32) / 2 ** 32,
-  sockets: (secrets) => new LinkPort(secrets, linkLimits),
+/** A request in flight takes up to this much of the heap. Longer data is kept as bytes, outside it. */
+const REQUEST_HEAP_BYTES = 2_048
+
+function systemEnvironment(): LinkEnvironment {
+  const requestsBytes = heapShare(1 / 16, linkLimits.inFlightRequests * REQUEST_HEAP_BYTES)
+  return {
+    clock: systemClock,
+    // Instance ids must differ even where an application has seeded Math.random.
+    random: () => randomInt(2 ** 32) / 2 ** 32,
+    sockets: (secrets) => new LinkPort(secrets, linkLimits),
+    limits: {
+      ...linkLimits,
+      logHeapBytes: heapShare(1 / 16, linkLimits.logHeapBytes),
+      inFlightRequests: Math.floor(requestsBytes / REQUEST_HEAP_BYTES),
+    },
+  }
 }
 
 /** The links of a member on sockets and timers. They do not keep the process alive. */
@@ -84,16 +92,17 @@ export class LinkNode {
   constructor(options: LinkNodeOptions, environment: LinkEnvironment) {
     const random = (): number => environment.random()
     const digit = (): string => Math.floor(16 * random()).toString(16)
-    const life = options.instanceId ?? Array.from({ length: 16 }, digit).join('')
+    const instanceId = options.instanceId ?? Array.from({ length: 16 }, digit).join('')
     this.clock = environment.clock
     this.secrets = new LinkSecrets(options.security)
     this.sockets = environment.sockets(this.secrets)
     this.links = new Links(
-      { name: options.name, life, random },
+      { name: options.name, instanceId, random, limits: environment.limits ?? linkLimits },
       {
         ...options,
-        dial: (dialling) => this.dial(dialling),
+        dial: (attempt) => this.dial(attempt),
         wakeAfter: (delayMs) => this.wakeAfter(delayMs),
+        flushSoon: () => void Promise.resolve().then(this.flush),
         unreachable: (peer) => {
           const { host, port } = this.addresses.get(peer) ?? { host: '', port: 0 }
           options.warn('links-blocked', blockedText(peer, host, port), host, port)
@@ -107,7 +116,7 @@ export class LinkNode {
   /** @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND */
   static async open(
     options: LinkNodeOptions,
-    environment: LinkEnvironment = systemEnvironment,
+    environment: LinkEnvironment = systemEnvironment(),
   ): Promise<LinkNode> {
     const node = new LinkNode(options, environment)
     let failure: unknown
@@ -135,7 +144,7 @@ export class LinkNode {
   present(name: string, host: string, port: number): void {
     const former = this.addresses.get(name)
     if (former?.host !== host || former.port !== port) {
-      this.addresses.set(name, { host, port, attempt: 0 })
+      this.addresses.set(name, { host, port, keyIndex: 0 })
     }
     this.links.present(this.clock.now(), name)
   }
@@ -146,22 +155,14 @@ export class LinkNode {
     this.links.absent(this.clock.now(), name, hasFailed)
   }
 
-  /** @param settled told how many peers listen, once every connection took it */
-  publish(topic: string, publication: Publication, settled: (receivers: number) => void): void {
-    this.links.publish(this.clock.now(), topic, publication, settled)
-  }
-
-  /** Like `publish` for each, but it goes through the peers only once. */
-  publishAll(all: readonly Outgoing[]): void {
-    const now = this.clock.now()
-    const { topics } = this.links
-    for (const each of all) topics.append(now, each.topic, each.publication, each.settled)
-    topics.flush(now)
+  /** @throws MemberlistError ERR_TOO_LARGE; nothing is published then */
+  publish(publications: readonly Publication[]): void {
+    this.links.publish(this.clock.now(), publications)
   }
 
   /** Tells a publisher whether the application is behind with its messages, so that it slows down. */
   setBacklog(name: string, hasBacklog: boolean): void {
-    this.links.setBacklog(this.clock.now(), name, hasBacklog)
+    this.links.topics.setBacklog(this.clock.now(), name, hasBacklog)
   }
 
   /** A request to that member should be answered promptly: it does not refuse us, and is not silent. */
@@ -180,16 +181,22 @@ export class LinkNode {
   }
 
   /**
-   * Returns what gives the question up, and says whether it never went out; undefined: too many are
-   * under way.
+   * Returns a function that cancels the request and tells whether it was never sent. Returns
+   * undefined if too many requests are in flight.
+   * @throws MemberlistError ERR_TOO_LARGE
    */
-  ask(name: string, question: Question): (() => boolean) | undefined {
-    const giveUp = this.links.ask(this.clock.now(), name, question)
-    return giveUp && (() => giveUp(this.clock.now()))
+  request(name: string, request: OutgoingRequest): (() => boolean) | undefined {
+    const cancel = this.links.requests.request(this.clock.now(), name, request)
+    return cancel && (() => cancel(this.clock.now()))
   }
 
-  answer(request: Request, answer: GivenAnswer): void {
-    this.links.answer(this.clock.now(), request, answer)
+  /** Sends a one-way message. @throws MemberlistError ERR_TOO_LARGE */
+  send(name: string, handler: string, content: OutgoingContent): void {
+    this.links.requests.send(this.clock.now(), name, handler, content)
+  }
+
+  respond(request: IncomingRequest, response: OutgoingResponse): void {
+    this.links.requests.respond(this.clock.now(), request, response)
   }
 
   subscribe(topic: string): void {
@@ -205,7 +212,7 @@ export class LinkNode {
     return this.links.states(this.clock.now())
   }
 
-  /** Sends what waits, says goodbye, and closes everything; the latter in any case after so long. */
+  /** Sends what is queued, then `bye`, and closes everything. It waits at most `withinMs` for peers. */
   async close(withinMs: number): Promise<void> {
     this.links.leave(this.clock.now())
     this.isClosing = true
@@ -220,27 +227,29 @@ export class LinkNode {
     await this.sockets.close()
   }
 
-  /** The process ends now: says goodbye. Returns what another thread has to send by `sendLastWords`. */
-  leaveNow(): LastWords[] {
+  /** Sends `bye` while the process exits. Returns what another thread must send with `sendTails`. */
+  leaveNow(): AddressedTail[] {
     this.links.leave(this.clock.now())
     return [...this.pipes].flatMap(([pipe, { peer }]) => {
-      const rest = pipe.finish?.()
+      const tail = pipe.finish?.()
       const address = peer && this.addresses.get(peer.name)
-      if (rest === undefined || address === undefined) return []
-      return { ...rest, host: address.host, port: address.port, keyId: pipe.keyId ?? '' }
+      if (tail === undefined || address === undefined) return []
+      return { ...tail, host: address.host, port: address.port, keyId: pipe.keyId ?? '' }
     })
   }
 
-  private dial(dialling: Dialling): void {
-    const address = this.addresses.get(dialling.peer.name)
+  private readonly flush = (): void => this.links.requests.flush(this.clock.now())
+
+  private dial(attempt: DialAttempt): void {
+    const address = this.addresses.get(attempt.peer.name)
     // Only members that are present are dialled, and those have one.
     if (address === undefined) return
-    const { host, port, attempt } = address
-    this.sockets.dial(host, port, attempt, (pipe) => {
+    const { host, port, keyIndex } = address
+    this.sockets.dial(host, port, keyIndex, (pipe) => {
       if (pipe === undefined) {
-        address.attempt++
-        this.links.dialFailed(this.clock.now(), dialling)
-      } else this.attach(pipe, this.links.dialled(this.clock.now(), dialling, pipe))
+        address.keyIndex++
+        this.links.dialFailed(this.clock.now(), attempt)
+      } else this.attach(pipe, this.links.dialled(this.clock.now(), attempt, pipe))
     })
   }
 
@@ -249,7 +258,7 @@ export class LinkNode {
     this.pipes.set(pipe, connection)
     pipe.start({
       frame: (bytes) => {
-        if (bytes[0] === REST_TYPE) this.heardRest(pipe, bytes)
+        if (bytes[0] === TAIL_TYPE) this.receiveTail(pipe, bytes)
         else links.received(this.clock.now(), connection, bytes)
       },
       drained: () => links.drained(this.clock.now(), connection),
@@ -261,13 +270,13 @@ export class LinkNode {
     })
   }
 
-  private heardRest(carrier: LinkPipe, frame: Uint8Array): void {
+  private receiveTail(carrier: LinkPipe, frame: Uint8Array): void {
     carrier.close()
-    const rest = decodeRest(frame)
-    if (rest !== undefined) for (const pipe of this.pipes.keys()) pipe.append?.(rest)
+    const tail = decodeTail(frame)
+    if (tail !== undefined) for (const pipe of this.pipes.keys()) pipe.append?.(tail)
   }
 
-  /** A process that stood still reads its sockets before it judges who was silent. */
+  /** A thread that was blocked reads its sockets before it judges which peers were silent. */
   private wakeAfter(delayMs: number): void {
     if (this.isClosing) return
     this.cancelTimer?.()
@@ -290,7 +299,7 @@ const CROWDED =
   `messages may come 10 s late, and requests may time out. Split it into clusters of up to ${MOST} members.`
 
 function outgrownText(peer: string): string {
-  const most = linkLimits.firstVersionWishes.toLocaleString('en')
+  const most = linkLimits.firstVersionSubscriptions.toLocaleString('en')
   return (
     `${peer} runs an earlier release, which takes ${most} subscriptions from a process. ` +
     'Its messages on our other topics do not arrive until it is upgraded.'

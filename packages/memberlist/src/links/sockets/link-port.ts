@@ -4,16 +4,16 @@ import { endpointText } from '../../transport/address.ts'
 import { listen } from '../../transport/bind.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { LinkSockets } from './environment.ts'
-import { KNOCK_BYTES, type LinkSecret, readKnock, writeKnock } from './knock.ts'
+import { type LinkSecret, PREAMBLE_BYTES, readPreamble, writePreamble } from './preamble.ts'
 import type { LinkSecrets } from './secrets.ts'
 import { SocketPipe } from './socket-pipe.ts'
 import { encryptIncoming, encryptOutgoing } from './tls.ts'
 
 /** Why connections were closed before they could become links. */
 export interface LinkPortCounters {
-  /** What came first was no knock of this cluster. */
+  /** What came first was no preamble of this cluster. */
   strangers: number
-  /** No knock came in time. */
+  /** No preamble came in time. */
   silent: number
   /** Others needed the place. */
   crowdedOut: number
@@ -30,7 +30,7 @@ export class LinkPort implements LinkSockets {
   private readonly nearServer = this.newServer()
   private readonly secrets: LinkSecrets
   private readonly limits: LinkLimits
-  /** Connections whose knock has not come, the oldest first. Bound: `limits.unproven`. */
+  /** Connections whose preamble has not come, the oldest first. Bound: `limits.unproven`. */
   private readonly unproven = new Set<Socket>()
   /** Those that are being encrypted. Bound: `limits.handshakes`. */
   private readonly handshakes = new Set<Socket>()
@@ -98,8 +98,8 @@ export class LinkPort implements LinkSockets {
     socket.setTimeout(withinMs, fail)
     socket.on('error', fail)
     socket.once('close', fail)
-    // The handshake does not wait for an answer to the knock: it costs no round trip.
-    socket.write(writeKnock(secret))
+    // The handshake does not wait for an answer to the preamble: it costs no round trip.
+    socket.write(writePreamble(secret))
     if (secret.psk === undefined) {
       socket.once('connect', () => finish(socket))
       return
@@ -131,18 +131,18 @@ export class LinkPort implements LinkSockets {
     const { limits, unproven, counters } = this
     this.hold(socket)
     socket.on('error', () => undefined)
-    socket.setTimeout(limits.knockMs, () => {
+    socket.setTimeout(limits.preambleMs, () => {
       if (unproven.has(socket)) counters.silent++
       socket.destroy()
     })
     const read = (): void => {
-      const knock: unknown = socket.read(KNOCK_BYTES)
-      if (!Buffer.isBuffer(knock)) return
+      const preamble: unknown = socket.read(PREAMBLE_BYTES)
+      if (!Buffer.isBuffer(preamble)) return
       socket.off('readable', read)
       unproven.delete(socket)
-      // It was for the knock. Below TLS it would never be reset, and would close every quiet link.
+      // It was for the preamble. Below TLS it would never be reset, and would close every quiet link.
       socket.setTimeout(0)
-      const secret = readKnock(knock, this.secrets.accepted)
+      const secret = readPreamble(preamble, this.secrets.accepted)
       if (secret !== undefined) {
         this.encrypt(socket, secret)
         return
@@ -165,11 +165,11 @@ export class LinkPort implements LinkSockets {
       return
     }
     this.wait(handshakes, limits.handshakes, socket)
-    // What waits behind the knock stays in the socket, and is read by TLS.
+    // What waits behind the preamble stays in the socket, and is read by TLS.
     encryptIncoming(socket, secret, limits.greetingMs, open)
   }
 
-  /** Among the others, of whom the oldest gives way when there are too many. */
+  /** Adds the socket to the set, and closes the oldest one if there are too many. */
   private wait(others: Set<Socket>, most: number, socket: Socket): void {
     others.add(socket)
     socket.once('close', () => others.delete(socket))
@@ -187,7 +187,7 @@ const PATH_LENGTH = 108
 
 /**
  * The name of a socket that reaches the same listener without TCP, which takes half the time. Linux
- * keeps these names apart from files. Who is in another network namespace does not see them, just as
+ * keeps these names apart from files. A process in another network namespace does not see them, just as
  * it does not reach our loopback address.
  */
 export function nearPath(host: string, port: number): string | undefined {

@@ -1,5 +1,5 @@
 import { isSealing, type PacketSecurity } from '../../wire/packet-security.ts'
-import { type LinkSecret, linkSecret } from './knock.ts'
+import { type LinkSecret, linkSecret } from './preamble.ts'
 
 /** What links need to know of how the cluster's gossip is secured. */
 export type LinkSecurity = Pick<
@@ -9,7 +9,7 @@ export type LinkSecurity = Pick<
 
 /**
  * The link secrets of a member's keyring as it is now: rotating the gossip key rotates these. As
- * with gossip, who has a key neither sends nor takes anything in the clear, unless it is told to.
+ * with gossip, a member with a key neither sends nor accepts plain text, unless it is configured to.
  */
 export class LinkSecrets {
   private readonly security: LinkSecurity
@@ -22,14 +22,14 @@ export class LinkSecrets {
     this.clear = linkSecret(undefined, security.label)
   }
 
-  /** Those by which a peer may come. */
+  /** The secrets with which a peer may connect. */
   get accepted(): readonly LinkSecret[] {
     const { keyring, verifyIncoming } = this.security
     if (keyring === undefined || keyring.size === 0) return [this.clear]
     return verifyIncoming ? this.ofKeys() : [...this.ofKeys(), this.clear]
   }
 
-  /** Those by which we try a peer, one after the other: it may not have the newest key yet. */
+  /** The secrets that we try in turn, since a peer may not have the newest key yet. */
   get offered(): readonly LinkSecret[] {
     return isSealing(this.security) ? this.ofKeys() : [this.clear]
   }

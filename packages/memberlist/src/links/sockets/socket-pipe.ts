@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
 import { realTimers, systemClock } from '../../clock.ts'
 import { linkLimits } from '../limits.ts'
-import type { LinkPipe, PipeHandler, Rest } from './environment.ts'
+import type { LinkPipe, PipeHandler, Tail } from './environment.ts'
 import { FrameReader } from './frame-reader.ts'
 import { secretNameOf } from './tls.ts'
 
@@ -21,8 +21,8 @@ export class SocketPipe implements LinkPipe {
   private isAlwaysBusy = false
   private sentBytes = 0
   private receivedBytes = 0
-  private rest: { readonly offset: number; readonly bytes: Buffer } | undefined
-  /** Frames that wait for the write before them. Bound: by who looks at `waitingBytes`. */
+  private tail: { readonly offset: number; readonly bytes: Buffer } | undefined
+  /** Frames that wait for the write before them. Writers bound it by checking `waitingBytes`. */
   private queue: Uint8Array[] = []
   private queuedBytes = 0
   private isWriting = false
@@ -75,7 +75,7 @@ export class SocketPipe implements LinkPipe {
   }
 
   /** The process ends now. Sends what waits, or returns it if TLS would not take it in this turn. */
-  finish(): Rest | undefined {
+  finish(): Tail | undefined {
     if (this.name === undefined || this.queuedBytes === 0 || this.socket.writableLength === 0) {
       this.flush()
       return undefined
@@ -83,22 +83,22 @@ export class SocketPipe implements LinkPipe {
     return { connection: this.name, offset: this.sentBytes, bytes: this.takeQueue() }
   }
 
-  /** If it is the rest of this connection, it is read once all that comes before it was. */
-  append(rest: Rest): void {
-    if (rest.connection !== this.name || rest.bytes.length === 0) return
-    this.rest = { offset: rest.offset, bytes: Buffer.from(rest.bytes) }
-    this.readRest()
+  /** If it is the tail of this connection, it is read once all that comes before it was. */
+  append(tail: Tail): void {
+    if (tail.connection !== this.name || tail.bytes.length === 0) return
+    this.tail = { offset: tail.offset, bytes: Buffer.from(tail.bytes) }
+    this.readTail()
   }
 
   private readonly read = (chunk: Buffer): void => {
     this.receivedBytes += chunk.length
     this.reader.push(chunk)
-    this.readRest()
+    this.readTail()
   }
 
-  private readRest(): void {
-    const { rest } = this
-    if (rest?.offset === this.receivedBytes) this.read(rest.bytes)
+  private readTail(): void {
+    const { tail } = this
+    if (tail?.offset === this.receivedBytes) this.read(tail.bytes)
   }
 
   private readonly take = (frame: Buffer): void => {
@@ -136,8 +136,10 @@ export class SocketPipe implements LinkPipe {
   }
 
   private flush(): void {
-    const { socket, queue, queuedBytes } = this
+    const { socket, queuedBytes } = this
     if (queuedBytes === 0) return
+    const queue = joinAdjacent(this.queue)
+    this.queue = queue
     this.isWriting = true
     this.sentBytes += queuedBytes
     if (queuedBytes < LARGE_FRAME_BYTES * queue.length) {
@@ -190,6 +192,24 @@ const CLOSE_MS = 1_000
 const LARGE_FRAME_BYTES = 2_048
 const MOST_POLLS = 3
 const STALE_MS = 100
+
+/** Consecutive frames of one buffer become one view, which saves TLS from copying them together. */
+function joinAdjacent(frames: Uint8Array[]): Uint8Array[] {
+  if (frames.length === 1) return frames
+  const views: Uint8Array[] = []
+  for (let index = 0; index < frames.length; ) {
+    const first = frames[index++]
+    const { buffer, byteOffset } = first
+    let { length } = first
+    for (; index < frames.length; index++) {
+      const next = frames[index]
+      if (next.buffer !== buffer || next.byteOffset !== byteOffset + length) break
+      length += next.length
+    }
+    views.push(length === first.length ? first : Buffer.from(buffer, byteOffset, length))
+  }
+  return views
+}
 
 function busyMs(): number {
   return performance.eventLoopUtilization().active

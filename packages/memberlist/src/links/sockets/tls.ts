@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer'
 import { constants } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { connect, createServer, TLSSocket } from 'node:tls'
-import type { LinkSecret } from './knock.ts'
+import type { LinkSecret } from './preamble.ts'
 
 // TLS 1.3 with a pre-shared key: fresh keys for each link, and no certificates.
 
@@ -40,7 +40,7 @@ export function encryptOutgoing(
   return encrypted
 }
 
-/** Encrypts a connection of a peer, by the key that its knock has proved. */
+/** Encrypts a connection of a peer, by the key that its preamble has proved. */
 export function encryptIncoming(
   socket: Socket,
   { psk }: LinkSecret,

@@ -1,20 +1,20 @@
-import { SegmentedMap } from '../segmented-map.ts'
+import { SegmentedMap } from '../../segmented-map.ts'
 
-/** What this process wants to hear: one for each topic, however many listeners it has. */
+/** This process has one subscription to a topic, however many listeners it has. */
 export interface Subscription {
   readonly topic: string
-  /** Later subscriptions have greater tickets. */
-  readonly ticket: number
+  /** Later subscriptions have greater ids. */
+  readonly id: number
   readonly since: number
   isActive: boolean
 }
 
-/** The subscriptions of this process, by topic and in the order of their tickets. */
+/** The subscriptions of this process, by topic and in the order of their ids. */
 export class Subscriptions {
   private readonly byTopic = new SegmentedMap<string, Subscription>()
   /** Ended ones stay until they are the majority. */
   private ordered: Subscription[] = []
-  private lastTicket = 0
+  private lastId = 0
 
   get size(): number {
     return this.byTopic.size
@@ -25,7 +25,7 @@ export class Subscriptions {
   }
 
   add(now: number, topic: string): void {
-    const subscription = { topic, ticket: ++this.lastTicket, since: now, isActive: true }
+    const subscription = { topic, id: ++this.lastId, since: now, isActive: true }
     this.byTopic.set(topic, subscription)
     this.ordered.push(subscription)
   }
@@ -41,27 +41,27 @@ export class Subscriptions {
     return subscription
   }
 
-  withTicket(ticket: number): Subscription | undefined {
-    const found = this.ordered.at(this.indexAfter(ticket - 1))
-    return found?.ticket === ticket && found.isActive ? found : undefined
+  withId(id: number): Subscription | undefined {
+    const found = this.ordered.at(this.indexAfter(id - 1))
+    return found?.id === id && found.isActive ? found : undefined
   }
 
-  /** The first `count` of those with a greater ticket. */
-  after(ticket: number, count: number): Subscription[] {
+  /** The first `count` of those with a greater id. */
+  after(id: number, count: number): Subscription[] {
     const { ordered } = this
     const found: Subscription[] = []
-    for (let at = this.indexAfter(ticket); at < ordered.length && found.length < count; at++) {
+    for (let at = this.indexAfter(id); at < ordered.length && found.length < count; at++) {
       if (ordered[at].isActive) found.push(ordered[at])
     }
     return found
   }
 
-  private indexAfter(ticket: number): number {
+  private indexAfter(id: number): number {
     let low = 0
     let high = this.ordered.length
     while (low < high) {
       const middle = (low + high) >>> 1
-      if (this.ordered[middle].ticket <= ticket) low = middle + 1
+      if (this.ordered[middle].id <= id) low = middle + 1
       else high = middle
     }
     return low

@@ -1,11 +1,12 @@
-import { MemberlistError } from '../errors.ts'
-import { SegmentedMap } from '../segmented-map.ts'
+import { MemberlistError } from '../../errors.ts'
+import { SegmentedMap } from '../../segmented-map.ts'
+import { checkName } from '../checks.ts'
+import type { Announcement, FrameOf } from '../frame.ts'
+import type { LinkLimits } from '../limits.ts'
+import type { Link, Peer } from '../link.ts'
 import { Announcer } from './announcer.ts'
-import { checkName } from './checks.ts'
-import type { Chores } from './chores.ts'
-import type { FrameOf, Run, Wish } from './frame.ts'
-import type { LinkLimits } from './limits.ts'
-import type { Link, Peer } from './link.ts'
+import type { Run } from './codec.ts'
+import type { SlicedLoops } from './sliced-loops.ts'
 import { type Subscription, Subscriptions } from './subscriptions.ts'
 
 /** Why a subscriber may have missed messages of a publisher. */
@@ -29,43 +30,43 @@ export interface SubscriberEffects {
 /** A publisher's clock may run this much faster than ours. */
 const FASTEST_CLOCK = 1.03
 
-/** How far we are with one topic of one life of a publisher. */
-interface Heard {
+/** The last number that we have of one topic, from one instance of a publisher. */
+interface Progress {
   readonly subscription: Subscription
   readonly topicId: number
   number: number
 }
 
 /**
- * The receiving side of topics: it counts. Where the publisher's count is another one, where the
- * publisher is lost, and where it is silent for too long, a gap is told.
+ * The receiving side of topics. It counts the messages of each publisher, and reports a gap when the
+ * publisher's count differs, when the publisher is lost, and when it is silent for too long.
  */
 export class Subscriber {
   private readonly effects: SubscriberEffects
   private readonly limits: LinkLimits
-  private readonly chores: Chores
+  private readonly loops: SlicedLoops
   private readonly subscriptions = new Subscriptions()
-  /** How far we are with the life in `peer.publisher`. It outlasts the links. */
-  private readonly progress = new Map<Peer, SegmentedMap<Subscription, Heard>>()
-  /** For each open link: what the peer sends us, by its number for the topic. */
-  private readonly incoming = new Map<Link, SegmentedMap<number, Heard>>()
+  /** Our progress with the instance in `peer.publisher`. It outlasts the links. */
+  private readonly progress = new Map<Peer, SegmentedMap<Subscription, Progress>>()
+  /** For each open link: our progress, by the peer's topic id. */
+  private readonly incoming = new Map<Link, SegmentedMap<number, Progress>>()
   /** Of each open link. That of an outgrown peer stays, for the gaps when the peer fails. */
   private readonly announcers = new WeakMap<Peer, Announcer>()
-  /** Peers that could not be told of all subscriptions. */
+  /** Peers that cannot take all our subscriptions. */
   private readonly outgrown = new WeakSet<Peer>()
 
-  constructor(effects: SubscriberEffects, limits: LinkLimits, chores: Chores) {
+  constructor(effects: SubscriberEffects, limits: LinkLimits, loops: SlicedLoops) {
     this.effects = effects
     this.limits = limits
-    this.chores = chores
+    this.loops = loops
   }
 
   /** @throws MemberlistError ERR_TOO_LARGE */
   subscribe(now: number, topic: string): void {
     if (this.subscriptions.has(topic)) return
     checkName('The name of a topic', topic)
-    if (this.subscriptions.size >= this.limits.wishes) {
-      const text = `A process may subscribe to ${this.limits.wishes} topics. End others first.`
+    if (this.subscriptions.size >= this.limits.subscriptions) {
+      const text = `A process may subscribe to ${this.limits.subscriptions} topics. End others first.`
       throw new MemberlistError('ERR_TOO_LARGE', text)
     }
     this.subscriptions.add(now, topic)
@@ -87,7 +88,7 @@ export class Subscriber {
   opened(now: number, link: Link): void {
     const { peer } = link
     const announcer = new Announcer(link, this.subscriptions, this.limits, {
-      wish: (then, subscription) => this.wish(then, link, subscription),
+      announcement: (then, subscription) => this.announcement(then, link, subscription),
       full: () => {
         this.outgrown.add(peer)
         this.effects.outgrown?.(peer.name)
@@ -107,91 +108,98 @@ export class Subscriber {
     if (!this.outgrown.has(link.peer)) this.announcers.delete(link.peer)
   }
 
-  /** The publisher says with which number it goes on. */
+  /** The publisher gives the number after which it continues. */
   positioned(
     now: number,
     link: Link,
-    { topicId, ticket, number, ageMs }: FrameOf<'position'>,
+    { topicId, subscriptionId, number, ageMs }: FrameOf<'position'>,
   ): void {
-    const subscription = this.subscriptions.withTicket(ticket)
-    // Of a subscription that is over: the answer to an old wish.
+    const subscription = this.subscriptions.withId(subscriptionId)
+    // It answers the announcement of a subscription that has ended.
     if (subscription === undefined) return
-    const { peer, life } = link
-    const progress = this.progress.get(peer) ?? new SegmentedMap<Subscription, Heard>()
+    const { peer, instanceId } = link
+    const progress = this.progress.get(peer) ?? new SegmentedMap<Subscription, Progress>()
     const former = progress.get(subscription)
     const isMissing =
       former === undefined
         ? ageMs !== undefined && ageMs <= elapsedMs(now, subscription)
         : former.number !== number
-    peer.publisher ??= { life, isSilent: false }
-    const heard = { subscription, topicId, number }
+    peer.publisher ??= { instanceId, isSilent: false }
+    const current = { subscription, topicId, number }
     this.release(peer, former)
-    progress.set(subscription, heard)
+    progress.set(subscription, current)
     this.progress.set(peer, progress)
-    this.incoming.get(link)?.set(topicId, heard)
+    this.incoming.get(link)?.set(topicId, current)
     if (isMissing) this.effects.gap(subscription.topic, peer.name, 'missed')
   }
 
-  /** False: the peer does not count as it should. */
-  received(link: Link, run: Run): boolean {
-    const heard = this.incoming.get(link)?.get(run.topicId)
-    // What was on its way when we unsubscribed.
-    if (heard?.subscription.isActive !== true) return true
-    if (run.first !== heard.number + 1 || run.count === 0) return false
-    heard.number += run.count
-    this.effects.deliver(heard.subscription.topic, link.peer.name, run)
+  /** Returns false if the numbers do not continue where they stopped. */
+  received(link: Link, runs: readonly Run[]): boolean {
+    const byTopicId = this.incoming.get(link)
+    for (const run of runs) {
+      const progress = byTopicId?.get(run.topicId)
+      // It was on its way when we unsubscribed.
+      if (progress?.subscription.isActive !== true) continue
+      if (run.first !== progress.number + 1 || run.count === 0) return false
+      progress.number += run.count
+      this.effects.deliver(progress.subscription.topic, link.peer.name, run)
+    }
     return true
   }
 
-  /** Of all topics that we heard from it something may be missing. */
+  /** Reports a gap on every topic that the peer has published on. */
   lost(now: number, peer: Peer, reason: GapReason): void {
-    this.tellGaps(now, peer, this.progress.get(peer)?.keys(), reason)
-    if (peer.link === undefined) this.tellUntold(now, peer)
+    this.reportGaps(now, peer, this.progress.get(peer)?.keys(), reason)
+    if (peer.link === undefined) this.reportUnannounced(now, peer)
   }
 
-  /** It has sent everything, but only on the topics that it knew we listen to. */
-  saidBye(now: number, peer: Peer): void {
-    this.tellUntold(now, peer)
+  /** It has sent everything, but only on the topics that it knew we subscribe to. */
+  receivedBye(now: number, peer: Peer): void {
+    this.reportUnannounced(now, peer)
     this.forget(peer)
   }
 
-  /** Where it is with our topics no longer matters: it is another process now, or gone for good. */
+  /** Drops our progress with a peer that has restarted or is gone for good. */
   forget(peer: Peer): void {
     peer.publisher = undefined
     this.progress.delete(peer)
   }
 
-  private tellUntold(now: number, peer: Peer): void {
-    const untold = this.announcers.get(peer)?.untold
+  private reportUnannounced(now: number, peer: Peer): void {
+    const unannounced = this.announcers.get(peer)?.unannounced
     this.announcers.delete(peer)
     this.outgrown.delete(peer)
-    this.tellGaps(now, peer, untold?.values(), 'missed')
+    this.reportGaps(now, peer, unannounced?.values(), 'missed')
   }
 
-  private tellGaps(
+  private reportGaps(
     now: number,
     peer: Peer,
     subscriptions: Iterator<Subscription> | undefined,
     reason: GapReason,
   ): void {
     if (subscriptions === undefined) return
-    this.chores.each(now, subscriptions, ({ topic, isActive }) => {
+    this.loops.each(now, subscriptions, ({ topic, isActive }) => {
       if (isActive) this.effects.gap(topic, peer.name, reason)
     })
   }
 
-  private wish(now: number, { peer, life }: Link, subscription: Subscription): Wish {
-    const { topic, ticket } = subscription
-    const progress = peer.publisher?.life === life ? this.progress.get(peer) : undefined
+  private announcement(
+    now: number,
+    { peer, instanceId }: Link,
+    subscription: Subscription,
+  ): Announcement {
+    const { topic, id } = subscription
+    const progress = peer.publisher?.instanceId === instanceId ? this.progress.get(peer) : undefined
     const have = progress?.get(subscription)?.number
-    return { topic, ticket, have, elapsedMs: Math.ceil(elapsedMs(now, subscription)) }
+    return { topic, id, have, elapsedMs: Math.ceil(elapsedMs(now, subscription)) }
   }
 
   /** The peer's link may live for much longer than the subscription. */
-  private release({ link }: Peer, heard: Heard | undefined): void {
+  private release({ link }: Peer, current: Progress | undefined): void {
     const fromLink = link && this.incoming.get(link)
-    if (heard !== undefined && fromLink?.get(heard.topicId) === heard)
-      fromLink.delete(heard.topicId)
+    if (current !== undefined && fromLink?.get(current.topicId) === current)
+      fromLink.delete(current.topicId)
   }
 }
 

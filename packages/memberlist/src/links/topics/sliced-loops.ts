@@ -2,7 +2,7 @@
 const SLICE = 2_000
 
 /** Loops over all topics of a peer, which may be too many for one turn of the event loop. */
-export class Chores {
+export class SlicedLoops {
   /** Each one handles a slice, and says whether it has finished. */
   private readonly waiting: (() => boolean)[] = []
   private readonly wake: (now: number) => void

@@ -9,7 +9,7 @@ function pair() {
   return { network, a, b }
 }
 
-describe('a question', () => {
+describe('a request', () => {
   it('opens a link, and is answered by the member that it is for', () => {
     const { network, a, b } = pair()
     a.ask('b', 'one')
@@ -67,7 +67,7 @@ describe('a question', () => {
     network.run(5_000)
     expect(a.answers).toEqual([])
     a.misses('b')
-    network.run(linkLimits.lastAnswersMs)
+    network.run(linkLimits.lastResponsesMs + a.links.states(network.now)[0].roundTripMs + 1)
     expect(a.answers).toEqual(['(lost)'])
     network.run(3_000)
     expect(a.links.isIdle).toBe(true)
@@ -92,7 +92,11 @@ describe('a question', () => {
     network.run(100)
     expect(b.cancelled).toEqual(['keep waiting'])
     const [request] = b.requests
-    b.links.answer(network.now, request, { outcome: 'value', form: 0, data: new Uint8Array() })
+    b.links.requests.respond(network.now, request, {
+      outcome: 'value',
+      form: 0,
+      data: new Uint8Array(),
+    })
     network.run(100)
     expect(a.answers).toEqual([])
   })
@@ -175,9 +179,9 @@ describe('a question', () => {
 
   it('is refused when too many wait already', () => {
     const { a } = pair()
-    for (let count = 0; count < linkLimits.questions; count++) a.ask('b', 'keep waiting')
+    for (let count = 0; count < linkLimits.inFlightRequests; count++) a.ask('b', 'keep waiting')
     const question = { handler: 'h', key: undefined, timeoutMs: 1, form: 0, data: new Uint8Array() }
-    const giveUp = a.links.ask(0, 'b', { ...question, answered: () => undefined })
+    const giveUp = a.links.requests.request(0, 'b', { ...question, settle: () => undefined })
     expect(giveUp).toBeUndefined()
   })
 })

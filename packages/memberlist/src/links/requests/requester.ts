@@ -1,0 +1,171 @@
+import { Buffer } from 'node:buffer'
+import { PARSED, toBytes } from '../content.ts'
+import type { LargeFrame } from '../lanes.ts'
+import type { LinkLimits } from '../limits.ts'
+import type { Link, Peer } from '../link.ts'
+import { Batch, type PendingBatches } from './batch.ts'
+import { encodeRequests, type ReceivedResponse, wholeTimeout } from './codec.ts'
+import { InFlight } from './in-flight.ts'
+import { ONE_WAY_ID, type OutgoingRequest, type RequestResult } from './types.ts'
+
+interface Pending {
+  readonly id: number
+  readonly body: OutgoingRequest
+  readonly deadline: number
+  /** It ends when it is written. */
+  readonly isOneWay: boolean
+  /** The link that it was written to. Undefined until its frame is. */
+  link: Link | undefined
+  /** Its frame, if that travels in parts. */
+  large: LargeFrame | undefined
+}
+
+/**
+ * Our requests to one peer. Each ends once. One that was written is never sent again, since it may
+ * have run: when its link breaks, it is lost. One that was not written goes out on the next link.
+ */
+export class Requester {
+  /** When all requests end, because the peer has failed. */
+  endsAt = Number.POSITIVE_INFINITY
+  private readonly inFlight = new InFlight<Pending>()
+  private readonly batch: Batch<Pending>
+  private readonly peer: Peer
+  private readonly limits: LinkLimits
+  private readonly batches: PendingBatches
+
+  constructor(peer: Peer, limits: LinkLimits, batches: PendingBatches) {
+    this.peer = peer
+    this.limits = limits
+    this.batches = batches
+    this.batch = new Batch(limits, (now, items) => this.write(now, items))
+  }
+
+  get needsLink(): boolean {
+    return this.peer.link === undefined && this.inFlight.size > 0
+  }
+
+  /** Returns the request's id, or undefined if too many are in flight. */
+  add(now: number, body: OutgoingRequest, isOneWay: boolean): number | undefined {
+    const { inFlight, limits } = this
+    const bytes = inFlight.bytes + body.data.length
+    if (inFlight.size >= limits.inFlightRequests || bytes > limits.inFlightBytes) return undefined
+    const deadline = now + wholeTimeout(body.timeoutMs)
+    const id = inFlight.nextId()
+    const pending = { id, body, deadline, isOneWay, link: undefined, large: undefined }
+    inFlight.add(pending)
+    if (this.peer.link !== undefined) this.enqueue(now, pending)
+    return id
+  }
+
+  /** Returns true if the request was never sent, so that it cannot have run. */
+  cancel(now: number, id: number): boolean {
+    const pending = this.inFlight.remove(id)
+    return pending !== undefined && withdraw(now, pending)
+  }
+
+  received(response: ReceivedResponse): void {
+    const pending = this.inFlight.remove(response.id)
+    if (pending === undefined) return
+    const { outcome, form, data } = response
+    // The caller may read it later, when the socket has reused these bytes.
+    pending.body.settle(form === PARSED ? response : { outcome, form, data: Buffer.from(data) })
+  }
+
+  /** Ends the requests whose time is over. Returns when the next one's is. */
+  tick(now: number): number {
+    const isGone = this.endsAt <= now
+    if (isGone) this.endsAt = Number.POSITIVE_INFINITY
+    let next = this.endsAt
+    if (this.inFlight.size === 0) return next
+    const expired = this.inFlight.select(({ deadline }) => {
+      if (isGone || deadline <= now) return true
+      next = Math.min(next, deadline)
+      return false
+    })
+    for (const pending of expired) {
+      if (this.inFlight.remove(pending.id) === undefined) continue
+      const isUnsent = withdraw(now, pending)
+      if (isGone) pending.body.settle({ outcome: isUnsent ? 'unsent' : 'lost' })
+      else pending.body.settle({ outcome: 'late', isUnsent })
+    }
+    return next
+  }
+
+  opened(now: number): void {
+    // A callback may have added a request since the link was created.
+    this.batch.take()
+    for (const pending of this.inFlight.select(({ link }) => link === undefined)) {
+      this.enqueue(now, pending)
+    }
+  }
+
+  closed(link: Link): void {
+    this.batch.take()
+    for (const pending of this.inFlight.select((each) => each.link === link)) {
+      if (isPartlyUnsent(pending)) pending.link = undefined
+      else this.end(pending, { outcome: 'lost' })
+    }
+  }
+
+  /** The peer is gone and has no link, so what was not written never will be. */
+  lost(): void {
+    for (const pending of this.inFlight.select()) this.end(pending, { outcome: 'unsent' })
+  }
+
+  private end({ id }: Pending, result: RequestResult): void {
+    this.inFlight.remove(id)?.body.settle(result)
+  }
+
+  private enqueue(now: number, pending: Pending): void {
+    const { handler, key = '', headers = '' } = pending.body
+    const headLength = handler.length + key.length + headers.length
+    if (this.batch.add(now, pending, headLength)) this.batches.add(this.batch)
+  }
+
+  private write(now: number, items: readonly Pending[]): void {
+    const { link } = this.peer
+    const live = items.filter((pending) => this.inFlight.has(pending))
+    if (link === undefined || live.length === 0) return
+    if (link.version >= 3) {
+      const numbered = live.map((each) =>
+        each.isOneWay ? { id: ONE_WAY_ID, body: each.body } : each,
+      )
+      const large = link.sendEncoded(now, encodeRequests(numbered))
+      for (const pending of live) this.written(pending, link, large)
+      return
+    }
+    // An earlier version also responds to a one-way message, and the response is ignored.
+    for (const pending of live) {
+      const { id, body } = pending
+      const head = {
+        id,
+        handler: body.handler,
+        key: body.key,
+        timeoutMs: wholeTimeout(body.timeoutMs),
+      }
+      this.written(pending, link, link.send(now, { type: 'request', ...head, ...toBytes(body) }))
+    }
+  }
+
+  private written(pending: Pending, link: Link, large: LargeFrame | undefined): void {
+    pending.link = link
+    pending.large = large
+    if (pending.isOneWay) this.inFlight.remove(pending.id)
+  }
+}
+
+/** Stops a request that has ended here. Returns true if the peer never got all of it. */
+function withdraw(now: number, pending: Pending): boolean {
+  const { id, link, large } = pending
+  if (link === undefined) return true
+  if (large !== undefined && isPartlyUnsent(pending)) {
+    link.lanes.cancel(large)
+    return true
+  }
+  link.send(now, { type: 'cancel', id })
+  return false
+}
+
+function isPartlyUnsent({ large }: Pending): boolean {
+  return large !== undefined && large.rest.length > 0
+}

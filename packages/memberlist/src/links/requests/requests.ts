@@ -1,0 +1,175 @@
+import type { Alarm } from '../alarm.ts'
+import { checkRequest } from '../checks.ts'
+import type { Connector } from '../connector.ts'
+import type { OutgoingContent } from '../content.ts'
+import type { FrameOf } from '../frame.ts'
+import type { LinkLimits } from '../limits.ts'
+import type { Link, Peer } from '../link.ts'
+import { PendingBatches } from './batch.ts'
+import { wholeTimeout } from './codec.ts'
+import { Requester } from './requester.ts'
+import { type LinkedRequest, Responder, type ResponderEffects } from './responder.ts'
+import type { IncomingRequest, OutgoingRequest, OutgoingResponse } from './types.ts'
+
+export interface RequestEffects extends ResponderEffects {
+  /** Call `Requests.flush` when the running code has finished. */
+  flushSoon(): void
+}
+
+/** Cancels a request. Returns true if it was never sent, so that it cannot have run. */
+export type CancelRequest = (now: number) => boolean
+
+type RequestFrame = FrameOf<'request' | 'requests' | 'response' | 'responses' | 'cancel'>
+
+/** Connects the sending and the receiving side of requests to the links of a member. */
+export class Requests {
+  private readonly requesters = new Map<Peer, Requester>()
+  private readonly responders = new Map<Link, Responder>()
+  private readonly batches: PendingBatches
+  private readonly connector: Connector
+  private readonly alarm: Alarm
+  private readonly limits: LinkLimits
+  private readonly effects: RequestEffects
+
+  constructor(connector: Connector, alarm: Alarm, limits: LinkLimits, effects: RequestEffects) {
+    this.connector = connector
+    this.alarm = alarm
+    this.limits = limits
+    this.effects = effects
+    this.batches = new PendingBatches(() => effects.flushSoon())
+  }
+
+  /**
+   * Sends a request, and dials the member if necessary. Returns undefined if too many are in flight.
+   * @throws MemberlistError ERR_TOO_LARGE
+   */
+  request(now: number, name: string, request: OutgoingRequest): CancelRequest | undefined {
+    checkRequest(request, this.limits)
+    const peer = this.reachable(name)
+    if (peer === undefined) {
+      request.settle({ outcome: 'unsent' })
+      return () => true
+    }
+    const requester = this.requesterOf(peer)
+    const id = requester.add(now, request, false)
+    this.alarm.fireAfter(now, wholeTimeout(request.timeoutMs))
+    this.connector.dialIfNeeded(now, peer)
+    return id === undefined ? undefined : (later) => requester.cancel(later, id)
+  }
+
+  /**
+   * Sends a request that gets no response. It is dropped if no link opens within `oneWayMs`, or if
+   * the peer has stopped reading.
+   * @throws MemberlistError ERR_TOO_LARGE
+   */
+  send(now: number, name: string, handler: string, { form, data }: OutgoingContent): void {
+    const { limits } = this
+    const request = {
+      handler,
+      key: undefined,
+      timeoutMs: limits.oneWayMs,
+      form,
+      data,
+      settle: ignore,
+    }
+    checkRequest(request, limits)
+    const peer = this.reachable(name)
+    if (peer === undefined || (peer.link?.lanes.unsentBytes ?? 0) > limits.inFlightBytes) return
+    this.requesterOf(peer).add(now, request, true)
+    if (peer.link !== undefined) return
+    this.alarm.fireAfter(now, limits.oneWayMs)
+    this.connector.dialIfNeeded(now, peer)
+  }
+
+  respond(now: number, request: IncomingRequest, response: OutgoingResponse): void {
+    const { responder } = request as LinkedRequest
+    if (!responder.respond(now, request, response)) {
+      this.connector.refuse(now, responder.link.connection, 'limit')
+    }
+    // A goodbye may be written at any time now, and must not overtake the response.
+    if (this.connector.isLeaving) this.flush(now)
+  }
+
+  /** Writes the requests and responses that have been collected. */
+  flush(now: number): void {
+    this.batches.flush(now)
+  }
+
+  received(now: number, link: Link, frame: RequestFrame): void {
+    switch (frame.type) {
+      case 'request':
+        this.responders.get(link)?.received(now, frame)
+        return
+      case 'requests': {
+        const responder = this.responders.get(link)
+        // A handler may have caused the link to close.
+        for (const request of frame.requests) if (link.isOpen) responder?.received(now, request)
+        return
+      }
+      case 'response':
+        this.requesters.get(link.peer)?.received(frame)
+        return
+      case 'responses': {
+        const requester = this.requesters.get(link.peer)
+        for (const response of frame.responses) requester?.received(response)
+        return
+      }
+      case 'cancel':
+        this.responders.get(link)?.cancel(frame.id)
+    }
+  }
+
+  needsLink(peer: Peer): boolean {
+    return this.requesters.get(peer)?.needsLink === true
+  }
+
+  /** Requests in flight to that peer end at this time, even if its link stays open. */
+  endAt(peer: Peer, at: number): void {
+    const requester = this.requesters.get(peer)
+    if (requester !== undefined) requester.endsAt = at
+  }
+
+  /** Ends the requests whose time is over. */
+  tick(now: number): void {
+    let next = Number.POSITIVE_INFINITY
+    for (const requester of this.requesters.values()) next = Math.min(next, requester.tick(now))
+    this.alarm.fireAfter(now, next - now)
+  }
+
+  opened(now: number, link: Link): void {
+    this.responders.set(link, new Responder(link, this.limits, this.batches, this.effects))
+    this.requesters.get(link.peer)?.opened(now)
+  }
+
+  closed(link: Link): void {
+    this.requesters.get(link.peer)?.closed(link)
+    this.responders.get(link)?.closed()
+    this.responders.delete(link)
+  }
+
+  /** There will be no further link to that peer. */
+  lost(peer: Peer): void {
+    const requester = this.requesters.get(peer)
+    this.requesters.delete(peer)
+    requester?.lost()
+  }
+
+  /** Returns the peer if it has a link or may get one. */
+  private reachable(name: string): Peer | undefined {
+    const peer = this.connector.peers.get(name)
+    const mayDial = peer?.isPresent === true && !this.connector.isLeaving
+    return mayDial || peer?.link !== undefined ? peer : undefined
+  }
+
+  private requesterOf(peer: Peer): Requester {
+    const known = this.requesters.get(peer)
+    if (known !== undefined) return known
+    const requester = new Requester(peer, this.limits, this.batches)
+    this.requesters.set(peer, requester)
+    return requester
+  }
+}
+
+function ignore(): void {
+  // A one-way message has no result.
+}

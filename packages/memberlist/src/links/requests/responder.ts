@@ -1,0 +1,116 @@
+import { fits, HEAD_BYTES } from '../checks.ts'
+import { JSON_ARRAY, NO_BYTES, toBytes } from '../content.ts'
+import type { LinkLimits } from '../limits.ts'
+import type { Link } from '../link.ts'
+import { Batch, type PendingBatches } from './batch.ts'
+import { encodeResponses, type Numbered } from './codec.ts'
+import { type IncomingRequest, ONE_WAY_ID, type OutgoingResponse, type Request } from './types.ts'
+
+export interface ResponderEffects {
+  /** A peer's request, for `Links.respond`. */
+  requested(request: IncomingRequest): void
+}
+
+/** An incoming request, as only the links know it. */
+export interface LinkedRequest extends IncomingRequest {
+  readonly responder: Responder
+}
+
+const OVERLOAD: OutgoingResponse = { outcome: 'overload', form: JSON_ARRAY, data: NO_BYTES }
+const TOO_LARGE: OutgoingResponse = {
+  outcome: 'threw',
+  form: JSON_ARRAY,
+  data: '{"message":"The answer is too large to be sent.","code":"ERR_TOO_LARGE"}',
+}
+
+/** The requests that came on one link, and our responses. Bound: `limits.inFlightRequests`. */
+export class Responder {
+  readonly link: Link
+  /** Those that did not get their response at once. */
+  private readonly open = new Map<number, IncomingRequest>()
+  private readonly batch: Batch<Numbered<OutgoingResponse>>
+  private readonly limits: LinkLimits
+  private readonly batches: PendingBatches
+  private readonly effects: ResponderEffects
+
+  constructor(link: Link, limits: LinkLimits, batches: PendingBatches, effects: ResponderEffects) {
+    this.link = link
+    this.limits = limits
+    this.batches = batches
+    this.effects = effects
+    this.batch = new Batch(limits, (now, items) => this.write(now, items))
+  }
+
+  received(
+    now: number,
+    { id, handler, key, timeoutMs, headers, form, data, value }: Request,
+  ): void {
+    const isOpen = id !== ONE_WAY_ID
+    if (isOpen && this.open.size >= this.limits.inFlightRequests) {
+      this.enqueue(now, id, OVERLOAD)
+      return
+    }
+    // The fields are listed because a spread would take longer than the rest of the request.
+    const request: LinkedRequest = {
+      id,
+      handler,
+      key,
+      timeoutMs,
+      headers,
+      form,
+      data,
+      value,
+      from: this.link.peer.name,
+      responder: this,
+      isOpen,
+      cancelled: undefined,
+    }
+    this.effects.requested(request)
+    if (!request.isOpen) return
+    if (this.link.isOpen) this.open.set(id, request)
+    else cancel(request)
+  }
+
+  /** Ignores a request that needs no response. Returns false if the peer has stopped reading. */
+  respond(now: number, request: IncomingRequest, response: OutgoingResponse): boolean {
+    if (!request.isOpen) return true
+    request.isOpen = false
+    if (this.open.size > 0) this.open.delete(request.id)
+    const isSendable = fits(response.data, this.limits.frameBytes - HEAD_BYTES)
+    const isWaiting = this.enqueue(now, request.id, isSendable ? response : TOO_LARGE)
+    return isWaiting || this.link.lanes.waitingBytes <= this.limits.inFlightBytes
+  }
+
+  cancel(id: number): void {
+    const request = this.open.get(id)
+    this.open.delete(id)
+    if (request !== undefined) cancel(request)
+  }
+
+  closed(): void {
+    this.batch.take()
+    for (const request of this.open.values()) cancel(request)
+    this.open.clear()
+  }
+
+  private enqueue(now: number, id: number, body: OutgoingResponse): boolean {
+    const isWaiting = this.batch.add(now, { id, body }, 0)
+    if (isWaiting) this.batches.add(this.batch)
+    return isWaiting
+  }
+
+  private write(now: number, items: readonly Numbered<OutgoingResponse>[]): void {
+    const { link } = this
+    if (link.version >= 3) link.sendEncoded(now, encodeResponses(items))
+    else {
+      for (const { id, body } of items) {
+        link.send(now, { type: 'response', id, outcome: body.outcome, ...toBytes(body) })
+      }
+    }
+  }
+}
+
+function cancel(request: IncomingRequest): void {
+  request.isOpen = false
+  request.cancelled?.()
+}

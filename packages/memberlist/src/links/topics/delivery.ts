@@ -1,0 +1,71 @@
+import { encodeFrame } from '../frame.ts'
+import type { Link } from '../link.ts'
+import { decodeRuns, selectRuns } from './codec.ts'
+import type { LogEntry } from './log.ts'
+import type { LoggedRun, PeerSubscription } from './topic.ts'
+
+/** Sends a peer those runs of an entry that it subscribes to and does not have. */
+export function sendEntry(now: number, link: Link, entry: LogEntry): void {
+  if (link.version < 3) {
+    sendRunByRun(now, link, entry)
+    return
+  }
+  const { runs, frame, segment } = entry
+  const needed: number[] = []
+  for (let index = 0; index < runs.length; index++) {
+    const subscription = prepare(now, link, runs[index])
+    if (subscription === undefined) continue
+    subscription.after = runs[index].last
+    needed.push(index)
+  }
+  if (needed.length === runs.length) {
+    link.sendInOrder(now, frame)
+    segment.lend(link)
+  } else if (needed.length > 0) link.sendInOrder(now, selectRuns(frame, runs, needed))
+}
+
+/** Tells the peer the number after which its messages continue, and that message's age. */
+export function sendPosition(
+  now: number,
+  subscription: PeerSubscription,
+  publishedAt: number | undefined,
+): void {
+  subscription.hasPosition = true
+  const position = encodeFrame({
+    type: 'position',
+    topicId: subscription.topic.id,
+    subscriptionId: subscription.id,
+    number: subscription.after,
+    ageMs: publishedAt === undefined ? undefined : Math.max(0, Math.floor(now - publishedAt)),
+  })
+  subscription.link.sendInOrder(now, position)
+}
+
+/** Returns the peer's subscription if it needs the run, and makes sure that it has a position. */
+function prepare(now: number, link: Link, run: LoggedRun): PeerSubscription | undefined {
+  const subscription = run.topic.subscriptions.get(link)
+  if (subscription === undefined || run.last <= subscription.after) return undefined
+  if (!subscription.hasPosition) sendPosition(now, subscription, undefined)
+  return subscription
+}
+
+/** Before version 3 a frame has one run, and in version 1 some forms have one message. */
+function sendRunByRun(now: number, link: Link, { runs, frame }: LogEntry): void {
+  let decoded: ReturnType<typeof decodeRuns>
+  for (const [index, logged] of runs.entries()) {
+    const subscription = prepare(now, link, logged)
+    if (subscription === undefined) continue
+    decoded ??= decodeRuns(frame.subarray(4))
+    const run = decoded?.[index]
+    if (run === undefined) continue
+    const single = link.version < 2 ? logged.unbatch?.(run) : undefined
+    const { topicId } = run
+    const count = single === undefined ? run.count : 1
+    for (const [step, { form, data }] of (single ?? [run]).entries()) {
+      const first = run.first + step
+      if (single !== undefined && first <= subscription.after) continue
+      link.sendInOrder(now, encodeFrame({ type: 'run', topicId, first, count, form, data }))
+    }
+    subscription.after = logged.last
+  }
+}

@@ -1,0 +1,185 @@
+import { SegmentedMap } from '../../segmented-map.ts'
+import type { Announcement } from '../frame.ts'
+import type { LinkLimits } from '../limits.ts'
+import type { Link } from '../link.ts'
+import { sendEntry, sendPosition } from './delivery.ts'
+import { Log } from './log.ts'
+import type { SlicedLoops } from './sliced-loops.ts'
+import { type LoggedRun, type PeerSubscription, type Publication, Topic } from './topic.ts'
+
+/** The subscriptions of one link. */
+interface PeerSubscriptions {
+  readonly byId: SegmentedMap<number, PeerSubscription>
+  readonly overrun: Set<PeerSubscription>
+}
+
+/** How many topics are checked for being idle: for each new topic, and at each `trim`. */
+const SWEEP_PER_TOPIC = 2
+const SWEEP_PER_TRIM = 5_000
+
+/**
+ * The sending side of topics. A subscriber gets all messages of a topic in order, or can tell that it
+ * missed some: a `position` gives the number after which they continue, and it compares that with its
+ * own count.
+ *
+ *   publish     number the messages, and append them to the log
+ *   pump        send a peer the log from its cursor on, while its socket takes it
+ *   subscribe   send the position, and move the cursor back to what the peer needs
+ */
+export class Publisher {
+  readonly log: Log
+  private readonly limits: LinkLimits
+  private readonly topics = new SegmentedMap<string, Topic>()
+  private sweep: Iterator<Topic, undefined> | undefined
+  private readonly subscriptions = new WeakMap<Link, PeerSubscriptions>()
+  private readonly loops: SlicedLoops
+  private lastTopicId = 0
+  /** The number of messages that this process has published. */
+  private published = 0
+  /** When the latest message of any forgotten topic was published. */
+  private forgottenAt: number | undefined
+
+  constructor(limits: LinkLimits, loops: SlicedLoops) {
+    this.loops = loops
+    this.limits = limits
+    this.log = new Log(limits)
+  }
+
+  get hasPublished(): boolean {
+    return this.published > 0
+  }
+
+  /** Appends one entry to the log. Returns a run for each publication. */
+  publish(now: number, publications: readonly Publication[]): LoggedRun[] {
+    const runs = publications.map(({ topic: name, count, unbatch }) => {
+      const topic = this.topic(name)
+      const run: LoggedRun = {
+        topic,
+        last: topic.number + count,
+        offset: this.log.end,
+        publishedAt: now,
+        unbatch,
+        headEnd: 0,
+        dataEnd: 0,
+        next: undefined,
+      }
+      this.published += count
+      topic.logged(run)
+      return run
+    })
+    this.log.append(now, runs, publications)
+    return runs
+  }
+
+  subscribe(now: number, link: Link, { topic: name, id, have, elapsedMs }: Announcement): void {
+    const topic = this.topic(name)
+    // What was published while the announcement travelled counts, too.
+    const since = now - elapsedMs - link.roundTripMs
+    const beginning = topic.begin(
+      have === undefined ? (run) => run.publishedAt >= since : (run) => run.last > have,
+    )
+    // A peer that gets its messages one by one may have stopped in the middle of a run.
+    const after = Math.max(beginning.after, Math.min(have ?? 0, topic.number))
+    const { byId, overrun } = this.subscriptionsOf(link)
+    const former = topic.subscriptions.get(link)
+    if (former !== undefined) this.unsubscribe(link, former.id)
+    const missed = after === have ? 0 : after
+    const subscription = { topic, link, overrun, id, after, missed, hasPosition: false }
+    topic.subscriptions.set(link, subscription)
+    byId.set(id, subscription)
+    if (topic.hasPublished) sendPosition(now, subscription, beginning.publishedAt)
+    link.cursor = Math.min(link.cursor, beginning.offset)
+  }
+
+  unsubscribe(link: Link, id: number): void {
+    const { byId, overrun } = this.subscriptionsOf(link)
+    const subscription = byId.get(id)
+    if (subscription === undefined) return
+    byId.delete(id)
+    overrun.delete(subscription)
+    subscription.topic.subscriptions.delete(link)
+  }
+
+  /**
+   * Sends what the peer needs, as far as its socket takes it.
+   * @param besideBytes so much of what waits in the socket does not count
+   */
+  pump(now: number, link: Link, besideBytes: number): void {
+    const { log } = this
+    const { pipe } = link.connection
+    const waitingBytes = this.limits.waitingBytes + besideBytes
+    while (link.cursor < log.end && !link.lanes.isBehind && pipe.waitingBytes < waitingBytes) {
+      if (link.cursor < log.start) {
+        if (!this.reportOverrun(now, link, waitingBytes)) return
+        link.cursor = log.start
+      }
+      const entry = log.at(link.cursor++)
+      if (entry !== undefined) sendEntry(now, link, entry)
+    }
+  }
+
+  closed(now: number, link: Link): void {
+    const subscriptions = this.subscriptionsOf(link).byId.values()
+    this.loops.each(now, subscriptions, ({ topic }) => topic.subscriptions.delete(link))
+    this.subscriptions.delete(link)
+    this.log.ring.forget(link)
+  }
+
+  /** Drops old messages and idle topics. */
+  trim(now: number): void {
+    this.log.trim(now)
+    this.log.ring.shrink()
+    this.forgetIdle(Math.min(SWEEP_PER_TRIM, this.topics.size))
+  }
+
+  subscriptionCount(link: Link): number {
+    return this.subscriptionsOf(link).byId.size
+  }
+
+  private subscriptionsOf(link: Link): PeerSubscriptions {
+    const known = this.subscriptions.get(link)
+    if (known !== undefined) return known
+    const created: PeerSubscriptions = { byId: new SegmentedMap(), overrun: new Set() }
+    this.subscriptions.set(link, created)
+    return created
+  }
+
+  /**
+   * The log has dropped entries that the peer had not reached, so each topic that lost something
+   * gets a new position. Returns false if the socket was full before the last one.
+   */
+  private reportOverrun(now: number, link: Link, waitingBytes: number): boolean {
+    const { overrun } = this.subscriptionsOf(link)
+    for (const subscription of overrun) {
+      if (link.connection.pipe.waitingBytes >= waitingBytes) return false
+      overrun.delete(subscription)
+      const { gone, goneAt } = subscription.topic
+      subscription.after = gone
+      subscription.missed = gone
+      sendPosition(now, subscription, goneAt)
+    }
+    return true
+  }
+
+  private topic(name: string): Topic {
+    const known = this.topics.get(name)
+    if (known !== undefined) return known
+    this.forgetIdle(SWEEP_PER_TOPIC)
+    const topic = new Topic(name, ++this.lastTopicId, this.published, this.forgottenAt)
+    this.topics.add(name, topic)
+    return topic
+  }
+
+  /** Checks the next few topics in turn, so that no call pays for all of them. */
+  private forgetIdle(count: number): void {
+    for (let left = count; left > 0 && this.topics.size >= this.limits.topics; left--) {
+      this.sweep ??= this.topics.values()
+      const topic = this.sweep.next().value
+      if (topic === undefined) this.sweep = undefined
+      if (topic?.isIdle !== true) continue
+      this.topics.delete(topic.name)
+      if (topic.goneAt === undefined) continue
+      this.forgottenAt = Math.max(this.forgottenAt ?? topic.goneAt, topic.goneAt)
+    }
+  }
+}

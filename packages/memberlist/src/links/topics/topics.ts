@@ -1,0 +1,146 @@
+import type { Alarm } from '../alarm.ts'
+import { checkPublication } from '../checks.ts'
+import type { Connector } from '../connector.ts'
+import type { Announcement, FrameOf } from '../frame.ts'
+import type { LinkLimits } from '../limits.ts'
+import type { Link, Peer } from '../link.ts'
+import { Publisher } from './publisher.ts'
+import { Receipts } from './receipts.ts'
+import { SlicedLoops } from './sliced-loops.ts'
+import { Subscriber, type SubscriberEffects } from './subscriber.ts'
+import type { Publication } from './topic.ts'
+
+type TopicFrame = FrameOf<
+  'subscriptions' | 'subscribe' | 'unsubscribe' | 'position' | 'run' | 'runs' | 'backlog'
+>
+
+/** About what the head of a run takes in a frame. */
+const RUN_HEAD_BYTES = 12
+
+/** Connects the publishing and the subscribing side of topics to the links of a member. */
+export class Topics {
+  readonly publisher: Publisher
+  readonly subscriber: Subscriber
+  readonly loops: SlicedLoops
+  private readonly receipts: Receipts
+  private readonly connector: Connector
+  private readonly alarm: Alarm
+  private readonly limits: LinkLimits
+
+  constructor(connector: Connector, alarm: Alarm, limits: LinkLimits, effects: SubscriberEffects) {
+    this.connector = connector
+    this.alarm = alarm
+    this.limits = limits
+    this.loops = new SlicedLoops((now) => alarm.fireAfter(now, 0))
+    this.publisher = new Publisher(limits, this.loops)
+    this.subscriber = new Subscriber(effects, limits, this.loops)
+    this.receipts = new Receipts(connector.peers, limits)
+  }
+
+  /**
+   * Appends the publications to the log, in as few entries as their size allows, and sends them.
+   * @throws MemberlistError ERR_TOO_LARGE; nothing is published then
+   */
+  publish(now: number, publications: readonly Publication[]): void {
+    for (const publication of publications) checkPublication(publication, this.limits)
+    let entry: Publication[] = []
+    let entryBytes = 0
+    for (const publication of publications) {
+      const bytes = RUN_HEAD_BYTES + (publication.headers?.length ?? 0) + publication.data.length
+      if (entryBytes + bytes > 2 * this.limits.runBytes) {
+        this.append(now, entry)
+        entry = []
+        entryBytes = 0
+      }
+      if (publication.count < 1) publication.settle(0)
+      else entry.push(publication)
+      entryBytes += bytes
+    }
+    this.append(now, entry)
+    for (const peer of this.connector.peers.values()) {
+      if (peer.link === undefined) this.connector.dialIfNeeded(now, peer)
+      else this.pump(now, peer.link)
+    }
+    this.settle(now)
+  }
+
+  /** Tells a publisher whether the application is behind with its messages, so that it slows down. */
+  setBacklog(now: number, name: string, hasBacklog: boolean): void {
+    const link = this.connector.peers.get(name)?.link
+    if (link === undefined || link.version < 2 || link.sentBacklog === hasBacklog) return
+    link.sentBacklog = hasBacklog
+    link.send(now, { type: 'backlog', hasBacklog })
+  }
+
+  /** Returns false if the frame breaks the protocol. */
+  received(now: number, link: Link, frame: TopicFrame): boolean {
+    switch (frame.type) {
+      case 'runs':
+        return this.subscriber.received(link, frame.runs)
+      case 'run':
+        return this.subscriber.received(link, [frame])
+      case 'subscriptions':
+        link.receivedSubscriptions(now, frame.hasMore)
+        return this.subscribe(now, link, frame.announcements)
+      case 'subscribe':
+        return this.subscribe(now, link, [frame.announcement])
+      case 'unsubscribe':
+        this.publisher.unsubscribe(link, frame.subscriptionId)
+        return true
+      case 'position':
+        this.subscriber.positioned(now, link, frame)
+        return true
+      case 'backlog':
+        link.hasBacklog = frame.hasBacklog
+        this.settle(now)
+        return true
+    }
+  }
+
+  opened(now: number, link: Link): void {
+    link.cursor = this.publisher.log.end
+    this.subscriber.opened(now, link)
+  }
+
+  closed(now: number, link: Link): void {
+    this.publisher.closed(now, link)
+    this.subscriber.closed(link)
+  }
+
+  /** Sends the peer what it needs. When we are leaving, `bye` follows the last message. */
+  pump(now: number, link: Link, besideBytes = 0): void {
+    this.publisher.pump(now, link, besideBytes)
+    if (!this.connector.isLeaving || link.sentBye) return
+    // What a peer needs is unknown until it has sent its subscriptions.
+    const hasAll = link.hasSubscribed && link.hasAll && link.cursor === this.publisher.log.end
+    if (!hasAll) return
+    link.sentBye = true
+    link.send(now, { type: 'bye', reason: 'leaving' })
+  }
+
+  settle(now: number): void {
+    const againMs = this.receipts.settle(now)
+    if (againMs !== undefined) this.alarm.watchAfter(now, againMs)
+  }
+
+  /** Reports a gap, once, when a publisher has been silent for too long. */
+  watch(now: number, peer: Peer): void {
+    const { publisher } = peer
+    if (publisher === undefined || publisher.isSilent || !peer.isPresent) return
+    if (now - peer.lastReceivedAt < this.limits.silenceMs) return
+    publisher.isSilent = true
+    this.subscriber.lost(now, peer, 'silent')
+  }
+
+  private append(now: number, publications: readonly Publication[]): void {
+    if (publications.length === 0) return
+    this.receipts.add(this.publisher.publish(now, publications), publications)
+  }
+
+  private subscribe(now: number, link: Link, announcements: readonly Announcement[]): boolean {
+    for (const announcement of announcements) this.publisher.subscribe(now, link, announcement)
+    this.pump(now, link)
+    this.settle(now)
+    return this.publisher.subscriptionCount(link) <= this.limits.subscriptions
+  }
+}

@@ -1,0 +1,221 @@
+import { Buffer } from 'node:buffer'
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { PARSED } from '../../src/links/content.ts'
+import { decodeFrame } from '../../src/links/frame.ts'
+import { encodeRequests, encodeResponses } from '../../src/links/requests/codec.ts'
+import { responseOutcomes } from '../../src/links/requests/types.ts'
+import { selectRuns } from '../../src/links/topics/codec.ts'
+import { Ring } from '../../src/links/topics/ring.ts'
+import { fuzzTarget } from '../wire/fuzz-target.ts'
+import { batchTarget, runsFrame } from './batch-target.ts'
+import { contentOf, Network, textOf } from './network.ts'
+
+const text = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 20 })
+const optional = fc.option(text, { nil: undefined })
+const json = fc.json({ maxDepth: 2, stringUnit: 'grapheme' })
+const content = { form: fc.nat(255), data: fc.oneof(json, json, fc.uint8Array()) }
+const list = (item) => fc.array(item, { minLength: 1, maxLength: 6 })
+const runs = list(
+  fc.record({ ...content, count: fc.integer({ min: 1, max: 9 }), headers: optional }),
+)
+const head = { handler: fc.constantFrom('', 'a', 'é'), key: optional, headers: optional }
+const numbered = (fields) => list(fc.record({ id: fc.maxSafeNat(), body: fc.record(fields) }))
+const requests = numbered({ ...content, ...head, timeoutMs: fc.nat(60_000) })
+const responses = numbered({ ...content, outcome: fc.constantFrom(...responseOutcomes) })
+const hex = (data) => Buffer.from(data).toString('hex')
+
+function read(frame) {
+  expect(Buffer.from(frame).readUInt32BE(0)).toBe(frame.length - 4)
+  return decodeFrame(frame.subarray(4))
+}
+
+describe('a frame of version 3', () => {
+  it('has the runs that were written, and any selection of them', () => {
+    fc.assert(
+      fc.property(runs, fc.nat(), (messages, mask) => {
+        const { runs: extents, frame } = runsFrame(messages)
+        const isJson = messages.every(({ data }) => typeof data === 'string')
+        const expected = messages.map(({ count, form, data, headers }, index) => [
+          [index + 1, 201, count, form, headers, hex(data)],
+          isJson ? JSON.parse(data) : undefined,
+        ])
+        const plain = (bytes) =>
+          read(bytes).runs.map((run) => [
+            [run.topicId, run.first, run.count, run.form, run.headers, hex(run.data)],
+            run.parsed,
+          ])
+        expect(plain(frame)).toEqual(expected)
+        const indexes = [...messages.keys()].filter((index) => mask & (1 << index))
+        if (indexes.length === 0) return
+        const selected = selectRuns(frame, extents, indexes)
+        expect(plain(selected)).toEqual(indexes.map((index) => expected[index]))
+      }),
+    )
+  })
+
+  it.each([
+    ['requests', requests, encodeRequests],
+    ['responses', responses, encodeResponses],
+  ])('has the %s that were written, and is refused when its JSON is cut', (type, items, encode) => {
+    fc.assert(
+      fc.property(items, fc.nat(), (written, cut) => {
+        const frame = encode(written)
+        const expected = written.map(({ id, body: { form, data, ...rest } }) =>
+          typeof data === 'string'
+            ? { id, ...rest, form: PARSED, data: '', value: JSON.parse(data) }
+            : { id, ...rest, form, data: hex(data) },
+        )
+        expect(read(frame)[type].map((each) => ({ ...each, data: hex(each.data) }))).toEqual(
+          expected,
+        )
+        if (expected.every(({ form }) => form !== PARSED)) return
+        expect(decodeFrame(frame.subarray(4, 4 + (cut % (frame.length - 4))))).toBeUndefined()
+      }),
+    )
+  })
+
+  it('is read without an exception however it is damaged', () => {
+    expect(fuzzTarget(batchTarget, 1, 3_000)).toBeUndefined()
+  })
+})
+
+function linked(version = 3, limits = {}) {
+  const network = new Network(1, limits)
+  network.versions.set('b', version)
+  const [a, b, c] = network.meet('a', 'b', 'c')
+  a.publish('first', 'connects them')
+  network.run(200)
+  /** Collects the types of the frames that the process gets from now on. */
+  const framesAt = (process) => {
+    const types = []
+    const received = process.links.received.bind(process.links)
+    process.links.received = (now, connection, bytes) => {
+      types.push(decodeFrame(bytes).type)
+      received(now, connection, bytes)
+    }
+    return types
+  }
+  return { network, a, b, c, framesAt }
+}
+
+describe('what is sent in one turn', () => {
+  it('is one frame across topics, with only the topics of each peer', () => {
+    const { network, a, b, c, framesAt } = linked()
+    for (const topic of 'xy') b.subscribe(topic)
+    for (const topic of 'yz') c.subscribe(topic)
+    network.run(50)
+    const frames = framesAt(b)
+    a.publishAll([...'xyzwx'].map((topic, index) => [topic, `${topic}${index}`]))
+    network.run(50)
+    expect(frames).toEqual(['position', 'position', 'runs'])
+    expect([b.log('x'), b.log('y'), c.log('y'), c.log('z')]).toEqual([
+      ['x0', 'x4'],
+      ['y1'],
+      ['y1'],
+      ['z2'],
+    ])
+    expect(a.settled.slice(1).map(({ receivers }) => receivers)).toEqual([1, 2, 1, 0, 1])
+  })
+
+  it('is one frame of requests and one of responses, which a slow handler does not hold up', () => {
+    const { network, a, b, framesAt } = linked()
+    const frames = [framesAt(a), framesAt(b)]
+    for (const each of ['r1', 'keep waiting', 'r2']) a.ask('b', each)
+    a.send('b', 'm1')
+    network.run(50)
+    expect(frames).toEqual([['responses'], ['requests']])
+    expect(a.answers).toEqual(['r1, says b', 'r2, says b'])
+    expect(b.requests.map(textOf)).toEqual(['r1', 'keep waiting', 'r2', 'm1'])
+  })
+
+  it('leaves out a request that is cancelled before its frame is written', () => {
+    const { network, a, b } = linked()
+    a.ask('b', 'r1')
+    expect(a.ask('b', 'r2')()).toBe(true)
+    network.run(50)
+    expect(b.requests.map(textOf)).toEqual(['r1'])
+  })
+
+  it('goes out once on the next link if this one breaks first', () => {
+    const { network, a, b } = linked()
+    a.ask('b', 'r1')
+    for (const end of [...a.ends, ...b.ends]) end.reset()
+    network.run(1_000)
+    expect([a.answers, b.requests.length]).toEqual([['r1, says b'], 1])
+  })
+
+  it('goes out before the goodbye', () => {
+    const { network, a, b } = linked()
+    a.send('b', 'm1')
+    a.exit()
+    network.run(50)
+    expect(b.requests.map(textOf)).toEqual(['m1'])
+  })
+
+  it.each([
+    [1, undefined],
+    [2, undefined],
+    [3, 'trace'],
+  ])('reaches a peer of version %i, with the headers %s', (version, expected) => {
+    const { network, a, b } = linked(version)
+    b.subscribe('t')
+    const sent = { headers: 'trace', settle: () => undefined }
+    a.links.publish(network.now, [{ ...sent, topic: 't', count: 1, form: 0, data: '["m1"]' }])
+    const request = { ...sent, ...contentOf('r1'), handler: 'h', timeoutMs: 100 }
+    a.links.requests.request(network.now, 'b', request)
+    a.send('b', 'm2')
+    network.run(100)
+    expect([b.log('t'), b.requests.map(textOf)]).toEqual([['m1'], ['r1', 'm2']])
+    expect([b.heard.get('t')[0].headers, b.requests[0].headers]).toEqual([expected, expected])
+  })
+})
+
+it('a one-way message waits a second for a link, and no longer', () => {
+  const network = new Network()
+  const [a, b, c] = network.meet('a', 'b', 'c')
+  network.setCut('a', 'c', true)
+  for (const name of 'bc') a.send(name, 'm1')
+  network.run(1_500)
+  network.setCut('a', 'c', false)
+  network.run(20_000)
+  expect([b.requests.length, c.requests.length]).toEqual([1, 0])
+})
+
+describe("the log's memory", () => {
+  it('is reused', () => {
+    const ring = new Ring(16_000)
+    const frames = []
+    const buffers = new Set()
+    for (let count = 0; count < 5_000; count++) {
+      const { buffer } = ring.allocate(100)
+      if (count > 1_000) buffers.add(buffer)
+      frames.push(ring.current)
+      if (ring.bytes > 16_000) ring.release(frames.shift(), 100)
+    }
+    expect(buffers.size).toBeLessThan(20)
+  })
+
+  it.each([false, true])('is not overwritten while a socket holds it (closed: %s)', (isClosed) => {
+    const { network, a, b } = linked(3, { logBytes: 4_000, waitingBytes: 1_000 })
+    b.subscribe('t')
+    const publish = (from) => {
+      for (let number = from; number < from + 500; number++) a.publish('t', `${number}`.repeat(10))
+    }
+    publish(0)
+    network.run(1_000)
+    b.block(5_000)
+    const end = [...a.ends].find(({ other }) => other.owner === b)
+    const held = []
+    const write = end.write.bind(end)
+    end.write = (frame) => {
+      write(frame)
+      if (end.waitingBytes > 0) held.push([frame, hex(frame)])
+    }
+    publish(1_000)
+    if (isClosed) end.reset()
+    publish(2_000)
+    expect(held.length).toBeGreaterThan(10)
+    expect(held.map(([frame]) => hex(frame))).toEqual(held.map(([, before]) => before))
+  })
+})

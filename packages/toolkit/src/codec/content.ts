@@ -1,0 +1,38 @@
+import { Buffer } from 'node:buffer'
+import { type Content, linkLimits, type OutgoingContent, PARSED } from '@hearsay/memberlist/links'
+import { HearsayError } from '../common/errors.ts'
+import { encodeOne, encodeValue, JSON_VALUES } from './values.ts'
+
+/** Longer JSON is turned into bytes, so that it waits for its response outside the heap. */
+const MOST_TEXT = 1_024
+const UNDEFINED = encodeOne(undefined)
+const NO_BYTES = new Uint8Array(0)
+
+/**
+ * Encodes the value of a request or response.
+ * @throws HearsayError ERR_DATA, ERR_TOO_LARGE
+ */
+export function encodeContent(value: unknown): OutgoingContent {
+  if (value === undefined) return UNDEFINED
+  const encoded = encodeValue(value)
+  if (encoded.form !== JSON_VALUES) return checked(encoded)
+  const { form, text } = encoded
+  return text.length <= MOST_TEXT
+    ? { form, data: text }
+    : checked({ form, data: Buffer.from(`[${text}]`) })
+}
+
+/** What the links would make of the content, for a request to this process. */
+export function asReceived({ form, data }: OutgoingContent): Content {
+  if (typeof data !== 'string') return { form, data }
+  return { form: PARSED, data: NO_BYTES, value: JSON.parse(data) }
+}
+
+function checked(content: OutgoingContent): OutgoingContent {
+  const { length } = content.data
+  if (length <= linkLimits.requestBytes) return content
+  throw new HearsayError(
+    'ERR_TOO_LARGE',
+    `A request or a response may have ${linkLimits.requestBytes} bytes, not ${length}.`,
+  )
+}
