@@ -132,9 +132,10 @@ export default tseslint.config(
   },
   {
     // The protocol of the links; what runs it on sockets is in `sockets/`.
-    files: ['packages/memberlist/src/links/*.ts'],
+    files: ['packages/memberlist/src/links/**/*.ts'],
+    ignores: ['packages/memberlist/src/links/sockets/**'],
     rules: {
-      ...layer('^node:(?!buffer$)', '^(\\.\\./)+(core|shell|transport)/', '^\\./sockets/'),
+      ...layer('^node:(?!buffer$)', '^(\\.\\./)+(core|shell|transport)/', '/sockets/'),
       'no-restricted-syntax': ['error', ...asynchronous],
       'no-restricted-globals': ['error', ...ambient],
     },

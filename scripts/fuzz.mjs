@@ -2,6 +2,7 @@
 //   npm run fuzz -- [--seconds 60] [--seed 1]
 // What it prints for a finding is enough to repeat it: the seed, the round and the bytes.
 import { parseArgs } from 'node:util'
+import { batchTarget } from '../packages/memberlist/test/links/batch-target.ts'
 import { framingTarget } from '../packages/memberlist/test/transport/framing-target.ts'
 import { Fuzzer } from '../packages/memberlist/test/wire/fuzz.ts'
 import { fuzzSamples } from '../packages/memberlist/test/wire/fuzz-samples.ts'
@@ -30,6 +31,7 @@ while (performance.now() < end) {
     const finding =
       fuzzer.round() ??
       fuzzTarget(framingTarget, seed + rounds, 1) ??
+      fuzzTarget(batchTarget, seed + rounds, 1) ??
       fuzzTarget(serfTarget, seed + rounds, 1)
     if (finding === undefined) continue
     const { bytes, ...rest } = finding

@@ -7,6 +7,7 @@ const doors = [
   '@hearsay/memberlist',
   '@hearsay/memberlist/transport',
   '@hearsay/memberlist/internal',
+  '@hearsay/memberlist/links',
   '@hearsay/memberlist/wire',
 ]
 

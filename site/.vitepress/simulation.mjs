@@ -30,6 +30,7 @@ export function simulation() {
           alias: {
             '@hearsay/memberlist/engine': path('packages/memberlist/src/engine.ts'),
             '@hearsay/memberlist/internal': path('packages/memberlist/src/internal.ts'),
+            '@hearsay/memberlist/links': path('packages/memberlist/src/links.ts'),
             '@hearsay/memberlist/wire': path('packages/memberlist/src/wire.ts'),
             '@hearsay/memberlist': path('packages/memberlist/src/index.ts'),
             '@hearsay/kv/internal': path('packages/kv/src/internal.ts'),

@@ -1,5 +1,5 @@
 import { freemem } from 'node:os'
-import { linkLimits } from '@hearsay/memberlist/internal'
+import { linkLimits } from '@hearsay/memberlist/links'
 import type { Choice, Scenario, Step } from './scenario.ts'
 
 // Memory grows with the square of the number of members, since each one has a view of every other.

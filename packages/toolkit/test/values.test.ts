@@ -1,12 +1,12 @@
 import { Buffer } from 'node:buffer'
-import type { Publication } from '@hearsay/memberlist/internal'
+import type { Messages } from '@hearsay/memberlist/links'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeValues, frozen } from '../src/codec/values.ts'
 import { KeepAlive } from '../src/node/keep-alive.ts'
 import { Outbox } from '../src/node/outbox.ts'
 
-function collecting(sent: Publication[]): Outbox {
+function collecting(sent: Messages[]): Outbox {
   return new Outbox(
     {
       clock: { defer: () => undefined },
@@ -19,7 +19,7 @@ function collecting(sent: Publication[]): Outbox {
 
 /** Publishes the values in one turn, and gives what is read of each run. */
 function travel(...values: readonly unknown[]): unknown[][] {
-  const sent: Publication[] = []
+  const sent: Messages[] = []
   const outbox = collecting(sent)
   for (const value of values) void outbox.add('t', value, true)
   outbox.end()
@@ -83,7 +83,7 @@ describe('a value', () => {
     ['a Map, which JSON would make empty', { a: [new Map()] }, '`a.0` is of type Map'],
     ['one that holds itself', itself, 'holds itself'],
   ])('is refused when it is %s, with nothing sent', (_what, wrong, text) => {
-    const sent: Publication[] = []
+    const sent: Messages[] = []
     const outbox = collecting(sent)
     const message: unknown = expect.stringContaining(text)
     expect(() => outbox.add('t', wrong, true)).toThrow(

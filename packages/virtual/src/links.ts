@@ -1,11 +1,11 @@
+import type { Clock } from '@hearsay/memberlist/internal'
 import {
-  type Clock,
   type LinkEnvironment,
   type LinkPipe,
   type LinkSockets,
   linkLimits,
   type PipeHandler,
-} from '@hearsay/memberlist/internal'
+} from '@hearsay/memberlist/links'
 import type { VirtualMachine } from './machine.ts'
 import type { SocketReader, VirtualSocket } from './socket.ts'
 

@@ -1,4 +1,4 @@
-import { linkLimits } from '@hearsay/memberlist/internal'
+import { linkLimits } from '@hearsay/memberlist/links'
 import type { z } from 'zod'
 import { namePath } from '../client/api-client.ts'
 import { follow, reconnectFlag } from '../client/follower.ts'
@@ -199,12 +199,12 @@ async function contentOf(
     if (operand !== undefined && operand !== '-') {
       throw usageFailure('--bytes takes the data from stdin; give none, or - for it.')
     }
-    return { bytes: await readAll(surroundings.stdin, linkLimits.questionBytes) }
+    return { bytes: await readAll(surroundings.stdin, linkLimits.requestBytes) }
   }
   if (operand === undefined) return {}
   const text =
     operand === '-'
-      ? (await readText(surroundings.stdin, linkLimits.questionBytes)).replace(/\r?\n$/, '')
+      ? (await readText(surroundings.stdin, linkLimits.requestBytes)).replace(/\r?\n$/, '')
       : operand
   const json = JSON.stringify(readJson(text, values.text))
   return { bytes: Buffer.from(json), headers: { 'content-type': 'application/json' } }

@@ -1,4 +1,4 @@
-import { linkLimits } from '@hearsay/memberlist/internal'
+import { linkLimits } from '@hearsay/memberlist/links'
 import type { Agent } from '../agent/agent.ts'
 import { requireLinks } from '../agent/no-links.ts'
 import { EventStreams } from './event-streams.ts'
@@ -64,7 +64,7 @@ export function topicRoutes({ census, cluster, leaving }: Agent): Route[] {
       summary:
         'Ask one member, and get what its handler returns. The body is what it is asked with: JSON, nothing, or bytes with the type application/octet-stream',
       query: askQuery,
-      body: { maxBytes: linkLimits.questionBytes },
+      body: { maxBytes: linkLimits.requestBytes },
       answer: { description: 'What the handler returned', json: dataSchema },
       otherAnswers: [
         { description: 'The same, where that is bytes', contentType: 'application/octet-stream' },

@@ -1,4 +1,4 @@
-import { linkLimits } from '@hearsay/memberlist/internal'
+import { linkLimits } from '@hearsay/memberlist/links'
 import type { Topic } from 'hearsay'
 import { jsonText } from '../output/printable.ts'
 import { bodyText, parseJson } from './body.ts'

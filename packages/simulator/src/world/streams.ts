@@ -1,5 +1,5 @@
 import type { PushPull, StateEncoder, StateMerge, StreamRequest } from '@hearsay/memberlist/engine'
-import { linkLimits } from '@hearsay/memberlist/internal'
+import { linkLimits } from '@hearsay/memberlist/links'
 import { Writer, writeUserStreamHeader } from '@hearsay/memberlist/wire'
 import { type Ending, Exchange, type NetworkWorld } from '@hearsay/virtual'
 import type { SimulatedMember } from './member.ts'

@@ -1,5 +1,6 @@
 import { isGone } from '@hearsay/memberlist/engine'
-import { type Clock, LinkNode, type Run } from '@hearsay/memberlist/internal'
+import type { Clock } from '@hearsay/memberlist/internal'
+import { LinkNode, type Run } from '@hearsay/memberlist/links'
 import { ByteReader, ByteWriter, type PacketSecurity } from '@hearsay/memberlist/wire'
 import { Generator, type Host, type MachineWorld, VirtualMachine } from '@hearsay/virtual'
 import { VirtualLinkSockets } from '@hearsay/virtual/links'
@@ -62,7 +63,7 @@ export class TopicMember {
   publish(bytes: number): void {
     const writer = new ByteWriter().uint(this.id).uint(this.record.publishedAt.push(this.world.now))
     const data = writer.raw(new Uint8Array(Math.max(0, bytes - writer.length))).take()
-    this.links.publish(TOPIC, { count: 1, form: 0, data }, ignore)
+    this.links.publish([{ topic: TOPIC, count: 1, form: 0, data, settle: ignore }])
   }
 
   leave(): void {
@@ -100,7 +101,7 @@ export class TopicMember {
         security: this.world.security,
         deliver: (...given) => this.deliver(...given),
         gap: (...given) => this.gap(...given),
-        asked: ignore,
+        requested: ignore,
         warn: ignore,
       },
       {

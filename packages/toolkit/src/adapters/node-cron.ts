@@ -1,4 +1,4 @@
-import { linkLimits } from '@hearsay/memberlist/internal'
+import { linkLimits } from '@hearsay/memberlist/links'
 import type { Cluster } from '../cluster.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import { checkHost } from './support/check-host.ts'

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util'
-import { linkLimits } from '@hearsay/memberlist/internal'
+import { linkLimits } from '@hearsay/memberlist/links'
 import { encodeOne } from '../codec/values.ts'
 import { HearsayError } from './errors.ts'
 

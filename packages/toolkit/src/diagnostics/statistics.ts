@@ -1,4 +1,4 @@
-import type { LinkState } from '@hearsay/memberlist/internal'
+import type { LinkState } from '@hearsay/memberlist/links'
 import { type ClaimStats, Claims } from '../leases/claims.ts'
 import { type LockStats, Locks } from '../leases/locks.ts'
 import { type SingletonStats, Singletons } from '../leases/singletons.ts'

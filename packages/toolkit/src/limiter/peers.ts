@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { GivenAnswer } from '@hearsay/memberlist/internal'
+import type { OutgoingResponse } from '@hearsay/memberlist/links'
 import { BYTES } from '../codec/values.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { RoundTrips } from './round-trips.ts'
@@ -96,7 +96,7 @@ export class Peers {
     decode: (data: Uint8Array) => Request | undefined,
     answer: (request: Request) => Uint8Array | Promise<Uint8Array>,
   ): void {
-    const given = (data: Uint8Array): GivenAnswer => ({ outcome: 'value', form: BYTES, data })
+    const given = (data: Uint8Array): OutgoingResponse => ({ outcome: 'value', form: BYTES, data })
     this.node.requests.respond(handler, ({ data }) => {
       const request = decode(data)
       if (request === undefined) {

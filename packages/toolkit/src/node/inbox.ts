@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { detached } from '@hearsay/memberlist'
-import { type GapReason, heapShare, type Publication } from '@hearsay/memberlist/internal'
+import { heapShare } from '@hearsay/memberlist/internal'
+import type { GapReason, Messages } from '@hearsay/memberlist/links'
 import { BYTES, decodeValues } from '../codec/values.ts'
 import type { Clock } from '../runtime/runtime.ts'
 
@@ -42,11 +43,12 @@ const ENTRY_BYTES = 256
 interface Entry {
   readonly receiver: Receiver
   readonly since: number
-  readonly bytes: number
+  /** Counted when it has to wait. */
+  bytes: number
   readonly headers: string | undefined
   readonly done: (() => void) | undefined
   /** It counts only while there are no `values`. */
-  content: Publication | GapReason
+  content: Messages | GapReason
   /** The messages, once they are decoded, and how many of them were delivered. */
   values: unknown[] | undefined
   index: number
@@ -85,14 +87,11 @@ export class Inbox {
   /** @param done called when all of it was delivered or dropped */
   add(receiver: Receiver, from: string, content: Entry['content'], done?: () => void): void {
     const endsAt = this.sliceEndsAt ?? this.beginSlice()
-    const run = typeof content === 'string' ? undefined : content
-    const headers = run?.headers
-    const bytes = ENTRY_BYTES + (run?.data.length ?? 0) + (headers?.length ?? 0)
     const entry: Entry = {
       receiver,
       since: this.now,
-      bytes,
-      headers,
+      bytes: ENTRY_BYTES,
+      headers: typeof content === 'string' ? undefined : content.headers,
       done,
       content,
       values: undefined,
@@ -236,6 +235,7 @@ export class Inbox {
 function detach(entry: Entry): void {
   if (typeof entry.content === 'string') return
   const { form, count, data } = entry.content
+  entry.bytes += data.length + (entry.headers?.length ?? 0)
   // Decoding bytes is a copy already. Other values would take more memory than their encoding.
   if (form === BYTES) entry.values ??= decodeValues(entry.content)
   entry.content = entry.values === undefined ? { form, count, data: Buffer.from(data) } : 'missed'

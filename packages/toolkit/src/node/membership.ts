@@ -1,4 +1,4 @@
-import type { LastWords } from '@hearsay/memberlist/internal'
+import type { AddressedTail } from '@hearsay/memberlist/links'
 import { Emitter } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
 import { within } from '../common/timing.ts'
@@ -170,8 +170,8 @@ export class Membership {
   }
 
   /** Leaves while the process is exiting. */
-  leaveNow(withinMs: number, lastWords: readonly LastWords[]): void {
-    this.thread.leaveNow(withinMs, lastWords)
+  leaveNow(withinMs: number, tails: readonly AddressedTail[]): void {
+    this.thread.leaveNow(withinMs, tails)
   }
 
   private hear(message: FromMember): void {

@@ -4,7 +4,7 @@ import {
   type LinkNodeOptions,
   type LinkState,
   linkPorts,
-} from '@hearsay/memberlist/internal'
+} from '@hearsay/memberlist/links'
 import { Emitter } from '../common/emitter.ts'
 import { HearsayError, messageOf } from '../common/errors.ts'
 import { Condition, every, within } from '../common/timing.ts'
@@ -105,9 +105,9 @@ export class ClusterNode {
     this.pubsub = new PubSub(clock, this.keepAlive, this.logger)
     this.requests = new Requests({
       clock,
+      keepAlive: this.keepAlive,
       self: () => this.self.name,
-      ask: (member, request) => this.links?.ask(member, request),
-      answer: (request, answer) => this.links?.answer(request, answer),
+      links: () => this.links,
       owns: (key, handler) => this.view.owner(key, handler) === this.self.name,
     })
     this.state = connectMemberState(this, (member) => this.view.reset(member))
@@ -189,7 +189,7 @@ export class ClusterNode {
       deliver: (topic, from, run) => this.pubsub.deliver(topic, from, run),
       gap: (topic, from, reason) => this.pubsub.gap(topic, from, reason),
       warn: (_code, text) => this.logger.warn(text),
-      asked: (incoming) => {
+      requested: (incoming) => {
         if (messages?.take(incoming) !== true) this.requests.receive(incoming)
       },
     })

@@ -1,4 +1,4 @@
-import type { Answer } from '@hearsay/memberlist/internal'
+import type { RequestResult } from '@hearsay/memberlist/links'
 import { decodeOne } from '../codec/values.ts'
 import { HearsayError } from '../common/errors.ts'
 
@@ -19,7 +19,7 @@ export function abortedError(what: string, signal: AbortSignal, wasSent: boolean
 }
 
 /** The error for a request that did not end with a value. */
-export function requestError(what: string, answer: Answer): HearsayError {
+export function requestError(what: string, answer: RequestResult): HearsayError {
   switch (answer.outcome) {
     case 'threw': {
       const thrown = decodeOne(answer)

@@ -1,8 +1,10 @@
-import { detached, type GivenAnswer } from '@hearsay/memberlist/internal'
+import { detached } from '@hearsay/memberlist/internal'
+import type { OutgoingResponse } from '@hearsay/memberlist/links'
 import { decodeOne } from '../codec/values.ts'
 import { channels, decodeHeaders, trace } from '../common/tracing.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { type Asking, isThenable, type Responder, returned, threw } from '../node/requests.ts'
+import type { Asking, Responder } from '../node/requests.ts'
+import { isThenable, returned, threw } from '../node/responses.ts'
 import { type CallRequest, failure, objectLimits, REFUSED } from './protocol.ts'
 import { ObjectCounts } from './stats.ts'
 
@@ -18,7 +20,7 @@ export interface Callee {
 interface Queued {
   readonly call: CallRequest
   readonly asking: Asking
-  resolve(answer: GivenAnswer | Promise<GivenAnswer>): void
+  resolve(answer: OutgoingResponse | Promise<OutgoingResponse>): void
 }
 
 type Method = (...given: unknown[]) => unknown
@@ -66,7 +68,7 @@ export class CallQueue {
     for (const each of this.queue.splice(0)) each.resolve(REFUSED)
   }
 
-  private run(call: CallRequest, asking: Asking): GivenAnswer | Promise<GivenAnswer> {
+  private run(call: CallRequest, asking: Asking): OutgoingResponse | Promise<OutgoingResponse> {
     const [name = '', given = [], omitted] = call
     const { object } = this.callee
     try {
@@ -85,8 +87,8 @@ export class CallQueue {
     }
   }
 
-  private async settle(result: unknown): Promise<GivenAnswer> {
-    let answer: GivenAnswer
+  private async settle(result: unknown): Promise<OutgoingResponse> {
+    let answer: OutgoingResponse
     try {
       answer = returned(await result)
     } catch (error) {
@@ -107,7 +109,7 @@ export class CallQueue {
     }
   }
 
-  private confirmed(answer: GivenAnswer): GivenAnswer {
+  private confirmed(answer: OutgoingResponse): OutgoingResponse {
     this.callee.used()
     if (this.callee.hasLease()) return answer
     return failure('ERR_LEASE_LOST', 'its lease was lost during the call', true)

@@ -15,7 +15,7 @@
  */
 import { Buffer } from 'node:buffer'
 import { createHash } from 'node:crypto'
-import type { GivenAnswer } from '@hearsay/memberlist/internal'
+import type { OutgoingResponse } from '@hearsay/memberlist/links'
 import { encodeOne } from '../codec/values.ts'
 import { RESERVED } from '../common/checks.ts'
 import type { ErrorCode } from '../common/errors.ts'
@@ -62,9 +62,9 @@ export interface CallFailure {
 }
 
 /** The same as from a process where the instance is gone: nothing ran, and the caller looks again. */
-export const REFUSED: GivenAnswer = { outcome: 'no-handler', form: 0, data: new Uint8Array(0) }
+export const REFUSED: OutgoingResponse = { outcome: 'no-handler', form: 0, data: new Uint8Array(0) }
 
-export function failure(code: ErrorCode, reason: string, mayHaveRun: boolean): GivenAnswer {
+export function failure(code: ErrorCode, reason: string, mayHaveRun: boolean): OutgoingResponse {
   return { outcome: 'threw', ...encodeOne({ code, reason, mayHaveRun } satisfies CallFailure) }
 }
 

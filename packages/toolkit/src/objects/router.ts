@@ -1,4 +1,6 @@
-import { type Answer, detached } from '@hearsay/memberlist/internal'
+import { detached } from '@hearsay/memberlist/internal'
+import type { RequestResult } from '@hearsay/memberlist/links'
+import { encodeContent } from '../codec/content.ts'
 import { decodeOne } from '../codec/values.ts'
 import { errorCodes, HearsayError } from '../common/errors.ts'
 import { labelOf } from '../common/ids.ts'
@@ -6,7 +8,7 @@ import { Condition, sleep } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { requestError, unsent } from '../node/request-errors.ts'
-import { type Asking, encodeSmall } from '../node/requests.ts'
+import type { Asking } from '../node/requests.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 import { Directory, type Entry } from './directory.ts'
 import { Attempts, type ObjectId, Placement } from './placement.ts'
@@ -18,7 +20,7 @@ interface Call {
   /** Undefined: it only locates the object, and resolves with its entry. */
   readonly method: string | undefined
   readonly form: number
-  readonly data: Uint8Array
+  readonly data: Uint8Array | string
   readonly headers: string | undefined
   readonly deadline: number
   resolve(result: unknown): void
@@ -118,14 +120,14 @@ export class Router implements Feature {
     for (const route of this.routes.values()) this.rejectWaiting(route, closed())
   }
 
-  private encode(request: CallRequest): ReturnType<typeof encodeSmall> {
+  private encode(request: CallRequest): ReturnType<typeof encodeContent> {
     if (this.hasStopped || this.node.isClosed) throw closed()
     if (this.counts.waiting >= objectLimits.calls) {
       const text = `${objectLimits.calls} calls of objects are waiting already. Nothing ran.`
       throw new HearsayError('ERR_OVERLOAD', text, undefined, false)
     }
     try {
-      return encodeSmall(request)
+      return encodeContent(request)
     } catch (error) {
       throw unsent(error)
     }
@@ -239,7 +241,12 @@ export class Router implements Feature {
   }
 }
 
-function callError({ name, id }: ObjectId, call: Call, entry: Entry, answer: Answer): HearsayError {
+function callError(
+  { name, id }: ObjectId,
+  call: Call,
+  entry: Entry,
+  answer: RequestResult,
+): HearsayError {
   const method = JSON.stringify(call.method?.slice(0, 100) ?? 'locate')
   const what = `${method} of ${labelOf(name, id)} at ${entry.member}`
   const thrown = answer.outcome === 'threw' ? decodeOne(answer) : undefined

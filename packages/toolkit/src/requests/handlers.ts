@@ -61,7 +61,7 @@ export class Handlers implements Feature {
     )
   }
 
-  private async send(
+  private send(
     to: Target,
     name: string,
     data: unknown,
@@ -69,17 +69,14 @@ export class Handlers implements Feature {
     headers: string | undefined,
   ): Promise<unknown> {
     const { node } = this
-    node.keepAlive.began()
     try {
       if (node.isClosed) node.checkOpen(`"${name}" cannot be asked`)
       if (options !== undefined) checkOptionsOf('ask', options, 'timeoutMs', 'signal')
       const route = routeTo(node, to, name)
       this.asked++
-      return await node.requests.request(route, name, data, options, headers)
+      return node.requests.ask(route, name, data, options, headers)
     } catch (error) {
-      throw unsent(error)
-    } finally {
-      node.keepAlive.finished()
+      return Promise.reject(unsent(error as Error))
     }
   }
 

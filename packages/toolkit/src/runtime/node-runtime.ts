@@ -1,5 +1,6 @@
 import { getRandomValues } from 'node:crypto'
-import { LinkNode, LONGEST_TIMEOUT_MS, realTimers } from '@hearsay/memberlist/internal'
+import { LONGEST_TIMEOUT_MS, realTimers } from '@hearsay/memberlist/internal'
+import { LinkNode } from '@hearsay/memberlist/links'
 import { applicationClock } from './application-clock.ts'
 import type { Runtime } from './runtime.ts'
 

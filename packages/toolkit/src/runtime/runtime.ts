@@ -1,4 +1,5 @@
-import type { Clock, LinkNode, LinkNodeOptions } from '@hearsay/memberlist/internal'
+import type { Clock } from '@hearsay/memberlist/internal'
+import type { LinkNode, LinkNodeOptions } from '@hearsay/memberlist/links'
 import type { MemberThread } from './member/member-thread.ts'
 import type { FromMember } from './member/messages.ts'
 

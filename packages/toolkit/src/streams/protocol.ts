@@ -12,7 +12,7 @@
  */
 import { Buffer } from 'node:buffer'
 import { inspect } from 'node:util'
-import { linkLimits } from '@hearsay/memberlist/internal'
+import { linkLimits } from '@hearsay/memberlist/links'
 import { decodeOne, encodeValue } from '../codec/values.ts'
 import { type ErrorCode, errorCodes, HearsayError } from '../common/errors.ts'
 

@@ -1,3 +1,4 @@
+import { asReceived } from '../codec/content.ts'
 import { decodeOne } from '../codec/values.ts'
 import { checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction } from '../common/emitter.ts'
@@ -6,7 +7,7 @@ import { keyOf, labelOf } from '../common/ids.ts'
 import { nextTurn } from '../common/timing.ts'
 import { channels, trace } from '../common/tracing.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { threw } from '../node/requests.ts'
+import { threw } from '../node/responses.ts'
 import { CANCEL, encodeChunk, parseCursor, REPLACE } from './protocol.ts'
 import { PATIENCE_MS, type StreamChunk, StreamClient } from './stream-client.ts'
 import type { StreamLog } from './stream-log.ts'
@@ -178,7 +179,7 @@ export class NamedStreams<Data> implements Streams<Data> {
   /** What a producer throws after its signal has aborted is only its way to stop. */
   private fail(log: StreamLog, label: string, code: ErrorCode, error: unknown): void {
     // Readers learn as much of the error as the caller of a handler would.
-    const { message } = decodeOne(threw(error)) as { message: string }
+    const { message } = decodeOne(asReceived(threw(error))) as { message: string }
     if (!this.store.finish(log, { code, message })) return
     this.store.counts.failed++
     this.node.failed(`The stream ${label}`, error, { kind: 'stream', name: this.name })

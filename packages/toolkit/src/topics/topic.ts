@@ -1,4 +1,4 @@
-import type { GapReason } from '@hearsay/memberlist/internal'
+import type { GapReason } from '@hearsay/memberlist/links'
 import { checkOptionsOf, RESERVED } from '../common/checks.ts'
 import { checkEvent, checkFunction, Emitter, type Stop, stopOf } from '../common/emitter.ts'
 import { channels, decodeHeaders, encodeHeaders, trace } from '../common/tracing.ts'

@@ -1,4 +1,4 @@
-import { linkLimits } from '@hearsay/memberlist/internal'
+import { linkLimits } from '@hearsay/memberlist/links'
 import type { ModulesContainer } from '@nestjs/core'
 import type { Cluster } from '../../cluster.ts'
 import { HearsayError } from '../../common/errors.ts'

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { linkLimits } from '@hearsay/memberlist/internal'
+import { linkLimits } from '@hearsay/memberlist/links'
 import { RESERVED } from '../../common/checks.ts'
 
 /**

@@ -8,10 +8,9 @@ import {
   type CancelTimer,
   type Clock,
   defaultMemberEnvironment,
-  type LastWords,
-  sendLastWords,
   systemClock,
 } from '@hearsay/memberlist/internal'
+import { type AddressedTail, sendTails } from '@hearsay/memberlist/links'
 import { AddressJoiner } from './address-joiner.ts'
 import type { FromMember, OpenRequest, PlainMember, Problem, ToMember } from './messages.ts'
 import { STUCK_MS } from './messages.ts'
@@ -87,7 +86,7 @@ export class MemberHost {
         this.isLeaving = true
         this.stopAsking?.()
         if (this.given === undefined && this.list !== undefined) {
-          await leave(this.environment.clock, this.list, message.lastWords ?? [])
+          await leave(this.environment.clock, this.list, message.tails ?? [])
         }
         this.tell({ type: 'left' })
     }
@@ -158,9 +157,9 @@ export class MemberHost {
 async function leave(
   clock: Clock,
   list: Memberlist,
-  lastWords: readonly LastWords[],
+  tails: readonly AddressedTail[],
 ): Promise<void> {
-  const said = sendLastWords(list.linkSecurity, lastWords)
+  const said = sendTails(list.linkSecurity, tails)
   await Promise.race([said, new Promise<void>((resolve) => clock.after(HEAD_START_MS, resolve))])
   await list.leave({ timeoutMs: LEAVE_MS }).catch(() => undefined)
   await Promise.all([said, list.shutdown()])

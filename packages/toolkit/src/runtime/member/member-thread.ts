@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import type { Memberlist } from '@hearsay/memberlist'
-import type { LastWords } from '@hearsay/memberlist/internal'
+import type { AddressedTail } from '@hearsay/memberlist/links'
 import { MemberHost } from './host.ts'
 import type { FromMember, ToMember } from './messages.ts'
 import { isSource, workerProgram } from './worker-program.ts'
@@ -9,7 +9,7 @@ import { isSource, workerProgram } from './worker-program.ts'
 export interface MemberThread {
   send(message: ToMember): void
   /** Leaves while the process exits, and blocks for at most this time. */
-  leaveNow(withinMs: number, lastWords: readonly LastWords[]): void
+  leaveNow(withinMs: number, tails: readonly AddressedTail[]): void
   stop(): Promise<void>
 }
 
@@ -52,8 +52,8 @@ export function onWorker(hear: (message: FromMember) => void): MemberThread {
   worker.unref()
   return {
     send,
-    leaveNow: (withinMs, lastWords) => {
-      send({ type: 'leave', lastWords })
+    leaveNow: (withinMs, tails) => {
+      send({ type: 'leave', tails })
       Atomics.wait(hasLeft, 0, 0, withinMs)
     },
     stop: async () => {

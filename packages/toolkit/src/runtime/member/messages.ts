@@ -1,5 +1,5 @@
 import type { Settings } from '@hearsay/memberlist'
-import type { LastWords } from '@hearsay/memberlist/internal'
+import type { AddressedTail } from '@hearsay/memberlist/links'
 
 // The messages between the application's thread and the member. The member may run on a thread of
 // its own, so they are plain data.
@@ -63,7 +63,7 @@ export type ToMember =
   | { readonly type: 'open'; readonly request: OpenRequest | undefined }
   | { readonly type: 'take-links'; readonly port: number }
   | { readonly type: 'join'; readonly id: number; readonly addresses: readonly string[] }
-  | { readonly type: 'leave'; readonly lastWords?: readonly LastWords[] }
+  | { readonly type: 'leave'; readonly tails?: readonly AddressedTail[] }
   /** The application's thread runs. */
   | { readonly type: 'here' }
 

@@ -1,6 +1,6 @@
 import { Memberlist } from '@hearsay/memberlist'
 import { Registry } from '@hearsay/memberlist/engine'
-import { LinkNode, type LinkNodeOptions } from '@hearsay/memberlist/internal'
+import { LinkNode, type LinkNodeOptions } from '@hearsay/memberlist/links'
 import { type ClockError, Generator, type VirtualMachine, VirtualThread } from '@hearsay/virtual'
 import { VirtualLinkSockets } from '@hearsay/virtual/links'
 import { type HostEnvironment, MemberHost } from '../member/host.ts'
