@@ -70,7 +70,9 @@ export function documentPaths(): string[] {
     readdirSync(join(root, folder)).map((file) => join(root, folder, file)),
   )
   const inDocs = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
-  return [...files, ...inDocs.map((file) => join(root, 'docs', file))].filter((file) =>
+  // TypeDoc writes the API reference, and the site checks its links.
+  const written = inDocs.filter((file) => !/^api[\\/]/.test(file))
+  return [...files, ...written.map((file) => join(root, 'docs', file))].filter((file) =>
     file.endsWith('.md'),
   )
 }

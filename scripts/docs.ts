@@ -1,5 +1,6 @@
-// Writes what documents say of settings and bounds anew: `npm run docs`.
+// Writes the API reference, and what documents say of settings and bounds: `npm run docs`.
 import { readFileSync, writeFileSync } from 'node:fs'
+import { writeApiReference } from './api-reference.ts'
 import { documentPaths, withBounds } from './bounds.ts'
 import { flagsDocument, withAgentFlags } from './flags-table.ts'
 import { writeScenarioSchema } from './scenario-schema.ts'
@@ -15,3 +16,4 @@ for (const document of documentPaths()) {
 }
 
 writeScenarioSchema()
+await writeApiReference()

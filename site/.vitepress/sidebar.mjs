@@ -82,15 +82,12 @@ const menu = [
     'API',
     'API',
     [
-      ['site/reference/toolkit.md', 'hearsay'],
-      ['site/reference/testing.md', 'hearsay/testing'],
-      ['site/reference/postgres.md', 'hearsay/postgres'],
-      ['site/reference/kubernetes.md', 'hearsay/kubernetes'],
-      ['site/reference/conformance.md', 'hearsay/conformance'],
-      ['site/reference/memberlist.md', '@hearsay/memberlist'],
-      ['site/reference/transport.md', 'Transports', '传输层'],
-      ['site/reference/kv.md', '@hearsay/kv'],
-      ['site/reference/serf.md', '@hearsay/serf'],
+      ['docs/api/index.md', 'All entry points', '全部入口'],
+      ['docs/api/hearsay.md', 'hearsay'],
+      ['docs/api/hearsay.testing.md', 'hearsay/testing'],
+      ['docs/api/@hearsay.memberlist.md', '@hearsay/memberlist'],
+      ['docs/api/@hearsay.kv.md', '@hearsay/kv'],
+      ['docs/api/@hearsay.serf.md', '@hearsay/serf'],
       ['site/reference/http-api.md', 'HTTP API'],
       ['site/reference/metrics.md', 'Metrics', '指标'],
       ['site/reference/commands.md', 'Commands', '命令'],
@@ -117,7 +114,7 @@ export function englishSidebar() {
   const listed = new Set(menu.flatMap(([, , documents]) => documents.map(([file]) => file)))
   const others = readdirSync(`${root}docs`, { recursive: true, encoding: 'utf8' })
     .map((file) => `docs/${file.replaceAll('\\', '/')}`)
-    .filter((file) => file.endsWith('.md') && !/^docs\/(zh\/|index)/.test(file))
+    .filter((file) => file.endsWith('.md') && !/^docs\/(zh\/|api\/|index)/.test(file))
     .filter((file) => !listed.has(file))
     .sort()
   const groups = menu.map(([title, , documents]) => groupOf(title, documents))

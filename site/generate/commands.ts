@@ -1,7 +1,7 @@
 import { loadCommands } from '../../packages/agent/src/commands/all.ts'
 import type { NamedCommand } from '../../packages/agent/src/commands/command.ts'
 import { flagsTable } from '../../scripts/flags-table.ts'
-import { prose } from './exports.ts'
+import { prose } from './prose.ts'
 
 /** Every command with its flags, as `--help` has them. */
 export async function commandPage(): Promise<string[]> {

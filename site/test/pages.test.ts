@@ -90,7 +90,7 @@ describe.each(['light', 'dark'] as const)('In the %s theme', (colorScheme) => {
     'zh/guides/topics',
     'zh/operations/tuning',
     'internals/failure-detection',
-    'reference/toolkit',
+    'api/hearsay',
   ]
   it.each(shown)('%s fits a phone, and can be used by all', async (name) => {
     const viewport = { width: 390, height: 844 }
