@@ -1,6 +1,9 @@
+import { systemClock } from '@hearsay/memberlist/internal'
 import { linkLimits } from '@hearsay/memberlist/links'
 import type { Cluster } from '../cluster.ts'
 import { checkOptionsOf } from '../common/checks.ts'
+import { RunWatch } from './node-cron/run-watch.ts'
+import { tasksNamed } from './node-cron/tasks.ts'
 import { checkHost } from './support/check-host.ts'
 import { internalsOf } from './support/internals.ts'
 import { fitName } from './support/names.ts'
@@ -20,6 +23,8 @@ export interface RunCoordinator {
 }
 
 const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/
+/** The process of a background task skips the run if it has no answer after 5 s. */
+const BACKGROUND_ANSWER_MS = 4_500
 
 /**
  * A coordinator with options. node-cron does not tell it a task's `noOverlap`, so it has its own.
@@ -31,21 +36,45 @@ const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/
  */
 export function createCoordinator(options: CronOptions = {}): RunCoordinator {
   checkOptionsOf('createCoordinator', options, 'cluster', 'noOverlap')
-  const releases = new Map<string, () => void>()
-  return {
-    async shouldRun(key, ttlMs) {
-      const cluster = await clusterOf(options)
-      if (!(await cluster.claim(nameOf(key), { ttlMs }))) return false
-      if (options.noOverlap !== true) return true
-      const release = await tryLock(cluster, key.replace(DUE_TIME, ''), ttlMs)
-      if (release !== undefined) releases.set(key, release)
-      return release !== undefined
-    },
-    onComplete(key) {
-      releases.get(key)?.()
-      releases.delete(key)
-    },
+  /** Ends each run that was allowed. */
+  const ends = new Map<string, () => void>()
+  const onComplete = (key: string): void => {
+    ends.get(key)?.()
+    ends.delete(key)
   }
+  const shouldRun = async (key: string, ttlMs: number): Promise<boolean> => {
+    const askedAt = systemClock.now()
+    const job = key.replace(DUE_TIME, '')
+    const tasks = await tasksNamed(job)
+    const isBackground = tasks.some(({ taskPath }) => taskPath !== undefined)
+    // A claim that is won too late would keep the other processes from running the job.
+    const limit = (): { timeoutMs?: number } =>
+      isBackground
+        ? { timeoutMs: Math.max(1, askedAt + BACKGROUND_ANSWER_MS - systemClock.now()) }
+        : {}
+    const dueAt = Date.parse(key.slice(job.length + 1))
+    const watch = new RunWatch(tasks, dueAt, ttlMs, () => onComplete(key))
+    let release: (() => void) | undefined
+    try {
+      const cluster = await clusterOf(options)
+      if (watch.isOver) return skip(cluster, job)
+      if (!(await cluster.claim(nameOf(key), { ttlMs, ...limit() }))) return false
+      if (options.noOverlap === true) {
+        release = await tryLock(cluster, job, limit().timeoutMs ?? ttlMs)
+        if (release === undefined) return false
+      }
+      if (watch.isOver) return skip(cluster, job)
+      return true
+    } finally {
+      const end = (): void => {
+        watch.stop()
+        release?.()
+      }
+      if (release === undefined || watch.isOver) end()
+      else ends.set(key, end)
+    }
+  }
+  return { shouldRun, onComplete }
 }
 
 /**
@@ -58,6 +87,13 @@ export function createCoordinator(options: CronOptions = {}): RunCoordinator {
  */
 export const coordinator: RunCoordinator = createCoordinator()
 
+function skip(cluster: Cluster, job: string): false {
+  internalsOf(cluster).warn(
+    `The job ${JSON.stringify(job)} is skipped, because its background process has ended or stopped waiting.`,
+  )
+  return false
+}
+
 /** Resolves with the function that releases the job's lock, or with undefined if it is held. */
 function tryLock(
   cluster: Cluster,
@@ -68,16 +104,23 @@ function tryLock(
     internalsOf(cluster).warn(`The job ${JSON.stringify(job)} ${text}`)
   const lost = (): void => warn('has lost its lock, so its next run may overlap with this one.')
   return new Promise((resolve, reject) => {
+    let hasRun = false
     const hold = async ({ signal }: { readonly signal: AbortSignal }): Promise<true> => {
+      hasRun = true
       signal.addEventListener('abort', lost)
       await new Promise<void>((release) => resolve(release))
       signal.removeEventListener('abort', lost)
       return true
     }
+    // node-cron logs nothing of this for a background task.
+    const fail = (error: Error): void => {
+      if (!hasRun) warn(`is skipped. ${error.message}`)
+      reject(error)
+    }
     cluster.lock(nameOf(job), hold, { ifAvailable: true, timeoutMs }).then((ran) => {
       if (ran === undefined) warn('is still running, so this run is skipped.')
       resolve(undefined)
-    }, reject)
+    }, fail)
   })
 }
 

@@ -1,0 +1,83 @@
+import { systemClock } from '@hearsay/memberlist/internal'
+import type { Task, TaskEvent } from './tasks.ts'
+
+const STOPS = ['task:stopped', 'task:destroyed']
+
+/**
+ * Notices that a run is over although node-cron 4.6 never calls `onComplete` for it:
+ * - The process of a background task exits. It crashed, ended itself, or was killed by `stop`,
+ *   `destroy` or `maxExecutions` before its last message.
+ * - That process has stopped waiting for the answer of `shouldRun`.
+ * - A task is stopped during its `maxRandomDelay`, which drops the timer that would start the run.
+ */
+export class RunWatch {
+  isOver = false
+  private readonly dueAt: number
+  private readonly over: () => void
+  /** Tasks may share a name, and we are not told which of them has asked. */
+  private readonly candidates: Set<Task>
+  private readonly stops: (() => void)[] = []
+
+  /** @param graceMs how long to wait if it cannot be told whether the run goes on */
+  constructor(tasks: readonly Task[], dueAt: number, graceMs: number, over: () => void) {
+    this.dueAt = dueAt
+    this.over = over
+    this.candidates = new Set(tasks)
+    for (const task of tasks) {
+      if (task.taskPath === undefined) this.watchInline(task)
+      else this.watchBackground(task, graceMs)
+    }
+  }
+
+  stop(): void {
+    for (const stop of this.stops.splice(0)) stop()
+    this.candidates.clear()
+  }
+
+  private watchInline(task: Task): void {
+    // The event comes before the delay, and its execution gets `startedAt` after it.
+    this.onRun(task, 'execution:started', ({ execution }) =>
+      this.on(task, STOPS, () =>
+        systemClock.defer(() => execution?.startedAt === undefined && this.end(task)),
+      ),
+    )
+  }
+
+  private watchBackground(task: Task, graceMs: number): void {
+    const { forkProcess: child, options } = task
+    const end = (): void => this.end(task)
+    if (child === undefined || child.exitCode !== null || child.signalCode !== null) {
+      systemClock.defer(end)
+    }
+    child?.on('exit', end)
+    this.stops.push(() => child?.off('exit', end))
+    this.onRun(task, 'execution:skipped', end)
+    this.onRun(task, 'execution:started', () => {
+      const delayEndsAt = systemClock.now() + (options?.maxRandomDelay ?? 0)
+      // The process does not report the end of the delay, so the job may have begun.
+      this.on(task, STOPS, () => {
+        if (systemClock.now() < delayEndsAt) this.stops.push(systemClock.after(graceMs, end))
+      })
+    })
+  }
+
+  private onRun(task: Task, event: string, listener: (event: TaskEvent) => void): void {
+    this.on(task, [event], (given) => {
+      if (given.date.getTime() === this.dueAt) listener(given)
+    })
+  }
+
+  private on(task: Task, events: readonly string[], listener: (event: TaskEvent) => void): void {
+    for (const event of events) {
+      task.on(event, listener)
+      this.stops.push(() => task.off(event, listener))
+    }
+  }
+
+  private end(task: Task): void {
+    if (!this.candidates.delete(task) || this.candidates.size > 0) return
+    this.isOver = true
+    this.stop()
+    this.over()
+  }
+}
