@@ -2,19 +2,20 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { LocalPostgres } from '../../scripts/local-postgres.ts'
-import { startAgent, startPostgres } from '../support/index.ts'
+import { hearsayOf, Process, startAgent, startPostgres } from '../support/index.ts'
 import {
   addressOf,
   checkOutage,
   hostOf,
   mostAtOnce,
+  network,
   runningAt,
   startReplica,
   untilTogether,
   urlOf,
   winnersOf,
 } from './replicas.ts'
-import { unique } from './support.ts'
+import { sql, unique } from './support.ts'
 
 let server: LocalPostgres
 
@@ -106,6 +107,57 @@ it('makes at most one query a second in an idle process with 100 singletons', as
     return Number(times.at(-1)?.[1]) - Number(times.at(-13)?.[1])
   }
   await expect.poll(secondsForLast12).toBeGreaterThanOrEqual(12)
+})
+
+it('decides for a task that reaches PostgreSQL, but not the other processes', async () => {
+  const app = { ...newApp(), HEARSAY_BOOTSTRAP_TIMEOUT_MS: '600000' }
+  const web = await startReplica(1, app)
+  const established = "SELECT FROM hearsay_leases WHERE app = $1 AND name = '\\store' AND token = 1"
+  await expect.poll(() => sql(server.url, established, app.HEARSAY_LABEL)).toHaveLength(1)
+  onTestFinished(network.cut([hostOf(1)], [hostOf(2)]))
+  const task = await startReplica(2, app)
+  expect([await task.call('cron', 'monday'), await task.call('lock', 60_000)]).toEqual([
+    true,
+    'ran',
+  ])
+  await task.call('singleton', 'clock')
+  await expect.poll(() => task.call('running')).toEqual(['clock'])
+  expect([(await task.call('health')).status, await web.call('cron', 'monday')]).toEqual([
+    'joining',
+    false,
+  ])
+})
+
+it('lets only one of two schemas decide, and doctor names both', async () => {
+  const app = { ...newApp(), HEARSAY_JOIN: addressOf(1) }
+  const replicas = []
+  for (const [index, role] of ['web', 'worker'].entries()) {
+    await sql(server.url, `CREATE ROLE ${role} LOGIN; CREATE SCHEMA AUTHORIZATION ${role}`)
+    const url = urlOf(server).replace('postgres@', `${role}@`)
+    // Tables that the search path shows would be used instead of new ones.
+    replicas.push(
+      await startReplica(index + 1, {
+        ...app,
+        HEARSAY_COORDINATOR: `${url}?options=-c%20search_path%3D${role}`,
+      }),
+    )
+  }
+  await untilTogether(replicas, () => ['coordinator-differs'])
+  for (const name of ['a', 'b', 'c']) expect(await winnersOf(replicas, name)).toBe(1)
+  const env = { ...app, HEARSAY_COORDINATOR: undefined }
+  const agent = await startAgent(['--name', 'agent', '--http', '127.0.0.1:0'], {
+    host: hostOf(3),
+    env,
+  })
+  const diagnosis = async () => {
+    const doctor = new Process([...hearsayOf(), 'doctor', '--http', agent.http], {
+      host: hostOf(3),
+      env,
+    })
+    await doctor.ended
+    return doctor.output.replace(/\s+/g, ' ')
+  }
+  await expect.poll(diagnosis).toMatch(/schema web .*\(store \w{12}\).*schema worker/)
 })
 
 it("lets an agent find an application's cluster", async () => {

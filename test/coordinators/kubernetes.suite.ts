@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
@@ -8,7 +9,7 @@ import { rootCertificates } from 'node:tls'
 import { type KubernetesOptions, kubernetes } from 'hearsay/kubernetes'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ACCOUNTS, startKubernetes } from './local-kubernetes.ts'
-import { addressOf, checkOutage, network, startReplica } from './replicas.ts'
+import { addressOf, checkOutage, network, startReplica, untilTogether } from './replicas.ts'
 import { conforms, connect, firstClaim, job, never, patiently, unique } from './support.ts'
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/shop/leases'
@@ -117,6 +118,63 @@ it.each([
   const { leases } = await connect(coordinator(), app)
   expect(await behind.leases.acquire(lock('one'), never())).not.toEqual([undefined])
   expect((await leases.acquire(lock('two'), never()))[0] !== undefined).toBe(isTaken)
+})
+
+it('keeps a lease that a controller labels, and then renews it with one request', async () => {
+  const requests: unknown[] = []
+  const url = await proxy(
+    ({ method, url = '' }) => url.includes('/leases/') && !requests.push(method) && 0,
+  )
+  const app = unique()
+  const { leases } = await connect(coordinator({ url }), app)
+  const lease = { ...lock('one')[0], token: 0n, ...(await leases.acquire(lock('one'), never()))[0] }
+  const objectOf = async () =>
+    JSON.parse(await server.admin('GET', LEASES)).items.find(
+      ({ metadata }) => metadata.annotations?.['hearsay/app'] === app,
+    )
+  const object = await objectOf()
+  object.metadata.labels.team = 'shop'
+  await server.admin('PUT', `${LEASES}/${object.metadata.name}`, object)
+  expect(await leases.renew([lease], never())).toEqual([true])
+  requests.length = 0
+  expect([await leases.renew([lease], never()), requests]).toEqual([[true], ['PUT']])
+  expect((await objectOf()).metadata.labels.team).toBe('shop')
+  await leases.release(lease, never())
+  expect(await objectOf()).toBeUndefined()
+})
+
+it('keeps one record for each namespace', async () => {
+  await server.admin('POST', '/api/v1/namespaces', { metadata: { name: 'staging' } })
+  const staging = { namespace: 'staging', tokenFile: server.write('admin', 'admin') }
+  const all = await Promise.all([{}, {}, staging].map((each) => connect(coordinator(each), 'shop')))
+  const read = () => Promise.all(all.map(async ({ registry }) => await registry?.read(never())))
+  const [one, two, other] = await read()
+  expect([one?.id === two?.id, one?.id === other?.id]).toEqual([true, false])
+  expect(other?.location).toContain('the namespace staging at')
+  await all[0].registry?.setEstablished(true, never())
+  expect((await read()).map((each) => each?.isEstablished)).toEqual([true, true, false])
+})
+
+it('finds the IPv6-only Service of a dual-stack pod', async () => {
+  execFileSync('ip', ['address', 'add', '2001:db8::77/128', 'dev', 'lo'])
+  await addSlice('six', ['2001:db8::77', '2001:db8::78'], { addressType: 'IPv6' })
+  const { discovery } = await connect(coordinator())
+  expect(await discovery.lookup(pod('192.0.2.77'))).toEqual([
+    '[2001:db8::77]:7946',
+    '[2001:db8::78]:7946',
+  ])
+})
+
+it.each([
+  ['without looking for others', 12, { join: [] }, []],
+  ['while it looks for others', 13, {}, ['discovery-failed', 'joining']],
+])('decides for a Job that no Service selects, %s', async (_, number, cluster, codes) => {
+  const app = unique()
+  await (await connect(coordinator(), app)).registry?.setEstablished(true, never())
+  const variables = { HEARSAY_LABEL: app, HEARSAY_BOOTSTRAP_TIMEOUT_MS: '600000' }
+  const task = await startReplica(number, variables, { kubernetes: server.access, cluster })
+  expect(await task.call('claim', 'report')).toBe(true)
+  await untilTogether([task], () => codes)
 })
 
 it('does not bring back a Lease that was deleted', async () => {

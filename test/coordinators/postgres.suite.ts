@@ -1,51 +1,24 @@
-import { writeFileSync } from 'node:fs'
 import { Socket } from 'node:net'
-import { join } from 'node:path'
 import { inspect } from 'node:util'
+import type { Coordinator } from 'hearsay'
 import { fence, postgres } from 'hearsay/postgres'
+import pg from 'pg'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { LocalPostgres } from '../../scripts/local-postgres.ts'
-import { freePort, installDebian, startPostgres, startServer } from '../support/index.ts'
-import {
-  conforms,
-  connect,
-  firstClaim,
-  job,
-  never,
-  openClient,
-  patiently,
-  sql,
-  unique,
-} from './support.ts'
+import { defer, startPostgres } from '../support/index.ts'
+import { PASSWORD, startPgbouncer, urlAt, ways } from './pgbouncer.ts'
+import { conforms, connect, firstClaim, job, never, openClient, sql, unique } from './support.ts'
 
-const PASSWORD = 'made-up-password'
 let server: LocalPostgres
-const ports = { directly: 0, 'behind pgbouncer': 0 }
+let ports: Awaited<ReturnType<typeof startPgbouncer>>
 
 beforeAll(async () => {
   server = await startPostgres('max_connections=300')
-  ports.directly = server.port
-  ports['behind pgbouncer'] = await freePort()
-  const write = (name: string, ...lines: string[]) =>
-    writeFileSync(join(server.folder, name), `${lines.join('\n')}\n`)
-  write('pg_hba.conf', 'host all postgres all trust', 'host all all all scram-sha-256')
-  await sql(server.url, `CREATE ROLE limited LOGIN PASSWORD '${PASSWORD}'; SELECT pg_reload_conf()`)
-  write('users', `"postgres" "${PASSWORD}"`, `"limited" "${PASSWORD}"`)
-  write(
-    'pgbouncer.ini',
-    ...['[databases]', `* = host=127.0.0.1 port=${server.port}`, '[pgbouncer]'],
-    ...['listen_addr=127.0.0.1', `listen_port=${ports['behind pgbouncer']}`, 'unix_socket_dir='],
-    ...['pool_mode=transaction', 'default_pool_size=5', 'server_round_robin=1'],
-    ...['max_client_conn=300', 'auth_type=md5', 'auth_file=users'],
-  )
-  const options = { ...server.user, cwd: server.folder }
-  const pgbouncer = [await installDebian('pgbouncer'), 'pgbouncer.ini']
-  await startServer(pgbouncer, ports['behind pgbouncer'], options)
-  await vi.waitFor(() => sql(urlAt(ports['behind pgbouncer']), 'SELECT'), patiently)
+  ports = await startPgbouncer(server, 5)
 })
 
-function urlAt(port: number, database = 'postgres', login = `postgres:${PASSWORD}`) {
-  return `postgres://${login}@127.0.0.1:${port}/${database}`
+async function recordAt(coordinator: Coordinator, warn = vi.fn()) {
+  return await (await connect(coordinator, 'shop', warn)).registry?.read(never())
 }
 
 async function newDatabase(setting?: string) {
@@ -67,36 +40,56 @@ async function holding(url: string) {
   return { leases, lease, acquire, client, expire }
 }
 
-describe.each(['directly', 'behind pgbouncer'] as const)('PostgreSQL %s', (way) => {
+describe.each(ways)('PostgreSQL %s', (way) => {
   const url = (database?: string, login?: string) => urlAt(ports[way], database, login)
 
   conforms(() => postgres(url(), { leaseMs: 5_000 }))
 
-  it.each(['read committed', 'serializable'])(
-    'lets 16 start at once on an empty database, under %s',
-    async (level) => {
+  it.each([
+    ['read committed', undefined],
+    ['serializable', undefined],
+    ['serializable', 'jobs'],
+  ])(
+    'lets 16 start at once on an empty database, under %s with the schema %s',
+    async (level, schema) => {
       const database = await newDatabase(`default_transaction_isolation = '${level}'`)
+      const ids = new Set()
       const results = await Promise.all(
         Array.from({ length: 16 }, async (_, index) => {
-          const { leases } = await connect(postgres(url(database)), 'shop')
+          const { leases, registry } = await connect(postgres(url(database), { schema }), 'shop')
+          ids.add((await registry?.read(never()))?.id)
           return leases.claim({ ...job, holder: String(index) }, never())
         }),
       )
-      expect(results.filter(Boolean)).toHaveLength(1)
+      expect([results.filter(Boolean).length, ids.size]).toEqual([1, 1])
     },
   )
 
-  it('prints the SQL that a role needs which may not create tables', async () => {
-    const database = await newDatabase()
-    await sql(url(database), 'REVOKE CREATE ON SCHEMA public FROM PUBLIC')
-    const limited = postgres(url(database, `limited:${PASSWORD}`))
-    const [sentence, statements] = String(await firstClaim(limited).catch(String)).split('may: ')
-    expect(sentence).toContain("role limited may not create hearsay's tables")
-    await sql(url(database), statements)
-    expect(await firstClaim(limited)).toBe(true)
-    await sql(url(database), 'REVOKE DELETE ON hearsay_claims FROM limited')
-    await expect(firstClaim(limited)).rejects.toThrow(/may not use .* GRANT .* TO limited;$/)
-  })
+  it.each([undefined, 'Our "jobs"'])(
+    'prints the SQL that a limited role needs for the schema %s',
+    async (schema) => {
+      const database = await newDatabase()
+      await sql(url(database), 'REVOKE CREATE ON SCHEMA public FROM PUBLIC')
+      const limited = postgres(url(database, `limited:${PASSWORD}`), { schema })
+      const [sentence, statements] = String(await firstClaim(limited).catch(String)).split('may: ')
+      expect(sentence).toContain("role limited may not create hearsay's tables")
+      await sql(url(database), statements)
+      expect(await firstClaim(limited)).toBe(true)
+      const { registry, leases } = await connect(limited, 'shop')
+      expect(await registry?.read(never())).toMatchObject({ isEstablished: false })
+      await registry?.setEstablished(true, never())
+      expect(await recordAt(limited)).toMatchObject({ isEstablished: true })
+      const [grant] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
+      const client = await openClient(url(database))
+      defer(() => client.end())
+      await client.query('BEGIN')
+      await fence(client, { token: 0n, ...grant })
+      await client.query('COMMIT')
+      const quoted = client.escapeIdentifier(schema ?? 'public')
+      await sql(url(database), `REVOKE DELETE ON ALL TABLES IN SCHEMA ${quoted} FROM limited`)
+      await expect(firstClaim(limited)).rejects.toThrow(/may not use .* GRANT .* TO limited;$/)
+    },
+  )
 
   it('names a wrong password in one sentence, and does not show it', async () => {
     const coordinator = postgres(url('postgres', 'limited:mistyped'))
@@ -149,6 +142,58 @@ it('names a database that does not exist', async () => {
   await expect(firstClaim(postgres(urlAt(server.port, 'shpo')))).rejects.toThrow(
     'PostgreSQL cannot be used with these settings: database "shpo" does not exist.',
   )
+})
+
+it('gives each schema and each copy of a database an identity of its own', async () => {
+  const [database, copy] = [await newDatabase(), unique()]
+  const url = urlAt(server.port, database)
+  const first = await connect(postgres(url), 'shop')
+  const record = await first.registry?.read(never())
+  expect(record?.location).toBe(
+    `the schema public of the database ${database} at 127.0.0.1:${server.port}`,
+  )
+  await first.close()
+  await sql(server.url, `CREATE DATABASE ${copy} TEMPLATE ${database}`)
+  const same = [
+    postgres(urlAt(ports['behind pgbouncer'], database)),
+    postgres(url, { schema: 'public' }),
+  ]
+  const others = [postgres(urlAt(server.port, copy)), postgres(`${url}?hearsay_schema=staging`)]
+  for (const each of same) expect((await recordAt(each))?.id).toBe(record?.id)
+  for (const each of others) expect((await recordAt(each))?.id).not.toBe(record?.id)
+})
+
+it("warns of Prisma's parameter and of tables in another schema, and moves nothing", async () => {
+  const url = urlAt(server.port, await newDatabase())
+  const warningsWith = async (query: string) => {
+    const warn = vi.fn()
+    const record = await recordAt(postgres(url + query), warn)
+    return [/schema (\w+)/.exec(record?.location ?? '')?.[1], ...warn.mock.calls.flat()]
+  }
+  await sql(url, 'CREATE SCHEMA staging')
+  expect(await warningsWith('?schema=public')).toEqual(['public'])
+  expect(await warningsWith('?schema=staging')).toEqual([
+    'public',
+    expect.stringContaining('ignores schema=staging'),
+  ])
+  expect(await warningsWith('?schema=staging&hearsay_schema=staging')).toEqual(['staging'])
+  expect(await warningsWith('')).toEqual([
+    'public',
+    expect.stringContaining('there are more in staging'),
+  ])
+})
+
+it('reads tokens although the application has set pg.defaults.binary', async () => {
+  defer(() => Object.assign(pg.defaults, { binary: false }))
+  Object.assign(pg.defaults, { binary: true })
+  const { leases, lease } = await holding(server.url)
+  expect(await leases.renew([lease], never())).toEqual([true])
+})
+
+it('refuses a setting that the server does not know', async () => {
+  await expect(
+    firstClaim(postgres(`${server.url}?options=-c%20serch_path%3Dshop`)),
+  ).rejects.toThrow(/cannot be used with these settings: .*serch_path/)
 })
 
 it('warns if commits are not durable', async () => {

@@ -10,6 +10,7 @@ import pg from 'pg'
 export interface ReplicaOptions {
   readonly postgres?: Parameters<typeof postgres>
   readonly kubernetes?: KubernetesOptions
+  readonly cluster?: object
   readonly clockOffsetMs?: number
 }
 
@@ -23,7 +24,11 @@ Date.now = () => realNow() + clockOffsetMs
 const coordinator: Coordinator | undefined = options.postgres
   ? postgres(...options.postgres)
   : options.kubernetes && kubernetes(options.kubernetes)
-const cluster = await joinCluster({ logger: false, ...(coordinator && { coordinator }) })
+const cluster = await joinCluster({
+  logger: false,
+  ...options.cluster,
+  ...(coordinator && { coordinator }),
+})
 const singletons = new Set<string>()
 const heard: unknown[] = []
 let atStep: ((step: Step) => Promise<void>) | undefined

@@ -1,8 +1,12 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
 import { Memberlist, MemoryNetwork } from '@hearsay/memberlist'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { globalClock } from '../../memberlist/src/clock.ts'
 import { clusterSettings } from '../src/config/settings.ts'
 import { reasonsOf } from '../src/discovery/evidence.ts'
+import { Neighbours } from '../src/discovery/neighbours.ts'
 import { Search } from '../src/discovery/search.ts'
 import { sourcesOf } from '../src/discovery/sources.ts'
 import { AddressJoiner } from '../src/runtime/member/address-joiner.ts'
@@ -148,6 +152,40 @@ describe('the settings', () => {
   it('warn on Azure Container Apps, which has no such name', () => {
     const [source] = sourcesOf(settings({ key }, { CONTAINER_APP_REPLICA_NAME: 'shop-1' }))
     expect(source.warning).toContain('HEARSAY_COORDINATOR')
+  })
+
+  it.each([
+    ['CLOUD_RUN_WORKER_POOL', 'a Cloud Run worker pool'],
+    ['CLOUD_RUN_JOB', 'a Cloud Run job'],
+    ['GAE_INSTANCE', 'App Engine'],
+    ['WEBSITE_INSTANCE_ID', 'Azure App Service'],
+    ['NOMAD_ALLOC_ID', 'Nomad'],
+    ['CF_INSTANCE_GUID', 'Cloud Foundry'],
+  ])('start with %s, and warn until the others can be found', (variable, platform) => {
+    const warningWith = (options, more = {}) =>
+      sourcesOf(settings(options, { [variable]: '1', ...more }))[0]?.warning
+    const coordinator = { HEARSAY_COORDINATOR: 'postgres://db' }
+    expect(warningWith({})).toContain(`On ${platform} this process cannot find other replicas`)
+    expect(warningWith({}, coordinator)).toContain('HEARSAY_KEY')
+    expect([warningWith({ key }, coordinator), warningWith({ join: [] })]).toEqual([
+      undefined,
+      undefined,
+    ])
+    expect(() => warningWith({}, { FUNCTIONS_WORKER_RUNTIME: 'node' })).toThrow('Azure Functions')
+  })
+
+  it('warn while the temporary folder cannot be written', async () => {
+    const home = join(mkdtempSync(join(tmpdir(), 'hearsay-')), 'tmp')
+    onTestFinished(() => rmSync(dirname(home), { recursive: true }))
+    writeFileSync(home, '')
+    const [source] = sourcesOf({ ...settings({}), neighbours: new Neighbours('shop', '/', home) })
+    const self = { name: 'a', host: '127.0.0.1', port: 7946, signal: new AbortController().signal }
+    expect(await source.lookup(self)).toEqual(['127.0.0.1:7946'])
+    expect(source.warning).toMatch(/temporary folder \(ENOTDIR.*TMPDIR/)
+    rmSync(home)
+    await source.lookup(self)
+    await source.withdraw?.()
+    expect(source.warning).toBeUndefined()
   })
 
   it('need no addresses with a coordinator', () => {

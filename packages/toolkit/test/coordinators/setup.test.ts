@@ -1,10 +1,13 @@
 import { tmpdir } from 'node:os'
 import { inspect } from 'node:util'
+import { MessageChannel } from 'node:worker_threads'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { withDeadline } from '../../src/coordinators/deadline.ts'
 import { coordinatorFrom } from '../../src/coordinators/from-environment.ts'
 import { findAccess } from '../../src/coordinators/kubernetes/access.ts'
 import { ServerClock } from '../../src/coordinators/kubernetes/server-clock.ts'
 import { loadDriver } from '../../src/coordinators/postgres/driver.ts'
+import { driverOptions } from '../../src/coordinators/postgres/url.ts'
 import { fence, postgres } from '../../src/coordinators/postgres.ts'
 
 it.each([
@@ -28,6 +31,39 @@ it.each([
   const error = await coordinatorFrom(text).catch((thrown: unknown) => thrown)
   expect(error).toMatchObject({ code: 'ERR_CONFIG' })
   expect(inspect(error)).not.toContain('secret')
+})
+
+it.each([
+  ['postgres://shop:secret@one:5432,two:5433/shop', 'takes one host'],
+  ['postgres://shop:secret@one,two:5432/shop', 'takes one host'],
+  ['postgres://shop:secret@/shop?host=one,two', 'takes one host'],
+  ['postgres://shop:se,cret@127.0.0.1/shop?sslrootcert=missing.pem', "open 'missing.pem'"],
+  ['postgres://shop:secret@127.0.0.1/shop?sslkey=missing.key', "open 'missing.key'"],
+  ['postgres://shop:secret@127.0.0.1/shop?hearsay_schema=', '1 to 63 bytes'],
+])('refuses %s at the start', async (text, reason) => {
+  const context = { app: 'shop', warn: vi.fn() }
+  const connect = async () => (await coordinatorFrom(text)).connect(context)
+  const error = await connect().catch((thrown: unknown) => thrown)
+  expect(String(error)).toContain(reason)
+  expect(inspect(error)).not.toContain('cret')
+})
+
+it('takes sslrootcert=system for a full check against the usual roots', () => {
+  expect(driverOptions('postgres://db/shop?sslmode=require&sslrootcert=system&a=%20')).toEqual({
+    connectionString: 'postgres://db/shop?a=%20&sslmode=verify-full',
+  })
+})
+
+it('uses an answer that arrives while the event loop is blocked past the deadline', async () => {
+  const { port1, port2 } = new MessageChannel()
+  onTestFinished(() => port1.close())
+  const answer = new Promise((resolve) => port1.once('message', resolve))
+  // The next turn begins with the timers.
+  await new Promise(setImmediate)
+  const calling = withDeadline(new AbortController().signal, () => answer, 1)
+  port2.postMessage('renewed')
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10)
+  expect(await calling).toBe('renewed')
 })
 
 it('refuses wrong arguments at the call', async () => {

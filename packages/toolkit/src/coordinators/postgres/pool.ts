@@ -48,6 +48,8 @@ export class Pool {
   private readonly urgent = new Set<Job>()
   private readonly ordinary = new Set<Job>()
   private opening = 0
+  /** The logins that waiting work counts on. One that has outlasted a caller may never finish. */
+  private readonly awaited = new Set<symbol>()
   /** It doubles while cancelling has no effect, in case the server is there and cannot react. */
   private patienceMs = FIRST_PATIENCE_MS
   private cancelTrim: CancelTimer | undefined
@@ -66,7 +68,7 @@ export class Pool {
       this.closing.signal.throwIfAborted()
       const queue = isUrgent ? this.urgent : this.ordinary
       const job: Job = { isUrgent, signal, fail, work: (each) => work(each).then(resolve) }
-      signal.addEventListener('abort', () => queue.delete(job))
+      signal.addEventListener('abort', () => queue.delete(job) && this.awaited.clear())
       queue.add(job)
       this.dispatch()
     })
@@ -115,12 +117,14 @@ export class Pool {
       queue.delete(job)
       void this.start(job, idle.splice(-1)[0])
     }
-    while (this.opening < ready() && this.mayOpen) void this.open()
+    while (this.awaited.size < ready() && this.mayOpen) void this.open()
   }
 
   private async open(): Promise<void> {
     let connection: Connection | undefined
+    const login = Symbol()
     this.opening++
+    this.awaited.add(login)
     try {
       await withDeadline(this.closing.signal, async () => {
         connection = new Connection(this.createClient, (lost) => this.remove(lost))
@@ -133,8 +137,9 @@ export class Pool {
       if (connection !== undefined) this.remove(connection)
     }
     this.opening--
+    this.awaited.delete(login)
     if (connection?.isClosed === false) this.release(connection)
-    else if (!this.isWorking && this.opening === 0) {
+    else if (!this.isWorking && this.awaited.size === 0) {
       for (const job of this.takeWaiting()) job.fail(this.refusal?.error ?? new NoAnswerError())
     }
   }
