@@ -76,8 +76,11 @@ export class Joining implements Feature {
     const waitMs = Math.max(RESOLVE_MS / 2, this.createdAt + RESOLVE_MS - clock.now())
     const resolveAt = clock.now() + waitMs
     this.leftMs = bootstrapTimeoutMs
-    const unanswered = this.untilUnanswered(needsNoPeers)
-    const firstRound = Promise.race([search.start(), unanswered])
+    // The first round lasts as long as its slowest address, which may be that of a killed process.
+    const firstRound = Promise.race([search.start(), this.afterFirstAnswers(needsNoPeers)])
+    const unanswered = this.afterFirstAnswers(
+      () => membership.members.length === 1 && needsNoPeers(),
+    )
     await this.wait(Math.min(waitMs / 2, bootstrapTimeoutMs), firstRound)
     const joined = this.untilJoined(resolveAt)
     await within(clock, resolveAt - clock.now(), Promise.race([joined, unanswered]))
@@ -127,12 +130,14 @@ export class Joining implements Feature {
     void this.stop()
   }
 
-  /** Polls are counted instead of time, so that a blocked event loop does not use the wait up. */
-  private async untilUnanswered(needsNoPeers: () => boolean): Promise<void> {
+  /**
+   * Resolves once the others have had time to answer and the condition holds. Polls are counted instead
+   * of time, so that a blocked event loop does not use the wait up.
+   */
+  private async afterFirstAnswers(holds: () => boolean): Promise<void> {
     const { node } = this
     for (let waitedMs = 0; !this.hasResolved && !node.isClosed; waitedMs += SLOW_POLL_MS) {
-      const isAlone = node.membership.members.length === 1
-      if (waitedMs >= FIRST_ANSWER_MS && isAlone && needsNoPeers()) return
+      if (waitedMs >= FIRST_ANSWER_MS && holds()) return
       await sleep(node.clock, SLOW_POLL_MS)
     }
   }

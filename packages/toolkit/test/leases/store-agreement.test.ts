@@ -26,6 +26,18 @@ describe('a coordinator without gossip', () => {
     expect([task.cluster.health().status, await winners([web], 'report')]).toEqual(['joining', 0])
   })
 
+  it.each([1, 2])('is not held up by the row of a killed process, one of %i', async (count) => {
+    const { world } = await deploy(0)
+    const coordinator = world.coordinator()
+    const killed = await world.join({ coordinator })
+    if (count === 2) await world.join({ coordinator })
+    killed.powerOff()
+    const startedAt = world.now
+    const script = await world.join({ coordinator })
+    expect(await script.cluster.claim('import', anHour)).toBe(true)
+    expect(world.now - startedAt).toBeLessThan(1_000)
+  })
+
   it('still needs the minimum', async () => {
     const { task } = await cutOffTask({ minimum: 2 })
     expect(await task.cluster.claim('report', { ...anHour, timeoutMs: 5_000 })).toBe(false)
