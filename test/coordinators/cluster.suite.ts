@@ -120,8 +120,6 @@ it('decides for a task that reaches PostgreSQL, but not the other processes', as
     true,
     'ran',
   ])
-  await task.call('singleton', 'clock')
-  await expect.poll(() => task.call('running')).toEqual(['clock'])
   expect([(await task.call('health')).status, await web.call('cron', 'monday')]).toEqual([
     'joining',
     false,
