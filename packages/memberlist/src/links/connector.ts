@@ -7,6 +7,8 @@ import { Connection, type DialAttempt, Link, Peer } from './link.ts'
 const VERSION = 3
 /** For this long, a dial of ours that has not connected takes precedence over the peer's. */
 const OUR_TURN_MS = 1_000
+/** So many stalled links in a row, each within this time of the last, are no accident. */
+const STALLS = { count: 3, apartMs: 300_000 }
 
 export interface ConnectorOptions {
   readonly name: string
@@ -33,6 +35,8 @@ export interface ConnectorHooks {
   lost(now: number, peer: Peer): void
   /** There are more peers than links, so from now on they take turns. Called once. */
   crowded(): void
+  /** Its links keep stalling although new ones open. Called once, until that has stopped. */
+  stalling(peer: Peer): void
 }
 
 /**
@@ -247,10 +251,20 @@ export class Connector {
     peer.answered()
     peer.retryAt = now
     peer.link = new Link(connection, peer, now, this.options.limits)
-    // The greeting of a replacement includes a wait.
-    if (former?.instanceId === connection.instanceId) peer.link.roundTripMs = former.roundTripMs
+    if (former?.instanceId === connection.instanceId) {
+      // The greeting of a replacement includes a wait.
+      peer.link.roundTripMs = former.roundTripMs
+      this.countStall(now, peer)
+    }
     this.makeRoom(now, peer.link)
     this.hooks.opened(now, peer.link)
+  }
+
+  /** Where only large packets are lost, every greeting succeeds, so the peer never seems unreachable. */
+  private countStall(now: number, peer: Peer): void {
+    const { count, at } = peer.stalls
+    peer.stalls = { count: now - at < STALLS.apartMs ? count + 1 : 1, at: now }
+    if (peer.stalls.count === STALLS.count) this.hooks.stalling(peer)
   }
 
   /** Closes the least recently used link if there are too many. */

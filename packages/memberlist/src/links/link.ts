@@ -27,6 +27,8 @@ export class Peer {
   isOverdue = false
   /** Its end closed the last link. */
   hasHungUp = false
+  /** How often its link was replaced lately because it had stalled, and when last. */
+  stalls = { count: 0, at: 0 }
   /** We have warned that it cannot be reached. */
   isReported = false
   /** The instance of it that has published on topics that we subscribe to. */

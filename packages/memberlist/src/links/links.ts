@@ -26,6 +26,8 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
   unreachable(peer: string): void
   /** There are more peers than links, so from now on they take turns. Called once. */
   crowded(): void
+  /** Links to the peer keep stalling, although new ones open. */
+  stalling(peer: string): void
   /** Call `tick` after this time, instead of the time that was given before. */
   wakeAfter(delayMs: number): void
 }
@@ -85,6 +87,7 @@ export class Links {
         },
         lost: (now, peer) => this.lost(now, peer),
         crowded: () => effects.crowded(),
+        stalling: ({ name }) => effects.stalling(name),
       },
     )
     this.topics = new Topics(this.connector, this.alarm, this.limits, effects)

@@ -18,6 +18,7 @@ it('peers that are gone are remembered up to a bound, the latest for longest', (
       closed: unused,
       lost: unused,
       crowded: unused,
+      stalling: unused,
     },
   )
   connector.peer('here').isPresent = true

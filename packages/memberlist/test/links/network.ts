@@ -183,6 +183,7 @@ export class Process implements Host {
         outgrown: (peer) => {
           this.outgrown.push(peer)
         },
+        stalling: () => undefined,
         crowded: () => {
           this.crowded++
         },

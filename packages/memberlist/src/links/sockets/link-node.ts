@@ -107,6 +107,10 @@ export class LinkNode {
           const { host, port } = this.addresses.get(peer) ?? { host: '', port: 0 }
           options.warn('links-blocked', blockedText(peer, host, port), host, port)
         },
+        stalling: (peer) => {
+          const { host, port } = this.addresses.get(peer) ?? { host: '', port: 0 }
+          options.warn('links-blocked', stallingText(peer, host), host, port)
+        },
         crowded: () => options.warn('links-crowded', CROWDED),
         outgrown: (peer) => options.warn('links-crowded', outgrownText(peer)),
       },
@@ -303,6 +307,13 @@ function outgrownText(peer: string): string {
   return (
     `${peer} runs an earlier release, which takes ${most} subscriptions from a process. ` +
     'Its messages on our other topics do not arrive until it is upgraded.'
+  )
+}
+
+function stallingText(peer: string, host: string): string {
+  return (
+    `Connections to ${peer} at ${host} open and then stall, again and again, so messages and requests ` +
+    'are lost. Probably the network drops large packets: lower the MTU of both machines, or clamp the MSS.'
   )
 }
 
