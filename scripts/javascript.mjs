@@ -48,7 +48,10 @@ async function buildPackage(name, plugins) {
       // The simulator's threads look for it beside the file that starts them.
       ...(worker !== undefined && { worker: join(folder, worker) }),
     },
-    plugins: [...plugins, ...(libraries.includes(name) ? [portable(outputs.length > 1)] : [])],
+    plugins: [
+      ...plugins,
+      ...(libraries.includes(name) ? [portable(outputs.length > 1, manifest(name).exports)] : []),
+    ],
   })
   const files = new Set()
   for (const options of outputs) {
@@ -63,13 +66,18 @@ async function buildPackage(name, plugins) {
  * Build tools and Node do not always pick the same file from an export map. With this plugin, the
  * result runs whichever they pick.
  */
-function portable(hasModules) {
+function portable(hasModules, exports) {
   return {
     name: 'portable',
     generateBundle({ format }, bundle) {
       for (const chunk of Object.values(bundle)) {
         if (format === 'cjs') chunk.code = withoutCommonJsGlobals(chunk.code)
-        else if (hasModules && chunk.isEntry) chunk.code += referenceTo(`${chunk.name}.cjs`)
+        else if (hasModules && chunk.isEntry) {
+          const isImported = Object.values(exports).some(
+            (each) => each.import === `./dist/${chunk.fileName}`,
+          )
+          chunk.code += (isImported ? defaultExport(chunk) : '') + referenceTo(`${chunk.name}.cjs`)
+        }
       }
     },
   }
@@ -85,6 +93,11 @@ function withoutCommonJsGlobals(code) {
   return code
     .replaceAll(given, `(typeof __filename === "string" ? ${ownUrl} : undefined)`)
     .replace(/\brequire\(("node:[\w/]+")\)/g, '(process.getBuiltinModule?.($1) ?? require($1))')
+}
+
+/** A default import of CommonJS gives all exports, so it does for the module that Node takes instead. */
+function defaultExport({ fileName }) {
+  return `\nimport * as allExports from "./${basename(fileName)}";\nexport default allExports;`
 }
 
 /** Nitro copies the module and what that refers to, but Node then loads the CommonJS file. */

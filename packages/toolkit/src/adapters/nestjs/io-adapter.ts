@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
 import type { INestApplicationContext, WebSocketAdapter } from '@nestjs/common'
 import type { Cluster } from '../../cluster.ts'
@@ -55,8 +54,10 @@ export class HearsayIoAdapter extends Base {
 function load<Exports>(name: string): Exports {
   // A CommonJS bundle has an empty `import.meta`.
   const own = import.meta.url as string | undefined
+  // webpack removes a call of an imported `createRequire` whose argument it does not know.
+  const nodeModule = process.getBuiltinModule('node:module')
   for (const importer of [own ?? [], resolve(process.argv.at(1) ?? 'package.json')].flat()) {
-    const loader = createRequire(importer)
+    const loader = nodeModule.createRequire(importer)
     if (attempt(() => loader.resolve(name)) !== undefined) return loader(name) as Exports
   }
   throw new HearsayError('ERR_CONFIG', `HearsayIoAdapter needs ${name} in node_modules.`)
