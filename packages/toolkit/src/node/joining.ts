@@ -7,8 +7,8 @@ import type { ClusterNode } from './node.ts'
 
 /** `joinCluster` resolves within five seconds, even if the process is still joining then. */
 const RESOLVE_MS = 4_500
-/** A process that can work without the others waits this long for the first of them to answer. */
-const FIRST_ANSWER_MS = 600
+/** A process that can work without the others waits until nothing has come from them for this long. */
+const QUIET_MS = 600
 const FAST_POLL_MS = 10
 const SLOW_POLL_MS = 100
 const LATE_TIMER_MS = 1_000
@@ -76,14 +76,11 @@ export class Joining implements Feature {
     const waitMs = Math.max(RESOLVE_MS / 2, this.createdAt + RESOLVE_MS - clock.now())
     const resolveAt = clock.now() + waitMs
     this.leftMs = bootstrapTimeoutMs
-    // The first round lasts as long as its slowest address, which may be that of a killed process.
-    const firstRound = Promise.race([search.start(), this.afterFirstAnswers(needsNoPeers)])
-    const unanswered = this.afterFirstAnswers(
-      () => membership.members.length === 1 && needsNoPeers(),
-    )
+    const quiet = this.untilQuiet(needsNoPeers)
+    const firstRound = Promise.race([search.start(), quiet])
     await this.wait(Math.min(waitMs / 2, bootstrapTimeoutMs), firstRound)
     const joined = this.untilJoined(resolveAt)
-    await within(clock, resolveAt - clock.now(), Promise.race([joined, unanswered]))
+    await within(clock, resolveAt - clock.now(), Promise.race([joined, quiet]))
     this.hasResolved = true
     node.changed.notify()
   }
@@ -130,15 +127,16 @@ export class Joining implements Feature {
     void this.stop()
   }
 
-  /**
-   * Resolves once the others have had time to answer and the condition holds. Polls are counted instead
-   * of time, so that a blocked event loop does not use the wait up.
-   */
-  private async afterFirstAnswers(holds: () => boolean): Promise<void> {
+  /** Polls are counted instead of time, so that a blocked event loop does not use the wait up. */
+  private async untilQuiet(needsNoPeers: () => boolean): Promise<void> {
     const { node } = this
-    for (let waitedMs = 0; !this.hasResolved && !node.isClosed; waitedMs += SLOW_POLL_MS) {
-      if (waitedMs >= FIRST_ANSWER_MS && holds()) return
+    let [quietMs, most] = [0, 0]
+    while (!this.hasResolved && !node.isClosed && !(quietMs >= QUIET_MS && needsNoPeers())) {
       await sleep(node.clock, SLOW_POLL_MS)
+      const known = node.membership.peers.length + node.view.joined.length
+      const arrived = this.copies.reduce((sum, { measure }) => sum + measure(), known)
+      quietMs = arrived > most ? 0 : quietMs + SLOW_POLL_MS
+      most = Math.max(most, arrived)
     }
   }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { JoinClusterOptions } from '../../src/index.ts'
 import type { VirtualCoordinator } from '../../src/testing/virtual-coordinator.ts'
-import { anHour, codesOf, deploy, Runs, winners } from './support.ts'
+import { anHour, codesOf, deploy, LINK_PORT, Runs, winners } from './support.ts'
 
 const recordOf = ({ records }: VirtualCoordinator) => records.get('test')
 
@@ -35,6 +35,18 @@ describe('a coordinator without gossip', () => {
     const startedAt = world.now
     const script = await world.join({ coordinator })
     expect(await script.cluster.claim('import', anHour)).toBe(true)
+    expect(world.now - startedAt).toBeLessThan(1_000)
+  })
+
+  it('decides within a second if only the link port is closed', async () => {
+    const { world } = await deploy(0)
+    const coordinator = world.coordinator()
+    const web = await world.join({ coordinator })
+    web.machine.filteredPorts.add(LINK_PORT)
+    const [startedAt, task] = [world.now, world.start({ coordinator })]
+    task.machine.filteredPorts.add(LINK_PORT)
+    await world.during(task.started)
+    expect([await winners([task], 'report'), task.cluster.health().ready]).toEqual([1, false])
     expect(world.now - startedAt).toBeLessThan(1_000)
   })
 
