@@ -133,7 +133,8 @@ export class Joining implements Feature {
     let [quietMs, most] = [0, 0]
     while (!this.hasResolved && !node.isClosed && !(quietMs >= QUIET_MS && needsNoPeers())) {
       await sleep(node.clock, SLOW_POLL_MS)
-      const known = node.membership.peers.length + node.view.joined.length
+      const { peers } = node.membership
+      const known = peers.length + peers.filter(({ name }) => node.state.instanceOf(name)).length
       const arrived = this.copies.reduce((sum, { measure }) => sum + measure(), known)
       quietMs = arrived > most ? 0 : quietMs + SLOW_POLL_MS
       most = Math.max(most, arrived)
