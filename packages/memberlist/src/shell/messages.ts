@@ -59,9 +59,11 @@ export class Messages {
   /** @throws MemberlistError as `Memberlist.sendReliable` */
   async send(
     to: Endpoint | NodeRecord,
-    bytes: Uint8Array,
+    given: Uint8Array,
     signal: AbortSignal | undefined,
   ): Promise<void> {
+    // It may wait for a connection, while the caller reuses its buffer.
+    const bytes = new Uint8Array(given)
     const isSent = 'name' in to && (await this.sendByLink(to.name.text, bytes, signal))
     if (!isSent) await this.node.exchanges.sendUserMessage(to, bytes, signal)
   }
