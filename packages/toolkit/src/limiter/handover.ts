@@ -2,7 +2,7 @@ import { Condition, nextTurn } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { MAX_BATCH } from './batcher.ts'
 import type { Copy, Counts, Take } from './counts.ts'
-import { EMPTY, MOVING, type Peers } from './peers.ts'
+import type { Peers } from './peers.ts'
 import {
   decodeCopies,
   decodeKeys,
@@ -24,8 +24,8 @@ const STALLED_MS = 4_000
  * Moves windows to the owners of their keys.
  *
  * When the owners change, each process sends away the windows that are no longer its own, and
- * forgets them once they are acknowledged. Then it announces the view that it has reached. Until all
- * have, an owner fetches the window of a key before it counts, so a block holds during the move, too.
+ * forgets them once they are acknowledged. Until all have, which `Progress` keeps track of, an owner
+ * fetches the window of a key before it counts, so a block holds during the move, too.
  */
 export class Handover {
   /** The number of windows that other processes have taken over. */
@@ -64,7 +64,9 @@ export class Handover {
       const answer = await peers.request(member, FETCH, keys, timeoutMs)
       for (const copy of (answer && decodeCopies(answer)) ?? []) this.counts.merge(copy)
     }
-    await Promise.all(peers.unsettled.filter((member) => node.canReach(member)).map(fetchFrom))
+    await Promise.all(
+      peers.progress.unsettled.filter((member) => node.canReach(member)).map(fetchFrom),
+    )
   }
 
   /** These keys were written here, although some may belong to another process. */
@@ -76,13 +78,16 @@ export class Handover {
   }
 
   announce(): void {
-    // With EMPTY, a change of members costs no message in an application without limiters.
-    if (this.counts.windows.size === 0) this.peers.announce(EMPTY)
-    else this.peers.announce(this.isDone ? this.peers.view : MOVING)
+    const { progress } = this.peers
+    // So a change of members costs no message in an application without limiters.
+    if (this.counts.windows.size === 0) progress.report('empty')
+    else if (this.pending.size > 0) progress.report('left over')
+    else progress.report(this.isDone ? 'done' : 'sending')
   }
 
   /** Sends what belongs to others. What they do not take stays for the next call. */
   async run(): Promise<void> {
+    this.peers.progress.inquire()
     if (this.isRunning || this.isDone) return
     this.isRunning = true
     do {

@@ -139,7 +139,7 @@ export class Limiters implements Feature {
   }
 
   private get isSettled(): boolean {
-    return this.queue === undefined && this.peers.unsettled.length === 0
+    return this.queue === undefined && this.peers.progress.unsettled.length === 0
   }
 
   /** Earlier releases ignored unknown options, so they cannot be refused. */

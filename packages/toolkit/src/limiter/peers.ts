@@ -2,30 +2,21 @@ import { createHash } from 'node:crypto'
 import type { OutgoingResponse } from '@hearsay/memberlist/links'
 import { BYTES } from '../codec/values.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { PROGRESS, Progress } from './progress.ts'
 import { RoundTrips } from './round-trips.ts'
-
-/**
- * The id in the member state. Its value is the digest of the view in which the process has only its
- * own keys, or one of the two below. Release 0.1 does not set it.
- */
-const PROGRESS = 'limiter'
-export const EMPTY = 'empty'
-export const MOVING = 'moving'
 
 /** The limiters of the other processes: what they have announced, and requests to them. */
 export class Peers {
+  readonly progress: Progress
   readonly roundTrips: RoundTrips
   private readonly node: ClusterNode
   private owners: readonly string[] | undefined
   private digest = ''
-  private holders: readonly string[] | undefined
 
   constructor(node: ClusterNode) {
     this.node = node
     this.roundTrips = new RoundTrips(node)
-    node.state.watch(PROGRESS, () => {
-      this.holders = undefined
-    })
+    this.progress = new Progress(node, () => this.view)
   }
 
   /** Processes with the same digest agree on the owner of every key. */
@@ -34,21 +25,10 @@ export class Peers {
     const owners = view.candidates()
     if (owners !== this.owners) {
       this.owners = owners
-      this.holders = undefined
       const names = JSON.stringify(view.hasMinimum ? owners.toSorted() : [])
       this.digest = createHash('sha256').update(names).digest('base64').slice(0, 8)
     }
     return this.digest
-  }
-
-  /** The processes that may still have windows of keys that they do not own. */
-  get unsettled(): readonly string[] {
-    const { node, view } = this
-    this.holders ??= node.view.active.flatMap(({ name }) => {
-      const progress = node.state.get(name, PROGRESS) ?? EMPTY
-      return name === node.self.name || progress === EMPTY || progress === view ? [] : name
-    })
-    return this.holders
   }
 
   /** Returns undefined if this process counts the key: as its owner, or because it has none. */
@@ -59,10 +39,6 @@ export class Peers {
 
   isLegacy(member: string): boolean {
     return this.node.state.get(member, PROGRESS) === undefined
-  }
-
-  announce(progress: string): void {
-    this.node.state.set(PROGRESS, progress)
   }
 
   /** Resolves with undefined if no answer comes in time. */

@@ -2,6 +2,8 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
 import type { Cluster } from '../../src/index.ts'
+import { Limiters } from '../../src/limiter/limiters.ts'
+import { Deployment } from '../../src/testing/deployment.ts'
 import { runs } from '../adapters/runs.ts'
 import { virtualCluster } from '../adapters/virtual.ts'
 
@@ -95,4 +97,24 @@ it('a process that cannot hand over its counts warns, and the last one leaves qu
   expect(warnings.filter((text) => text.includes('rate limit'))).toEqual([
     `The rate limit counts of ${keys} keys could not be handed over, and start again from zero.`,
   ])
+})
+
+it('a join makes the other processes talk to the newcomer, and not to each other', async () => {
+  await using world = new Deployment(1)
+  const all = []
+  while (all.length < 4) all.push(await world.join())
+  const logins = all[0].cluster.limiter('logins', { limit: 1, windowMs: 3_600_000 })
+  await each(200, (user) => logins.take(`${user}`))
+  await world.advance(2_000)
+  let announcements = 0
+  all[0].node.state.watch('limiter', (member) => {
+    if (all.some(({ name }) => name === member)) announcements++
+  })
+  const newcomer = await world.join()
+  await world.advance(100)
+  expect(announcements).toBe(0)
+  expect(newcomer.cluster.stats().limiters.keys).toBeGreaterThan(20)
+  for (const { node } of [...all, newcomer]) {
+    expect(node.use(Limiters).peers.progress.unsettled).toEqual([])
+  }
 })

@@ -1,0 +1,146 @@
+import { Condition } from '../common/timing.ts'
+import type { ClusterNode } from '../node/node.ts'
+
+/**
+ * The id in the member state. Its value is the digest of a view in which the process had only its
+ * own keys, or one of the two below. Release 0.1 does not set it.
+ */
+export const PROGRESS = 'limiter'
+const EMPTY = 'empty'
+const MOVING = 'moving'
+/** The id that says a process answers `SETTLED`, and asks it. Release 0.2 reads only `PROGRESS`. */
+const ASKS = 'limiter-asks'
+const SETTLED = 'hearsay:limiter:settled'
+/** How long a request waits for the move to end before it is answered with no. */
+const WAIT_MS = 500
+const NOBODY: readonly string[] = []
+
+/** This process has no keys, only its own, or also others' that it is sending or has to send later. */
+export type Stage = 'empty' | 'done' | 'sending' | 'left over'
+
+/**
+ * Which processes may still have windows of keys that this one owns.
+ *
+ * Of two processes, the same one wins a key whoever else comes or goes. So once another process has
+ * sent its windows away in a view that has both, it stays settled for this one. Only a newcomer has
+ * to ask, and a change of members costs a few messages for each process instead of each pair.
+ */
+export class Progress {
+  private readonly node: ClusterNode
+  private readonly digest: () => string
+  private readonly advanced: Condition
+  private readonly settled = new Set<string>()
+  private readonly asked = new Set<string>()
+  private owners = NOBODY
+  private stage: Stage = 'empty'
+  /** The digest of the view for which `stage` holds. */
+  private stageView = ''
+  /** Counts the times that an answer may have become outdated on its way. */
+  private resets = 0
+  private cached: readonly string[] | undefined
+
+  /** @param digest tells views apart in which keys have different owners */
+  constructor(node: ClusterNode, digest: () => string) {
+    this.node = node
+    this.digest = digest
+    this.advanced = new Condition(node.clock)
+    node.requests.handle(SETTLED, (_: unknown, { from }) =>
+      this.advanced.until(() => this.isSettledFor(from), WAIT_MS),
+    )
+    node.state.watch(PROGRESS, (member, id, value, former) => {
+      this.cached = undefined
+      if (id !== PROGRESS || former === undefined || member === node.self.name) return
+      if (this.areBothOwners(member) && value === digest()) this.settled.add(member)
+    })
+    node.departures.add((member) => this.forget(member))
+  }
+
+  /** The processes that may still have windows of keys that this one owns. */
+  get unsettled(): readonly string[] {
+    this.followView()
+    const { view, self } = this.node
+    // Without owners, each process counts for itself.
+    if (this.owners === NOBODY) return NOBODY
+    this.cached ??= view.active.flatMap(({ name }) =>
+      name === self.name || this.isSettled(name) ? [] : name,
+    )
+    return this.cached
+  }
+
+  /** Notes how far this process is, and tells everyone only what they cannot know otherwise. */
+  report(stage: Stage): void {
+    const { state } = this.node
+    this.stage = stage
+    this.stageView = this.digest()
+    this.advanced.notify()
+    state.set(ASKS, true)
+    const announced = state.get(this.node.self.name, PROGRESS)
+    if (stage === 'empty') state.set(PROGRESS, EMPTY)
+    else if (stage === 'left over') state.set(PROGRESS, MOVING)
+    else if (announced === EMPTY || announced === MOVING || this.hasOlderPeers) {
+      state.set(PROGRESS, stage === 'done' ? this.stageView : MOVING)
+    }
+  }
+
+  /** Asks the owners that are not known to be settled. */
+  inquire(): void {
+    const { state } = this.node
+    for (const member of this.unsettled) {
+      if (this.asked.has(member) || this.settled.has(member)) continue
+      if (state.get(member, ASKS) === true && this.areBothOwners(member)) void this.ask(member)
+    }
+  }
+
+  private async ask(member: string): Promise<void> {
+    const { resets } = this
+    this.asked.add(member)
+    const answer = await this.node.requests.request(member, SETTLED, null).catch(() => false)
+    this.asked.delete(member)
+    this.followView()
+    if (answer !== true) return
+    if (resets === this.resets) this.settled.add(member)
+    else this.inquire()
+    this.cached = undefined
+  }
+
+  private isSettled(member: string): boolean {
+    const { state } = this.node
+    const progress = state.get(member, PROGRESS) ?? EMPTY
+    if (progress === EMPTY || progress === MOVING) return progress === EMPTY
+    return state.get(member, ASKS) === true ? this.settled.has(member) : progress === this.digest()
+  }
+
+  private isSettledFor(member: string): boolean {
+    if (!this.areBothOwners(member)) return false
+    return this.stage === 'empty' || (this.stage === 'done' && this.stageView === this.digest())
+  }
+
+  private areBothOwners(member: string): boolean {
+    this.followView()
+    return this.owners.includes(member) && this.owners.includes(this.node.self.name)
+  }
+
+  /** While one of two processes is no owner, the other takes over keys that it will have to return. */
+  private followView(): void {
+    const { view, self } = this.node
+    const owners = view.hasMinimum ? view.candidates() : NOBODY
+    if (owners === this.owners) return
+    const staying = new Set(owners.includes(self.name) ? owners : [])
+    for (const member of this.owners) if (!staying.has(member)) this.forget(member)
+    this.owners = owners
+    this.cached = undefined
+  }
+
+  private forget(member: string): void {
+    this.settled.delete(member)
+    this.cached = undefined
+    if (this.asked.has(member)) this.resets++
+  }
+
+  private get hasOlderPeers(): boolean {
+    const { view, state } = this.node
+    return view.joined.some(
+      ({ name }) => state.get(name, PROGRESS) !== undefined && state.get(name, ASKS) !== true,
+    )
+  }
+}
