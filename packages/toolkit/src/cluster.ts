@@ -227,7 +227,7 @@ export class Cluster implements AsyncDisposable {
   /** Who is online, at any process. The same name gives the same object. */
   presence<Meta = unknown>(name: string, options: PresenceOptions = {}): Presence<Meta> {
     checkName(name)
-    checkOptionsOf('presence', options, 'graceMs')
+    checkOptionsOf('presence', options, 'graceMs', 'onDemand')
     return this.node.use(Presences).get(name, options)
   }
 

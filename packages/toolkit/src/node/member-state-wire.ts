@@ -59,7 +59,7 @@ export function connectMemberState(node: Parts, synced: (member: string) => void
   return state
 }
 
-function isChange(value: unknown): value is Change {
+export function isChange(value: unknown): value is Change {
   const { life, version, entries } = (value ?? {}) as Partial<Change>
   const isEntry = (entry: Entry | null): boolean => typeof entry?.id === 'string'
   const hasEntries = Array.isArray(entries) && entries.every(isEntry)

@@ -18,6 +18,11 @@ export interface PresenceOptions {
    * name decides for this process.
    */
   readonly graceMs?: number
+  /**
+   * Sends the keys that this process tracks only to the processes that have opened the presence, which
+   * then have to await `ready` before their first `list`. The first call with a name decides.
+   */
+  readonly onDemand?: boolean
 }
 
 /** What a presence needs of its cluster. */
@@ -25,6 +30,7 @@ export interface PresenceHost<Meta> {
   readonly clock: Clock
   /** Tells all processes, and returns a function that takes it back. */
   announce(key: string, meta: Meta): () => void
+  ready(): Promise<void>
   /** Somebody listens, or is online, from now on. */
   used(): void
   failed(error: unknown): void
@@ -61,6 +67,14 @@ export class Presence<Meta = unknown> {
    */
   track(key: string, meta: Meta): Stop {
     return stopOf(this.host.announce(key, meta))
+  }
+
+  /**
+   * Resolves when the keys that others track with `onDemand` have arrived. It waits for 2 s at most
+   * for a process that does not answer.
+   */
+  ready(): Promise<void> {
+    return this.host.ready()
   }
 
   list(): Online<Meta>[] {

@@ -1,28 +1,40 @@
 import { copyValue, share } from '../codec/values.ts'
 import { checkTracked } from '../common/checks.ts'
+import { HearsayError } from '../common/errors.ts'
 import { Named } from '../common/named.ts'
+import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { OnDemand } from './on-demand.ts'
 import { OnlineKeys } from './online-keys.ts'
 import { Presence, type PresenceOptions } from './presence.ts'
 
 const TRACKS = 'tracks:'
 
 /** The presences of this process by name, with the keys that all processes track. */
-export class Presences {
+export class Presences implements Feature {
   private readonly byName = new Named<Presence>()
   private readonly node: ClusterNode
   /** Who is online by names that this process has not asked for. */
   private readonly unread = new Map<string, OnlineKeys>()
+  private readonly onDemand: OnDemand
   private tracked = 0
 
   constructor(node: ClusterNode) {
     this.node = node
+    this.onDemand = new OnDemand(node, {
+      isOpen: (name) => this.byName.get(name) !== undefined,
+      update: (by, value, former) => this.update(by, value, former),
+    })
     node.state.watch(TRACKS, (member, id, value, former) =>
       this.update(`${member} ${id}`, value, former),
     )
   }
 
   get<Meta>(name: string, options: PresenceOptions): Presence<Meta> {
+    const { onDemand = false } = options
+    if (typeof onDemand !== 'boolean') {
+      throw new HearsayError('ERR_CONFIG', 'presence takes true or false as `onDemand`.')
+    }
     const known = this.byName.get(name)
     if (known !== undefined) return known as Presence<Meta>
     const { node } = this
@@ -32,9 +44,12 @@ export class Presences {
         checkTracked(key, meta)
         node.checkOpen('nobody can be tracked')
         const id = `${TRACKS}${++this.tracked}`
-        node.state.set(id, [name, key, share(copyValue(meta))])
+        const value = [name, key, share(copyValue(meta))]
+        if (onDemand) return node.keepAlive.until(this.onDemand.track(name, id, value))
+        node.state.set(id, value)
         return node.keepAlive.until(() => node.state.set(id, undefined))
       },
+      ready: () => node.keepAlive.during(this.onDemand.ready(name)),
       used: () => {
         this.byName.keep(name, presence)
       },
@@ -46,7 +61,12 @@ export class Presences {
     const keys = this.unread.get(name)
     if (keys !== undefined) presence.adopt(keys)
     this.unread.delete(name)
+    this.onDemand.open(name)
     return presence as Presence<Meta>
+  }
+
+  stop(): void {
+    this.onDemand.stop()
   }
 
   private update(by: string, value: unknown, former: unknown): void {

@@ -1,0 +1,179 @@
+import { share } from '../codec/values.ts'
+import { Condition, sleep } from '../common/timing.ts'
+import { type Change, type Listing, MemberState } from '../node/member-state.ts'
+import { isChange } from '../node/member-state-wire.ts'
+import type { ClusterNode } from '../node/node.ts'
+
+/** In the member state: this process tracks keys of that presence. The value differs each time. */
+const ROOM = 'room:'
+/** Fetches a page of the keys, and makes the caller a reader. */
+const READ = 'hearsay:presence:read'
+/** Brings a reader a change. Without one, it says that a change may have been lost. */
+const CHANGED = 'hearsay:presence:changed'
+const RETRY_MS = 1_000
+/** `ready` does not wait longer for a process that is stuck or out of reach. */
+const READY_MS = 2_000
+
+export interface OnDemandHost {
+  isOpen(name: string): boolean
+  /** A call of `track` at any process has begun or ended. The values are those of `set`. */
+  update(by: string, value: unknown, former: unknown): void
+}
+
+/** What this process tracks in one presence, and the processes that read it. */
+interface Room {
+  readonly state: MemberState
+  readonly readers: Set<string>
+  /** The readers that are being told of a lost change. */
+  readonly behind: Set<string>
+  size: number
+}
+
+/**
+ * Keys that go only to the processes that have opened their presence. Each presence has a member
+ * state of its own for them. All that the other processes learn is who has one.
+ */
+export class OnDemand {
+  private readonly node: ClusterNode
+  private readonly host: OnDemandHost
+  private readonly rooms = new Map<string, Room>()
+  /** The other processes that track keys, by the name of the presence. */
+  private readonly trackers = new Map<string, Set<string>>()
+  private readonly copies = new Map<string, MemberState>()
+  private readonly synced: Condition
+  private generation = 0
+
+  constructor(node: ClusterNode, host: OnDemandHost) {
+    this.node = node
+    this.host = host
+    this.synced = new Condition(node.clock)
+    node.state.watch(ROOM, (member, id, value) => {
+      if (member !== node.self.name) this.announced(id.slice(ROOM.length), member, value)
+    })
+    node.departures.add((member) => {
+      for (const { readers } of this.rooms.values()) readers.delete(member)
+    })
+    node.requests.handle(READ, ([name, after]: [string, string], { from }) => {
+      const room = this.rooms.get(name)
+      const listing = room?.state.listing(after)
+      room?.readers.add(from)
+      return listing ?? null
+    })
+    node.requests.handle(CHANGED, ([name, content]: [string, unknown], { from }) => {
+      const change = share(content)
+      const copy = this.copies.get(name)
+      if (isChange(change)) copy?.receive(from, change)
+      else copy?.missed(from)
+    })
+  }
+
+  /** Tracks a key under a new id, and returns a function that ends that. */
+  track(name: string, id: string, value: unknown): () => void {
+    const room = this.rooms.get(name) ?? this.createRoom(name)
+    room.size++
+    room.state.set(id, value)
+    return () => {
+      room.state.set(id, undefined)
+      if (--room.size > 0) return
+      room.state.stop()
+      this.rooms.delete(name)
+      this.node.state.set(ROOM + name, undefined)
+    }
+  }
+
+  /** Begins to read the keys of a presence that has just been opened. */
+  open(name: string): void {
+    for (const member of this.trackers.get(name) ?? []) this.copyOf(name).present(member)
+  }
+
+  /** Resolves when the keys of every process have arrived, or waiting for one is pointless. */
+  async ready(name: string): Promise<void> {
+    const hasArrived = (member: string): boolean =>
+      this.copies.get(name)?.instanceOf(member) !== undefined
+    await this.synced.until(() => [...(this.trackers.get(name) ?? [])].every(hasArrived), READY_MS)
+  }
+
+  stop(): void {
+    for (const copy of this.copies.values()) copy.stop()
+    for (const { readers } of this.rooms.values()) readers.clear()
+  }
+
+  private announced(name: string, member: string, generation: unknown): void {
+    const trackers = this.trackers.get(name) ?? new Set<string>()
+    this.copies.get(name)?.absent(member)
+    if (generation === undefined) trackers.delete(member)
+    else trackers.add(member)
+    if (trackers.size > 0) this.trackers.set(name, trackers)
+    else {
+      this.trackers.delete(name)
+      this.copies.delete(name)
+    }
+    if (generation !== undefined && this.host.isOpen(name)) this.copyOf(name).present(member)
+    this.synced.notify()
+  }
+
+  private createRoom(name: string): Room {
+    const { node } = this
+    const generation = ++this.generation
+    const state = this.createState(name, `${node.instanceId}-${generation}`, (change) => {
+      for (const reader of room.readers) void this.send(name, room, reader, change)
+    })
+    const room: Room = { state, readers: new Set(), behind: new Set(), size: 0 }
+    state.start(node.self.name)
+    this.rooms.set(name, room)
+    node.state.set(ROOM + name, generation)
+    return room
+  }
+
+  private copyOf(name: string): MemberState {
+    const copy = this.copies.get(name) ?? this.createState(name, '', () => undefined)
+    this.copies.set(name, copy)
+    return copy
+  }
+
+  private createState(
+    name: string,
+    instanceId: string,
+    publish: (change: Change) => void,
+  ): MemberState {
+    const { node } = this
+    const state = new MemberState({
+      clock: node.clock,
+      instanceId,
+      publish,
+      fetch: async (member, after): Promise<Listing | undefined> => {
+        const page = await node.requests.request(member, READ, [name, after]).catch(() => undefined)
+        return isChange(page) ? page : undefined
+      },
+      // The node's own member state notices a restart, and announces the room anew.
+      restarted: () => undefined,
+      addressOf: () => undefined,
+      synced: () => this.synced.notify(),
+      failed: (error) => node.failed(`Reading the presence "${name}"`, error),
+    })
+    state.watch('', (member, id, value, former) =>
+      this.host.update(`${member} ${id}`, value, former),
+    )
+    return state
+  }
+
+  /** A reader that may have missed a change is told so, until it has heard it or is gone. */
+  private async send(
+    name: string,
+    room: Room,
+    reader: string,
+    change: Change | null,
+  ): Promise<void> {
+    const { requests, clock } = this.node
+    if (room.behind.has(reader)) return
+    const isDelivered = await requests.request(reader, CHANGED, [name, change]).then(
+      () => true,
+      () => false,
+    )
+    if (isDelivered || room.behind.has(reader)) return
+    room.behind.add(reader)
+    await sleep(clock, RETRY_MS)
+    room.behind.delete(reader)
+    if (room.size > 0 && room.readers.has(reader)) await this.send(name, room, reader, null)
+  }
+}
