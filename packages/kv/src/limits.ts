@@ -29,7 +29,7 @@ export const kvLimits = {
   /** Entries on one page of a list. */
   pageEntries: 1_000,
   /** How many members a write is pushed to. The others get it by comparing. */
-  pushPeers: 64,
+  pushPeers: 512,
   /** Our own writes that wait to be pushed. If there are more, the others get them by comparing. */
   pushedWrites: 20_000,
   /** Values up to this size are sent with their write. Members fetch the larger ones. */
