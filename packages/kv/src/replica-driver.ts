@@ -111,10 +111,13 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
 
   setTimer(timer: ReplicaTimer, delayMs: number): void {
     if (this.isClosed) return
-    const cancel = this.runtime.clock.after(delayMs, () => {
+    const { runtime } = this
+    const fire = (): void => {
       this.timers.delete(cancel)
       this.replica.timerFired(this.instant(), timer)
-    })
+    }
+    const shared = timer === 'round' ? runtime.afterAbout?.(delayMs, fire) : undefined
+    const cancel = shared ?? runtime.clock.after(delayMs, fire)
     this.timers.add(cancel)
   }
 

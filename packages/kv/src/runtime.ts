@@ -17,6 +17,8 @@ export interface KvRuntime {
   readonly clock: Clock
   /** Returns a number from 0 up to, but not including, 1. */
   random(): number
+  /** A timer that need not be exact, so that the host can let it share a wake-up with its own. */
+  afterAbout?(delayMs: number, task: () => void): CancelTimer
 }
 
 export const systemRuntime: KvRuntime = {

@@ -1,4 +1,5 @@
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
+import { afterAbout, TICK_MS } from './ticks.ts'
 
 export { within } from '@hearsay/memberlist/internal'
 
@@ -11,13 +12,18 @@ export function nextTurn(clock: Clock): Promise<void> {
   return new Promise((resolve) => clock.defer(resolve))
 }
 
-/** Repeats the task until it is cancelled. */
+/**
+ * Repeats the task until it is cancelled. Intervals that are multiples of `TICK_MS` share a timer, so
+ * the first one, and the first after a block, may be half a tick shorter or longer.
+ */
 export function every(clock: Clock, intervalMs: number, task: () => void): CancelTimer {
+  const schedule = (): CancelTimer =>
+    intervalMs % TICK_MS === 0 ? afterAbout(clock, intervalMs, tick) : clock.after(intervalMs, tick)
   const tick = (): void => {
-    cancel = clock.after(intervalMs, tick)
+    cancel = schedule()
     task()
   }
-  let cancel = clock.after(intervalMs, tick)
+  let cancel = schedule()
   return () => cancel()
 }
 

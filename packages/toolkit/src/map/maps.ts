@@ -1,5 +1,6 @@
 import { EmbeddedStore } from '@hearsay/kv/internal'
 import { Named } from '../common/named.ts'
+import { afterAbout } from '../common/ticks.ts'
 import type { Feature } from '../node/feature.ts'
 import type { HealthReason } from '../node/health.ts'
 import { Joining } from '../node/joining.ts'
@@ -51,6 +52,7 @@ export class Maps implements Feature {
     this.store = await EmbeddedStore.open({
       clock: node.clock,
       random: node.random,
+      afterAbout: (delayMs, task) => afterAbout(node.clock, delayMs, task),
       changed: (key, value, isNewKey) => this.changed(key, value, isNewKey),
       warn: ({ text }) => node.logger.warn(text),
     })

@@ -1,7 +1,7 @@
 import type { AddressedTail } from '@hearsay/memberlist/links'
 import { Emitter } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
-import { within } from '../common/timing.ts'
+import { every, within } from '../common/timing.ts'
 import type { Logger } from '../config/settings.ts'
 import type { MemberThread } from '../runtime/member/member-thread.ts'
 import type {
@@ -10,7 +10,8 @@ import type {
   OpenRequest,
   PlainMember,
 } from '../runtime/member/messages.ts'
-import type { Clock, Runtime } from '../runtime/runtime.ts'
+import { HERE_MS } from '../runtime/member/messages.ts'
+import type { CancelTimer, Clock, Runtime } from '../runtime/runtime.ts'
 import { Failures } from './failures.ts'
 
 /** A process of the cluster. This is a snapshot, and does not change. */
@@ -55,6 +56,7 @@ export class Membership {
   /** Restarted members that are about to be reported as present again. */
   private readonly returning = new Map<string, PlainMember>()
   private readonly gone = new Set<string>()
+  private stopReporting: CancelTimer | undefined
   private own: Member | undefined
   private snapshot: readonly Member[] | undefined
 
@@ -151,6 +153,7 @@ export class Membership {
 
   announceLinks(port: number): void {
     this.thread.send({ type: 'take-links', port })
+    this.stopReporting = every(this.clock, HERE_MS, () => this.thread.send({ type: 'here' }))
   }
 
   join(addresses: readonly string[]): Promise<JoinReport> {
@@ -164,6 +167,7 @@ export class Membership {
   /** Says goodbye and ends the member within the given time. Never rejects. */
   async leave(withinMs: number): Promise<void> {
     const left = new Promise<void>((resolve) => (this.left = resolve))
+    this.stopReporting?.()
     this.thread.send({ type: 'leave' })
     await within(this.clock, withinMs, left)
     await this.thread.stop()
@@ -210,8 +214,6 @@ export class Membership {
         return
       case 'left':
         this.left()
-        return
-      case 'still-here?':
         return
     }
   }

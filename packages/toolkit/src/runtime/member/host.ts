@@ -13,10 +13,8 @@ import {
 import { type AddressedTail, sendTails } from '@hearsay/memberlist/links'
 import { AddressJoiner } from './address-joiner.ts'
 import type { FromMember, OpenRequest, PlainMember, Problem, ToMember } from './messages.ts'
-import { STUCK_MS } from './messages.ts'
+import { HERE_MS, STUCK_MS } from './messages.ts'
 
-/** How often the application's thread is asked whether it runs. */
-const ASK_MS = 500
 const LEAVE_MS = 1_000
 /** Last words should arrive before the news that we left, but must not hold it up for longer. */
 const HEAD_START_MS = 250
@@ -47,7 +45,7 @@ export class MemberHost {
   private isStuck = false
   private isLeaving = false
   private heardAt: number
-  private stopAsking: CancelTimer | undefined
+  private stopWatching: CancelTimer | undefined
 
   /** @param isWatching whether the application runs on another thread, which could hang */
   constructor(
@@ -71,7 +69,8 @@ export class MemberHost {
       case 'take-links':
         this.linkPort = message.port
         this.announce()
-        if (this.isWatching) this.askLater()
+        this.heardAt = this.environment.clock.now()
+        if (this.isWatching) this.watch()
         return
       case 'join': {
         const report = (await this.joiner?.join(message.addresses)) ?? { outcomes: [] }
@@ -84,7 +83,7 @@ export class MemberHost {
         return
       case 'leave':
         this.isLeaving = true
-        this.stopAsking?.()
+        this.stopWatching?.()
         if (this.given === undefined && this.list !== undefined) {
           await leave(this.environment.clock, this.list, message.tails ?? [])
         }
@@ -130,14 +129,12 @@ export class MemberHost {
     })
   }
 
-  private askLater(): void {
-    this.stopAsking = this.environment.clock.after(ASK_MS, () => this.ask(), true)
-  }
-
-  private ask(): void {
-    this.askLater()
-    this.tell({ type: 'still-here?' })
-    if (this.environment.clock.now() - this.heardAt > STUCK_MS) this.setStuck(true)
+  /** Reports the application as stuck if its next sign of life is overdue. */
+  private watch(): void {
+    const { clock } = this.environment
+    const leftMs = this.heardAt + HERE_MS + STUCK_MS - clock.now()
+    if (leftMs <= 0) this.setStuck(true)
+    this.stopWatching = clock.after(leftMs > 0 ? leftMs : STUCK_MS, () => this.watch(), true)
   }
 
   private setStuck(isStuck: boolean): void {

@@ -42,10 +42,7 @@ export function onWorker(hear: (message: FromMember) => void): MemberThread {
     failed(`its thread did not start within ${START_MS / 1_000} s`)
   }, TICK_MS).unref()
   worker.once('message', () => clearInterval(silence))
-  worker.on('message', (message: FromMember) => {
-    if (message.type === 'still-here?') send({ type: 'here' })
-    else hear(message)
-  })
+  worker.on('message', hear)
   worker.on('error', (error) => {
     failed(error.message)
   })

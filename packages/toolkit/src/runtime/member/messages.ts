@@ -6,6 +6,8 @@ import type { AddressedTail } from '@hearsay/memberlist/links'
 
 /** After this time without a sign of life from the application's thread, the others take over. */
 export const STUCK_MS = 2_000
+/** How often the application's thread says that it runs. */
+export const HERE_MS = 500
 
 export interface OpenRequest {
   /** Undefined: host name and port. */
@@ -83,4 +85,3 @@ export type FromMember =
   /** A process there talks to us and belongs to another application. */
   | { readonly type: 'other-app'; readonly host: string | undefined }
   | { readonly type: 'left' }
-  | { readonly type: 'still-here?' }

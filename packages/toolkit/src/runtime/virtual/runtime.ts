@@ -62,9 +62,7 @@ export class VirtualRuntime implements Runtime {
     const { clock, memberThread } = this
     const isWorker = memberThread !== clock
     const send = (message: ToMember): void => memberThread.post(() => void host.hear(message))
-    const tell = (message: FromMember): void => {
-      clock.post(() => (message.type === 'still-here?' ? send({ type: 'here' }) : hear(message)))
-    }
+    const tell = (message: FromMember): void => clock.post(() => hear(message))
     const host = new MemberHost(tell, isWorker, undefined, this.hostEnvironment())
     return {
       send,

@@ -1,0 +1,35 @@
+import type { CancelTimer, Clock } from '../runtime/runtime.ts'
+
+/** Periodic work is done at multiples of this, so that an idle process wakes once for all of it. */
+export const TICK_MS = 250
+
+interface Tick {
+  readonly tasks: Set<{ readonly run: () => void }>
+  readonly cancel: CancelTimer
+}
+
+const ticksByClock = new WeakMap<Clock, Map<number, Tick>>()
+
+/** Runs the task at the tick that is nearest to the delay, in one timer with all others of that tick. */
+export function afterAbout(clock: Clock, delayMs: number, run: () => void): CancelTimer {
+  const ticks = ticksByClock.get(clock) ?? new Map<number, Tick>()
+  ticksByClock.set(clock, ticks)
+  const now = clock.now()
+  const number = Math.round((now + Math.max(delayMs, TICK_MS)) / TICK_MS)
+  const tick: Tick = ticks.get(number) ?? {
+    tasks: new Set(),
+    cancel: clock.after(number * TICK_MS - now, () => {
+      ticks.delete(number)
+      for (const each of tick.tasks) each.run()
+    }),
+  }
+  ticks.set(number, tick)
+  const task = { run }
+  tick.tasks.add(task)
+  return () => {
+    tick.tasks.delete(task)
+    if (tick.tasks.size > 0 || ticks.get(number) !== tick) return
+    ticks.delete(number)
+    tick.cancel()
+  }
+}
