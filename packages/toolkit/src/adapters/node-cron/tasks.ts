@@ -1,5 +1,4 @@
 import type { ChildProcess } from 'node:child_process'
-import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
 
 export interface TaskEvent {
@@ -28,7 +27,9 @@ let imported: Promise<unknown> | undefined
 /** node-cron tells a coordinator only the name. Its module and CommonJS builds have a list each. */
 export async function tasksNamed(name: string): Promise<Task[]> {
   imported ??= import('node-cron').catch(() => undefined)
-  const required = Object.entries(createRequire(resolve('package.json')).cache)
+  // webpack removes a call of an imported `createRequire` whose argument it does not know.
+  const { cache } = process.getBuiltinModule('node:module').createRequire(resolve('package.json'))
+  const required = Object.entries(cache)
     .filter(([file]) => /[\\/]node-cron\.c?js$/.test(file))
     .map(([, module]) => module?.exports as unknown)
   const copies = [await imported, ...required] as (Registry | undefined)[]
