@@ -1,30 +1,28 @@
 // A process of a benchmark that does what its parent says. Messages are `{ op, … }` both ways.
-import { fork } from 'node:child_process'
-import { once } from 'node:events'
+import { fileURLToPath } from 'node:url'
 
 /** Starts a program that calls `serve`. */
 export async function startChild(program, given, env = {}) {
-  const child = fork(program, given, { env: { ...process.env, ...env } })
-  const waiting = new Map()
-  child.on('message', (message) => waiting.get(message.op)?.resolve(message))
-  child.once('exit', (code) => {
-    const error = new Error(`${program} ${given.join(' ')} ended (${code})`)
-    for (const { reject } of waiting.values()) reject(error)
-  })
-  const next = (op) => new Promise((resolve, reject) => waiting.set(op, { resolve, reject }))
-  const ended = once(child, 'exit')
+  // Only the parent loads the harness, which is TypeScript, so the children are measured without it.
+  await import('../../scripts/typescript.mjs')
+  const { Process } = await import('../../test/support/process.ts')
+  const path = typeof program === 'string' ? program : fileURLToPath(program)
+  const command = [process.execPath, ...process.execArgv, path, ...given]
+  const started = new Process(command, { name: path, env: { ...process.env, ...env }, ipc: true })
+  started.child.stderr.on('data', (text) => process.stderr.write(text))
+  const next = (op) => {
+    const since = started.events.length
+    return started.until(op, () => started.events.slice(since).find((each) => each.op === op))
+  }
   return {
     about: (await next('ready')).result,
     next,
     call: async (op, values = {}) => {
       const answer = next(op)
-      child.send({ op, ...values })
+      started.child.send({ op, ...values })
       return (await answer).result
     },
-    end: async (signal = 'SIGKILL') => {
-      child.kill(signal)
-      await ended
-    },
+    end: async (signal = 'SIGKILL') => void (await started.stop(signal)),
   }
 }
 

@@ -29,6 +29,12 @@ export interface ProcessOptions {
 // biome-ignore lint/suspicious/noExplicitAny: tests read events without declaring them
 export type ProcessEvent = Record<string, any>
 
+/** The flags that let Node.js run TypeScript, with our packages taken from their sources. */
+export const ON_SOURCES = [
+  '--import',
+  new URL('../../scripts/typescript.mjs', import.meta.url).href,
+]
+
 const INHERITED = /^(PATH|HOME|TMPDIR|TEMP|TMP|SYSTEMROOT)$/i
 const EVIDENCE_CHARACTERS = 3_000
 
@@ -116,6 +122,11 @@ export class Process<Event = ProcessEvent> {
       this.changes.on('change', look)
       look()
     })
+  }
+
+  /** The first line of stdout, past or future, that passes this test. */
+  line(fits: (line: string) => boolean): Promise<string> {
+    return this.until('a line', () => this.lines.find(fits))
   }
 
   writeLine(line: string): void {

@@ -1,86 +1,38 @@
-import { type ChildProcessByStdio, spawn } from 'node:child_process'
-import { createInterface } from 'node:readline'
-import type { Readable } from 'node:stream'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
+import { Agent as AgentProcess, root } from '../../../test/support/agent.ts'
+import { ON_SOURCES } from '../../../test/support/process.ts'
 
-const path = (name: string): string => fileURLToPath(new URL(`../../../${name}`, import.meta.url))
-
-interface Ready {
-  readonly gossip: string
-  readonly http: string
-}
+const hearsay = [process.execPath, ...ON_SOURCES, join(root, 'packages/agent/src/main.ts')]
 
 /** Failures are noticed soon, but a suspect has time enough to be seen. */
 const quick = [
-  ...['--profile', 'local', '-o', 'ndjson', '--log-level', 'error'],
+  ...['--profile', 'local', '--log-level', 'error'],
   ...['--set', 'probeIntervalMs=400', '--set', 'probeTimeoutMs=300'],
   ...['--set', 'suspicionMultiplier=12', '--set', 'gossipIntervalMs=50'],
 ]
 
 /** A `hearsay agent` process, run on the sources. */
-export class Agent {
-  readonly name: string
+export class Agent extends AgentProcess {
   readonly flags: readonly string[]
-  readonly gossip: string
-  /** Its address for a browser. */
-  readonly url: string
-  private readonly process: ChildProcessByStdio<null, Readable, Readable>
 
-  private constructor(
-    name: string,
-    flags: readonly string[],
-    process: ChildProcessByStdio<null, Readable, Readable>,
-    ready: Ready,
-  ) {
-    this.name = name
+  private constructor(name: string, flags: readonly string[]) {
+    super(['--name', name, ...quick, ...flags], { name, hearsay })
     this.flags = flags
-    this.gossip = ready.gossip
-    this.url = `http://${ready.http}`
-    this.process = process
   }
 
   /** Runs one until it is ready. Its ports are free ones unless flags say otherwise. */
-  static async start(name: string, ...flags: string[]): Promise<Agent> {
-    const ports = ['--bind', '127.0.0.1:0', '--http', '127.0.0.1:0']
-    const hooks = new URL('../../../scripts/typescript.mjs', import.meta.url).href
-    const words = ['--import', hooks, path('packages/agent/src/main.ts')]
-    const child = spawn(
-      process.execPath,
-      [...words, 'agent', '--name', name, ...ports, ...quick, ...flags],
-      { stdio: ['ignore', 'pipe', 'pipe'] },
-    )
-    const narration: string[] = []
-    child.stderr.setEncoding('utf8').on('data', (text: string) => narration.push(text))
-    const ready = await new Promise<Ready>((resolve, reject) => {
-      createInterface({ input: child.stdout }).on('line', (line) => {
-        const event = JSON.parse(line) as Ready & { event: string }
-        if (event.event === 'ready') resolve(event)
-      })
-      child.once('close', () => reject(new Error(`${name} ended: ${narration.join('')}`)))
-    })
-    return new Agent(name, flags, child, ready)
+  static start(name: string, ...flags: string[]): Promise<Agent> {
+    return new Agent(name, flags).ready()
   }
 
   /** The same member again, at the same addresses. */
   restart(): Promise<Agent> {
-    const http = this.url.replace('http://', '')
-    const places = ['--bind', this.gossip, '--http', http]
+    const places = ['--bind', this.gossip, '--http', this.http]
     return Agent.start(this.name, ...this.flags, ...places)
   }
 
-  signal(signal: NodeJS.Signals): void {
-    this.process.kill(signal)
-  }
-
-  async kill(): Promise<void> {
-    if (this.process.exitCode !== null || this.process.signalCode !== null) return
-    const ended = new Promise((resolve) => this.process.once('close', resolve))
-    this.process.kill('SIGKILL')
-    await ended
-  }
-
   call(route: string, init: RequestInit = {}): Promise<Response> {
-    return fetch(`${this.url}/v1/${route}`, init)
+    return this.fetch(`/v1/${route}`, init)
   }
 }
 

@@ -1,7 +1,7 @@
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { ON_SOURCES, Process } from '../../../test/support/process.ts'
 import { Agent } from './agent.ts'
 import { Pages, row, visit } from './pages.ts'
 
@@ -28,9 +28,8 @@ function startApplication(name: string, more: object = {}): void {
   const program = `import('hearsay')
     .then(({ joinCluster }) => joinCluster(${JSON.stringify(options)}))
     .then((cluster) => cluster.singleton('outbox', () => new Promise(() => {})))`
-  const hooks = new URL('../../../scripts/typescript.mjs', import.meta.url).href
-  const child = spawn(process.execPath, ['--import', hooks, '--eval', program], { stdio: 'ignore' })
-  onTestFinished(() => void child.kill('SIGKILL'))
+  const application = new Process([process.execPath, ...ON_SOURCES, '--eval', program])
+  onTestFinished(() => application.kill())
 }
 
 it("shows an application's joining and degraded processes, and who runs its singleton", async () => {

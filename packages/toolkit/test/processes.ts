@@ -1,9 +1,8 @@
-import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { programs } from '../../../scripts/programs.mjs'
+import { ON_SOURCES, Process } from '../../../test/support/process.ts'
 
 const folder = await programs()
 export const MEMBER = join(folder, 'member.js')
@@ -30,8 +29,8 @@ export class Machine {
   /** Starts a member there, with no more of the environment than a shell has. */
   start(checkout: string, environment: Record<string, string> = {}, file = MEMBER): Program {
     const program = new Program(file, checkout, {
-      PATH: process.env['PATH'] ?? '',
       TMPDIR: this.folder,
+      TEMP: this.folder,
       ...environment,
     })
     this.running.add(program)
@@ -39,61 +38,24 @@ export class Machine {
   }
 
   async close(): Promise<void> {
-    for (const program of this.running) program.child.kill('SIGKILL')
-    await Promise.all([...this.running].map(({ ended }) => ended))
+    await Promise.all([...this.running].map((program) => program.kill()))
     rmSync(this.folder, { recursive: true, force: true })
   }
 }
 
-export class Program {
-  readonly child: ChildProcess
-  readonly ended: Promise<number | NodeJS.Signals | null>
-  readonly lines: string[] = []
-  private readonly waiting = new Set<() => void>()
-
+export class Program extends Process {
   constructor(file: string, cwd: string, env: Record<string, string>) {
     // What was put together needs no hooks.
-    const isReady = file.startsWith(folder)
-    const hooks = isReady
-      ? []
-      : ['--import', new URL('../../../scripts/typescript.mjs', import.meta.url).href]
-    this.child = spawn(process.execPath, [...hooks, file], {
-      cwd,
-      env,
-      stdio: ['pipe', 'pipe', 'ignore'],
-    })
-    this.ended = new Promise((resolve) => {
-      this.child.on('close', (code, signal) => {
-        resolve(signal ?? code)
-      })
-    })
-    if (this.child.stdout === null) throw new Error('there is a pipe')
-    createInterface(this.child.stdout).on('line', (line) => {
-      this.lines.push(line)
-      for (const look of this.waiting) look()
-    })
+    const hooks = file.startsWith(folder) ? [] : ON_SOURCES
+    super([process.execPath, ...hooks, file], { name: basename(file), cwd, env })
   }
 
   tell(line: string): void {
-    this.child.stdin?.write(`${line}\n`)
+    this.writeLine(line)
   }
 
   /** Resolves with the first line that begins so, also when it has been written. */
   says(beginning: string): Promise<string> {
-    return new Promise((resolve, reject) => {
-      const look = (): void => {
-        const line = this.lines.find((each) => each.startsWith(beginning))
-        if (line === undefined) return
-        this.waiting.delete(look)
-        resolve(line)
-      }
-      this.waiting.add(look)
-      look()
-      void this.ended.then((code) => {
-        reject(
-          new Error(`ended with ${code} before it said "${beginning}": ${this.lines.join('; ')}`),
-        )
-      })
-    })
+    return this.until(beginning, () => this.lines.find((line) => line.startsWith(beginning)))
   }
 }

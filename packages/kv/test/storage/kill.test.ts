@@ -1,28 +1,25 @@
 import { Buffer } from 'node:buffer'
-import { spawn } from 'node:child_process'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { expect, onTestFinished, test } from 'vitest'
+import { ON_SOURCES, Process } from '../../../../test/support/process.ts'
 import { openStorage } from '../../src/storage/open-storage.ts'
 import { contents, temporaryDirectory } from './contents.ts'
 
-const fromSources = new URL('../../../../scripts/typescript.mjs', import.meta.url).href
 const program = join(import.meta.dirname, 'writer-process.ts')
+
+function startWriter(...args: string[]) {
+  const writer = new Process([process.execPath, ...ON_SOURCES, program, ...args])
+  onTestFinished(() => writer.kill())
+  return writer
+}
 
 /** Lets a process write until it has said `stored` so often, and kills it in the middle of things. */
 async function writeAndKill(directory: string, first: number, stored: number) {
-  const child = spawn(process.execPath, ['--import', fromSources, program, directory, `${first}`], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  onTestFinished(() => void child.kill('SIGKILL'))
-  const ended = new Promise((resolve) => child.once('close', (_code, signal) => resolve(signal)))
-  const lines: string[] = []
+  const writer = startWriter(directory, `${first}`)
+  const { lines } = writer
+  await writer.until('enough writes', () => lines[stored - 1])
   // Whatever is still in the pipe after the kill was said before it, and counts.
-  for await (const line of createInterface({ input: child.stdout })) {
-    lines.push(line)
-    if (lines.length === stored) child.kill('SIGKILL')
-  }
-  expect(await ended).toBe('SIGKILL')
+  expect(await writer.stop('SIGKILL')).toBe('SIGKILL')
   expect(lines[0]).toBe('open')
   return lines.slice(1).map((line) => Number(/^stored (\d+)$/.exec(line)?.[1]))
 }
@@ -51,16 +48,10 @@ test('what was said to be stored is there after every kill in the middle of writ
 
 test('a directory is free again as soon as its process is killed, and not before', async () => {
   const directory = temporaryDirectory()
-  const child = spawn(process.execPath, ['--import', fromSources, program, directory], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  onTestFinished(() => void child.kill('SIGKILL'))
-  const ended = new Promise((resolve) => child.once('exit', resolve))
-  await new Promise((resolve) => child.stdout.once('data', resolve))
+  const writer = startWriter(directory)
+  await writer.printed('open')
   await expect(openStorage(directory)).rejects.toMatchObject({ data: { reason: 'in-use' } })
-  child.stdout.resume()
-  child.kill('SIGKILL')
-  await ended
+  await writer.kill()
   const storage = await openStorage(directory)
   expect(storage.damage).toBeUndefined()
   await storage.close()
