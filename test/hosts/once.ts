@@ -27,7 +27,7 @@ function coldStart(minimum: string): Scenario {
   }
 }
 
-/** Faults and deploys. After each, `play.ts` checks that no job or singleton ran twice. */
+/** Faults and deploys. After each, the suite checks that no job or singleton ran twice. */
 export const once: Record<string, Scenario> = {
   'a key is added to a running cluster': async (world) => {
     await world.deploy(world.hosts(3), { HEARSAY_KEY: undefined, HEARSAY_INSECURE: 'true' })
@@ -126,7 +126,7 @@ export const once: Record<string, Scenario> = {
     await world.deploy(world.hosts(2))
     const [host] = world.hosts(1)
     world.publish([host])
-    const lost = await world.start(host, { HEARSAY_ADVERTISE: '10.77.9.9' })
+    const lost = await world.start(host, { HEARSAY_ADVERTISE: `${world.network.subnet}.9.9` })
     await world.within(10_000, 'it warns', () => lost.saw('warning', 'HEARSAY_ADVERTISE'))
     await world.until('health() names the setting', () => lost.reports('HEARSAY_ADVERTISE'))
     await world.jobs(30)
@@ -135,9 +135,9 @@ export const once: Record<string, Scenario> = {
   'every advertised address is wrong': async (world) => {
     const hosts = world.hosts(2)
     world.publish(hosts)
-    await world.start(hosts[0], { HEARSAY_ADVERTISE: '10.77.9.1' })
+    await world.start(hosts[0], { HEARSAY_ADVERTISE: `${world.network.subnet}.9.1` })
     await world.settle()
-    const second = await world.start(hosts[1], { HEARSAY_ADVERTISE: '10.77.9.2' })
+    const second = await world.start(hosts[1], { HEARSAY_ADVERTISE: `${world.network.subnet}.9.2` })
     await world.until('the setting is named', () => second.reports('HEARSAY_ADVERTISE'))
     await world.until('gossip loses the first', () => second.saw('fail', 'app1'))
     await world.jobs(10)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
-import type { Host } from './host.ts'
+import type { Host } from '../support/index.ts'
 import type { Scenario } from './world.ts'
 
 const oneMachine = { HEARSAY_JOIN: undefined, HEARSAY_KEY: undefined }
@@ -97,8 +97,13 @@ export const platforms: Record<string, Scenario> = {
 
   'ECS: ports are mapped, and a plain name has SRV records': async (world) => {
     const hosts = world.hosts(2)
-    world.zone.services['shop.ecs.test'] = hosts.map(({ name }) => [1, 1, 17946, `${name}.test`])
-    for (const host of hosts) world.zone.hosts[`${host.name}.test`] = [host.address]
+    world.network.zone.services['shop.ecs.test'] = hosts.map(({ name }) => [
+      1,
+      1,
+      17946,
+      `${name}.test`,
+    ])
+    for (const host of hosts) world.network.zone.hosts[`${host.name}.test`] = [host.address]
     for (const host of hosts) {
       const [container] = world.hosts(1)
       addContainer(host, container)
@@ -113,8 +118,8 @@ export const platforms: Record<string, Scenario> = {
 
   'Kubernetes: names need a search domain': async (world) => {
     const hosts = world.hosts(2)
-    world.zone.hosts['peers.svc.test'] = hosts.map(({ address }) => address)
-    world.zone.services['_gossip._tcp.peers.svc.test'] = [[1, 1, 7946, 'peers.svc.test']]
+    world.network.zone.hosts['peers.svc.test'] = hosts.map(({ address }) => address)
+    world.network.zone.services['_gossip._tcp.peers.svc.test'] = [[1, 1, 7946, 'peers.svc.test']]
     await world.deploy([hosts[0]], { HEARSAY_JOIN: 'peers' })
     const second = await world.start(hosts[1], { HEARSAY_JOIN: '_gossip._tcp.peers' })
     await world.settle()

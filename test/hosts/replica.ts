@@ -1,27 +1,11 @@
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { fileURLToPath } from 'node:url'
-import type { Commands } from './app.ts'
+import { type Environment, type Host, Program } from '../support/index.ts'
+import type * as App from './app.ts'
 import type { EventType, History, HistoryEvent } from './history.ts'
-import type { Host } from './host.ts'
-
-export type Environment = Readonly<Record<string, string | undefined>>
-
-interface Reply {
-  readonly value?: unknown
-  readonly error?: string
-}
-
-type Message = { readonly event: Omit<HistoryEvent, 'who'> } | (Reply & { readonly id: number })
 
 /** One process of the application in `app.ts`. */
-export class Replica {
-  readonly name: string
+export class Replica extends Program<typeof App, Omit<HistoryEvent, 'who'>> {
   readonly host: Host
-  isRunning = true
   private readonly history: History
-  private readonly child: ChildProcess
-  private readonly calls: ((reply: Reply) => void)[] = []
 
   /** @param wrapper a command that starts Node.js */
   constructor(
@@ -31,33 +15,18 @@ export class Replica {
     variables: Environment,
     wrapper: readonly string[],
   ) {
-    this.name = name
+    const env = { HEARSAY_NAME: name, ...variables }
+    const node = [...wrapper, process.execPath]
+    super(new URL('app.ts', import.meta.url), { name, host, env, node })
     this.host = host
     this.history = history
-    const app = fileURLToPath(new URL('app.js', import.meta.url))
-    this.child = spawn('ip', ['netns', 'exec', host.name, ...wrapper, process.execPath, app], {
-      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-      env: { PATH: process.env.PATH, TMPDIR: host.folder, HEARSAY_NAME: name, ...variables },
-    })
-    this.child.on('message', (message: Message) => {
-      if ('event' in message) history.add({ ...message.event, who: name })
-      else this.calls[message.id](message)
-    })
-    this.child.on('exit', () => {
-      this.note('exit')
-      for (const settle of this.calls) settle({ error: 'The process has ended.' })
-    })
+    this.onEvent((event) => history.add({ ...event, who: name }))
+    this.child.on('exit', () => this.note('exit'))
   }
 
-  async call<Name extends keyof Commands>(
-    command: Name,
-    ...[argument]: Parameters<Commands[Name]>
-  ): Promise<Awaited<ReturnType<Commands[Name]>>> {
-    const { value, error } = await new Promise<Reply>((resolve) => {
-      this.child.send({ id: this.calls.push(resolve) - 1, command, argument })
-    })
-    if (error !== undefined) throw new Error(`${command} failed at ${this.name}: ${error}`)
-    return value as Awaited<ReturnType<Commands[Name]>>
+  /** False as soon as it is told to end. */
+  get isWanted(): boolean {
+    return !this.child.killed
   }
 
   saw(type: EventType, text: string): boolean {
@@ -72,17 +41,9 @@ export class Replica {
     return this.saw('warning', text) && reasons.some(({ message }) => message.includes(text))
   }
 
-  async stop(): Promise<void> {
-    this.isRunning = false
-    this.child.kill('SIGTERM')
-    await once(this.child, 'exit')
-  }
-
-  /** Unlike after a crash, the host does not even reset its connections. */
   losePower(): void {
-    this.isRunning = false
-    this.host.shell('ip link set eth0 down')
-    this.child.kill('SIGKILL')
+    this.host.unplug()
+    this.signal('SIGKILL')
     this.note('killed')
   }
 

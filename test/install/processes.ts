@@ -1,29 +1,24 @@
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { once } from 'node:events'
-import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
-import { untilNone } from '../until-none.ts'
+import { Process } from '../support/process.ts'
+import { untilNone } from '../support/until.ts'
 
 /** Starts a process that ends with the test. It writes to a file, since pipes fail under Wine. */
-export function start(test: TestContext, folder: string, [program, ...args]: string[]) {
+export function start(test: TestContext, folder: string, command: string[]) {
   const log = join(folder, `${randomUUID()}.log`)
-  const [out, input] = [openSync(log, 'a'), openSync(log, 'r')]
-  const child = spawn(program, args, { cwd: folder, stdio: [input, out, out] })
-  for (const file of [out, input]) closeSync(file)
-  const closed = once(child, 'close')
+  writeFileSync(log, '')
+  const toFile = ['sh', '-c', 'exec "$@" <"$0" >>"$0" 2>&1', log]
+  const started = new Process([...toFile, ...command], { cwd: folder, env: process.env })
   const output = () => readFileSync(log, 'utf8')
-  const kill = async () => {
-    child.kill('SIGKILL')
-    await closed
-  }
+  const kill = () => started.kill()
   test.after(kill)
   const until = (isDone: (text: string) => boolean) =>
     untilNone(() => {
-      assert.equal(child.exitCode, null, output())
-      return isDone(output()) ? [] : [`${args.join(' ')} printed only:\n${output()}`]
+      assert.ok(started.isRunning, output())
+      return isDone(output()) ? [] : [`${command.join(' ')} printed only:\n${output()}`]
     })
   return { output, kill, until }
 }

@@ -1,6 +1,6 @@
-import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { Process } from '../support/index.ts'
 
 const rulesFile = new URL('../../deploy/prometheus/hearsay.rules.yml', import.meta.url)
 const folder = '/run/prometheus'
@@ -13,7 +13,6 @@ interface Alert {
 
 /** A real Prometheus with the rules of deploy/, only that nothing has to last half a minute. */
 export class Alerts {
-  private readonly process: ChildProcess
   /** By the code of the verdict. */
   private readonly names: ReadonlyMap<string, string>
 
@@ -31,16 +30,13 @@ export class Alerts {
     const times = { scrape_interval: '2s', scrape_timeout: '2s', evaluation_interval: '1s' }
     const configuration = { global: times, rule_files: ['rules.yml'], scrape_configs: [job] }
     writeFileSync(`${folder}/prometheus.yml`, JSON.stringify(configuration))
-    this.process = spawn(
+    new Process([
       'prometheus',
-      [
-        `--config.file=${folder}/prometheus.yml`,
-        `--storage.tsdb.path=${folder}/data`,
-        `--web.listen-address=${listen}`,
-        '--log.level=error',
-      ],
-      { stdio: ['ignore', 'inherit', 'inherit'] },
-    )
+      `--config.file=${folder}/prometheus.yml`,
+      `--storage.tsdb.path=${folder}/data`,
+      `--web.listen-address=${listen}`,
+      '--log.level=error',
+    ])
   }
 
   /** The alert for that verdict, if it fires. */
@@ -53,9 +49,5 @@ export class Alerts {
       ({ labels, state }) => labels['alertname'] === name && state === 'firing',
     )
     return found && name
-  }
-
-  stop(): void {
-    this.process.kill()
   }
 }

@@ -132,9 +132,7 @@ export function scenesIn(
     halves: {
       code: 'split',
       strike: () => {
-        const links = here.flatMap((from) => there.map((to) => ({ from, to, loss: 1 })))
-        const back = links.map(({ from, to, loss }) => ({ from: to, to: from, loss }))
-        mend = world.network.add([...links, ...back])
+        mend = world.network.cut(world.machines(here), world.machines(there))
       },
       lines: [
         'hearsay doctor',

@@ -1,6 +1,6 @@
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { startNameServer } from '../../packages/memberlist/test/transport/dns-server.ts'
 import { defer } from './cleanup.ts'
 import { Host } from './host.ts'
@@ -22,41 +22,47 @@ let cuts = 0
 export class Network {
   readonly key = randomBytes(32).toString('base64')
   /** The first two numbers of every address. Hosts end in .0.1, .0.2 and so on. */
-  readonly subnet = `10.${100 + ++networks}`
+  readonly subnet: string
   /** Where hosts reach the test, and the servers that it starts. */
-  readonly gateway = `${this.subnet}.0.254`
+  readonly gateway: string
   /** What the name server answers. The search domain is `svc.test`. */
   readonly zone = {
     hosts: {} as Record<string, string[]>,
     services: {} as Record<string, ServiceRecord[]>,
   }
-  private readonly bridge = `bridge${networks}`
+  private readonly bridge = `bridge${++networks}`
   private readonly resolvConf = `/run/${this.bridge}.conf`
-  private hostCount = 0
+  private readonly added: Host[] = []
 
-  constructor() {
+  constructor(subnet = `10.${100 + (networks % 150)}`) {
     if (!isIsolated) throw new Error('A network needs a *.suite.ts file and Linux namespaces.')
+    this.subnet = subnet
+    this.gateway = `${subnet}.0.254`
     writeFileSync(this.resolvConf, `nameserver ${this.gateway}\nsearch svc.test\n`)
     // A bridge otherwise changes its MAC address when a host is added.
     ip([
       `link add ${this.bridge} address 02:00:00:00:00:01 up type bridge`,
       `address add ${this.gateway}/16 dev ${this.bridge}`,
     ])
+    defer(() => this.remove())
   }
 
   /** New hosts that are not in the DNS yet. */
   hosts(count: number): Host[] {
+    return Array.from({ length: count }, () => this.host())
+  }
+
+  host(name = `host${++hosts}`, address = `${this.subnet}.0.${this.added.length + 1}`): Host {
+    ip([
+      `netns add ${name}`,
+      `link add ${name} type veth peer name eth0 netns ${name}`,
+      `link set ${name} master ${this.bridge} up`,
+    ])
+    ip(['link set lo up', `address add ${address}/16 dev eth0`, 'link set eth0 up'], '-n', name)
     const env = { HEARSAY_LABEL: 'shop', HEARSAY_KEY: this.key, HEARSAY_JOIN: SERVICE }
-    return Array.from({ length: count }, () => {
-      const [name, address] = [`host${++hosts}`, `${this.subnet}.0.${++this.hostCount}`]
-      ip([
-        `netns add ${name}`,
-        `link add ${name} type veth peer name eth0 netns ${name}`,
-        `link set ${name} master ${this.bridge} up`,
-      ])
-      ip(['link set lo up', `address add ${address}/16 dev eth0`, 'link set eth0 up'], '-n', name)
-      return new Host(name, address, this.resolvConf, env)
-    })
+    const host = new Host(name, address, this.resolvConf, env)
+    this.added.push(host)
+    return host
   }
 
   /** Adds addresses to the service's name. They stay there, as they do in a slow DNS. */
@@ -71,19 +77,42 @@ export class Network {
    * packets vanish as they do behind a router. Returns a function that heals the cut.
    */
   cut(some: readonly Host[], others: readonly Host[], loss = 1): () => void {
-    const table = `table bridge cut${++cuts}`
-    const share = loss === 1 ? '' : `numgen random mod 1000 < ${Math.round(loss * 1_000)}`
-    const names = (group: readonly Host[]): string => `{ ${group.map(({ name }) => name).join()} }`
-    const rule = (from: readonly Host[], to: readonly Host[]): string =>
-      `iifname ${names(from)} oifname ${names(to)} ether type { ip, ip6 } ${share} drop;`
-    const rules = `${rule(some, others)} ${rule(others, some)}`
-    execFileSync('nft', [`${table} { chain a { type filter hook forward priority 0; ${rules} }; }`])
-    return () => void execFileSync('nft', [`delete ${table}`])
+    return forwarding(dropRule(some, others, loss), dropRule(others, some, loss))
+  }
+
+  /** Like `cut`, but the packets in the other direction still arrive. */
+  cutOneWay(from: readonly Host[], to: readonly Host[]): () => void {
+    return forwarding(dropRule(from, to, 1))
+  }
+
+  private remove(): void {
+    const commands = this.added.flatMap(({ name }) => [`link del ${name}`, `netns del ${name}`])
+    // A test may have removed an interface itself.
+    const input = [...commands, `link del ${this.bridge}`].join('\n')
+    spawnSync('ip', ['-force', '-batch', '-'], { input })
+    for (const { folder } of this.added) rmSync(folder, { recursive: true, force: true })
   }
 }
 
-export async function createNetwork(): Promise<Network> {
-  const network = new Network()
+function dropRule(from: readonly Host[], to: readonly Host[], loss: number): string {
+  const share = loss === 1 ? '' : `numgen random mod 1000 < ${Math.round(loss * 1_000)}`
+  const names = (group: readonly Host[]): string => group.map(({ name }) => `"${name}"`).join()
+  return `iifname { ${names(from)} } oifname { ${names(to)} } ether type { ip, ip6 } ${share} drop;`
+}
+
+/** Adds rules about what bridges forward, until the returned function is called or the test ends. */
+function forwarding(...rules: string[]): () => void {
+  const table = `table bridge cut${++cuts}`
+  const chain = `type filter hook forward priority 0; ${rules.join(' ')}`
+  execFileSync('nft', [`${table} { chain cut { ${chain} }; }`])
+  // Adding it first makes a second call harmless.
+  const remove = (): void => void execFileSync('nft', [`add ${table}; delete ${table}`])
+  defer(remove)
+  return remove
+}
+
+export async function createNetwork(subnet?: string): Promise<Network> {
+  const network = new Network(subnet)
   const nameServer = await startNameServer(network.zone, network.gateway, 53)
   defer(nameServer.close)
   return network

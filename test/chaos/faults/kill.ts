@@ -20,14 +20,13 @@ export const move: Fault = {
     who: [draws.pick(members)],
     how: { to: draws.pick(['port', 'address']) },
   }),
-  async strike({ member, network }, { who: [name = ''], how }, over) {
+  async strike({ member, network: { subnet } }, { who: [name = ''], how }, over) {
     const moved = member(name)
     await moved.kill()
     if (how['to'] === 'port') moved.port++
     else {
       const [, , third, last] = moved.host.split('.')
-      moved.host = `10.77.${Number(third) + 1}.${last}`
-      network.setAddress(name, moved.host)
+      moved.moveTo(`${subnet}.${Number(third) + 1}.${last}`)
     }
     await moved.start()
     await over

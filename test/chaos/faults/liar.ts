@@ -14,7 +14,7 @@ export const liar: Fault = {
   async strike(world, _step, over) {
     const { key, ledger, members, outsider } = world
     const seeds = members.map(({ gossip }) => gossip)
-    const stop = runOutside(world, 'liar.mjs', outsider.host, key, ...seeds)
+    const stop = runOutside(world, 'liar.mjs', outsider.address, key, ...seeds)
     await over
     await stop()
     await sleep(AFTERMATH_MS)

@@ -7,17 +7,10 @@ export const loss: Fault = {
     who: draws.sample(members, draws.whole(1, members.length)),
     how: { percent: draws.whole(5, 40) },
   }),
-  async strike({ network, others }, { who, how }, over) {
+  async strike({ network, machines, others }, { who, how }, over) {
     const share = Number(how['percent']) / 100
-    const heal = network.add(
-      who.flatMap((from) =>
-        others([from]).flatMap((to) => [
-          { from, to, loss: share },
-          { from: to, to: from, loss: share },
-        ]),
-      ),
-    )
+    const heals = who.map((name) => network.cut(machines([name]), machines(others([name])), share))
     await over
-    heal()
+    for (const heal of heals) heal()
   },
 }

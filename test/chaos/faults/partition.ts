@@ -1,4 +1,3 @@
-import type { LinkFault } from '../world/network.ts'
 import type { Fault } from './fault.ts'
 
 /** Two groups that do not reach each other: halves, or one member and the rest. */
@@ -8,8 +7,8 @@ export const partition: Fault = {
     who: draws.sample(members, draws.whole(1, Math.floor(members.length / 2))),
     how: {},
   }),
-  async strike({ network, others }, { who }, over) {
-    const heal = network.add([...cut(who, others(who)), ...cut(others(who), who)])
+  async strike({ network, machines, others }, { who }, over) {
+    const heal = network.cut(machines(who), machines(others(who)))
     await over
     heal()
   },
@@ -22,9 +21,10 @@ export const oneWay: Fault = {
     who: [draws.pick(members)],
     how: { lost: draws.pick(['sent', 'received']) },
   }),
-  async strike({ network, others }, { who, how }, over) {
+  async strike({ network, machines, others }, { who, how }, over) {
     const isSent = how['lost'] === 'sent'
-    const heal = network.add(isSent ? cut(who, others(who)) : cut(others(who), who))
+    const [from, to] = isSent ? [who, others(who)] : [others(who), who]
+    const heal = network.cutOneWay(machines(from), machines(to))
     await over
     heal()
   },
@@ -37,14 +37,10 @@ export const bridge: Fault = {
     const [over = '', ...who] = draws.sample(members, 1 + Math.floor(members.length / 2))
     return { who, how: { over } }
   },
-  async strike({ network, others }, { who, how }, over) {
+  async strike({ network, machines, others }, { who, how }, over) {
     const rest = others([...who, `${how['over']}`])
-    const heal = network.add([...cut(who, rest), ...cut(rest, who)])
+    const heal = network.cut(machines(who), machines(rest))
     await over
     heal()
   },
-}
-
-function cut(from: readonly string[], to: readonly string[]): LinkFault[] {
-  return from.flatMap((one) => to.map((other) => ({ from: one, to: other, loss: 1 })))
 }

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { closeSync, cpSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
+import { defer } from '../../support/index.ts'
 
 const SIZE = '192m'
 const FILLING = 'filling'
@@ -13,6 +14,7 @@ export class Disk {
     this.path = path
     mkdirSync(path, { recursive: true })
     execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${SIZE}`, 'chaos', path])
+    defer(() => execFileSync('umount', ['--lazy', path]))
   }
 
   /** Where the agent keeps its data. */

@@ -1,20 +1,16 @@
-import { type ChildProcessByStdio, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { createWriteStream, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
-import type { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import type { AgentEvent } from '../../../packages/agent/src/http/schemas.ts'
+import { Agent, type Host, hearsayOf } from '../../support/index.ts'
 import { Api } from './api.ts'
 import type { Disk } from './disk.ts'
 
 const clock = fileURLToPath(new URL('clock.mjs', import.meta.url))
-const hearsay = fileURLToPath(new URL('../../../packages/agent/bin/hearsay.js', import.meta.url))
+const ONLY_FLAGS = { HEARSAY_KEY: undefined, HEARSAY_JOIN: undefined, HEARSAY_LABEL: undefined }
 
 export interface MemberOptions {
-  readonly name: string
-  readonly host: string
+  readonly machine: Host
   readonly disk: Disk
   /** Where its output goes. */
   readonly logs: string
@@ -29,6 +25,7 @@ export interface MemberOptions {
 /** An agent as a process on a host of its own. The host stays when the process ends. */
 export class Member {
   readonly name: string
+  readonly machine: Host
   readonly disk: Disk
   readonly api: Api
   host: string
@@ -39,12 +36,13 @@ export class Member {
   peakBytes = 0
   private readonly options: MemberOptions
   private readonly clockFile: string
-  private process: ChildProcessByStdio<null, Readable, Readable> | undefined
+  private process: Agent | undefined
 
   constructor(options: MemberOptions) {
     this.options = options
-    this.name = options.name
-    this.host = options.host
+    this.machine = options.machine
+    this.name = options.machine.name
+    this.host = options.machine.address
     this.disk = options.disk
     this.api = new Api(() => `http://${this.host}:4001`)
     this.clockFile = join(options.logs, `${this.name}.clock`)
@@ -60,44 +58,46 @@ export class Member {
     const { key, logs, seeds } = this.options
     const words = [
       ...['--name', this.name, '--bind', this.gossip, '--http', `${this.host}:4001`],
-      ...['--data-dir', this.disk.data, '--key', key, '--token', this.api.token, '-o', 'ndjson'],
+      ...['--data-dir', this.disk.data, '--key', key, '--token', this.api.token],
       ...['--join', seeds().join(',')],
     ]
-    const program = [process.execPath, '--import', clock, hearsay, 'agent', ...words]
-    const child = spawn('ip', ['netns', 'exec', this.name, ...program], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: { PATH: process.env.PATH, CHAOS_CLOCK: this.clockFile },
+    const [node, main] = hearsayOf()
+    const agent = new Agent(words, {
+      name: this.name,
+      host: this.machine,
+      hearsay: [node, '--import', clock, main],
+      env: { ...ONLY_FLAGS, CHAOS_CLOCK: this.clockFile },
     })
-    this.process = child
+    this.process = agent
     this.life++
-    child.stderr.pipe(createWriteStream(join(logs, `${this.name}.log`), { flags: 'a' }))
-    child.stdout.pipe(createWriteStream(join(logs, `${this.name}.ndjson`), { flags: 'a' }))
-    child.once('exit', (code, signal) => {
-      if (this.process !== child) return
+    const log = (ending: string) =>
+      createWriteStream(join(logs, this.name + ending), { flags: 'a' })
+    agent.child.stderr.pipe(log('.log'))
+    agent.child.stdout.pipe(log('.ndjson'))
+    agent.onEvent((event) => this.options.onEvent(event as AgentEvent))
+    agent.child.once('exit', (code, signal) => {
+      if (this.process !== agent) return
       this.process = undefined
       this.options.onCrash(signal ?? `exit code ${code}`)
     })
-    await new Promise<void>((resolve, reject) => {
-      createInterface({ input: child.stdout }).on('line', (line) => {
-        const event = JSON.parse(line) as AgentEvent
-        if (event.event === 'ready') resolve()
-        this.options.onEvent(event)
-      })
-      child.once('exit', () => reject(new Error(`${this.name} ended before it was ready`)))
-    })
+    await agent.ready()
   }
 
   async kill(): Promise<void> {
-    const child = this.process
-    if (child === undefined) return
+    const agent = this.process
     this.measure()
     this.process = undefined
-    child.kill('SIGKILL')
-    if (child.exitCode === null && child.signalCode === null) await once(child, 'exit')
+    await agent?.kill()
   }
 
   signal(signal: NodeJS.Signals): void {
-    this.process?.kill(signal)
+    this.process?.signal(signal)
+  }
+
+  /** The one address of its host from now on. */
+  moveTo(address: string): void {
+    this.host = address
+    this.machine.shell('ip address flush dev eth0', `ip address add ${address}/16 dev eth0`)
   }
 
   /** How far its wall clock is ahead of the right time; below 0 behind. */
@@ -108,8 +108,8 @@ export class Member {
 
   /** Notes the most memory that its process ever had. */
   measure(): void {
-    if (this.process?.pid === undefined) return
-    const status = readFileSync(`/proc/${this.process.pid}/status`, 'utf8')
+    if (this.process === undefined) return
+    const status = readFileSync(`/proc/${this.process.child.pid}/status`, 'utf8')
     const [, kilobytes] = /^VmHWM:\s+(\d+) kB/m.exec(status) ?? []
     this.peakBytes = Math.max(this.peakBytes, Number(kilobytes ?? 0) * 1_024)
   }

@@ -1,72 +1,64 @@
-// One round, in namespaces of its own: see main.mjs, which starts it.
-import { execFileSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+// Real agents under random faults, in rounds. See docs/internals/chaos.md.
+import { spawnSync } from 'node:child_process'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import { Generator } from '@hearsay/virtual'
+import { expect, it } from 'vitest'
+import { createNetwork, root } from '../support/index.ts'
 import { checkers } from './checkers/all.ts'
 import { useMember } from './client.ts'
 import type { Disturbance, Evidence, Failure } from './evidence.ts'
 import { faultNames, faults } from './faults/all.ts'
 import { describeStep, drawPlan, type Step } from './plan.ts'
 import { readReplicas, settle, writeLast } from './settle.ts'
-import { World } from './world/world.ts'
+import { SUBNET, World } from './world/world.ts'
 
 const NAMES = ['n1', 'n2', 'n3', 'n4', 'n5']
 /** Complaints of one checker that are printed. */
 const SHOWN = 5
 
-const { values } = parseArgs({
-  options: {
-    seed: { type: 'string', default: '1' },
-    faults: { type: 'string', default: faultNames.join() },
-    logs: { type: 'string', default: '' },
-  },
+const { SEED = seedOfCommit(), ROUNDS = 3, FAULTS = faultNames.join() } = process.env
+const seeds = Array.from({ length: Number(ROUNDS) }, (_, round) => Number(SEED) + round)
+if (!Number.isSafeInteger(seeds[0])) throw new Error('SEED and ROUNDS take whole numbers.')
+const chosenFaults = faultNames.filter((name) => FAULTS.split(',').includes(name))
+
+it.for(seeds)('keeps its promises with SEED=%i', async (seed) => {
+  const logs = join(root, '.cache/chaos', `${seed}`)
+  rmSync(logs, { recursive: true, force: true })
+  const plan = drawPlan(seed, NAMES, chosenFaults)
+  console.log(plan.map(describeStep).join('\n'))
+  const evidence = await play(seed, plan, logs)
+  const written = evidence.lines.filter(({ outcome }) => outcome === 'written')
+  const excused = written.filter(({ holders }) => holders.size === 0)
+  const megabytes = Math.round(Math.max(...evidence.peaks.values()) / 1_024 / 1_024)
+  console.log(
+    `${written.length} writes acknowledged, ${excused.length} of them excused; ` +
+      `an agent took up to ${megabytes} MiB`,
+  )
+  const complaints = Object.entries(checkers).flatMap(([name, check]) =>
+    check(evidence)
+      .slice(0, SHOWN)
+      .map((complaint) => `NOT ${name}: ${complaint}`),
+  )
+  expect(complaints, `The agents' logs are in ${logs}`).toEqual([])
+  rmSync(logs, { recursive: true, force: true })
 })
-const seed = Number(values.seed)
 
-// Whoever started us is gone, and all that we made goes with us: we are the first process here.
-process.stdin.once('end', () => process.exit(1)).resume()
-process.once('SIGINT', () => process.exit(130))
-process.once('SIGTERM', () => process.exit(143))
-
-const startedAt = Date.now()
-const wanted = values.faults.split(',')
-const plan = drawPlan(
-  seed,
-  NAMES,
-  faultNames.filter((name) => wanted.includes(name)),
-)
-for (const step of plan) console.log(`  ${describeStep(step)}`)
-
-const evidence = await play()
-let isGood = true
-for (const [name, check] of Object.entries(checkers)) {
-  const complaints = check(evidence)
-  if (complaints.length === 0) continue
-  isGood = false
-  console.log(`  NOT ${name}: ${complaints.length} times`)
-  for (const complaint of complaints.slice(0, SHOWN)) console.log(`    ${complaint}`)
+/** Each commit gets other faults, and the same ones when it is checked again. */
+function seedOfCommit(): number {
+  const { stdout } = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' })
+  return Number.parseInt(stdout?.slice(0, 5), 16) || 1
 }
-const written = evidence.lines.filter(({ outcome }) => outcome === 'written')
-const excused = written.filter(({ holders }) => holders.size === 0)
-const seconds = Math.round((Date.now() - startedAt) / 1_000)
-const megabytes = Math.round(Math.max(...evidence.peaks.values()) / 1_024 / 1_024)
-console.log(
-  `  ${written.length} writes acknowledged, ${excused.length} of them excused; ` +
-    `an agent took up to ${megabytes} MiB; ${seconds} s`,
-)
-process.exit(isGood ? 0 : 1)
 
-async function play(): Promise<Evidence> {
-  execFileSync('mount', ['-t', 'tmpfs', 'chaos', '/run'])
+async function play(seed: number, plan: readonly Step[], logs: string): Promise<Evidence> {
   const failures: Failure[] = []
   const disturbances: Disturbance[] = []
   const seen: string[] = []
   const world = new World({
+    network: await createNetwork(SUBNET),
     names: NAMES,
-    logs: values.logs,
+    logs,
     onEvent: (observer, event) => {
       if (event.event !== 'fail') return
       failures.push({ at: Date.now(), observer, subject: event.member.name })
@@ -108,7 +100,7 @@ async function play(): Promise<Evidence> {
   const replicas = await readReplicas(world)
   for (const member of members) member.measure()
   const kept = ledger.lines.map((line) => JSON.stringify({ ...line, holders: [...line.holders] }))
-  writeFileSync(join(values.logs, 'ledger.ndjson'), kept.join('\n'))
+  writeFileSync(join(logs, 'ledger.ndjson'), kept.join('\n'))
   return {
     lines: ledger.lines,
     hasLies: ledger.hasLies,

@@ -1,12 +1,12 @@
-// Plays the scenes in namespaces of its own: see main.mjs, which starts it.
-import { execFileSync } from 'node:child_process'
+// Breaks a real cluster in eight ways. Each alert of deploy/prometheus must fire, and
+// docs/operations/incidents.md must say what one sees. `npm run runbook` records that page anew.
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
-import { parseArgs } from 'node:util'
+import { beforeAll, expect, it } from 'vitest'
 import type { VerdictJson, ViewJson } from '../../packages/agent/src/diagnosis/schemas.ts'
 import { settle } from '../chaos/settle.ts'
-import { World } from '../chaos/world/world.ts'
+import { SUBNET, World } from '../chaos/world/world.ts'
+import { createNetwork, installDebian, root, until as waitFor } from '../support/index.ts'
 import { Alerts } from './alerts.ts'
 import { Operator } from './operator.ts'
 import { differences, writePage } from './page.ts'
@@ -15,58 +15,40 @@ import { type Line, names, operator, type Scene, scenesIn } from './scenes.ts'
 const patienceMs = 75_000
 const settledMs = 5_000
 
-const { values } = parseArgs({
-  options: { check: { type: 'boolean', default: false }, only: { type: 'string' } },
-})
-
-// Whoever started us is gone, and all that we made goes with us: we are the first process here.
-process.stdin.once('end', () => process.exit(1)).resume()
-process.once('SIGINT', () => process.exit(130))
-process.once('SIGTERM', () => process.exit(143))
-execFileSync('mount', ['-t', 'tmpfs', 'runbook', '/run'])
-
-const logs = fileURLToPath(new URL('../../.cache/runbook', import.meta.url))
-const world = new World({ names, logs, onEvent: () => {}, onCrash: crashed })
-await Promise.all(world.members.map((member) => member.start()))
-const unsettled = await settle(world)
-if (unsettled.length > 0) throw new Error(unsettled.join('\n'))
+const logs = join(root, '.cache/runbook')
+const network = await createNetwork(SUBNET)
+const world = new World({ network, names, logs, onEvent: () => {}, onCrash: crashed })
 const shell = new Operator(world, logs)
 const { api } = world.member(operator)
-const alerts = new Alerts(
-  world.members.map(({ host }) => `${host}:4001`),
-  api.token,
-)
-
 const scenes = scenesIn(world, (at, command) => shell.run(at, command))
-const wanted = values.only?.split(',') ?? Object.keys(scenes)
-const outputs = new Map<string, string>()
-const failures: string[] = []
-let skipped = 0
-for (const name of wanted) {
-  const scene = scenes[name]
-  if (scene === undefined) throw new Error(`There is no scene ${name}.`)
-  const startedAt = Date.now()
-  try {
-    outputs.set(name, await play(scene))
-    console.log(`${name}: ${Math.round((Date.now() - startedAt) / 1_000)} s`)
-  } catch (error) {
-    // What it broke is still broken, and so is this machine's patience: the others wait for another day.
-    skipped = wanted.length - outputs.size
-    if (await isOverloaded(scene))
-      console.log('This machine is too slow: members suspect each other.')
-    else {
-      failures.push(`${name}: ${String(error)}`)
-      skipped--
+let alerts: Alerts
+
+beforeAll(async () => {
+  for (const program of ['prometheus', 'ping']) await installDebian(program)
+  await Promise.all(world.members.map((member) => member.start()))
+  expect(await settle(world)).toEqual([])
+  const targets = world.members.map(({ host }) => `${host}:4001`)
+  alerts = new Alerts(targets, api.token)
+})
+
+// One test, since each scene starts from the cluster that the last one has repaired.
+it('shows what the runbook says', { timeout: 1_200_000 }, async ({ skip }) => {
+  const outputs = new Map<string, string>()
+  let stopped: string | undefined
+  for (const name of process.env['SCENES']?.split(',') ?? Object.keys(scenes)) {
+    if (!(name in scenes)) throw new Error(`There is no scene ${name}.`)
+    try {
+      outputs.set(name, await play(scenes[name]))
+    } catch (error) {
+      if (!(await isOverloaded(scenes[name]))) throw error
+      stopped = name
+      break
     }
-    break
   }
-}
-if (values.check) failures.push(...differences(outputs))
-else writePage(outputs)
-for (const failure of failures) console.log(failure)
-const passed = Math.max(0, outputs.size - (values.check ? failures.length : 0))
-console.log(`${passed} passed, ${failures.length} failed, ${skipped} skipped`)
-process.exit(failures.length === 0 ? 0 : 1)
+  if (process.env['RECORD'] === '1') writePage(outputs)
+  else expect(differences(outputs)).toEqual([])
+  skip(stopped !== undefined, `This machine is too slow from "${stopped}" on: members are late.`)
+})
 
 function crashed(name: string, how: string): void {
   console.log(`${name} ended by itself: ${how}. See ${join(logs, name)}.log`)
@@ -127,12 +109,9 @@ function calm(): Promise<true> {
 }
 
 async function until<Found>(what: string, find: () => Promise<Found | undefined>): Promise<Found> {
-  const deadline = Date.now() + patienceMs
-  for (;;) {
-    const found = await find().catch(() => undefined)
-    if (found !== undefined) return found
-    if (Date.now() > deadline)
-      throw new Error(`It lasted too long until ${what}: ${JSON.stringify(await look())}`)
-    await sleep(500)
+  try {
+    return await waitFor(what, () => find().catch(() => undefined), patienceMs)
+  } catch (cause) {
+    throw new Error(`The doctor says ${JSON.stringify(await look())}`, { cause })
   }
 }
