@@ -23,37 +23,46 @@ const FILES_AT_A_TIME = 2
 /** These keep a processor busy, so they do not run beside tests that time probes. */
 const isHeavy = (file) => /^(alertmanager|consul|dskit|serf-layer|tls)\./.test(basename(file))
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: { 'allow-missing': { type: 'boolean', default: false } },
-})
+export const interopNames = readdirSync(suite)
+  .filter((file) => file.endsWith('.test.mjs'))
+  .map((file) => basename(file, '.test.mjs'))
 
-process.exitCode = await main()
+if (process.argv[1] === fileURLToPath(import.meta.url)) process.exitCode = await main()
 
 async function main() {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: { 'allow-missing': { type: 'boolean', default: false } },
+  })
   const lacking = await whatIsMissing()
   if (lacking !== undefined) {
     console.error(lacking)
-    if (!values['allow-missing']) return 1
-    console.log('0 passed, 0 failed')
-    return 0
+    return values['allow-missing'] ? 0 : 1
   }
-  const packages = await install('serf', 'prometheus-alertmanager', 'openssl')
-  if (packages !== undefined) console.log(packages)
-  const files = chosen()
-  if (files.length === 0) {
+  const names = positionals.length === 0 ? interopNames : interopNames.filter(isIn(positionals))
+  if (names.length === 0) {
     console.error(`No file of interop/suite is named ${positionals.join(' or ')}.`)
     return 1
   }
-  await Promise.all(files.map((file) => prepare(basename(file, '.test.mjs'))))
+  const { passed, failed } = await runInterop(names)
+  console.log(`${passed} passed, ${failed} failed`)
+  return failed === 0 && passed > 0 ? 0 : 1
+}
+
+/** Runs the files with these names, and counts their tests. */
+export async function runInterop(names) {
+  const lacking = await whatIsMissing()
+  if (lacking !== undefined) throw new Error(lacking)
+  const packages = await install('serf', 'prometheus-alertmanager', 'openssl')
+  if (packages !== undefined) console.log(packages)
+  await Promise.all(names.map((name) => prepare(name)))
+  const files = names.map((name) => join(suite, `${name}.test.mjs`))
   const counted = { passed: 0, failed: 0, skipped: [] }
   for (const group of [files.filter(isHeavy), files.filter((file) => !isHeavy(file))]) {
     if (group.length > 0) await runTests(group, counted)
   }
-  const { passed, failed, skipped } = counted
-  for (const [title, why] of skipped) console.log(`skipped: ${title}: ${why}`)
-  console.log(`${passed} passed, ${failed} failed`)
-  return failed === 0 && passed > 0 ? 0 : 1
+  for (const [title, why] of counted.skipped) console.log(`skipped: ${title}: ${why}`)
+  return { ...counted, skipped: counted.skipped.length }
 }
 
 /** What the suite cannot do without, with what to do about it. */
@@ -74,14 +83,8 @@ async function whatIsMissing() {
   }
 }
 
-function chosen() {
-  const all = readdirSync(suite).filter((name) => name.endsWith('.test.mjs'))
-  const wanted = positionals.length === 0 ? all : all.filter((name) => isChosen(name))
-  return wanted.map((name) => join(suite, name))
-}
-
-function isChosen(file) {
-  return positionals.some((name) => file === `${name}.test.mjs` || file === name)
+function isIn(words) {
+  return (name) => words.includes(name) || words.includes(`${name}.test.mjs`)
 }
 
 /**

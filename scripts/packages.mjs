@@ -1,6 +1,6 @@
 // The packages as a stranger has them: packed, then installed and used in empty projects.
 //   npm run packages -- [--short]
-// The last line says: N passed, N failed[, N skipped]. The tarballs are in dist/.
+// The tarballs are in dist/.
 import { parseArgs } from 'node:util'
 import { nodeOf } from './check/node-release.mjs'
 import { publintFinds, wrongTypes } from './packages/linters.mjs'

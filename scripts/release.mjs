@@ -1,6 +1,7 @@
 // Makes a release: one version for all packages, the changelog, the tarballs with all checks, a tag.
 //   npm run release -- major|minor|patch|1.2.3 [--dry-run [--built]]
-// With --dry-run it checks the same and changes nothing. It never publishes: CI does, once the tag is there.
+// It first runs `npm run check -- --all`. With --dry-run it checks only the tarballs, and changes nothing.
+// It never publishes: CI does, once the tag is there.
 // With --built, a dry run uses the last build.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -106,6 +107,7 @@ const current = JSON.parse(read('packages/toolkit/package.json')).version
 const version = nextVersion(current, positionals[0])
 const tag = `v${version}`
 checkRepository(tag)
+if (!isDryRun) runScript('--import', './scripts/typescript.mjs', 'scripts/check.mjs', '--all')
 const changes = [...manifestsAt(version), ...mentionsAt(current, version), changelogAt(version)]
 console.log(`${tag} changes ${changes.map(([path]) => path).join(', ')}`)
 if (!isDryRun) {

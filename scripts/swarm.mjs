@@ -2,7 +2,7 @@
 // and faults, and every checker looks after it.
 //   node scripts/swarm.mjs [--from 1] [--seeds 1000] [--workers N]
 // A seed that fails is told first; then the run is shortened as far as it still fails, and what
-// happened around the violation is written down. The last line: N passed, N failed
+// happened around the violation is written down.
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { drawScenario, runJobs, shrink, traceAround } from '@hearsay/simulator'

@@ -17,6 +17,7 @@ export function run(command, args, options = {}) {
       cwd: root,
       stdio: ['ignore', 'pipe', 'inherit'],
       timeout: TIMEOUT_MS,
+      killSignal: 'SIGKILL',
       ...options,
     })
     const lines = []
@@ -55,5 +56,6 @@ export function skip(why) {
 
 export function add(...results) {
   const sum = (column) => results.reduce((total, result) => total + result[column], 0)
-  return { passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped') }
+  const failures = results.flatMap((result) => result.failures ?? [])
+  return { passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped'), failures }
 }

@@ -127,6 +127,6 @@ export async function documents(chosen = pages()) {
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const chosen = process.argv.slice(2)
   const result = await documents(chosen.length > 0 ? chosen : undefined)
-  console.log(`${result.passed} passed, ${result.failed} failed`)
+  console.log(result.failed === 0 ? 'All programs work.' : 'The messages above say what fails.')
   process.exit(result.failed === 0 ? 0 : 1)
 }

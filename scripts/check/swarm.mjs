@@ -1,16 +1,11 @@
-import { add, outcome, run } from './commands.mjs'
-
-const SUMMARY = /^(\d+) passed, (\d+) failed$/
+import { add, outcome, run, tool } from './commands.mjs'
 
 /** A run with most faults in it. */
 const REPEATED_SEED = 16
 
-/** A thousand seeds of the simulator; and one seed twice, in two processes, which must be one run. */
-export async function swarm() {
-  const { lines, code } = await run(process.execPath, ['scripts/swarm.mjs', '--seeds', '1000'])
-  const [, passed, failed] = SUMMARY.exec(lines.at(-1) ?? '') ?? []
-  if (failed === undefined) throw new Error('scripts/swarm.mjs ended without its numbers.')
-  const seeds = { passed: Number(passed), failed: Number(failed) + (code > 1 ? 1 : 0), skipped: 0 }
+/** Seeds of the simulator; and one seed twice, in two processes, which must be one run. */
+export async function swarm(from, count) {
+  const seeds = await tool('scripts/swarm.mjs', `--from=${from}`, `--seeds=${count}`)
   return add(seeds, outcome(await isRepeatable()))
 }
 

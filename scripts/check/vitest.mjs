@@ -1,0 +1,61 @@
+import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { join, relative } from 'node:path'
+import { ensureChromium, howToGetChromium } from '../../packages/dashboard/browser/chromium.mjs'
+import { obstacle } from '../../test/support/isolation.ts'
+import { add, npmScript, root, run, skip } from './commands.mjs'
+
+const runVitest = [process.execPath, 'node_modules/vitest/vitest.mjs', 'run']
+
+export const unitTests = () => vitest('unit', ['npm', 'test', '--'])
+
+/** Files of a suite on real processes. */
+export async function suite(name, files) {
+  const reason = process.getuid?.() === 0 ? await obstacle() : 'This suite needs root on Linux.'
+  if (reason !== undefined) return skip(reason)
+  const config = '--config=test/support/runner/vitest.config.ts'
+  return vitest(name, [...runVitest, config, ...files], 'verbose')
+}
+
+/** The page of that package, in a real browser. */
+export async function inBrowser(name) {
+  if ((await ensureChromium()) === undefined) return skip(howToGetChromium)
+  return vitest(name, [process.execPath, `packages/${name}/browser/run.mjs`])
+}
+
+/** Builds the web site, follows its links, runs the programs on it, and looks at it in a browser. */
+export async function site() {
+  const built = await npmScript('site')
+  if (built.failed > 0) return built
+  if ((await ensureChromium()) === undefined) return add(built, skip(howToGetChromium))
+  return add(built, await vitest('site', [...runVitest, '--config=site/test/vitest.config.ts']))
+}
+
+/** Runs a command that takes the options of Vitest, and counts its tests. */
+async function vitest(name, [command, ...args], reporter = 'default') {
+  const file = join(root, `.cache/check/${name}.json`)
+  rmSync(file, { force: true })
+  const reporters = [`--reporter=${reporter}`, '--reporter=json', `--outputFile.json=${file}`]
+  const { code } = await run(command, [...args, ...reporters])
+  if (!existsSync(file)) throw new Error('The tests did not run to their end.')
+  const report = JSON.parse(readFileSync(file, 'utf8'))
+  const failed = report.numFailedTests
+  // A file that cannot be loaded, or whose hook fails, may have no test that failed.
+  const broken = report.testResults.filter(
+    (each) => hasFailed(each) && !each.assertionResults.some(hasFailed),
+  ).length
+  const isUnexplained = (code !== 0 || !report.success) && failed + broken === 0
+  return {
+    passed: report.numPassedTests,
+    failed: failed + broken + (isUnexplained ? 1 : 0),
+    skipped: report.numPendingTests + report.numTodoTests,
+    failures: report.testResults.filter(hasFailed).flatMap(failuresIn),
+  }
+}
+
+const hasFailed = ({ status }) => status === 'failed'
+
+function failuresIn({ name, assertionResults }) {
+  const file = relative(root, name)
+  const tests = assertionResults.filter(hasFailed).map(({ fullName }) => `${file}: ${fullName}`)
+  return tests.length > 0 ? tests : [file]
+}
