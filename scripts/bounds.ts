@@ -7,6 +7,8 @@ import { linkLimits } from '@hearsay/memberlist/links'
 import { httpLimits } from '../packages/agent/src/http/limits.ts'
 import { MAX_CLAIMS } from '../packages/toolkit/src/leases/peers/acceptor.ts'
 import { MAX_KEYS } from '../packages/toolkit/src/limiter/counts.ts'
+import { objectLimits } from '../packages/toolkit/src/objects/protocol.ts'
+import { streamLimits } from '../packages/toolkit/src/streams/protocol.ts'
 
 /**
  * Bounds that documents may name. There the value stands with its source behind it, which readers
@@ -19,6 +21,8 @@ const sources: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   kv: { ...kvLimits, ...defaultKvSettings },
   http: httpLimits,
   links: linkLimits,
+  objects: objectLimits,
+  streams: streamLimits,
   toolkit: { claims: MAX_CLAIMS, limiterKeys: MAX_KEYS },
 }
 

@@ -14,6 +14,8 @@ const menu = [
       ['docs/guides/coordinators.md', 'Strict jobs and locks', '严格的任务与锁'],
       ['docs/guides/presence.md', 'Who is online', '在线状态'],
       ['docs/guides/maps.md', 'Shared state', '共享状态'],
+      ['docs/guides/objects.md', 'Live objects', '活动对象'],
+      ['docs/guides/streams.md', 'Resumable streams', '可续读的流'],
       ['docs/guides/limiter.md', 'Limit requests', '限流'],
       ['docs/guides/objects.md', 'Live objects', '活动对象'],
       ['docs/guides/streams.md', 'Resumable streams', '可续传的流'],

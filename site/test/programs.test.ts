@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Machine, type Program } from '../../packages/toolkit/test/processes.ts'
+import { freePort } from '../../scripts/local-postgres.ts'
 
 const path = (name: string): string => fileURLToPath(new URL(`../../${name}`, import.meta.url))
 
@@ -18,18 +19,18 @@ afterEach(async () => {
 })
 
 /** Starts a program of a page in two terminals, the second one when the first is there. */
-async function twice(page: string, index = 0): Promise<[Program, Program]> {
+async function twice(page: string, index = 0, ports: number[] = []): Promise<[Program, Program]> {
   const folder = path('node_modules/.cache/site-programs')
   mkdirSync(folder, { recursive: true })
   const file = `${folder}/${page.replaceAll('/', '-')}-${index}.mjs`
   writeFileSync(file, programsOf(page)[index])
   const shop = machine.checkout('shop')
-  const start = async (): Promise<Program> => {
-    const program = machine.start(shop, {}, file)
+  const start = async (port?: number): Promise<Program> => {
+    const program = machine.start(shop, port === undefined ? {} : { PORT: String(port) }, file)
     await program.says('hearsay: ')
     return program
   }
-  return [await start(), await start()]
+  return [await start(ports[0]), await start(ports[1])]
 }
 
 const either = (programs: readonly Program[], beginning: string): Promise<string> =>
@@ -61,23 +62,28 @@ describe('The program on', () => {
     await other.says('2 processes were told')
   })
 
-  it('asking has one process write for both', async () => {
-    const [one, other] = await twice('guides/requests.md')
-    const lengths = (each: Program): number[] =>
-      each.lines.flatMap((line) => /^doc-7 has (\d+) lines/.exec(line)?.slice(1).map(Number) ?? [])
-    const write = async (each: Program): Promise<number> => {
-      const before = lengths(each).length
-      each.tell('hello')
-      await expect.poll(() => lengths(each).length).toBe(before + 1)
-      return lengths(each)[before]
-    }
-    // For a moment after the second one joined, each of them may take itself for the owner.
-    await expect
-      .poll(async () => {
-        const length = await write(one)
-        return (await write(other)) - length
-      })
-      .toBe(1)
+  it('requests counts words at either process', async () => {
+    const both = await twice('guides/requests.md')
+    both[1].tell('one two three')
+    await Promise.all([both[1].says('3 words'), either(both, 'counting for')])
+  })
+
+  it('objects has both play the same game', async () => {
+    const both = await twice('guides/objects.md')
+    await Promise.all([either(both, '1'), either(both, '2')])
+  })
+
+  it('streams resumes at one process what the other generates', async () => {
+    const ports = [await freePort(), await freePort()]
+    await twice('guides/streams.md', 0, ports)
+    const [one, other] = ports.map((port) => `http://127.0.0.1:${port}/chat`)
+    await expect.poll(async () => (await fetch(other)).text()).toContain('unknown')
+    const started = await fetch(one, { method: 'POST' })
+    const whole = await (await fetch(other)).text()
+    expect(whole).toBe(await started.text())
+    const ids = Array.from(whole.matchAll(/^id: (.*)/gm), ([, id]) => id)
+    const rest = await (await fetch(other, { headers: { 'last-event-id': ids[48] } })).text()
+    expect(rest.match(/^data: .*/gm)).toEqual(['data: 50', 'data: "done"'])
   })
 
   it('claims sends the report at one of two', async () => {
