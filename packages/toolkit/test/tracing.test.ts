@@ -164,3 +164,37 @@ describe('mayHaveRun', () => {
     expect(await outcome('b', 'hangs', 1)).toEqual(['ERR_CLOSED', false])
   })
 })
+
+describe('headers', () => {
+  it('stay with their own message and request, also in one turn and at the sender', async () => {
+    await using network = createTestNetwork()
+    const [a, b] = [await network.join({ name: 'a' }), await network.join({ name: 'b' })]
+    let next = 0
+    const number = ({ headers }) => Object.assign(headers, { number: String(next++), notText: 1n })
+    record('publish', number)
+    record('ask', number)
+    const [deliveries, handles] = [record('deliver'), record('handle')]
+    for (const each of [a, b]) {
+      each.topic('t').subscribe(() => undefined)
+      each.handle('h', () => undefined)
+    }
+    await Promise.all([1, 2, new Uint8Array(1)].map((data) => a.topic('t').publish(data)))
+    await Promise.all([a.ask('a', 'h', 1), a.ask('b', 'h', 1)])
+    const headersAt = (member) =>
+      [...deliveries, ...handles]
+        .filter((each) => each.event === 'start' && each.member === member)
+        .map(({ headers }) => headers)
+    expect(headersAt('a')).toEqual(['0', '1', '2', '3'].map((number) => ({ number })))
+    expect(headersAt('b')).toEqual(['0', '1', '2', '4'].map((number) => ({ number })))
+  })
+
+  it('are left out if they are too large', async () => {
+    await using network = createTestNetwork()
+    const [a, b] = [await network.join(), await network.join()]
+    record('ask', ({ headers }) => Object.assign(headers, { baggage: 'é'.repeat(4_096) }))
+    const handles = record('handle')
+    b.handle('h', () => 'answer')
+    expect(await a.ask(b.self, 'h', 1)).toBe('answer')
+    expect(handles[0].headers).toEqual({})
+  })
+})

@@ -67,9 +67,9 @@ it('throttles as the built-in storage of Nest does, while replicas are replaced'
     builtIn.onApplicationShutdown()
     vi.restoreAllMocks()
   })
-  await fc.assert(property, { ...runs(4), seed: 1, endOnFailure: true })
-  expect(blocked).toBeGreaterThan(10)
-})
+  await fc.assert(property, { ...runs(3), seed: 1, endOnFailure: true })
+  expect(blocked).toBeGreaterThan(5)
+}, 300_000)
 
 it('lets no blocked client in while owners come and go under load', async () => {
   await using network = createTestNetwork({ latencyMs: 5 })

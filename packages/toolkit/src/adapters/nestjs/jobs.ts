@@ -73,7 +73,7 @@ export class Jobs {
       throw new HearsayError('ERR_CONFIG', text)
     }
     this.byName.set(name, job)
-    const run = this.claim(name, this.dueOf(job)).then(async (isOurs) => {
+    const run = this.isOurs(job, name).then(async (isOurs) => {
       if (isOurs) await work()
     })
     this.running.set(run, name)
@@ -92,19 +92,21 @@ export class Jobs {
     throw new HearsayError('ERR_CONFIG', text)
   }
 
-  /** Undefined if no run is due, so somebody has fired the job by hand. */
-  private dueOf(job: Job): Due | undefined {
+  private async isOurs(job: Job, name: string): Promise<boolean> {
     const now = Date.now()
-    if (job.intervalMs !== undefined) return dueOfInterval(job.intervalMs, now)
+    if (job.intervalMs !== undefined) return this.claim(name, dueOfInterval(job.intervalMs, now))
+    // A job that is due while Nest creates it fires just before it is in the registry.
+    await Promise.resolve()
     const cronJobs = this.registries.flatMap((registry) => [...registry.getCronJobs().values()])
     const cronJob = cronJobs.find(({ context }) => context === job)
-    return cronJob && dueOfCron(cronJob, now)
+    if (cronJob === undefined) return false
+    const due = dueOfCron(cronJob, now)
+    // If no run is due, somebody has fired the job by hand.
+    return due === undefined || this.claim(name, due)
   }
 
-  private async claim(name: string, due: Due | undefined): Promise<boolean> {
-    if (due === undefined) return true
-    const key = fitName(`nestjs:${name}:${new Date(due.at).toISOString()}`, linkLimits.nameBytes)
-    const ttlMs = due.nextAt - due.at + CLOCK_SKEW_MS
-    return await this.cluster.claim(key, { ttlMs })
+  private claim(name: string, { at, nextAt }: Due): Promise<boolean> {
+    const key = fitName(`nestjs:${name}:${new Date(at).toISOString()}`, linkLimits.nameBytes)
+    return this.cluster.claim(key, { ttlMs: nextAt - at + CLOCK_SKEW_MS })
   }
 }
