@@ -12,11 +12,12 @@ const read = (path) => readFileSync(new URL(`../${path}`, import.meta.url), 'utf
 const rows = new Map()
 const problems = []
 for (const line of read('docs/reference/go-api.md').split('\n')) {
-  const [, name, counterpart] = /^\| `([A-Z][\w.]*)` +\|([^|]*)\|/.exec(line) ?? []
-  if (name === undefined) continue
-  if (rows.has(name)) problems.push(`${name} has two rows`)
-  if (counterpart.trim() === '') problems.push(`${name}: the row says nothing`)
-  rows.set(name, counterpart)
+  const [, cell = '', counterpart] = /^\| (`[A-Z][^|]*)\|([^|]*)\|/.exec(line) ?? []
+  for (const [name] of cell.matchAll(/[\w.]+/g)) {
+    if (rows.has(name)) problems.push(`${name} has two rows`)
+    if (counterpart.trim() === '') problems.push(`${name}: the row says nothing`)
+    rows.set(name, counterpart)
+  }
 }
 
 const printed = execFileSync('go', ['run', './exports'], { cwd: here, encoding: 'utf8' })
