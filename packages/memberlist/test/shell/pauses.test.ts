@@ -35,8 +35,9 @@ async function livedThrough(how: 'block' | 'stop'): Promise<Line[]> {
   return program.lines.map(parse)
 }
 
-async function wakeAfterPause({ child, line }: Program): Promise<void> {
-  await line((each) => parse(each).type === 'stopping')
+async function wakeAfterPause(program: Program): Promise<void> {
+  const { child } = program
+  await program.line((each) => parse(each).type === 'stopping')
   await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
   child.kill('SIGCONT')
 }
