@@ -8,6 +8,15 @@ const source = (path: string) => fileURLToPath(new URL(path, import.meta.url))
 /** What others left to be collected would count. */
 const measuresMemory = ['packages/memberlist/test/core/memory.test.ts']
 
+/** Many processes or long simulations: `npm test` leaves them to `npm run check`. */
+const long = [
+  'packages/agent/test/process/*.test.ts',
+  'packages/agent/test/sim/sim.test.ts',
+  'packages/kv/test/convergence.test.ts',
+  'packages/kv/test/storage/kill.test.ts',
+  'packages/toolkit/test/{cluster,map}.test.ts',
+]
+
 // Tests run on the sources, so that `npm test` needs no build.
 export default defineConfig({
   resolve: {
@@ -28,13 +37,14 @@ export default defineConfig({
         test: {
           name: 'together',
           include: ['packages/*/test/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: measuresMemory,
+          exclude: [...measuresMemory, ...long],
           // Most of what a file costs is loading what it tests: once for all of them. So each test
           // closes what it opens and undoes what it replaces.
           isolate: false,
         },
       },
       { extends: true, test: { name: 'alone', include: measuresMemory } },
+      { extends: true, test: { name: 'long', include: long, isolate: false } },
     ],
   },
 })

@@ -16,6 +16,7 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
       - run: npm test
+      - run: npx vitest run --project=long
   all:
     runs-on: ubuntu-latest
     timeout-minutes: 90

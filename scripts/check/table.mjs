@@ -15,7 +15,7 @@ import { nodeReleases } from './node-release.mjs'
 import { windows } from './packages.mjs'
 import { evidence, simulatorOutputs } from './simulator.mjs'
 import { swarm } from './swarm.mjs'
-import { inBrowser, site, suite, unitTests } from './vitest.mjs'
+import { inBrowser, longUnitTests, site, suite, unitTests } from './vitest.mjs'
 
 const check = (name, run) => ({ name, run })
 /** Slow, and about what rarely changes: only with --all, which a release runs. */
@@ -56,6 +56,7 @@ export const lint = [
 
 /** One at a time, since they use this machine's ports or need the processor promptly. */
 export const sensitive = [
+  check('unit-long', longUnitTests),
   check('built-packages', builtPackages),
   check('node-releases', nodeReleases),
   check('add-key', () => typeScriptTool('scripts/check/add-key.ts')),

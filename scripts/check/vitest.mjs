@@ -7,6 +7,7 @@ import { add, npmScript, root, run, skip } from './commands.mjs'
 const runVitest = [process.execPath, 'node_modules/vitest/vitest.mjs', 'run']
 
 export const unitTests = () => vitest('unit', ['npm', 'test', '--'])
+export const longUnitTests = () => vitest('unit-long', [...runVitest, '--project=long'])
 
 /** Files of a suite on real processes. */
 export async function suite(name, files) {
