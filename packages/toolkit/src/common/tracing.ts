@@ -47,7 +47,7 @@ export type Channel<Context extends object> = TracingChannel<unknown, Context> &
 }
 
 function channel<Context extends object>(name: string): Channel<Context> {
-  return tracingChannel(`hearsay:${name}`) as Channel<Context>
+  return tracingChannel(`hearsay:${name}`)
 }
 
 export const channels = {
@@ -121,5 +121,5 @@ export function decodeHeaders(text: string | undefined): TraceHeaders {
 }
 
 function textEntries(headers: object): [string, string][] {
-  return Object.entries(headers).filter(([, value]) => typeof value === 'string')
+  return Object.entries(headers).filter((entry): entry is [string, string] => typeof entry[1] === 'string')
 }
