@@ -85,7 +85,7 @@ export default defineConfig({
           { text: '上手', link: '/zh/guides/start' },
           { text: '工具包', link: '/zh/guides/topics', activeMatch: '^/zh/guides/(?!start)' },
           { text: '运维', link: `/${addressOf(inChinese('docs/operations/agent.md'))}` },
-          { text: '参考', link: '/reference/options' },
+          { text: '参考', link: '/zh/reference/options' },
         ],
         sidebar: chineseSidebar(),
         footer: { message: 'Apache-2.0。并非由 HashiCorp 制作或认可；memberlist 属于他们。' },

@@ -121,5 +121,7 @@ export function decodeHeaders(text: string | undefined): TraceHeaders {
 }
 
 function textEntries(headers: object): [string, string][] {
-  return Object.entries(headers).filter((entry): entry is [string, string] => typeof entry[1] === 'string')
+  return Object.entries(headers).filter(
+    (entry): entry is [string, string] => typeof entry[1] === 'string',
+  )
 }
