@@ -1,6 +1,8 @@
 // Each feature at its usual size and at ten times that: CPU, memory and the longest stall.
 //   npm run bench -- growth
 //   npm run bench -- growth --row 6      a map of a million keys
+//   npm run bench -- growth --largest 300 --deploy 100
+import { measureSize } from './growth/cluster-size.ts'
 import { features } from './growth/features.ts'
 import type { Usage } from './growth/process.ts'
 import { startChild } from './support/child.mjs'
@@ -11,12 +13,17 @@ interface Result extends Usage {
 }
 
 const TITLE = 'Each feature at 1x and 10x'
-const flags = readFlags(TITLE, { row: [0, 'only this row of the table, from 1'] })
+const flags = readFlags(TITLE, {
+  row: [0, 'only this row of the first table, from 1'],
+  largest: [100, 'the largest cluster of the second table: 10, 30, 100 or 300'],
+  deploy: [30, 'the largest cluster that gets a surge deploy'],
+})
 const report = new Report(TITLE, flags, {
   processes: 'one of two fills the feature, then a third joins and uses it; with a key, by TCP',
   figures: 'CPU of all three; peak resident memory and longest event loop delay of the worst one',
   newcomer: 'from the start of its join until it has found or used everything',
   'CPU ratio': 'without the CPU of a run of size 1, which is that of starting and joining',
+  'cluster sizes': 'frames / bytes on all links, in virtual time, with counts in a limiter',
 })
 const rows: string[][] = []
 const base = await measure(0, 1)
@@ -36,7 +43,19 @@ rows.push([
   ...[base.memoryMb, base.stallMs, base.newcomerMs].map((each) => whole(each)),
 ])
 report.table(['', 'CPU, ms', 'CPU ratio', 'memory, MiB', 'longest stall, ms', 'newcomer, ms'], rows)
+if (flags.row === 0) await reportSizes()
 report.finish()
+
+async function reportSizes(): Promise<void> {
+  const sizes = [10, 30, 100, 300].filter((size) => size <= flags.largest)
+  const columns: Map<string, string>[] = []
+  for (const size of sizes) columns.push(await measureSize(size, size <= flags.deploy))
+  const names = [...(columns[0]?.keys() ?? [])]
+  report.table(
+    ['', ...sizes.map((size) => `${size} processes`)],
+    names.map((name) => [name, ...columns.map((column) => column.get(name) ?? '')]),
+  )
+}
 
 async function measure(row: number, size: number): Promise<Result> {
   const program = new URL('./growth/process.ts', import.meta.url)
