@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Application, normalizePath, type TypeDocOptions } from 'typedoc'
+import { Application, normalizePath, PageEvent, type TypeDocOptions } from 'typedoc'
 import type { PluginOptions } from 'typedoc-plugin-markdown'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -45,6 +45,14 @@ const markdown: PluginOptions = {
   tableColumnSettings: { hideInherited: true, hideModifiers: true, hideOverrides: true },
 }
 
+/** The plugin sometimes numbers the anchor of a heading that the page has only once. */
+function withPlainAnchors(page: string): string {
+  const headings = Array.from(page.matchAll(/^#+ (\w+)/gm), ([, name]) => name.toLowerCase())
+  return page.replace(/\]\(#(\w+)-\d+\)/g, (link, name: string) =>
+    headings.filter((each) => each === name).length === 1 ? `](#${name})` : link,
+  )
+}
+
 export async function writeApiReference(out: string = apiFolder): Promise<void> {
   const names = new Map(['toolkit', 'memberlist', 'kv', 'serf', 'simulator'].flatMap(entryPointsOf))
   const options: TypeDocOptions = {
@@ -67,6 +75,9 @@ export async function writeApiReference(out: string = apiFolder): Promise<void> 
     logLevel: 'Warn',
   }
   const app = await Application.bootstrapWithPlugins({ ...options, ...markdown })
+  app.renderer.on(PageEvent.END, (page) => {
+    page.contents = withPlainAnchors(page.contents ?? '')
+  })
   const entryPoints = app.getEntryPoints() ?? []
   for (const each of entryPoints) each.displayName = names.get(each.sourceFile.fileName) ?? ''
   await app.generateOutputs(app.converter.convert(entryPoints))
