@@ -31,13 +31,15 @@ it('no listener or handler runs in the context of a request', async () => {
     await network.advance(100)
     const work = (tenant: string) =>
       Promise.all(
-        members.flatMap((each) => [
-          each.topic('t').publish(tenant),
-          each.ask(here.self, 'h', tenant),
-          each.map('m').set(tenant + each.self.name, 1),
-          each.presence('p').track(tenant + each.self.name, {}),
-          new Channel(each, 'c').send({ tenant }, { self: true }),
-        ]),
+        members.flatMap((each) => {
+          each.presence('p').track(tenant + each.self.name, {})
+          new Channel(each, 'c').send({ tenant }, { self: true })
+          return [
+            each.topic('t').publish(tenant),
+            each.ask(here.self, 'h', tenant),
+            each.map('m').set(tenant + each.self.name, 1),
+          ]
+        }),
       )
     await Promise.all(tenants.map((tenant) => request.run(tenant, work, tenant)))
     await network.advance(500)
