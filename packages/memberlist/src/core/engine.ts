@@ -280,6 +280,11 @@ export class Engine {
     return known
   }
 
+  /** The length of `members()`, without copying the table. */
+  get size(): number {
+    return this.core.members.size
+  }
+
   /** Changes whenever the result of `members` changes, except for round-trip times. */
   get version(): number {
     return this.core.members.version

@@ -12,7 +12,7 @@ export function bounded(world: Checked): Checker {
       for (const member of world.members) {
         if (!member.isLive) continue
         const { name, pendingTimers, running } = member
-        const timers = OWN_TIMERS + TIMERS_FOR_EACH_MEMBER * running.members().length
+        const timers = OWN_TIMERS + TIMERS_FOR_EACH_MEMBER * running.size
         const exceeded = running.exceededBounds()
         if (pendingTimers > timers) exceeded.push(`${pendingTimers} timers; the bound is ${timers}`)
         for (const what of exceeded) world.violated('bounded', member, `${name} has ${what}`)

@@ -46,7 +46,7 @@ export function stayed({ members }: Checked): SimulatedMember[] {
 
 /** It never met anybody, and everyone it could ask is gone, so nobody can know of it. */
 function isStranded(member: SimulatedMember, live: readonly SimulatedMember[]): boolean {
-  if (live.length === 1 || member.running.members().length > 1) return false
+  if (live.length === 1 || member.running.size > 1) return false
   const asked = new Set(member.joined)
   return !live.some((other) => other !== member && asked.has(other.host))
 }

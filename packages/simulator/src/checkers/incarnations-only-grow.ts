@@ -16,6 +16,8 @@ interface Known {
 export function incarnationsOnlyGrow(world: Checked): Checker {
   /** By observer, then by name. Bound: the square of the number of members. */
   const highest = new Map<SimulatedMember, Map<string, Known>>()
+  /** The version of each observer's table at its last full check. Most tables rarely change. */
+  const checkedVersions = new Map<SimulatedMember, number>()
 
   const check = (observer: SimulatedMember, member: KnownMember): void => {
     let known = highest.get(observer)
@@ -40,6 +42,7 @@ export function incarnationsOnlyGrow(world: Checked): Checker {
     name: 'incarnations-only-grow',
     lifeChanged(member) {
       highest.delete(member)
+      checkedVersions.delete(member)
     },
     told(observer, event) {
       if (event.type === 'forget') highest.get(observer)?.delete(event.member.record.name.text)
@@ -47,7 +50,8 @@ export function incarnationsOnlyGrow(world: Checked): Checker {
     },
     look() {
       for (const observer of world.members) {
-        if (!observer.isLive) continue
+        if (!observer.isLive || checkedVersions.get(observer) === observer.running.version) continue
+        checkedVersions.set(observer, observer.running.version)
         for (const member of observer.running.members()) check(observer, member)
       }
     },

@@ -1,6 +1,6 @@
-import { goRules } from '@hearsay/memberlist/engine'
+import { Engine, goRules } from '@hearsay/memberlist/engine'
 import { PacketBuilder, Writer, writeAlive } from '@hearsay/memberlist/wire'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkerNames } from '../../src/checkers/all.ts'
 import type { CheckerName, Scenario } from '../../src/scenario.ts'
 import { Run } from '../../src/simulate.ts'
@@ -113,4 +113,15 @@ describe('a checker', () => {
     ] as const
     expect(violated(smallScenario(steps, { keyValue: true }))).toEqual([])
   })
+})
+
+it('copies no more member tables in a long quiet run than in a short one', () => {
+  const members = vi.spyOn(Engine.prototype, 'members')
+  onTestFinished(() => members.mockRestore())
+  const copiesIn = (livenessMs: number) => {
+    members.mockClear()
+    expect(violated(smallScenario([], { livenessMs }))).toEqual([])
+    return members.mock.calls.length
+  }
+  expect(copiesIn(20_000)).toBe(copiesIn(5_000))
 })
