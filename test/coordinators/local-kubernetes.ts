@@ -4,8 +4,7 @@ import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { vi } from 'vitest'
-import { installConda, Process, root, temporaryFolder } from '../support/index.ts'
+import { installConda, Process, root, temporaryFolder, until } from '../support/index.ts'
 import { patiently } from './support.ts'
 
 export const ACCOUNTS = '/api/v1/namespaces/shop/serviceaccounts'
@@ -46,7 +45,8 @@ export async function startKubernetes(address: string) {
     return (JSON.parse(answer) as { status: { token: string } }).status.token
   }
 
-  await vi.waitFor(() => admin('GET', '/readyz'), patiently)
+  const isReady = () => admin('GET', '/readyz').catch(() => false)
+  await until('kube-apiserver is ready', isReady, patiently.timeout)
   await admin('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } })
   const manifests = readFileSync(join(root, 'deploy/coordinator-role.yaml'), 'utf8').split('---\n')
   const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/shop'
