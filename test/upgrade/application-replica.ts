@@ -2,13 +2,28 @@ import { Program } from '../support/index.ts'
 import { type Event, only, type Report } from './history.ts'
 import { env, Replica } from './replica.ts'
 
+export interface ApplicationOptions {
+  /** The release 0.1 has no locks. */
+  readonly locks?: boolean
+  readonly postgresUrl?: string
+}
+
 export class ApplicationReplica extends Replica {
   protected readonly process: Program
+  private readonly options: ApplicationOptions
 
-  constructor(id: string, history: Event[], checkout: string, join: string[]) {
+  constructor(
+    id: string,
+    history: Event[],
+    checkout: string,
+    join: string[],
+    options: ApplicationOptions,
+  ) {
     super(id, history)
+    this.options = options
+    const args = [JSON.stringify({ checkout, name: id, join, ...options })]
     const file = new URL('application.mjs', import.meta.url)
-    this.process = new Program(file, { name: id, args: [checkout, id, ...join], env })
+    this.process = new Program(file, { name: id, args, env })
     this.process.onEvent((report) => this.record(report as Report))
   }
 
@@ -26,6 +41,7 @@ export class ApplicationReplica extends Replica {
       ...this.lacks(recent, 'heard', peers),
       ...this.lacks(recent, 'answered', peers),
       ...this.lacks(recent, 'present', peers),
+      ...(this.options.locks ? this.lacks(recent, 'locked') : []),
       ...(only(recent, 'claimed').length < 5 ? ['jobs are not claimed'] : []),
       ...(only(recent, 'singleton').length === 0 ? ['the singleton does not run'] : []),
     ]

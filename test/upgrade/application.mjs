@@ -1,18 +1,31 @@
 // An application that uses the toolkit of the given checkout, and prints what happens as JSON lines.
+import { channel } from 'node:diagnostics_channel'
 import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-const [checkout, name, ...join] = process.argv.slice(2)
-const { joinCluster } = createRequire(import.meta.url)(`${checkout}/packages/toolkit`)
+const { checkout, name, join, locks, postgresUrl } = JSON.parse(process.argv[2])
+const load = createRequire(`${checkout}/packages/toolkit/package.json`)
+const { joinCluster } = load('hearsay')
 const report = (type, fields) => console.log(JSON.stringify({ type, ...fields }))
 const nowMs = () => Number(process.hrtime.bigint()) / 1e6
 const JOB_MS = 200
 
+// Some calls carry trace headers, which members of earlier releases must be spared.
+let calls = 0
+for (const call of ['publish', 'ask']) {
+  channel(`tracing:hearsay:${call}:start`).subscribe(({ headers }) => {
+    if (calls++ % 3 === 0) headers.traceparent = String(calls)
+  })
+}
+
 const logger = { info: console.error, warn: console.error }
 const bind = { host: '127.0.0.1', port: 0 }
-const cluster = await joinCluster({ app: 'shop', name, join, bind, logger })
+const coordinator = postgresUrl && { coordinator: load('hearsay/postgres').postgres(postgresUrl) }
+const cluster = await joinCluster({ app: 'shop', name, join, bind, logger, ...coordinator })
 const map = cluster.map('orders')
 const topic = cluster.topic('news')
+const other = cluster.topic('other')
+other.subscribe(() => undefined)
 const room = cluster.presence('room')
 topic.on('gap', ({ from }) => report('gap', { from }))
 topic.subscribe((number, { from }) => report('heard', { from, number }))
@@ -46,7 +59,22 @@ async function repeat(everyMs, work) {
 
 async function claim(job) {
   const key = `job ${job}`
-  if (await cluster.claim(key, { ttlMs: 3_600_000 })) report('claimed', { key })
+  const isWon = await cluster.claim(key, { ttlMs: 3_600_000 })
+  report(isWon ? 'claimed' : 'refused', { key })
+}
+
+async function holdLock({ signal, token }) {
+  const sinceMs = nowMs()
+  await sleep(10)
+  const untilMs = nowMs()
+  if (!signal.aborted) report('locked', { sinceMs, untilMs, token: String(token) })
+}
+
+/** A starved process may lose a lease or wait too long, and one that leaves gets no lock. */
+function tolerate(error) {
+  const isClosed = error.code === 'ERR_CLOSED' && isStopping
+  if (!isClosed && !['ERR_LEASE_LOST', 'ERR_TIMEOUT'].includes(error.code)) throw error
+  console.error(error.message)
 }
 
 void Promise.all([
@@ -57,8 +85,12 @@ void Promise.all([
   }),
   // Earlier processes won these, so the claims must have been handed on from release to release.
   repeat(50, claim),
-  repeat(20, async (number) => {
-    await topic.publish(number)
+  locks && repeat(20, () => cluster.lock('ledger', holdLock).catch(tolerate)),
+  // One turn has messages of several topics, since they may share a frame.
+  repeat(40, async (round) => {
+    const number = 2 * round
+    const sent = [topic.publish(number - 1), other.publish(Buffer.from([1])), topic.publish(number)]
+    await Promise.all(sent)
     report('published', { number })
   }),
   repeat(100, async (number) => {

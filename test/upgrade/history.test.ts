@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { doubledClaims, doubledSingletons, silentHoles, wrongKeys } from './history.ts'
+import {
+  doubledClaims,
+  lostJobs,
+  overlaps,
+  silentHoles,
+  staleTokens,
+  wrongKeys,
+} from './history.ts'
 import { buildRelease } from './release.ts'
 
 describe('the rolling deploy check', () => {
@@ -8,10 +15,23 @@ describe('the rolling deploy check', () => {
     expect(doubledClaims([claim('a', 'x'), claim('b', 'y'), claim('b', 'x')])).toHaveLength(1)
   })
 
-  it('finds runs of a singleton that overlap', () => {
-    const run = (by, sinceMs, untilMs) => ({ type: 'singleton', by, sinceMs, untilMs })
-    expect(doubledSingletons([run('a', 0, 1), run('a', 0, 5), run('b', 6, 7)])).toEqual([])
-    expect(doubledSingletons([run('a', 0, 1), run('b', 2, 3), run('a', 0, 5)])).toHaveLength(1)
+  it('finds a job that nobody won, unless only leaving processes asked for it', () => {
+    const event = (type, by) => ({ type, by, key: 'x' })
+    expect(lostJobs([event('refused', 'a'), event('claimed', 'b')])).toEqual([])
+    expect(lostJobs([event('stopping', 'a'), event('refused', 'a')])).toEqual([])
+    expect(lostJobs([event('refused', 'a'), event('stopping', 'a')])).toHaveLength(1)
+  })
+
+  it.each(['singleton', 'locked'])('finds holders that overlap (%s)', (type) => {
+    const run = (by, sinceMs, untilMs) => ({ type, by, sinceMs, untilMs })
+    expect(overlaps([run('a', 0, 1), run('a', 0, 5), run('b', 6, 7)], type)).toEqual([])
+    expect(overlaps([run('a', 0, 1), run('b', 2, 3), run('a', 0, 5)], type)).toHaveLength(1)
+  })
+
+  it('finds a fencing token that does not grow', () => {
+    const run = (sinceMs, token) => ({ type: 'locked', by: 'a', sinceMs, token })
+    expect(staleTokens([run(2, '10'), run(1, '9')])).toEqual([])
+    expect(staleTokens([run(1, '9'), run(2, '9'), run(3, '8')])).toHaveLength(2)
   })
 
   it('finds keys that are lost or came back', () => {

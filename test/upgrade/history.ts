@@ -4,11 +4,12 @@
 export type Event = { by: string } & Report
 export type Report =
   | { type: 'started' | 'subscribed' | 'stopping' | 'stopped' }
-  | { type: 'claimed' | 'stored' | 'deleting' | 'deleted'; key: string }
+  | { type: 'claimed' | 'refused' | 'stored' | 'deleting' | 'deleted'; key: string }
   | { type: 'published'; number: number }
   | { type: 'heard'; from: string; number: number }
   | { type: 'gap' | 'answered' | 'present'; from: string }
   | { type: 'singleton'; sinceMs: number; untilMs: number }
+  | { type: 'locked'; sinceMs: number; untilMs: number; token: string }
 
 export const nameOf = (id: string) => id.split('/')[0]
 
@@ -25,16 +26,37 @@ export function doubledClaims(history: Event[]): string[] {
   })
 }
 
+/** Jobs that nobody won, although a process asked for them. Only one that leaves may give up. */
+export function lostJobs(history: Event[]): string[] {
+  const won = new Set(only(history, 'claimed').map(({ key }) => key))
+  const leaving = new Set<string>()
+  return history.flatMap((event) => {
+    if (event.type === 'stopping') leaving.add(event.by)
+    if (event.type !== 'refused' || won.has(event.key) || leaving.has(event.by)) return []
+    return [`${event.by} was refused ${event.key}, and nobody won it`]
+  })
+}
+
 /** All processes are on one machine, so their monotonic clocks can be compared. */
-export function doubledSingletons(history: Event[]): string[] {
-  const latest = new Map(only(history, 'singleton').map((run) => [run.by + run.sinceMs, run]))
+export function overlaps(history: Event[], type: 'singleton' | 'locked'): string[] {
+  const latest = new Map(only(history, type).map((run) => [run.by + run.sinceMs, run]))
   const runs = [...latest.values()].sort((a, b) => a.sinceMs - b.sinceMs)
   return runs.flatMap((run, index) =>
     runs
       .slice(index + 1)
       .filter(({ sinceMs }) => sinceMs < run.untilMs)
-      .map(({ by }) => `${by} started the singleton while ${run.by} ran it`),
+      .map(({ by }) => `${by} began while ${run.by} held the lease (${type})`),
   )
+}
+
+/** Each holder of the lock must have a larger fencing token than the one before. */
+export function staleTokens(history: Event[]): string[] {
+  const runs = only(history, 'locked').sort((a, b) => a.sinceMs - b.sinceMs)
+  return runs.slice(1).flatMap(({ by, token }, index) => {
+    const before = runs[index]
+    if (BigInt(token) > BigInt(before.token)) return []
+    return [`${by} got the token ${token} after ${before.by} had ${before.token}`]
+  })
 }
 
 /** Compares a map with the confirmed writes. Every value is its own key. */

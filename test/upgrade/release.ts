@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root, runOutside } from '../support/index.ts'
 
-/** The commit of the last release, whose members must work in one cluster with today's. */
-export const LAST_RELEASE = '2609ca0'
+/** The commits of the releases whose members must work in one cluster with today's. */
+export const RELEASES = { '0.1': '2609ca0', '0.2': 'a869a62' }
 
 /** Builds a commit with its own dependencies, once, and returns the folder. */
 export async function buildRelease(commit: string): Promise<string> {

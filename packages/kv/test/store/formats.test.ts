@@ -42,7 +42,7 @@ function expectWhole(store, format) {
   ])
 }
 
-describe.each([1, 2])('A data directory of format %i', (format) => {
+describe.each([1, 2, '2-0.2.0'])('A data directory of format %s', (format) => {
   test('opens whole, and has the current format afterwards', async () => {
     const directory = copyOf(format)
     for (let start = 0; start < 2; start++) {

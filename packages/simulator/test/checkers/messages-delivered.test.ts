@@ -8,7 +8,7 @@ function missedAt(
 ): readonly string[] {
   const missed: string[] = []
   const members = Object.keys(reached).map((host, index) => {
-    const running = { members: () => new Array<unknown>(host === stranded ? 1 : 3) }
+    const running = { size: host === stranded ? 1 : 3 }
     const joined = host === stranded ? ['gone'] : []
     return { host, name: host, index, life: 1, isLive: true, hasLeft: false, running, joined }
   })

@@ -3,7 +3,7 @@ import { type Checked, stayed } from '../../src/checkers/checker.ts'
 
 /** As much of a member as counts here. */
 function member(host: string, knows: number, joins: readonly string[], isLive = true) {
-  const running = { members: () => new Array<unknown>(knows) }
+  const running = { size: knows }
   return { host, isLive, hasLeft: false, running, joined: joins }
 }
 

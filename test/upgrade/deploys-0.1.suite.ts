@@ -1,0 +1,14 @@
+// Rolling deploys from the release 0.1 to this checkout and back.
+import { it } from 'vitest'
+import { agents, applications, deploy, inEveryOrder, thereAndBack } from './deploy.ts'
+
+it.concurrent('deploys an application, also with three versions at once', () =>
+  deploy(applications(), '0.1', [
+    ...inEveryOrder('0.1'),
+    { to: '0.2', slots: 'a' },
+    { to: 'head', slots: 'bca' },
+  ]))
+
+it.concurrent.each([true, false])('deploys agents (with disks: %s)', (hasDisks) =>
+  deploy(agents({ hasDisks }), '0.1', thereAndBack('0.1')),
+)

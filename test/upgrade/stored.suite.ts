@@ -1,0 +1,95 @@
+// What earlier releases have stored opens whole in this checkout.
+import { cpSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { startKubernetes } from '../coordinators/local-kubernetes.ts'
+import { sql } from '../coordinators/support.ts'
+import {
+  type Agent,
+  hearsayOf,
+  run,
+  startAgent,
+  startPostgres,
+  temporaryFolder,
+} from '../support/index.ts'
+import { CLAIMS, KEYS, LEASES_PATH, startHolder } from './stored.ts'
+
+describe.concurrent.each(['0.2.0'])('Of the release %s,', (release) => {
+  const fixture = (name: string) => join(import.meta.dirname, 'fixtures', release, name)
+  const read = (name: string) => readFileSync(fixture(name), 'utf8')
+
+  /** An export has every key, byte and expiry time. */
+  async function expectKeys(agent: Agent) {
+    for (const [key, value] of Object.entries(KEYS)) {
+      expect(await (await agent.fetch(`/v1/kv/${key}`)).text()).toBe(value)
+    }
+    const exported = await run([...hearsayOf(), 'kv', 'export', '--http', agent.http])
+    expect(entriesOf(exported)).toEqual(entriesOf(read('keys.ndjson')))
+  }
+
+  it('a data directory keeps its values, its gossip key and its peers', async () => {
+    const folder = temporaryFolder()
+    cpSync(fixture('agent'), folder, { recursive: true })
+    const keyring = ['--keyring-file', join(temporaryFolder(), 'keyring.json')]
+    cpSync(fixture('agent/keyring.json'), keyring[1])
+    await startAgent(['--name', 'peer', '--bind', '127.0.0.1:7950', ...keyring])
+    const agent = await startAgent(['--name', 'kept', '--data-dir', folder])
+    expect(await agent.event({ event: 'joined' })).toMatchObject({ reached: 1 })
+    await expectKeys(agent)
+  })
+
+  it('an export file is imported', async () => {
+    const agent = await startAgent()
+    await run([...hearsayOf(), 'kv', 'import', fixture('keys.ndjson'), '--http', agent.http])
+    await expectKeys(agent)
+  })
+
+  it("PostgreSQL's tables keep their claims, leases and tokens", async () => {
+    const { url } = await startPostgres()
+    await sql(url, read('postgres.sql'))
+    // The leases become as young as they were, and the tokens larger than the clock would make them.
+    await sql(
+      url,
+      `UPDATE hearsay_leases SET token = 2 * token,
+      expires_at = now() + CASE WHEN holder IS NULL THEN interval '0' ELSE interval '1 hour' END`,
+    )
+    const [{ token }] = await sql(url, 'SELECT token FROM hearsay_leases WHERE holder IS NULL')
+    const holder = await expectLeases({ postgres: url })
+    expect(await holder.call('tryLock', 'released')).toBeGreaterThan(BigInt(token as string))
+  })
+
+  it('Lease objects keep their claims and leases', async () => {
+    const { access, admin } = await startKubernetes('127.0.0.1')
+    for (const { metadata, spec } of JSON.parse(read('leases.json'))) {
+      // The leases become as young as they were.
+      const ageSeconds = Math.floor((Date.now() - Date.parse(spec.renewTime)) / 1_000)
+      const expires = String(Number(metadata.labels['hearsay/expires']) + ageSeconds)
+      await admin('POST', LEASES_PATH, {
+        metadata: { ...metadata, labels: { ...metadata.labels, 'hearsay/expires': expires } },
+        spec: { ...spec, renewTime: new Date().toISOString().replace('Z', '000Z') },
+      })
+    }
+    await expectLeases({ kubernetes: access })
+  })
+})
+
+function entriesOf(exported: string) {
+  const lines = exported.trim().split('\n').slice(1, -1)
+  return lines
+    .map((line) => JSON.parse(line))
+    .map(({ key, base64, expiresAt }) => [key, base64, expiresAt])
+}
+
+/** Each refusal stands beside a new name that is granted, so a coordinator that is away fails. */
+async function expectLeases(coordinator: object) {
+  const holder = await startHolder(coordinator)
+  expect(await holder.call('claim', 'new')).toBe(true)
+  for (const key of CLAIMS) expect(await holder.call('claim', key)).toBe(false)
+  await holder.call('singleton', 'outbox')
+  await holder.call('singleton', 'new')
+  await holder.event({ type: 'running', name: 'new' })
+  expect(await holder.call('tryLock', 'held')).toBeUndefined()
+  expect(await holder.call('tryLock', 'released')).toBeTypeOf('bigint')
+  expect(holder.events).toEqual([{ type: 'running', name: 'new' }])
+  return holder
+}
