@@ -40,6 +40,13 @@ function sabotage(cluster) {
   replace(cluster.presence('room'), 'track', () => undefined)
   const local = new Map([[cluster.self.name, 1]])
   replace(cluster, 'map', () => local)
+  const locate = async () => ({ [Symbol.dispose]: () => undefined })
+  replace(cluster, 'objects', (_name, definition) => {
+    void definition?.open('a', lease)
+    return { get: () => ({ move: async (number) => number }), locate }
+  })
+  const read = async () => [{ id: '', data: 'another chunk' }]
+  replace(cluster, 'streams', () => ({ start: async () => undefined, read }))
 }
 
 describe('random deployments', () => {

@@ -1,6 +1,6 @@
 import { Generator } from '@hearsay/virtual'
 import { changes } from './changes.ts'
-import { featureCheckers, leaseCheckers } from './checkers/all.ts'
+import { featureCheckers, leaseCheckers, liveCheckers } from './checkers/all.ts'
 import { faults } from './faults.ts'
 import type { Episode, Plan } from './plan.ts'
 import { stalls } from './stalls.ts'
@@ -42,6 +42,7 @@ export function drawPlan(seed: number): Plan {
     checkers: [
       ...Object.keys(leaseCheckers),
       ...Object.keys(featureCheckers).filter(() => draws.chance(0.4)),
+      ...(seed % 3 === 0 ? Object.keys(liveCheckers) : []),
       'health',
     ],
     episodes: Array.from({ length: isLarge ? 1 : draws.pick([1, 1, 2]) }, drawEpisode),

@@ -6,10 +6,12 @@ import { health } from './health.ts'
 import { limiter } from './limiter.ts'
 import { locks } from './locks.ts'
 import { maps } from './maps.ts'
+import { objects } from './objects.ts'
 import { presence } from './presence.ts'
 import { recovery } from './recovery.ts'
 import { requests } from './requests.ts'
 import { singleton } from './singleton.ts'
+import { streams } from './streams.ts'
 import { topics } from './topics.ts'
 import { waits } from './waits.ts'
 
@@ -29,4 +31,7 @@ export const leaseCheckers: Checkers = {
 /** Each seed runs some of these. */
 export const featureCheckers: Checkers = { topics, requests, maps, limiter, presence }
 
-export const checkers: Checkers = { ...leaseCheckers, ...featureCheckers, health }
+/** Every third seed runs these. */
+export const liveCheckers: Checkers = { objects, streams }
+
+export const checkers: Checkers = { ...leaseCheckers, ...featureCheckers, ...liveCheckers, health }
