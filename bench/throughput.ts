@@ -21,21 +21,20 @@ interface Result {
 const WARM_UP_TURNS = 2
 const TITLE = 'Throughput with a key, one publisher and three subscribers'
 const flags = readFlags(TITLE, {
-  turns: [3, 'measured turns, after two to warm up'],
+  turns: [5, 'measured turns, after two to warm up'],
   row: [0, 'only this row of the table, from 1'],
 })
 const contenders: Contender[] = []
 installPeers()
 const report = new Report(TITLE, flags, {
   network: 'TCP on 127.0.0.1; Redis and NATS are unencrypted unless it says TLS',
-  Redis: 'the faster of ioredis with and without auto-pipelining; a request is a GET',
-  figures: `medians of ${flags.turns} turns; "vs" is our rate divided by theirs`,
+  figures: `medians of ${flags.turns} turns, after ${WARM_UP_TURNS} to warm up`,
 })
 try {
   await start('hearsay', ['hearsay'])
   for (const mode of ['plain', 'pipelined']) {
     await start('Redis', ['redis', mode], await startRedis())
-    await start('Redis TLS', ['redis', mode, 'tls'], await startRedis(true))
+    await start('Redis with TLS', ['redis', mode, 'tls'], await startRedis(true))
   }
   await start('NATS', ['nats'], await startNats())
   await start('bare TLS', ['floor'])
@@ -49,8 +48,8 @@ try {
     rates.push([name, whole(ours), ...theirs.map((each) => ratio(ours / each))])
     costs.push([name, ...results.map(({ cpuUs }) => cpuUs.toFixed(1))])
   }
-  report.table(['', 'hearsay, per second', ...names.slice(1).map((name) => `vs ${name}`)], rates)
-  report.table(['CPU of all processes, µs each', ...names], costs)
+  report.table(['Workload', 'hearsay, per second', ...names.slice(1).map((name) => `Times ${name}`)], rates)
+  report.table(['CPU of all processes, µs for each call', ...names], costs)
   report.finish()
 } finally {
   await Promise.all(contenders.flatMap(({ processes }) => processes.map((each) => each.end())))

@@ -43,7 +43,7 @@ export class Report {
   /** @param settings what the reader must know of how it was measured, as name and text */
   constructor(title, flags, settings) {
     this.#flags = flags
-    this.#figures = { title, ...machine(), settings, results: {} }
+    this.#figures = { title, ...machine(), settings, tables: [], results: {} }
     const { date, commit, processor, cores, memoryGiB, system } = this.#figures
     const { node, go, memberlist, loadAtStart } = this.#figures
     this.say(title)
@@ -64,6 +64,7 @@ export class Report {
 
   /** A Markdown table with aligned columns: the first to the left, the others to the right. */
   table(head, rows) {
+    this.#figures.tables.push({ head, rows })
     const widths = head.map((_, column) =>
       Math.max(...[head, ...rows].map((row) => `${row[column]}`.length)),
     )

@@ -16,12 +16,13 @@ export const loads: readonly Load[] = [
   { ...json, name: '100 bytes as a Buffer', value: Buffer.alloc(100) },
   {
     ...json,
-    name: 'an object with a Date',
+    name: 'An object with a Date',
     value: { id: 7, at: new Date(), text: 'x'.repeat(50) },
   },
   { ...json, name: 'JSON over 1,000 topics in turn', topics: 1_000 },
   { name: '64 KiB as a Buffer', calls: 1_000, atOnce: 20, topics: 1, value: Buffer.alloc(65_536) },
-  { ...json, name: 'requests, 50 at once', calls: 20_000, atOnce: 50, topics: 0 },
+  { ...json, name: 'Requests, 50 at once', calls: 20_000, atOnce: 50, topics: 0 },
+  { ...json, name: 'Requests, one at a time', calls: 2_000, atOnce: 1, topics: 0 },
 ]
 
 export const TOPICS = Array.from({ length: 1_000 }, (_, index) => `t${index}`)

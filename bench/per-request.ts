@@ -1,0 +1,95 @@
+// One call for each HTTP request, as servers make them: hearsay with a key beside Redis.
+//   npm run bench -- per-request
+//   npm run bench -- per-request --row 2 --turns 3
+import { once } from 'node:events'
+import { connect, type Socket } from 'node:net'
+import { type About, type Call, calls, REPLICAS } from './per-request/calls.ts'
+import { type Child, cpuOf, startChild } from './support/child.mjs'
+import { installPeers, type Server, startRedis } from './support/peers.mjs'
+import { median, Report, ratio, readFlags, whole } from './support/report.mjs'
+
+interface Contender {
+  readonly server: Server | undefined
+  readonly replicas: Child[]
+  readonly clients: Socket[]
+  published: number
+}
+
+const TITLE = 'One call for each HTTP request'
+const flags = readFlags(TITLE, {
+  clients: [48, 'connections, each with one request at a time'],
+  warmup: [24_000, 'requests of each kind before it is measured'],
+  requests: [6_000, 'requests in one measurement'],
+  turns: [5, 'measurements of each contender, in turn'],
+  row: [0, 'only this row of the table, from 1'],
+})
+const contenders: Contender[] = []
+let serial = 0
+installPeers()
+const report = new Report(TITLE, flags, {
+  setup: `${REPLICAS} replicas and ${flags.clients} clients; hearsay with a key, Redis without TLS`,
+  figures: `medians of ${flags.turns} turns of ${whole(flags.requests)} requests, after ${whole(flags.warmup)} to warm up`,
+})
+try {
+  await start('hearsay')
+  for (const mode of ['plain', 'pipelined']) await start(mode, await startRedis())
+  const rows: string[][] = []
+  for (const [row, [call, name]] of Object.entries(calls).entries()) {
+    if (flags.row === 0 || flags.row === row + 1) rows.push([name, ...(await compare(call as Call))])
+  }
+  report.table(['The request makes', 'hearsay, µs of CPU', 'Redis, µs of CPU', 'Times Redis'], rows)
+  report.finish()
+} finally {
+  for (const { clients } of contenders) for (const socket of clients) socket.destroy()
+  await Promise.all(contenders.flatMap(({ replicas }) => replicas.map((each) => each.end())))
+  for (const { server } of contenders) server?.stop()
+}
+
+async function start(kind: string, server?: Server): Promise<void> {
+  const program = new URL('./per-request/replica.ts', import.meta.url)
+  const contender: Contender = { server, replicas: [], clients: [], published: 0 }
+  const { replicas, clients } = contender
+  const about = (index: number): About => replicas[index].about as About
+  contenders.push(contender)
+  while (replicas.length < REPLICAS) {
+    const port = server?.port ?? (replicas.length === 0 ? 0 : about(0).gossipPort)
+    replicas.push(await startChild(program, [kind, `${port}`], { NODE_ENV: 'production' }))
+  }
+  await Promise.all(replicas.map((each) => each.call('ready')))
+  while (clients.length < flags.clients) {
+    const port = about(clients.length % REPLICAS).httpPort
+    clients.push(connect({ host: '127.0.0.1', port, noDelay: true }))
+  }
+}
+
+/** The contenders take turns, so that noise hits all alike. Redis counts at its better setting. */
+async function compare(call: Call): Promise<string[]> {
+  for (const each of contenders) await measure(each, call, flags.warmup)
+  const series = contenders.map((): number[] => [])
+  for (let turn = 0; turn < flags.turns; turn++) {
+    for (const [index, each] of contenders.entries()) {
+      series[index].push(await measure(each, call, flags.requests))
+    }
+  }
+  const [ours, ...theirs] = series.map(median)
+  const best = Math.min(...theirs)
+  return [ours.toFixed(1), best.toFixed(1), ratio(best / ours)]
+}
+
+/** Returns the CPU time of the replicas and of Redis, in microseconds for each request. */
+async function measure(contender: Contender, call: Call, requests: number): Promise<number> {
+  const { server, replicas, clients } = contender
+  const cpu = async (): Promise<number> => (await cpuOf(replicas)) + (server?.cpu() ?? 0)
+  const before = await cpu()
+  const end = serial + requests
+  const run = async (socket: Socket): Promise<void> => {
+    while (serial < end) {
+      socket.write(`GET /${call}/${serial++} HTTP/1.1\r\nHost: bench\r\n\r\n`)
+      for (let text = ''; !text.endsWith('\r\n\r\nok'); ) text += String(await once(socket, 'data'))
+    }
+  }
+  await Promise.all(clients.map(run))
+  if (call === 'publish') contender.published += requests
+  await Promise.all(replicas.map((each) => each.call('received', { count: contender.published })))
+  return (1e6 * ((await cpu()) - before)) / requests
+}

@@ -1,0 +1,45 @@
+// Writes the latest results into docs/benchmarks.md, its chart and both READMEs.
+//   npm run bench -- --publish            measures first
+//   npm run bench -- locks --publish      measures only this, and keeps the other figures
+import { readFileSync, writeFileSync } from 'node:fs'
+import { barChart } from './publish/chart.ts'
+import { headlineTable } from './publish/headline.ts'
+import { markdownTable, ratiosOf, type Results, readResults } from './publish/results.ts'
+
+const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
+const SECTION = /(?<=<!-- figures: ([a-z.-]+) -->\n)[\s\S]*?(?=<!-- end -->)/g
+
+/** Replaces each marked section for which there is new text. */
+function rewrite(path: string, textOf: (name: string, former: string) => string | undefined): void {
+  const page = readFileSync(at(path), 'utf8').replace(SECTION, (former, name: string) => {
+    const text = textOf(name, former)
+    return text === undefined ? former : `\n${text}\n\n`
+  })
+  writeFileSync(at(path), page)
+}
+
+function section({ tables, settings }: Results): string {
+  const method = Object.entries(settings).map(([name, text]) => {
+    return `- ${name[0].toUpperCase()}${name.slice(1)}: ${text.replace(/\.?$/, '.')}`
+  })
+  return [...tables.map(markdownTable), method.join('\n')].join('\n\n')
+}
+
+function hardware({ processor, cores, memoryGiB, system, node }: Results): string {
+  const linux = /^\d+\.\d+/.exec(system)?.[0] ?? system
+  return `Hardware: ${cores} ${processor} cores, ${memoryGiB} GiB, Linux ${linux}, Node ${node.slice(1)}.`
+}
+
+const throughput = readResults('throughput')
+rewrite('docs/benchmarks.md', (name) => {
+  if (name === 'hardware') return throughput && hardware(throughput)
+  const results = readResults(name)
+  return results && section(results)
+})
+if (throughput !== undefined) {
+  const chart = barChart('Throughput, times that of Redis', ratiosOf(throughput))
+  writeFileSync(at('docs/images/throughput.svg'), chart)
+}
+rewrite('README.md', (_name, former) => headlineTable('en', former))
+rewrite('README.zh-CN.md', (_name, former) => headlineTable('zh', former))
+console.log('Wrote docs/benchmarks.md, docs/images/throughput.svg and both READMEs.')

@@ -1,0 +1,43 @@
+import { existsSync, readFileSync } from 'node:fs'
+
+export interface Table {
+  readonly head: readonly string[]
+  readonly rows: readonly (readonly string[])[]
+}
+
+/** What `Report.finish` writes. */
+export interface Results {
+  readonly processor: string
+  readonly cores: number
+  readonly memoryGiB: number
+  readonly system: string
+  readonly node: string
+  readonly settings: Readonly<Record<string, string>>
+  readonly tables: readonly Table[]
+}
+
+export interface Ratio {
+  readonly name: string
+  readonly value: number
+}
+
+/** Returns undefined if that benchmark has not run in this checkout. */
+export function readResults(name: string): Results | undefined {
+  const file = new URL(`../../.cache/bench/${name}.json`, import.meta.url)
+  if (!existsSync(file)) return undefined
+  const results = JSON.parse(readFileSync(file, 'utf8')) as Partial<Results>
+  return results.tables === undefined ? undefined : (results as Results)
+}
+
+/** The first ratio in each row of the first table, which is the one to Redis. */
+export function ratiosOf({ tables }: Results): Ratio[] {
+  return tables[0].rows.flatMap(([name, ...cells]) => {
+    const cell = cells.find((each) => /^[\d.]+x$/.test(each))
+    return cell === undefined ? [] : { name, value: Number.parseFloat(cell) }
+  })
+}
+
+export function markdownTable({ head, rows }: Table): string {
+  const rule = head.map((_, column) => (column === 0 ? '---' : '--:'))
+  return [head, rule, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
+}
