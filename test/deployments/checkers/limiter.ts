@@ -3,8 +3,9 @@ import type { Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 
 const LIMIT = 3
-/** A take waits for 50 ms, here on a slow clock. */
+/** A take waits for 50 ms and three round trips, here on a slow clock. */
 const LONGEST_TAKE_MS = 55
+const ROUND_TRIPS = 3.1
 
 /** A limit holds over all processes, counts survive a graceful deploy, and a take never waits long. */
 export function limiter(context: Context): Checker {
@@ -20,7 +21,8 @@ export function limiter(context: Context): Checker {
     const logins = replica.cluster.limiter('logins', { limit: LIMIT, windowMs: 3_600_000 })
     const taken = await logins.take(key)
     const tookMs = Math.round(fleet.now - Math.max(askedAt, replica.stall.until))
-    if (tookMs > LONGEST_TAKE_MS) fail(`a take at ${replica.id} took ${tookMs} ms`)
+    const longestMs = LONGEST_TAKE_MS + ROUND_TRIPS * fleet.plan.roundTripMs
+    if (tookMs > longestMs) fail(`a take at ${replica.id} took ${tookMs} ms`)
     return taken
   }
 
