@@ -64,6 +64,6 @@ function matchIPv6({ connection }: { readonly connection?: object }): void {
   const { ssl = false } = (connection ?? {}) as { ssl?: boolean | object }
   if (connection === undefined || ssl === false) return
   // The descriptors keep the private key, which pg hides from spreading.
-  const given = Object.getOwnPropertyDescriptors(ssl === true ? {} : ssl) as PropertyDescriptorMap
+  const given = Object.getOwnPropertyDescriptors<object>(ssl === true ? {} : ssl)
   Object.assign(connection, { ssl: Object.defineProperties({ checkServerIdentity }, given) })
 }
