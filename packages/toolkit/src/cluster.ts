@@ -6,7 +6,7 @@ import { type ClaimOptions, Claims } from './leases/claims.ts'
 import type { Lease } from './leases/lease-store.ts'
 import { type LockOptions, Locks } from './leases/locks.ts'
 import type { Run } from './leases/singleton.ts'
-import { Singletons } from './leases/singletons.ts'
+import { Singletons, type StopSingleton } from './leases/singletons.ts'
 import type { Limiter, LimiterOptions } from './limiter/limiter.ts'
 import { Limiters } from './limiter/limiters.ts'
 import { Maps } from './map/maps.ts'
@@ -174,12 +174,12 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Keeps `run` running at exactly one of the processes that call this. It stays there until that
-   * process leaves or cannot renew its lease. Then `signal` aborts, and the process that joined last takes
+   * process leaves or cannot renew its lease. Then `signal` aborts, and another process takes
    * over. If `run` throws, it starts again after a pause. If it returns, it is done until another
-   * process takes over.
-   * @throws HearsayError ERR_SINGLETON, ERR_CLOSED
+   * process takes over. A second registration of a name replaces the first.
+   * @throws HearsayError ERR_OVERLOAD, ERR_CLOSED
    */
-  singleton(name: string, run: Run): Stop {
+  singleton(name: string, run: Run): StopSingleton {
     return this.node.use(Singletons).add(name, run)
   }
 

@@ -32,7 +32,7 @@ export type {
 } from './leases/lease-store.ts'
 export type { LockOptions, LockStats } from './leases/locks.ts'
 export type { Run } from './leases/singleton.ts'
-export type { SingletonStats } from './leases/singletons.ts'
+export type { SingletonStats, StopSingleton } from './leases/singletons.ts'
 export type { Taken } from './limiter/counts.ts'
 export type { Limiter, LimiterOptions } from './limiter/limiter.ts'
 export type { LimiterStats } from './limiter/limiters.ts'

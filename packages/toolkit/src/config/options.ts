@@ -31,6 +31,7 @@ const checks: Readonly<Record<keyof JoinClusterOptions, Check>> = {
   coordinator: any,
   bootstrapTimeoutMs: duration,
   drainTimeoutMs: duration,
+  leaseMs: duration,
   settings: ['an object', isObject],
   logger: ['false, or an object with the functions info and warn', isLogger],
 }

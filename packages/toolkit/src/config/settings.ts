@@ -83,6 +83,11 @@ export interface JoinClusterOptions {
   readonly bootstrapTimeoutMs?: number
   /** How long a leaving process may take to hand over what only it has. Default 25,000. */
   readonly drainTimeoutMs?: number
+  /**
+   * How long a lease on the peers lasts: from 6,000, the default, to 3,600,000. A holder may block
+   * for 40 % of it, and a crashed one keeps its locks for all of it. A coordinator has its own.
+   */
+  readonly leaseMs?: number
   /** Settings of the protocol, as in `Memberlist.create`. */
   readonly settings?: Partial<Settings>
   /** `false` is silent. Default: one line at the start, and warnings, on the console. */
@@ -108,6 +113,7 @@ export interface ClusterSettings {
   readonly coordinator?: Coordinator | string | undefined
   readonly bootstrapTimeoutMs: number
   readonly drainTimeoutMs: number
+  readonly leaseMs: number
   readonly thread: boolean
   readonly signals: boolean
   readonly settings: Partial<Settings>
@@ -249,21 +255,32 @@ export function checkRuntime({ bun, deno }: NodeJS.ProcessVersions): void {
   )
 }
 
-type Timeouts = Readonly<Record<'bootstrapTimeoutMs' | 'drainTimeoutMs', number>>
+type Timeouts = Readonly<Record<'bootstrapTimeoutMs' | 'drainTimeoutMs' | 'leaseMs', number>>
 
-export const defaultTimeouts: Timeouts = { bootstrapTimeoutMs: 60_000, drainTimeoutMs: 25_000 }
+export const defaultTimeouts: Timeouts = {
+  bootstrapTimeoutMs: 60_000,
+  drainTimeoutMs: 25_000,
+  leaseMs: 6_000,
+}
+const LONGEST_LEASE_MS = 3_600_000
 
 function timeoutsOf(options: JoinClusterOptions, environment: Environment): Timeouts {
-  const read = (option: keyof Timeouts, variable: string): number => {
+  const read = (
+    option: keyof Timeouts,
+    variable: string,
+    least = 0,
+    most = LONGEST_TIMEOUT_MS,
+  ): number => {
     const given = options[option] ?? (environment[variable]?.trim() || defaultTimeouts[option])
     const timeoutMs = Number(given)
-    if (timeoutMs >= 0 && timeoutMs <= LONGEST_TIMEOUT_MS) return timeoutMs
-    const takes = `milliseconds from 0 to ${LONGEST_TIMEOUT_MS}`
+    if (timeoutMs >= least && timeoutMs <= most) return timeoutMs
+    const takes = `milliseconds from ${least} to ${most}`
     return refuse(`\`${option}\` (${variable})`, takes, String(given))
   }
   return {
     bootstrapTimeoutMs: read('bootstrapTimeoutMs', 'HEARSAY_BOOTSTRAP_TIMEOUT_MS'),
     drainTimeoutMs: read('drainTimeoutMs', 'HEARSAY_DRAIN_TIMEOUT_MS'),
+    leaseMs: read('leaseMs', 'HEARSAY_LEASE_MS', defaultTimeouts.leaseMs, LONGEST_LEASE_MS),
   }
 }
 

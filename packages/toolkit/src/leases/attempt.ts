@@ -1,6 +1,10 @@
 import type { Clock } from '../runtime/runtime.ts'
 
 const ATTEMPT_MS = 3_000
+/** A timer that is later than this was held up by a blocked event loop. */
+const LATE_MS = 50
+/** How often an attempt gets the time back in which this process could not read an answer. */
+const EXTENSIONS = 3
 
 /** Makes one call to a store. It settles in time even if the store ignores the signal. */
 export function attempt<Result>(
@@ -12,11 +16,21 @@ export function attempt<Result>(
   return new Promise((resolve, reject) => {
     const calling = call(controller.signal)
     const limitMs = Math.min(timeoutMs, ATTEMPT_MS)
-    const cancel = clock.after(limitMs, () => {
+    let dueAt = clock.now() + limitMs
+    let extensions = 0
+    const timeOut = (): void => {
+      const lateMs = Math.min(clock.now() - dueAt, limitMs)
+      if (lateMs > LATE_MS && extensions++ < EXTENSIONS) {
+        dueAt = clock.now() + lateMs
+        cancel = clock.after(lateMs, timeOut)
+        return
+      }
       const error = new Error(`There was no decision within ${Math.round(limitMs)} ms.`)
-      reject(error)
       controller.abort(error)
-    })
-    void calling.then(resolve, reject).then(cancel)
+      // The store gets this turn to reject with the real cause.
+      clock.defer(() => reject(error))
+    }
+    let cancel = clock.after(limitMs, timeOut)
+    void calling.then(resolve, reject).then(() => cancel())
   })
 }

@@ -93,6 +93,11 @@ export class Backend implements Feature {
     if (coordinator) await within(node.clock, REGISTER_MS, coordinator.store.register())
   }
 
+  /** The store, if it keeps a queue for each lock. */
+  get queue(): PeerStore | undefined {
+    return this.coordinator === undefined ? this.peers : undefined
+  }
+
   get needsNoPeers(): boolean {
     return this.coordinator?.store.needsNoPeers === true
   }

@@ -6,9 +6,9 @@ import type { CancelTimer } from '../runtime/runtime.ts'
 import { attempt } from './attempt.ts'
 import type { CoordinatorConnection } from './coordinator.ts'
 import type { ClaimRequest, Grant, HeldLease, LeaseRequest, LeaseStore } from './lease-store.ts'
+import type { ClaimEntry } from './peers/machine/messages.ts'
 import { PeerStore } from './peers/peer-store.ts'
-import { type ClaimEntry, LEASE_MS, STORE } from './peers/protocol.ts'
-import { Replica } from './peers/replica.ts'
+import { STORE } from './peers/protocol.ts'
 import { StoreAgreement } from './store-agreement.ts'
 
 const TICK_MS = 500
@@ -85,7 +85,7 @@ export class CoordinatedStore implements LeaseStore {
     this.agreement?.check(this.store.leaseMs)
     if (!this.isSwitching) return await this.store.acquire(requests, signal)
     // The peers go first, because a release there cannot overtake the same holder's next request.
-    const reserved = await this.peers.acquire(requests)
+    const reserved = await this.peers.acquire(requests, signal)
     const wanted = requests.filter((_, index) => reserved[index] !== undefined)
     let grants: (Grant | undefined)[] = []
     try {
@@ -103,7 +103,7 @@ export class CoordinatedStore implements LeaseStore {
     const renewed = await this.store.renew(leases, signal)
     if (!this.isSwitching) return renewed
     return await Promise.all(
-      leases.map(async (lease, index) => renewed[index] && (await this.holdAtPeers(lease))),
+      leases.map(async (lease, index) => renewed[index] && (await this.holdAtPeers(lease, signal))),
     )
   }
 
@@ -116,8 +116,8 @@ export class CoordinatedStore implements LeaseStore {
     return processesWith(this.node, (store) => store !== 'coordinator').length > 0
   }
 
-  private async holdAtPeers({ name, holder }: LeaseRequest): Promise<boolean> {
-    const [grant] = await this.peers.acquire([{ name, holder }])
+  private async holdAtPeers({ name, holder }: LeaseRequest, signal: AbortSignal): Promise<boolean> {
+    const [grant] = await this.peers.acquire([{ name, holder }], signal)
     return grant !== undefined
   }
 
@@ -134,14 +134,12 @@ export class CoordinatedStore implements LeaseStore {
     const { clock, state, isStarted } = this.node
     if (!isStarted) return
     if (processesWith(this.node, usesPeers).length > 0) {
-      this.mixedUntil = clock.now() + LEASE_MS + TICK_MS
+      this.mixedUntil = clock.now() + this.node.leaseMs + TICK_MS
     }
     if (this.isCopying) return
-    const { claims, cursor, isLast } = this.node
-      .use(Replica)
-      .acceptor.claims.after(clock.now(), this.cursor)
+    const { claims, cursor, isLast } = this.peers.claims.after(clock.now(), this.cursor)
     const missing = claims.filter(
-      ([, leftMs, holder]) => leftMs > 0 && !holder?.startsWith(COORDINATED),
+      ([, leftMs, holder]) => leftMs > 0 && !holder.startsWith(COORDINATED),
     )
     const isCopied = isLast && missing.length === 0
     state.set(STORE, isCopied && clock.now() >= this.mixedUntil ? 'coordinator' : 'switching')

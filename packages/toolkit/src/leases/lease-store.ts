@@ -18,6 +18,9 @@ export interface ClaimRequest extends LeaseRequest {
 /** How long a store remembers an expired claim. No request is older than this. */
 export const CLAIM_RETENTION_MS = 100_000
 
+/** A holder stops a tenth early, because its clock may run slower than the store's. */
+export const SAFE_SHARE = 0.9
+
 /** What a store gives the new holder of a lease. */
 export interface Grant {
   /** The fencing token. It is larger than that of every earlier holder of the name. */
@@ -34,7 +37,7 @@ export type HeldLease = LeaseRequest & Grant
  * a lease in time are the caller's work. The signal aborts when the caller stops waiting.
  */
 export interface LeaseStore {
-  /** How long a lease lasts from its last renewal. Holders renew after a quarter of it. */
+  /** How long a lease lasts from its last renewal. Holders renew within a quarter of it. */
   readonly leaseMs: number
   /** Takes the name for `ttlMs`. True if this holder has it, also from an earlier attempt. */
   claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean>

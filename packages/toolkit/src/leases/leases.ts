@@ -1,15 +1,19 @@
-import { HearsayError } from '../common/errors.ts'
-import { Condition } from '../common/timing.ts'
+import { HearsayError, messageOf } from '../common/errors.ts'
+import { every } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
+import type { CancelTimer } from '../runtime/runtime.ts'
 import { Backend } from './backend.ts'
-import { Holding } from './holding.ts'
-import type { HeldLease, LeaseRequest } from './lease-store.ts'
+import { HolderClock } from './holder-clock.ts'
+import { type Holder, Holding } from './holding.ts'
+import { type HeldLease, type LeaseRequest, SAFE_SHARE } from './lease-store.ts'
 
-/** All leases are renewed at once, and a link takes only so many requests. */
+/** All leases are renewed at once, and a coordinator takes only so many in one call. */
 const MAX_NAMES = 5_000
-const RETRY_MS = 100
+const TICK_MS = 250
 const RELEASE_RETRY_MS = 500
+/** The longest step of work that a holder may block for, with a lease of the default length. */
+const STEP_MS = 2_500
 
 /** @throws HearsayError ERR_OVERLOAD if a process with this many locks or singletons gets no more */
 export function checkRoom(count: number, what: string): void {
@@ -20,51 +24,75 @@ export function checkRoom(count: number, what: string): void {
   )
 }
 
+/**
+ * A busy holder sends a renewal after one step and reads the answer after the next, so two steps
+ * have to fit between the time at which it is due and the deadline.
+ */
+function renewalIntervalMs(leaseMs: number): number {
+  const slackMs = SAFE_SHARE * leaseMs - 2 * STEP_MS - TICK_MS
+  return slackMs > 0 ? Math.min(slackMs, leaseMs / 4) : leaseMs / 4
+}
+
 /** Acquires, renews and releases the leases of this process. One call renews all of them. */
-export class Leases implements Feature {
+export class Leases implements Feature, Holder {
+  problem: string | undefined
   private readonly node: ClusterNode
   private readonly backend: Backend
+  private readonly clock: HolderClock
   private readonly holdings = new Set<Holding>()
-  private readonly due: Condition
+  private cancelTicks: CancelTimer | undefined
+  private cancelDeadline: CancelTimer | undefined
   private isRenewing = false
   private hasStopped = false
 
   constructor(node: ClusterNode) {
     this.node = node
     this.backend = node.use(Backend)
-    this.due = new Condition(node.clock)
-    // New acceptors should hear from the holder itself before the old ones are gone.
-    node.view.changes.add(() => this.due.notify())
+    this.clock = node.use(HolderClock)
+    // New acceptors of an older release should hear from the holder before the old ones are gone.
+    node.view.changes.add(() => {
+      if (this.backend.queue !== undefined) this.check(true)
+    })
+  }
+
+  now(): number {
+    return this.clock.now()
   }
 
   /** Makes one attempt, and rejects if there was no decision. Each holding has to be released. */
   async acquire(requests: readonly LeaseRequest[]): Promise<(Holding | undefined)[]> {
-    const { clock } = this.node
-    const { obstacle, leaseMs } = this.backend
+    const { obstacle } = this.backend
     if (obstacle !== undefined) throw new Error(obstacle)
-    const sentAt = clock.now()
+    const sentAt = this.now()
     const grants = await this.backend.decide((store, signal) => store.acquire(requests, signal))
-    const holdings = grants.map(
-      (grant, index) => grant && new Holding(clock, { ...requests[index], ...grant }),
+    if (grants.some((grant) => grant !== undefined)) this.checkInTime(sentAt)
+    return grants.map(
+      (grant, index) => grant && this.hold({ ...requests[index], ...grant }, sentAt),
     )
-    const granted = holdings.filter((holding) => holding !== undefined)
-    // After a pause too little of the lease is left. A retry by the same holder extends it.
-    if (granted.length > 0 && (this.hasStopped || clock.now() - sentAt > leaseMs / 2)) {
-      throw new Error('The lease was granted too late.')
-    }
-    for (const holding of granted) {
-      holding.extend(sentAt, leaseMs)
-      this.holdings.add(holding)
-    }
-    if (!this.isRenewing) void this.renewAll()
-    return holdings
+  }
+
+  /** @throws Error if too little of the lease is left after a pause. A retry extends it. */
+  checkInTime(since: number): void {
+    if (!this.hasStopped && this.now() - since <= this.backend.leaseMs * 0.6) return
+    throw new Error('The lease was granted too late.')
+  }
+
+  /** Renews a granted lease from now on, until it is released. */
+  hold(held: HeldLease, since: number): Holding {
+    const holding = new Holding(this, held)
+    holding.extend(since, this.backend.leaseMs)
+    this.holdings.add(holding)
+    this.cancelTicks ??= every(this.node.clock, TICK_MS, () => this.check())
+    return holding
   }
 
   /** It never rejects: a lease that cannot be released expires. */
   async release(holding: Holding): Promise<void> {
+    const { backend } = this
     holding.end()
-    const expiresAt = this.node.clock.now() + this.backend.leaseMs
-    if (this.holdings.delete(holding)) await this.free(holding.held, expiresAt)
+    if (!this.holdings.delete(holding)) return
+    if (backend.queue !== undefined) return await backend.queue.release(holding.held)
+    await this.free(holding.held, this.now() + backend.leaseMs)
   }
 
   /** The others take a goodbye as the release of all leases, so the work is aborted first. */
@@ -75,42 +103,59 @@ export class Leases implements Feature {
   }
 
   flush(): void {
+    for (const holding of this.holdings) holding.onLost = undefined
     this.stop()
   }
 
   /** Retries go on in the background, so that a short outage does not cost others a whole lease. */
   private async free(held: HeldLease, expiresAt: number): Promise<void> {
     const { clock } = this.node
-    if (this.hasStopped || clock.now() >= expiresAt) return
+    if (this.hasStopped || this.now() >= expiresAt) return
     await this.backend
       .decide((store, signal) => store.release(held, signal))
       .catch(() => clock.after(RELEASE_RETRY_MS, () => void this.free(held, expiresAt)))
   }
 
-  private async renewAll(): Promise<void> {
-    this.isRenewing = true
-    let isRenewed = true
-    while (this.holdings.size > 0) {
-      await this.due.wait(isRenewed ? this.backend.leaseMs / 4 : RETRY_MS)
-      isRenewed = await this.renew([...this.holdings].filter(({ lost }) => lost === undefined))
+  /** Aborts the work whose lease has lapsed, and renews if that is due. */
+  private check(isUrgent = false): void {
+    this.cancelDeadline?.()
+    if (this.holdings.size === 0) {
+      this.cancelTicks?.()
+      this.cancelTicks = undefined
+      return
     }
-    this.isRenewing = false
+    const now = this.now()
+    const live = [...this.holdings].filter((holding) => holding.lostAt(now) === undefined)
+    let since = Number.POSITIVE_INFINITY
+    let deadline = Number.POSITIVE_INFINITY
+    for (const holding of live) {
+      since = Math.min(since, holding.since)
+      deadline = Math.min(deadline, holding.deadline)
+    }
+    if (deadline < now + TICK_MS) {
+      this.cancelDeadline = this.node.clock.after(deadline - now, () => this.check())
+    }
+    const isDue = isUrgent || now >= since + renewalIntervalMs(this.backend.leaseMs)
+    if (isDue && live.length > 0 && !this.isRenewing) void this.renew(live)
   }
 
-  private async renew(holdings: readonly Holding[]): Promise<boolean> {
-    if (holdings.length === 0) return true
+  private async renew(holdings: readonly Holding[]): Promise<void> {
     const { leaseMs } = this.backend
-    const sentAt = this.node.clock.now()
+    const sentAt = this.now()
     const held = holdings.map((holding) => holding.held)
+    this.isRenewing = true
     const results = await this.backend
       .decide((store, signal) => store.renew(held, signal), leaseMs / 3)
-      .catch(() => undefined)
-    if (results === undefined) return false
+      .catch(messageOf)
+    this.isRenewing = false
+    this.problem = typeof results === 'string' ? results : undefined
+    if (typeof results === 'string') return
+    const now = this.now()
     for (const [index, holding] of holdings.entries()) {
-      if (!this.holdings.has(holding)) continue
+      if (!this.holdings.has(holding) || holding.lostAt(now) !== undefined) continue
       if (results[index]) holding.extend(sentAt, leaseMs)
       else holding.lose('the store no longer lists this holder')
     }
-    return true
+    this.check()
   }
 }

@@ -1,6 +1,6 @@
 import { checkName, checkOptionsOf, RESERVED } from '../common/checks.ts'
 import { checkFunction } from '../common/emitter.ts'
-import { HearsayError, messageOf } from '../common/errors.ts'
+import { HearsayError } from '../common/errors.ts'
 import { Condition } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -8,7 +8,9 @@ import { Backend } from './backend.ts'
 import type { Holding } from './holding.ts'
 import type { Lease } from './lease-store.ts'
 import { checkRoom, Leases } from './leases.ts'
-import { LockQueue, TICKET } from './lock-queue.ts'
+import { Waiter } from './lock-waiter.ts'
+import { PolledLocks } from './polled-locks.ts'
+import { QueuedLocks } from './queued-locks.ts'
 
 export interface LockOptions {
   /** Ends the waiting with ERR_ABORTED. It has no effect once the work has begun. */
@@ -27,36 +29,15 @@ export interface LockStats {
   readonly lost: number
 }
 
-const FIRST_POLL_MS = 5
-/** The first waiter polls, because a holder that has crashed wakes nobody. */
-const LONGEST_POLL_MS = 500
-/** The others poll too, in case those ahead of them cannot reach the store. */
-const BEHIND_POLL_MS = 2_000
-/** `ifAvailable` does not overtake waiters, but a ticket may have been given up a moment ago. */
-const TICKET_LAG_MS = 20
-
-/** One call of `lock` until it has the lease. */
-class Waiter {
-  isOver = false
-  /** Why the last attempt did not succeed. */
-  problem = 'Another call holds it.'
-  end: (error: HearsayError) => void = () => undefined
-  readonly ended = new Promise<HearsayError>((resolve) => {
-    this.end = (error) => {
-      this.isOver = true
-      resolve(error)
-    }
-  })
-}
-
 /** The application's locks. */
 export class Locks implements Feature {
   private readonly node: ClusterNode
   private readonly backend: Backend
   private readonly leases: Leases
-  private readonly queues = new Map<string, LockQueue>()
-  /** The names that calls of this process hold or wait for. */
-  private readonly wanted = new Set<string>()
+  private readonly queued: QueuedLocks
+  private readonly polled: PolledLocks
+  /** For each name, how many calls of this process hold it or wait for it. */
+  private readonly wanted = new Map<string, number>()
   private readonly waiters = new Set<Waiter>()
   private readonly released: Condition
   private readonly counts = { held: 0, acquired: 0, lost: 0 }
@@ -66,13 +47,9 @@ export class Locks implements Feature {
     this.node = node
     this.backend = node.use(Backend)
     this.leases = node.use(Leases)
+    this.queued = node.use(QueuedLocks)
+    this.polled = node.use(PolledLocks)
     this.released = new Condition(node.clock)
-    node.state.watch(TICKET, (member, id, ticket) => {
-      const name = id.slice(TICKET.length)
-      const queue = this.queueOf(name)
-      queue.update(member, ticket)
-      if (queue.isUnused) this.queues.delete(name)
-    })
   }
 
   async lock<Result>(
@@ -80,33 +57,38 @@ export class Locks implements Feature {
     work: (lease: Lease) => Result,
     options: LockOptions = {},
   ): Promise<Awaited<Result> | undefined> {
-    const { node, counts } = this
-    checkName(name)
+    const { node, counts, wanted } = this
+    const order = this.backend.queue === undefined ? this.polled : this.queued
     checkFunction(work, 'The work of a lock')
-    checkOptionsOf('lock', { ...options }, 'signal', 'timeoutMs', 'ifAvailable')
-    const holding = await node.keepAlive.during(this.wait(name, { ...options }))
-    if (holding === undefined) return undefined
-    counts.acquired++
-    counts.held++
-    node.keepAlive.hold()
-    const lease = holding.toLease(name)
-    // Work that outlasts its lease must not keep other processes waiting.
-    lease.signal.addEventListener('abort', () => this.queues.get(name)?.stepAside())
-    const run = async (): Promise<Awaited<Result>> => await work(lease)
-    const [outcome] = await Promise.allSettled([run()])
-    const { lost } = holding
-    await node.keepAlive.during(this.release(name, holding))
-    node.keepAlive.release()
-    counts.held--
-    this.released.notify()
-    const cause: unknown = outcome.status === 'rejected' ? outcome.reason : undefined
-    if (lost !== undefined) {
-      counts.lost++
-      const text = `The lock "${name}" was not held until its work ended. ${lost.message}`
-      throw new HearsayError('ERR_LEASE_LOST', text, cause)
+    const waiter = this.newWaiter(name, { ...options })
+    wanted.set(name, (wanted.get(name) ?? 0) + 1)
+    try {
+      const stopWaiting = this.startWaiting(waiter, { ...options })
+      const holding = await order.acquire(waiter)
+      stopWaiting()
+      if (holding === undefined && waiter.error !== undefined) throw waiter.error
+      if (holding === undefined) return undefined
+      holding.onLost = ({ message }) => {
+        node.logger.warn(`The work of the lock "${name}" is aborted. ${message}`)
+        order.stepAside(name)
+      }
+      counts.acquired++
+      counts.held++
+      try {
+        return await this.run(name, work, holding)
+      } finally {
+        node.keepAlive.began()
+        await this.leases.release(holding)
+        node.keepAlive.finished()
+        order.leave(name)
+        counts.held--
+        this.released.notify()
+      }
+    } finally {
+      const others = (wanted.get(name) ?? 1) - 1
+      if (others > 0) wanted.set(name, others)
+      else wanted.delete(name)
     }
-    if (outcome.status === 'rejected') throw cause
-    return outcome.value
   }
 
   stats(): LockStats {
@@ -114,8 +96,8 @@ export class Locks implements Feature {
   }
 
   /** A process that is leaving may still take locks, to finish the requests that it has accepted. */
-  handOver(graceMs: number): Promise<unknown> {
-    return this.released.until(() => this.counts.held === 0, graceMs)
+  handOver(_graceMs: number, deadline: number): Promise<unknown> {
+    return this.released.until(() => this.counts.held === 0, deadline - this.node.clock.now())
   }
 
   stop(): void {
@@ -123,89 +105,69 @@ export class Locks implements Feature {
     for (const waiter of this.waiters) waiter.end(closed())
   }
 
-  private async wait(
+  private async run<Result>(
     name: string,
-    { signal, timeoutMs, ifAvailable }: LockOptions,
-  ): Promise<Holding | undefined> {
-    const aborted = (): HearsayError =>
-      new HearsayError('ERR_ABORTED', `Waiting for the lock "${name}" was aborted.`, signal?.reason)
+    work: (lease: Lease) => Result,
+    holding: Holding,
+  ): Promise<Awaited<Result>> {
+    let result: Awaited<Result>
+    this.node.keepAlive.hold()
+    try {
+      result = await work(holding.toLease(name))
+    } catch (error) {
+      this.checkHeld(name, holding, error)
+      throw error
+    } finally {
+      this.node.keepAlive.release()
+    }
+    this.checkHeld(name, holding)
+    return result
+  }
+
+  private checkHeld(name: string, { lost }: Holding, cause?: unknown): void {
+    if (lost === undefined) return
+    this.counts.lost++
+    const text = `The lock "${name}" was not held until its work ended. ${lost.message}`
+    throw new HearsayError('ERR_LEASE_LOST', text, cause)
+  }
+
+  private newWaiter(name: string, options: LockOptions): Waiter {
+    checkName(name)
+    checkOptionsOf('lock', options, 'signal', 'timeoutMs', 'ifAvailable')
     if (this.hasStopped) throw closed()
-    if (signal?.aborted) throw aborted()
+    if (options.signal?.aborted) throw aborted(name, options.signal)
     if (!this.wanted.has(name)) checkRoom(this.wanted.size, 'different locks')
-    this.wanted.add(name)
-    const waiter = new Waiter()
-    const abort = (): void => waiter.end(aborted())
+    const request = { name: `${RESERVED}lock:${name}`, holder: this.backend.newHolder() }
+    return new Waiter(name, request, options.ifAvailable === true)
+  }
+
+  /** Returns the function that ends the waiting. */
+  private startWaiting(waiter: Waiter, { signal, timeoutMs }: LockOptions): () => void {
+    const { clock, keepAlive } = this.node
+    const { name } = waiter
+    const abort = (): void => waiter.end(aborted(name, signal))
     const timeOut = (): void => {
-      const text = `The lock "${name}" was not acquired within ${timeoutMs} ms. ${waiter.problem}`
+      const problem =
+        waiter.problem ?? this.backend.queue?.obstacle?.message ?? 'Another call holds it.'
+      const text = `The lock "${name}" was not acquired within ${timeoutMs} ms. ${problem}`
       waiter.end(new HearsayError('ERR_TIMEOUT', text))
     }
-    const cancelTimer =
-      timeoutMs === undefined ? undefined : this.node.clock.after(timeoutMs, timeOut)
+    const cancelTimer = timeoutMs === undefined ? undefined : clock.after(timeoutMs, timeOut)
     signal?.addEventListener('abort', abort)
     this.waiters.add(waiter)
-    const acquiring = this.acquire(name, waiter, ifAvailable === true)
-    const result = await Promise.race([waiter.ended, acquiring])
-    this.waiters.delete(waiter)
-    signal?.removeEventListener('abort', abort)
-    cancelTimer?.()
-    if (!(result instanceof HearsayError)) return result
-    this.queues.get(name)?.turn.notify()
-    // An attempt that is in flight may still succeed.
-    void acquiring.then((holding) => holding && this.release(name, holding))
-    throw result
-  }
-
-  private async acquire(
-    name: string,
-    waiter: Waiter,
-    ifAvailable: boolean,
-  ): Promise<Holding | undefined> {
-    const queue = this.queueOf(name)
-    if (ifAvailable && queue.local.inUse > 0) return undefined
-    if (!(await queue.local.enter(waiter.ended))) return undefined
-    const request = { name: `${RESERVED}lock:${name}`, holder: this.backend.newHolder() }
-    let pollMs = FIRST_POLL_MS
-    const yields = ifAvailable && !(await queue.turn.until(() => queue.isFirst, TICKET_LAG_MS))
-    while (!waiter.isOver && !yields) {
-      if (!ifAvailable && !queue.isFirst && !this.backend.isFailing) {
-        queue.drawTicket()
-        await queue.turn.until(() => queue.isFirst || waiter.isOver, BEHIND_POLL_MS)
-        if (waiter.isOver) break
-      }
-      const decision = await this.leases.acquire([request]).catch(messageOf)
-      if (typeof decision === 'string') {
-        waiter.problem = decision
-        // A process that cannot reach the store must not hold up those that can.
-        if (this.backend.isFailing) queue.dropTicket()
-      } else if (decision[0] !== undefined) {
-        queue.isHeld = true
-        return decision[0]
-      } else if (ifAvailable) break
-      else queue.drawTicket()
-      if (!waiter.isOver) await queue.turn.wait(pollMs)
-      pollMs = Math.min(2 * pollMs, LONGEST_POLL_MS)
+    keepAlive.began()
+    return () => {
+      this.waiters.delete(waiter)
+      signal?.removeEventListener('abort', abort)
+      cancelTimer?.()
+      keepAlive.finished()
     }
-    this.leave(name)
-    return undefined
   }
+}
 
-  private async release(name: string, holding: Holding): Promise<void> {
-    await this.leases.release(holding)
-    this.leave(name)
-  }
-
-  private leave(name: string): void {
-    const queue = this.queueOf(name)
-    queue.leave()
-    if (queue.local.inUse === 0) this.wanted.delete(name)
-    if (queue.isUnused) this.queues.delete(name)
-  }
-
-  private queueOf(name: string): LockQueue {
-    const queue = this.queues.get(name) ?? new LockQueue(this.node, name)
-    this.queues.set(name, queue)
-    return queue
-  }
+function aborted(name: string, signal: AbortSignal | undefined): HearsayError {
+  const text = `Waiting for the lock "${name}" was aborted.`
+  return new HearsayError('ERR_ABORTED', text, signal?.reason)
 }
 
 function closed(): HearsayError {

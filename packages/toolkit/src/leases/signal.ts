@@ -2,7 +2,7 @@
  * A signal that checks whether it has to abort each time it is read. In a process that hung, that
  * may happen before any timer runs.
  */
-export function watchedSignal(controller: AbortController, look: () => void): AbortSignal {
+export function watchedSignal(controller: AbortController, look: () => unknown): AbortSignal {
   const { signal } = controller
   let isAborted = false
   signal.addEventListener('abort', () => {

@@ -1,5 +1,5 @@
+import { detached } from '@hearsay/memberlist/internal'
 import { RESERVED } from '../common/checks.ts'
-import { detailOf } from '../common/errors.ts'
 import { sleep, within } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { Process } from '../node/view.ts'
@@ -27,24 +27,28 @@ const LONGEST_PAUSE_MS = 30_000
 
 /**
  * This process's part in one singleton. The lease decides who runs it. The roles that processes
- * announce only spare the store a stream of refused requests, and pick the youngest process as the
- * successor, so that a rolling deploy moves the singleton once.
+ * announce only spare the store a stream of refused requests, and pick the successor: the youngest
+ * process, so that a rolling deploy moves the singleton once, but the oldest after a crash, because
+ * the youngest may be the crashed one again.
  */
 export class Singleton {
   readonly name: string
   request: LeaseRequest
   role: Role = 'waits'
   starts = 0
-  isStopped = false
+  /** It is undefined once the singleton is stopped. */
+  private work: Run | undefined
   private readonly node: ClusterNode
-  private readonly work: Run
+  private readonly backend: Backend
   private holding: Holding | undefined
+  private released: Promise<void> = Promise.resolve()
   private vacantSince: number | undefined
+  private followsCrash = false
 
-  constructor(node: ClusterNode, name: string, work: Run) {
+  constructor(node: ClusterNode, name: string) {
     this.node = node
     this.name = name
-    this.work = work
+    this.backend = node.use(Backend)
     this.request = this.newRequest()
   }
 
@@ -53,86 +57,130 @@ export class Singleton {
     return this.node.view.active.find((each) => this.roleOf(each) === 'runs' && this.isHeard(each))
   }
 
+  get hasEnded(): boolean {
+    return this.work === undefined && this.role === 'waits'
+  }
+
+  /** Replaces or removes the work. Resolves when the earlier work has given up the lease. */
+  setWork(work: Run | undefined): Promise<void> {
+    this.work = work
+    this.holding?.abort()
+    this.update()
+    return this.released
+  }
+
   /** Announces the role, and aborts a run that may not go on. */
   update(): void {
     const { node } = this
-    if (this.role === 'runs' && !this.mayRun()) this.holding?.abort()
-    const isOut = node.phase === 'joining' || (this.isStopped && this.role === 'waits')
+    const conflict = this.role === 'runs' ? this.conflict : undefined
+    if (conflict !== undefined) this.holding?.lose(conflict)
+    const isOut = this.hasEnded || (node.phase === 'joining' && this.role === 'waits')
     node.state.set(SINGLETON + this.name, isOut ? undefined : this.role)
+  }
+
+  /** @param hasFailed the process whose role this is has gone without a goodbye */
+  noteRole(role: unknown, former: unknown, hasFailed: boolean): void {
+    if (role === 'ends' || role === 'runs' || former === 'runs') this.followsCrash = hasFailed
+  }
+
+  /** The lease is held, although nobody says so. */
+  noteRefusal(): void {
+    if (!this.node.view.joined.some((each) => this.roleOf(each) === 'ends'))
+      this.followsCrash = true
   }
 
   /** Whether to ask the store for the lease now. */
   isDue(): boolean {
     const { node } = this
-    if (this.role !== 'waits' || this.holder !== undefined || !this.mayRun()) {
+    if (this.role !== 'waits' || this.holder !== undefined || !this.mayStart()) {
       this.vacantSince = undefined
       return false
     }
     this.vacantSince ??= node.clock.now()
     const vacantMs = node.clock.now() - this.vacantSince
-    const others = node.view.joined.filter(
-      (each) => this.roleOf(each) !== undefined && this.isHeard(each),
-    )
-    if (vacantMs < OVERSTAY_MS && others.some((each) => this.roleOf(each) !== 'waits')) return false
-    const preferred = others.findLast(({ isStuck, isLeaving }) => !isStuck && !isLeaving)
-    return (
-      preferred?.name === node.self.name || vacantMs >= node.use(Backend).leaseMs + HEAD_START_MS
-    )
+    const all = node.view.joined.filter((each) => this.roleOf(each) !== undefined)
+    const heard = all.filter((each) => this.isHeard(each))
+    if (vacantMs < OVERSTAY_MS && heard.some((each) => this.roleOf(each) !== 'waits')) return false
+    const fit = heard.filter(({ isStuck, isLeaving }) => !isStuck && !isLeaving)
+    const hasSilentHolder = all.some((each) => this.roleOf(each) === 'runs')
+    const preferred = fit.at(this.followsCrash || hasSilentHolder ? 0 : -1)?.name ?? node.self.name
+    return preferred === node.self.name || vacantMs >= this.backend.leaseMs + HEAD_START_MS
   }
 
   /** Runs the work under the lease. Resolves when the work has ended and the lease is released. */
   async run(holding: Holding): Promise<void> {
-    const { node } = this
-    const release = (): Promise<void> => node.use(Leases).release(holding)
+    const { node, work } = this
     this.request = this.newRequest()
-    if (!this.mayRun()) return await release()
+    if (work === undefined || !this.mayStart()) return await node.use(Leases).release(holding)
     this.holding = holding
-    const lease = holding.toLease(this.name, () => {
-      if (node.lag.isStuck) holding.abort()
-    })
+    holding.onLost = ({ message }) =>
+      node.logger.warn(`The singleton "${this.name}" is aborted. ${message}`)
+    const lease = holding.toLease(this.name)
     const aborted = new Promise((resolve) => lease.signal.addEventListener('abort', resolve))
+    const working = Promise.resolve().then(() => this.keepRunning(work, lease, aborted))
+    this.released = this.releaseAfter(holding, aborted, working)
     this.setRole('runs')
     // The work may block this thread, and version 0.1 goes by the role alone.
     node.state.flush()
-    const working = this.keepRunning(lease, aborted)
     await aborted
-    this.setRole('ends')
-    const { lost } = holding
-    if (lost !== undefined)
-      node.logger.warn(`The singleton "${this.name}" is aborted. ${lost.message}`)
-    await within(node.clock, OVERSTAY_MS, working)
-    const releasing = release()
     await working
-    // A stopped singleton may be registered again as soon as its work has ended.
+    await this.released
+    this.holding = undefined
     this.setRole('waits')
-    await releasing
   }
 
-  private async keepRunning(lease: Lease, aborted: Promise<unknown>): Promise<void> {
-    const { clock, logger } = this.node
+  private async releaseAfter(
+    holding: Holding,
+    aborted: Promise<unknown>,
+    working: Promise<void>,
+  ): Promise<void> {
+    const { node } = this
+    await aborted
+    this.setRole('ends')
+    const waitMs = Math.max(node.drainTimeoutMs, OVERSTAY_MS)
+    const hasEnded = await within(
+      node.clock,
+      waitMs,
+      working.then(() => true),
+    )
+    if (hasEnded !== true) holding.lose(`its work did not end within ${waitMs} ms of being stopped`)
+    await node.use(Leases).release(holding)
+  }
+
+  private async keepRunning(work: Run, lease: Lease, aborted: Promise<unknown>): Promise<void> {
+    const { node, name } = this
+    const { clock } = node
     let pauseMs = FIRST_PAUSE_MS
     while (!lease.signal.aborted) {
       const startedAt = clock.now()
       try {
         this.starts++
-        await this.work(lease)
+        await detached(() => work(lease))
         return
       } catch (error) {
         if (lease.signal.aborted) return
         if (clock.now() - startedAt > LONGEST_PAUSE_MS) pauseMs = FIRST_PAUSE_MS
-        logger.warn(
-          `The singleton "${this.name}" failed, and starts again in ${pauseMs} ms: ${detailOf(error)}`,
-        )
+        const consequence = `, and starts again in ${pauseMs} ms`
+        node.failed(`The singleton "${name}"`, error, { kind: 'singleton', name }, consequence)
         await Promise.race([sleep(clock, pauseMs), aborted])
         pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
       }
     }
   }
 
-  private mayRun(): boolean {
-    const { phase, view, lag } = this.node
-    if (this.isStopped || phase !== 'ready' || !view.hasMinimum || lag.isStuck) return false
-    return !view.active.some((each) => this.roleOf(each) === 'runs' && this.isLegacy(each))
+  private mayStart(): boolean {
+    const isAble = this.node.phase !== 'leaving' && this.backend.obstacle === undefined
+    return this.work !== undefined && isAble && this.conflict === undefined
+  }
+
+  /** What ends a run although its lease lasts. A process that is merely stuck still counts. */
+  private get conflict(): string | undefined {
+    const { view, minimum, phase } = this.node
+    if (view.joined.length + (phase === 'joining' ? 1 : 0) < minimum) {
+      return 'fewer processes are present than `minimum` asks for'
+    }
+    const rival = view.active.find((each) => this.roleOf(each) === 'runs' && this.isLegacy(each))
+    return rival && `${rival.name} runs it, with version 0.1`
   }
 
   /** A silent holder loses its lease. Version 0.1 has none, so what it last said still counts. */
@@ -154,6 +202,6 @@ export class Singleton {
   }
 
   private newRequest(): LeaseRequest {
-    return { name: RESERVED + SINGLETON + this.name, holder: this.node.use(Backend).newHolder() }
+    return { name: RESERVED + SINGLETON + this.name, holder: this.backend.newHolder() }
   }
 }

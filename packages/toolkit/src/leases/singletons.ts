@@ -1,5 +1,4 @@
 import { checkName } from '../common/checks.ts'
-import type { Stop } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
 import { oncePerTurn, within } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
@@ -18,6 +17,9 @@ export interface SingletonStats {
   readonly starts: number
 }
 
+/** Stops a singleton in this process. It resolves when the run has ended and the lease is free. */
+export type StopSingleton = (() => Promise<void>) & Disposable & AsyncDisposable
+
 const FIRST_POLL_MS = 10
 const LONGEST_POLL_MS = 400
 
@@ -26,11 +28,14 @@ export class Singletons implements Feature {
   private readonly node: ClusterNode
   private readonly leases: Leases
   private readonly byName = new Map<string, Singleton>()
+  /** Ends the present registration of each name. */
+  private readonly stops = new Map<string, () => Promise<void>>()
   private readonly runs = new Set<Promise<unknown>>()
   private readonly pollSoon: () => void
   private cancelPoll: CancelTimer | undefined
   private pollMs = FIRST_POLL_MS
   private isAcquiring = false
+  private lastFailed: string | undefined
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -40,11 +45,19 @@ export class Singletons implements Feature {
       this.poll()
     })
     node.view.changes.add(this.pollSoon)
-    node.state.watch(SINGLETON, this.pollSoon)
+    // A member's entries are removed right after its departure.
+    node.departures.add((name, _instanceId, how) => {
+      this.lastFailed = how === 'failed' ? name : undefined
+    })
+    node.state.watch(SINGLETON, (member, id, role, former) => {
+      const hasFailed = role === undefined && member === this.lastFailed
+      this.byName.get(id.slice(SINGLETON.length))?.noteRole(role, former, hasFailed)
+      this.pollSoon()
+    })
   }
 
-  /** @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_SINGLETON, ERR_OVERLOAD, ERR_CLOSED */
-  add(name: string, run: Run): Stop {
+  /** @throws HearsayError ERR_NAME, ERR_CONFIG, ERR_OVERLOAD, ERR_CLOSED */
+  add(name: string, run: Run): StopSingleton {
     const { node } = this
     checkName(name)
     node.checkOpen(`"${name}" cannot run here`)
@@ -52,21 +65,23 @@ export class Singletons implements Feature {
       throw new HearsayError('ERR_CONFIG', `The singleton "${name}" needs a function to run.`)
     }
     const known = this.byName.get(name)
-    if (known !== undefined && !hasEnded(known)) {
-      throw new HearsayError(
-        'ERR_SINGLETON',
-        `This process has a singleton "${name}" already. Stop that one, and let its run end, before you start another.`,
-      )
-    }
     if (known === undefined) checkRoom(this.byName.size, 'singletons')
-    const singleton = new Singleton(node, name, run)
+    const singleton = known ?? new Singleton(node, name)
     this.byName.set(name, singleton)
-    singleton.update()
+    void this.stops.get(name)?.()
+    void singleton.setWork(run)
     this.pollSoon()
-    return node.keepAlive.until(() => {
-      singleton.isStopped = true
-      singleton.update()
-    })
+    node.keepAlive.hold()
+    let stopped: Promise<void> | undefined
+    const stop = (): Promise<void> => {
+      if (stopped !== undefined) return stopped
+      this.stops.delete(name)
+      stopped = node.keepAlive.during(singleton.setWork(undefined))
+      node.keepAlive.release()
+      return stopped
+    }
+    this.stops.set(name, stop)
+    return Object.assign(stop, { [Symbol.dispose]: () => void stop(), [Symbol.asyncDispose]: stop })
   }
 
   stats(): SingletonStats[] {
@@ -76,18 +91,21 @@ export class Singletons implements Feature {
   }
 
   drain(graceMs: number): Promise<unknown> {
-    for (const singleton of this.byName.values()) {
-      singleton.isStopped = true
-      singleton.update()
-    }
+    for (const singleton of this.byName.values()) void singleton.setWork(undefined)
     return within(this.node.clock, graceMs, Promise.all(this.runs))
+  }
+
+  /** A slow run keeps its lease, while the other features hand over what they have. */
+  handOver(_graceMs: number, deadline: number): Promise<unknown> {
+    const { clock } = this.node
+    return within(clock, Math.max(0, deadline - clock.now()), Promise.all(this.runs))
   }
 
   private poll(): void {
     const { node, byName } = this
     this.cancelPoll?.()
     for (const singleton of byName.values()) {
-      if (hasEnded(singleton)) byName.delete(singleton.name)
+      if (singleton.hasEnded) byName.delete(singleton.name)
       else singleton.update()
     }
     if (byName.size === 0 || node.phase === 'leaving') return
@@ -104,12 +122,9 @@ export class Singletons implements Feature {
     // Without a decision the next poll asks again, and `health()` has the reason.
     const holdings = await this.leases.acquire(due.map(({ request }) => request)).catch(() => [])
     this.isAcquiring = false
+    for (const [index, holding] of holdings.entries()) if (!holding) due[index].noteRefusal()
     await Promise.all(
       holdings.flatMap((holding, index) => (holding ? due[index].run(holding) : [])),
     )
   }
-}
-
-function hasEnded({ isStopped, role }: Singleton): boolean {
-  return isStopped && role === 'waits'
 }

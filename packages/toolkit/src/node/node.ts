@@ -8,7 +8,7 @@ import {
 import { Emitter } from '../common/emitter.ts'
 import { HearsayError, messageOf } from '../common/errors.ts'
 import { Condition, every, within } from '../common/timing.ts'
-import type { Logger } from '../config/settings.ts'
+import { defaultTimeouts, type Logger } from '../config/settings.ts'
 import type { OpenRequest, PlainMember } from '../runtime/member/messages.ts'
 import type { CancelTimer, Clock, Runtime } from '../runtime/runtime.ts'
 import { Failures, type Source } from './failures.ts'
@@ -27,6 +27,7 @@ export interface NodeOptions {
   readonly logger: Logger
   readonly minimum?: number
   readonly drainTimeoutMs?: number
+  readonly leaseMs?: number
   /** In a test run, subscriptions keep the process alive only once another member has come. */
   readonly isTest?: boolean | undefined
 }
@@ -54,6 +55,9 @@ export class ClusterNode {
   readonly logger: Logger
   readonly failures: Failures
   readonly minimum: number
+  readonly drainTimeoutMs: number
+  /** How long a lease on the peers lasts. */
+  readonly leaseMs: number
   /** Tells this process from an earlier or later one of the same name. */
   readonly instanceId: string
   readonly keepAlive: KeepAlive
@@ -81,7 +85,6 @@ export class ClusterNode {
   isStarted = false
   isClosed = false
   private readonly runtime: Runtime
-  private readonly drainTimeoutMs: number
   private readonly features = new Map<unknown, Feature>()
   private links: LinkNode | undefined
   private cancelHealthTimer: CancelTimer | undefined
@@ -96,6 +99,7 @@ export class ClusterNode {
     this.failures = new Failures(this.logger)
     this.minimum = options.minimum ?? 1
     this.drainTimeoutMs = options.drainTimeoutMs ?? 0
+    this.leaseMs = options.leaseMs ?? defaultTimeouts.leaseMs
     const digit = (): string => Math.floor(runtime.random() * 16).toString(16)
     this.instanceId = Array.from({ length: 16 }, digit).join('')
     this.keepAlive = new KeepAlive((activity) => runtime.setActivity(activity), options.isTest)

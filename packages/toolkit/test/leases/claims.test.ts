@@ -1,8 +1,8 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { leaseStoreChecks } from '../../src/coordinators/conformance.ts'
+import { PULL, VOTE } from '../../src/leases/peers/older-releases.ts'
 import { PeerStore } from '../../src/leases/peers/peer-store.ts'
-import { PULL, VOTE } from '../../src/leases/peers/protocol.ts'
-import { Replica } from '../../src/leases/peers/replica.ts'
+import { MESSAGES } from '../../src/leases/peers/protocol.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
 import { anHour, codesOf, deploy, LINK_PORT, winners } from './support.ts'
 
@@ -195,19 +195,6 @@ it('by default, claims outlast a joining that a retired host holds up', async ()
   expect([await hasty, new Set(await Promise.all(claims))]).toEqual([false, new Set([true])])
 })
 
-it('a claim that is refused by its own unconfirmed commit is not skipped silently', async () => {
-  const { all } = await deploy(2)
-  const { acceptor } = all[0].node.use(Replica)
-  // Like version 0.1, this acceptor does not record the holder. Its confirmation does not arrive.
-  vi.spyOn(acceptor, 'commit').mockImplementationOnce((now, [key, leftMs]) => {
-    acceptor.merge(now, [key, leftMs])
-    return false
-  })
-  expect(await winners([all[1]], 'job')).toBe(0)
-  expect(all[1].cluster.stats().claims).toMatchObject({ lost: 0, undecided: 1 })
-  expect(all[1].warnings).toContainEqual(expect.stringContaining('"job"'))
-})
-
 it.each([0, Number.NaN, Number.POSITIVE_INFINITY])('a claim refuses ttlMs %d', async (ttlMs) => {
   const { all } = await deploy(1)
   await expect(all[0].cluster.claim('job', { ttlMs })).rejects.toMatchObject({ code: 'ERR_CONFIG' })
@@ -216,9 +203,9 @@ it.each([0, Number.NaN, Number.POSITIVE_INFINITY])('a claim refuses ttlMs %d', a
 it('malformed messages to an acceptor are counted and dropped', async () => {
   const { world, all } = await deploy(2)
   const bad = [null, { lend: null }, { lend: { key: 'job', id: 1 } }, { taken: [['job', '9']] }]
-  for (const handler of [VOTE, PULL]) {
+  for (const handler of [VOTE, PULL, MESSAGES]) {
     for (const data of bad)
       await world.during(all[1].node.requests.request(all[0].name, handler, data))
   }
-  expect([all[0].cluster.stats().malformed, await winners(all, 'job')]).toEqual([8, 1])
+  expect([all[0].cluster.stats().malformed, await winners(all, 'job')]).toEqual([12, 1])
 })

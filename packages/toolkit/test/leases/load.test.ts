@@ -1,14 +1,13 @@
 import { describe, expect, it, vi } from 'vitest'
 import { Backend } from '../../src/leases/backend.ts'
-import { PeerStore } from '../../src/leases/peers/peer-store.ts'
-import { Replica } from '../../src/leases/peers/replica.ts'
+import { Driver } from '../../src/leases/peers/driver.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
-import { anHour, deploy, Runs, winners } from './support.ts'
+import { anHour, deploy, Runs, untilAborted, winners } from './support.ts'
 
 function fill({ node }: VirtualProcess, count: number) {
-  const { acceptor } = node.use(Replica)
+  const { log, epochs } = node.use(Driver).machine
   for (let index = 0; index < count; index++)
-    acceptor.merge(node.clock.now(), [`old ${index}`, anHour.ttlMs, 'holder'])
+    log.write(0, `old ${index}`, 'holder', anHour.ttlMs, epochs.established)
 }
 
 describe.each([
@@ -122,16 +121,19 @@ it('a newcomer waits for the claims of the only other process while that is bloc
   expect([await winners([next], 'old 4999'), await winners([next], 'new')]).toEqual([0, 1])
 })
 
-it('acquires and renews many leases over several turns of the event loop', async () => {
-  const { world, all } = await deploy(1)
-  const store = all[0].node.use(PeerStore)
-  const votes = vi.spyOn(all[0].node.use(Replica), 'vote')
-  const requests = Array.from({ length: 350 }, (_, index) => ({ name: `${index}`, holder: 'one' }))
-  const acquiring = store.acquire(requests)
-  expect(votes).toHaveBeenCalledTimes(100)
-  const grants = await world.during(acquiring)
-  votes.mockClear()
-  const renewing = store.renew(requests.map((request, index) => ({ ...request, ...grants[index] })))
-  expect(votes).toHaveBeenCalledTimes(100)
-  expect(await world.during(renewing)).toEqual(requests.map(() => true))
+it('renews any number of leases with one small message to each acceptor', async () => {
+  const { world, all } = await deploy(4)
+  const { cluster } = all[3]
+  const bytesPerSecond = async () => {
+    await world.advance(2_000)
+    const { bytes } = all[3].traffic
+    await world.advance(5_000)
+    return (all[3].traffic.bytes - bytes) / 5
+  }
+  const hold = (index) => cluster.lock(`job ${index}`, untilAborted).catch(() => undefined)
+  void hold(0)
+  const withOne = await bytesPerSecond()
+  for (let index = 1; index < 1_000; index++) void hold(index)
+  expect(await bytesPerSecond()).toBeLessThan(1.2 * withOne)
+  expect(cluster.stats().locks).toMatchObject({ held: 1_000, lost: 0 })
 })

@@ -131,3 +131,40 @@ it('one lock or singleton beyond 5,000 is refused, and the others go on', async 
     '5000 singletons',
   )
 })
+
+it.each([1, 40, 150])(
+  'waiters %i ms apart get a lock in order, also from a new leader',
+  async (delayMs) => {
+    const { world, all } = await deploy(6)
+    world.network.change({ delayMs: [delayMs, delayMs] })
+    const order: number[] = []
+    const waiters = [5, 2, 4, 2, 3, 5, 4]
+    const calls = await all[1].cluster.lock('job', async () => {
+      const calls = []
+      for (const [turn, index] of waiters.entries()) {
+        calls.push(all[index].cluster.lock('job', () => order.push(turn)))
+        await world.advance(400)
+      }
+      await all[0].stop()
+      await world.advance(2_000)
+      return calls
+    })
+    await Promise.all(calls)
+    expect(order).toEqual([...waiters.keys()])
+  },
+)
+
+it('a free lock takes four socket writes, and a hand-over three', async () => {
+  const { all } = await deploy(5)
+  const writes = () => all.reduce((sum, { traffic }) => sum + traffic.writes, 0)
+  const writesPerTurn = async (contenders) => {
+    const before = writes()
+    const turns = contenders.map(async ({ cluster }) => {
+      for (let turn = 0; turn < 100; turn++) await cluster.lock('job', () => undefined)
+    })
+    await Promise.all(turns)
+    return (writes() - before) / (100 * contenders.length)
+  }
+  expect(await writesPerTurn([all[4]])).toBeLessThanOrEqual(4)
+  expect(await writesPerTurn([all[3], all[4]])).toBeLessThan(3.5)
+})

@@ -30,18 +30,18 @@ describe('a singleton', () => {
     ])
   })
 
-  it.each([2, 3, 7])('moves within 10 s of a power loss among %i', async (count) => {
+  it.each([2, 3, 7])('moves to the oldest within 10 s of a power loss among %i', async (count) => {
     const { world, all, runs } = await running(count)
     all[0].powerOff()
     await world.advance(10_000)
-    expect([runs.running, runs.overlaps]).toEqual([[all[count - 1].name], 0])
+    expect([runs.running, runs.overlaps]).toEqual([[all[1].name], 0])
   })
 
   it('is aborted on the smaller side of a split before the larger one starts it', async () => {
     const { world, all, runs } = await running(5, 3)
     world.partition([all[0], all[4]])
     await world.advance(15_000)
-    expect([runs.running, runs.overlaps]).toEqual([[all[3].name], 0])
+    expect([runs.running, runs.overlaps]).toEqual([[all[1].name], 0])
   })
 
   it('stays where it is when a newcomer cannot reach the holder', async () => {
@@ -65,22 +65,41 @@ describe('a singleton', () => {
     expect(runs.running).toHaveLength(1)
   })
 
-  it('finds its signal aborted at the first look after a block', async () => {
+  it('finds its signal aborted at the first look after a block beyond its lease', async () => {
     const { world, all, runs } = await running(1)
-    all[0].block(3_000)
-    await world.advance(2_900)
+    all[0].block(7_000)
+    await world.advance(6_900)
     expect(() => runs.started[0].lease.signal.throwIfAborted()).toThrow('aborted')
     await world.advance(2_000)
     expect([runs.running, runs.started.length]).toEqual([[all[0].name], 2])
+    expect(all[0].warnings).toEqual([expect.stringMatching(/"outbox" is aborted.*not be renewed/)])
   })
 
-  it('waits for an aborted run that does not end, but only for 10 s', async () => {
+  it('waits for a stopped run that does not end until the drain deadline, and warns', async () => {
     const { world, all, runs, stop } = await running(2, 1, () => new Promise(() => undefined))
-    stop()
-    await world.advance(9_900)
+    void stop()
+    await world.advance(24_900)
     expect(runs.running).toEqual([])
     await world.advance(1_000)
     expect(runs.running).toEqual([all[1].name])
+    expect(all[0].warnings).toEqual([expect.stringMatching(/"outbox".*did not end within 25000/)])
+  })
+
+  it('settles on a healthy process while the youngest is in a crash loop', async () => {
+    const { world, all } = await deploy(4)
+    const runs = new Runs()
+    let sick = await world.join()
+    runs.add(sick)
+    await world.advance(500)
+    for (const each of all) runs.add(each)
+    for (let crashes = 0; crashes < 3; crashes++) {
+      await world.advance(10_000)
+      sick.crash()
+      await world.advance(1_000)
+      sick = await world.join()
+      runs.add(sick)
+    }
+    expect(runs.started.map(({ name }) => name)).toEqual(['member-5', 'member-1'])
   })
 
   it('starts again after a pause that doubles when it throws', async () => {
@@ -98,13 +117,23 @@ describe('a singleton', () => {
     expect(runs.started.map(({ name }) => name)).toEqual(['member-1', 'member-2'])
   })
 
-  it('cannot be started twice in one process, but again once it has ended', async () => {
-    const { world, all, runs, stop } = await running(1)
-    expect(() => all[0].cluster.singleton('outbox', untilAborted)).toThrow('already')
-    stop()
-    await world.advance(0)
-    runs.add(all[0])
-    await world.advance(100)
-    expect([runs.running, runs.started.length]).toEqual([[all[0].name], 2])
+  it('is replaced by a second registration, which the first stop does not end', async () => {
+    const events: string[] = []
+    const { world, all, stop } = await running(1, 1, async (lease) => {
+      await untilAborted(lease)
+      await world.advance(1_000)
+      events.push('first ended')
+    })
+    const stopSecond = all[0].cluster.singleton('outbox', async (lease) => {
+      events.push('second began')
+      await untilAborted(lease)
+      await world.advance(1_000)
+      events.push('second ended')
+    })
+    await stop()
+    await world.advance(5_000)
+    expect(events).toEqual(['first ended', 'second began'])
+    await stopSecond()
+    expect(events.at(-1)).toBe('second ended')
   })
 })

@@ -1,193 +1,200 @@
-import { nextTurn, sleep } from '../../common/timing.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
 import { Joining } from '../../node/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { ClaimRequest, Grant, HeldLease, LeaseRequest, LeaseStore } from '../lease-store.ts'
-import { MAX_CLAIMS } from './acceptor.ts'
-import { Ballot } from './ballot.ts'
-import { LEASE_MS, RESERVATION_MS, type Vote, type VoteRequest } from './protocol.ts'
-import { isMajority } from './quorum.ts'
-import { Replica } from './replica.ts'
+import { Driver } from './driver.ts'
+import { ClaimsFullError, noQuorum } from './errors.ts'
+import { HandOver } from './hand-over.ts'
+import type { ClaimOutcome } from './machine/claim-client.ts'
+import type { ClaimLog } from './machine/claim-log.ts'
+import { halfOf } from './machine/epochs.ts'
+import type { LeaseOutcome, Ticket } from './machine/lease-client.ts'
+import type { Machine } from './machine/machine.ts'
+import { OlderReleases } from './older-releases.ts'
+import { nameOf } from './protocol.ts'
 
-const FIRST_PAUSE_MS = 2
-const LONGEST_PAUSE_MS = 100
-const BALLOTS_PER_TURN = 100
+export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
 
-/** The acceptors have no room for another claim, so asking again soon is pointless. */
-export class ClaimsFullError extends Error {}
+/** A request for a lease that has no time limit. */
+export interface Asking {
+  /** The lease counts from `since`, on the holder's clock. */
+  readonly granted: Promise<(Grant & { readonly since: number }) | undefined>
+  readonly cancel: () => void
+}
 
-/**
- * The claim may be committed at some acceptors. A later refusal then does not show that another call
- * has won: version 0.1 forgets who holds a claim, and two such calls can refuse each other.
- */
-export class UnconfirmedClaimError extends Error {}
-
-const isYes = (vote: Vote | undefined): boolean => vote?.type === 'lent' && vote.abstains !== true
-const isNo = (vote: Vote | undefined): boolean => vote?.type === 'lent-to' || vote?.type === 'taken'
-const votesOf = (ballot: Ballot<Vote>): (Vote | undefined)[] => [...ballot.replies.values()]
-
-/**
- * The default store: the oldest processes decide. A lease is a reservation at a quorum of them. A
- * claim is a reservation that is then committed at a quorum.
- */
+/** The default store: the oldest processes decide. It turns calls into inputs of the state machine. */
 export class PeerStore implements LeaseStore {
   private readonly node: ClusterNode
-  private readonly replica: Replica
-  private readonly slow = new Map<string, number>()
-  /** The leases that were granted to this process. Their holder releases each one, even a lost one. */
-  private readonly granted = new Map<string, HeldLease & { until: number }>()
-  private highestToken = 0
+  private readonly driver: Driver
+  private readonly older: OlderReleases
+  /** The leases that were granted, by name. Their holder releases each one, even a lost one. */
+  private readonly granted = new Map<string, { readonly holder: string; readonly ticket: Ticket }>()
 
   constructor(node: ClusterNode) {
     this.node = node
-    this.replica = node.use(Replica)
-    node.departures.add((name) => this.slow.delete(name))
+    this.driver = node.use(Driver)
+    this.older = node.use(OlderReleases)
+    node.use(HandOver)
   }
 
-  /** An acceptor of version 0.1 keeps every reservation for the shorter time. */
   get leaseMs(): number {
-    return this.replica.hasLegacyAcceptor ? RESERVATION_MS : LEASE_MS
+    return Math.min(this.driver.leaseMs, this.older.leaseMs)
   }
 
-  async claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean> {
-    const { clock, random } = this.node
-    const beganAt = clock.now()
-    for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
-      const sentAt = clock.now()
-      const ballot = this.ballot(request, undefined, request.ageMs + sentAt - beganAt)
-      const isReserved = await this.compete(ballot)
-      if (isReserved && !signal.aborted && clock.now() - sentAt < RESERVATION_MS / 2) {
-        await this.commit(ballot.acceptors, request, beganAt + request.ttlMs - clock.now())
-        return true
-      }
-      this.withdraw(ballot, request)
-      const types = votesOf(ballot).map((vote) => vote?.type)
-      if (types.includes('taken')) return false
-      if (types.includes('full')) {
-        throw new ClaimsFullError(
-          `${MAX_CLAIMS} claims are remembered already; give them a shorter \`ttlMs\`.`,
-        )
-      }
-      if (!types.includes('lent-to')) throw noQuorum(ballot.acceptors)
-      // The caller that has the reservation will commit it, withdraw it, or let it expire.
-      await sleep(clock, pauseMs * (0.5 + random()))
-      signal.throwIfAborted()
-    }
-  }
-
-  acquire(requests: readonly LeaseRequest[]): Promise<(Grant | undefined)[]> {
-    return this.forEach(requests, (request) => this.acquireOne(request))
-  }
-
-  renew(leases: readonly HeldLease[]): Promise<boolean[]> {
-    return this.forEach(
-      leases,
-      async (lease) => this.grantOf(lease)?.token === lease.token && (await this.extend(lease)),
-    )
-  }
-
-  async release({ name, holder }: LeaseRequest): Promise<void> {
-    if (this.granted.get(name)?.holder === holder) this.granted.delete(name)
-    await this.send(this.replica.epoch.acceptors, { back: { key: name, id: holder } }).ask()
+  /** The claims that this process knows. */
+  get claims(): Pick<ClaimLog, 'after'> {
+    return this.driver.machine.log
   }
 
   /** Says why no decision is possible, even while nobody asks for one. */
   get obstacle(): HealthReason | undefined {
-    const { acceptors } = this.replica.epoch
-    if (isMajority(acceptors, (name) => !this.node.isLost(name))) return undefined
-    return { code: 'no-quorum', message: noQuorum(acceptors).message }
+    const { node, driver } = this
+    const epoch = driver.machine.epochs.current
+    const answers = (id: string): boolean =>
+      driver.statusOf(id) !== 'absent' && !node.isLost(nameOf(id))
+    if (epoch === undefined || epoch.acceptors.filter(answers).length >= halfOf(epoch))
+      return undefined
+    return { code: 'no-quorum', message: this.noQuorum().message }
   }
 
-  /** Each name needs its own ballot. Starting thousands at once would stall the event loop. */
-  private forEach<Request, Result>(
-    requests: readonly Request[],
-    decide: (request: Request) => Promise<Result>,
-  ): Promise<Result[]> {
-    let turn: Promise<void> | undefined
-    return Promise.all(
-      requests.map((request, index) => {
-        if (index > 0 && index % BALLOTS_PER_TURN === 0) {
-          const next = (): Promise<void> => nextTurn(this.node.clock)
-          turn = turn?.then(next) ?? next()
+  async claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean> {
+    this.checkCompany()
+    const decide = async (): Promise<boolean> => {
+      const outcome = await this.until<ClaimOutcome>(signal, (machine, done) =>
+        machine.claims.claim(request, done),
+      )
+      if (outcome !== 'full') return outcome === 'won'
+      throw new ClaimsFullError(
+        'The acceptors remember as many claims as they can; give them a shorter `ttlMs`.',
+      )
+    }
+    return await (this.older.arePresent ? this.older.claim(request, decide, signal) : decide())
+  }
+
+  async acquire(
+    requests: readonly LeaseRequest[],
+    signal: AbortSignal,
+  ): Promise<(Grant | undefined)[]> {
+    // A listener for each of thousands of requests would be slow.
+    const askings: Asking[] = []
+    const abort = (): void => {
+      for (const each of askings) each.cancel()
+    }
+    signal.addEventListener('abort', abort)
+    try {
+      for (const request of requests) askings.push(this.ask(request, false))
+      const grants = await Promise.all(askings.map(({ granted }) => granted))
+      if (!signal.aborted) return grants.map((grant) => grant && { token: grant.token })
+      throw this.noQuorum()
+    } catch (error) {
+      abort()
+      throw error
+    } finally {
+      signal.removeEventListener('abort', abort)
+    }
+  }
+
+  async renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {
+    const since = this.driver.holderNow()
+    const tickets = leases.flatMap((lease) => this.ticketOf(lease, since) ?? [])
+    if (tickets.length > 0) {
+      const renewing = this.until<undefined>(signal, (machine, done) =>
+        machine.leases.renew(tickets, () => done(undefined)),
+      )
+      // The application may block before the turn ends.
+      this.driver.flush()
+      await (this.older.arePresent ? Promise.all([renewing, this.older.renew(tickets)]) : renewing)
+    }
+    const now = this.driver.holderNow()
+    return leases.map((lease) => this.ticketOf(lease, now) !== undefined)
+  }
+
+  release({ name, holder }: LeaseRequest): Promise<void> {
+    const known = this.granted.get(name)
+    if (known?.holder === holder) this.giveUp(known.ticket)
+    return Promise.resolve()
+  }
+
+  /** @param waits joins the leader's queue if the lease is held */
+  ask(request: LeaseRequest, waits: boolean): Asking {
+    const { driver, node, older } = this
+    const known = this.ticketOf(request, driver.holderNow())
+    if (known === undefined) this.checkCompany()
+    const ticket = known ?? driver.machine.leases.newTicket(request.name)
+    let isCancelled = false
+    let settle: (outcome: LeaseOutcome) => void
+    const ask = (floor: number, waits: boolean): Promise<LeaseOutcome> =>
+      new Promise((resolve) => {
+        settle = resolve
+        // Work that begins at the end of a turn leaves room for a renewal before its second step.
+        const done = (outcome: LeaseOutcome): void => void node.clock.defer(() => resolve(outcome))
+        if (isCancelled) resolve('refused')
+        else driver.call(({ leases }) => leases.ask(ticket, { waits, floor, done }))
+      })
+    const decide = async (): Asking['granted'] => {
+      const outcome = await ask(ticket.token, waits)
+      if (outcome === 'full') throw new Error('The acceptors hold as many leases as they can.')
+      if (outcome === 'refused' || isCancelled) return undefined
+      this.granted.set(request.name, { holder: request.holder, ticket })
+      if (older.arePresent) {
+        const raise = async (floor: number): Promise<boolean> =>
+          (await ask(floor, false)) === 'granted'
+        let isReserved = false
+        try {
+          isReserved = await older.acquire(ticket, raise)
+        } finally {
+          if (!isReserved && known === undefined) this.giveUp(ticket)
         }
-        return turn?.then(() => decide(request)) ?? decide(request)
-      }),
-    )
-  }
-
-  private async acquireOne(request: LeaseRequest): Promise<Grant | undefined> {
-    const known = this.grantOf(request)
-    if (known !== undefined) return (await this.extend(known)) ? { token: known.token } : undefined
-    const until = this.node.clock.now() + this.leaseMs
-    let token = this.nextToken()
-    const ballot = this.ballot(request, token)
-    if (!(await this.compete(ballot))) {
-      this.withdraw(ballot, request)
-      if (votesOf(ballot).some(isNo)) return undefined
-      throw noQuorum(ballot.acceptors)
+        if (!isReserved) return undefined
+      }
+      return isCancelled ? undefined : { token: BigInt(ticket.token), since: ticket.stamp }
     }
-    const seen = votesOf(ballot).map((vote) => (vote?.type === 'lent' && vote.token) || 0)
-    const highest = Math.max(...seen.filter(Number.isSafeInteger))
-    if (highest >= token) {
-      // A quorum must know the final token before it is used, so that the next one is larger.
-      token = this.nextToken(highest)
-      if (!(await this.extend({ ...request, token: BigInt(token) }))) return undefined
+    const cancel = (): void => {
+      isCancelled = true
+      if (known === undefined) this.giveUp(ticket)
+      settle('refused')
     }
-    this.granted.set(request.name, { ...request, token: BigInt(token), until })
-    return { token: BigInt(token) }
+    return { granted: decide(), cancel }
   }
 
-  private async extend(lease: HeldLease): Promise<boolean> {
-    const until = this.node.clock.now() + this.leaseMs
-    const ballot = this.ballot(lease, Number(lease.token))
-    void ballot.ask()
-    if (await ballot.quorum(isYes)) {
-      const grant = this.grantOf(lease)
-      if (grant !== undefined) grant.until = until
-      return true
-    }
-    if (ballot.hasQuorum((vote) => isYes(vote) || isNo(vote))) return false
-    throw noQuorum(ballot.acceptors)
+  private giveUp(ticket: Ticket): void {
+    if (this.granted.get(ticket.name)?.ticket === ticket) this.granted.delete(ticket.name)
+    if (this.older.arePresent) this.older.release(ticket)
+    this.driver.call(({ leases }) => leases.release(ticket))
   }
 
-  /** The oldest acceptor is asked first, so that simultaneous callers do not split the votes. */
-  private async compete(ballot: Ballot<Vote>): Promise<boolean> {
-    await ballot.askOldest()
-    if (!votesOf(ballot).some(isNo)) await ballot.ask()
-    const isWon = !votesOf(ballot).some(isNo) && (await ballot.quorum(isYes))
-    // A loop of calls that this process decides by itself must not starve the event loop.
-    if (ballot.replies.size === 1) await nextTurn(this.node.clock)
-    return isWon && !votesOf(ballot).some(isNo)
+  private ticketOf({ name, holder }: LeaseRequest, now: number): Ticket | undefined {
+    const known = this.granted.get(name)
+    if (known?.holder !== holder) return undefined
+    return known.ticket.isValid(now) ? known.ticket : undefined
   }
 
-  private async commit(
-    acceptors: readonly string[],
-    { name, holder }: LeaseRequest,
-    leftMs: number,
-  ): Promise<void> {
-    const ballot = this.send(acceptors, { taken: [[name, leftMs, holder]], told: acceptors })
-    // All of them should have it before the job begins, which may block or end this process.
-    await ballot.ask()
-    if (await ballot.quorum((reply) => reply === true)) return
-    throw new UnconfirmedClaimError(noQuorum(acceptors).message)
+  /** Starts a call of the machine, which returns how to give it up. */
+  private until<Outcome>(
+    signal: AbortSignal,
+    start: (machine: Machine, done: (outcome: Outcome) => void) => () => void,
+  ): Promise<Outcome> {
+    return new Promise((resolve, reject) => {
+      const abort = (): void => {
+        giveUp()
+        reject(this.noQuorum())
+      }
+      const giveUp = this.driver.call((machine) =>
+        start(machine, (outcome) => {
+          signal.removeEventListener('abort', abort)
+          resolve(outcome)
+        }),
+      )
+      if (signal.aborted) abort()
+      else signal.addEventListener('abort', abort)
+    })
   }
 
-  private withdraw(ballot: Ballot<Vote>, { name, holder }: LeaseRequest): void {
-    const reserved = ballot.asked.filter((each) => !isNo(ballot.replies.get(each)))
-    void this.send(reserved, { back: { key: name, id: holder } }).ask()
-  }
-
-  private ballot(
-    { name, holder }: LeaseRequest,
-    token: number | undefined,
-    agoMs = 0,
-  ): Ballot<Vote> {
-    const {
-      view: { unknown, active },
-      instanceId: instance,
-    } = this.node
+  /** @throws Error if this process knows that there are others, with which it cannot agree */
+  private checkCompany(): void {
+    const { unknown, joined } = this.node.view
     // They may be a cluster of their own that we cannot talk to, and then only the larger one decides.
-    if (unknown.length >= active.length) {
+    if (unknown.length > 0 && unknown.length >= joined.length) {
       throw new Error(
         `Gossip lists ${listNames(unknown)}, but no link gets through; check the link port.`,
       )
@@ -195,29 +202,9 @@ export class PeerStore implements LeaseStore {
     if (this.node.use(Joining).isShutOut) {
       throw new Error('Other processes run, but gossip with them fails; check HEARSAY_ADVERTISE.')
     }
-    const { acceptors, view } = this.replica.epoch
-    return this.send(acceptors, { lend: { key: name, id: holder, agoMs, view, instance, token } })
   }
 
-  private send<Reply>(acceptors: readonly string[], request: VoteRequest): Ballot<Reply> {
-    return new Ballot(this.node, acceptors, request, this.slow)
+  private noQuorum(): Error {
+    return noQuorum(this.driver.machine.epochs.current?.acceptors.map(nameOf) ?? [])
   }
-
-  private grantOf({ name, holder }: LeaseRequest): (HeldLease & { until: number }) | undefined {
-    const grant = this.granted.get(name)
-    return grant?.holder === holder && grant.until > this.node.clock.now() ? grant : undefined
-  }
-
-  /** The wall clock keeps tokens growing through a restart of all processes, if it is about right. */
-  private nextToken(seen = this.replica.acceptor.highestToken): number {
-    const microseconds = Math.floor(this.node.clock.wallNow()) * 1_000
-    this.highestToken = Math.max(this.highestToken + 1, seen + 1, microseconds)
-    return this.highestToken
-  }
-}
-
-function noQuorum(acceptors: readonly string[]): Error {
-  return new Error(
-    `No quorum of the oldest processes (${listNames(acceptors)}) answers; check that they run, and that their link port is open.`,
-  )
 }

@@ -1,0 +1,215 @@
+import { heapShare } from '@hearsay/memberlist/internal'
+import { every, oncePerTurn } from '../../common/timing.ts'
+import type { Feature } from '../../node/feature.ts'
+import { type HealthReason, listNames } from '../../node/health.ts'
+import type { ClusterNode } from '../../node/node.ts'
+import type { CancelTimer } from '../../runtime/runtime.ts'
+import { HolderClock } from '../holder-clock.ts'
+import type { Host, Peer, Status } from './machine/host.ts'
+import { Machine } from './machine/machine.ts'
+import type { Announcement, Message } from './machine/messages.ts'
+import { isAnnouncement } from './machine/validate.ts'
+import { Mailbox } from './mailbox.ts'
+import {
+  ANNOUNCEMENT,
+  HAS_EPOCHS,
+  instanceOf,
+  nameOf,
+  processId,
+  STORE,
+  UNKNOWN_INSTANCE,
+} from './protocol.ts'
+
+/** The number of claims that an acceptor remembers, recently expired ones included. */
+export const MAX_CLAIMS = 2_000_000
+const CLAIM_BYTES = 250
+const TICK_MS = 500
+const BUSY_TICK_MS = 100
+
+/** Runs the state machine on the node: it feeds it the view, the time and the messages. */
+export class Driver implements Feature, Host {
+  readonly maxClaims = Math.floor(heapShare(1 / 8, MAX_CLAIMS * CLAIM_BYTES) / CLAIM_BYTES)
+  readonly leaseMs: number
+  self = ''
+  /** The joined processes of releases without epochs, the oldest first. */
+  older: readonly string[] = []
+  private readonly node: ClusterNode
+  private readonly holderClock: HolderClock
+  private readonly mailbox: Mailbox
+  private readonly flushSoon: () => void
+  private started: Machine | undefined
+  private cachedPeers: { readonly of: unknown; readonly peers: readonly Peer[] } | undefined
+  private cancelTicks: CancelTimer | undefined
+  private cancelBusyTick: CancelTimer | undefined
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    this.leaseMs = node.leaseMs
+    this.holderClock = node.use(HolderClock)
+    this.mailbox = new Mailbox(node, () => this.relays())
+    this.flushSoon = oncePerTurn(node.clock, () => this.flush())
+  }
+
+  /** It exists once the node has its name. */
+  get machine(): Machine {
+    if (this.started !== undefined) return this.started
+    this.self = processId(this.node.self.name, this.node.instanceId)
+    this.started = new Machine(this)
+    return this.started
+  }
+
+  start(): void {
+    const { node } = this
+    const { state } = node
+    state.set(HAS_EPOCHS, true)
+    this.mailbox.listen((from, messages) =>
+      this.run((machine) => {
+        for (const message of messages) machine.receive(from, message)
+      }),
+    )
+    const announced = (member: string, _id: string, value: unknown): void => {
+      if (member === node.self.name || value === undefined) return
+      if (isAnnouncement(value)) this.call((machine) => machine.onAnnouncement(value))
+      else node.countMalformed()
+    }
+    state.watch(ANNOUNCEMENT, announced)
+    for (const { member, id, value } of state.list(ANNOUNCEMENT)) announced(member, id, value)
+    const reconsider = (): void => this.run((machine) => machine.reconsider())
+    const reconsiderSoon = oncePerTurn(node.clock, reconsider)
+    state.watch(HAS_EPOCHS, () => {
+      this.cachedPeers = undefined
+      reconsiderSoon()
+    })
+    node.view.changes.add(reconsider)
+    node.departures.add((name, instanceId, how) => {
+      if (instanceId) this.call((machine) => machine.onDeparture(processId(name, instanceId), how))
+    })
+    this.cancelTicks = every(node.clock, TICK_MS, () => this.tick())
+  }
+
+  /** Gives the machine an input. What it sends goes out with that of the other calls of this turn. */
+  call<Result>(input: (machine: Machine) => Result): Result {
+    const { machine } = this
+    machine.wake()
+    this.flushSoon()
+    return input(machine)
+  }
+
+  /** Like `call`, but sends at once, because the application may block before the turn ends. */
+  run<Result>(input: (machine: Machine) => Result): Result {
+    const { machine } = this
+    machine.wake()
+    const result = input(machine)
+    this.flush()
+    return result
+  }
+
+  reasons(): HealthReason[] {
+    const until = this.started?.acceptor.table.incompleteUntil
+    if (until === undefined || until <= this.now() || this.isUnused) return []
+    const message =
+      'A majority of the acceptors was lost. A claim whose winner is gone too may be won again.'
+    return [{ code: 'claims-incomplete', message }]
+  }
+
+  flush(): void {
+    const { started: machine, node } = this
+    if (machine === undefined || node.isClosed) return
+    this.mailbox.flush(this.self, (message) => {
+      machine.wake()
+      machine.receive(this.self, message)
+    })
+    if (this.cancelBusyTick !== undefined || !machine.isBusy) return
+    this.cancelBusyTick = node.clock.after(BUSY_TICK_MS, () => {
+      this.cancelBusyTick = undefined
+      this.tick()
+    })
+  }
+
+  stop(): void {
+    this.flush()
+    this.cancelTicks?.()
+  }
+
+  now(): number {
+    return this.node.clock.now()
+  }
+
+  holderNow(): number {
+    return this.holderClock.now()
+  }
+
+  wallNow(): number {
+    return this.node.clock.wallNow()
+  }
+
+  /** Processes of older releases make up the rest of the minimum, by their own votes. */
+  minimum(): number {
+    this.peers()
+    return Math.max(1, this.node.minimum - this.older.length)
+  }
+
+  peers(): readonly Peer[] {
+    const { joined } = this.node.view
+    if (this.cachedPeers?.of !== joined) this.cachedPeers = { of: joined, peers: this.listPeers() }
+    return this.cachedPeers.peers
+  }
+
+  statusOf(id: string): Status {
+    if (id === this.self) return 'up'
+    const { node } = this
+    const name = nameOf(id)
+    const instanceId = node.state.instanceOf(name)
+    const isOther = instanceId !== undefined && !id.endsWith(instanceId)
+    if (isOther || node.membership.get(name) === undefined) return 'absent'
+    if (node.membership.isStuck(name)) return 'stuck'
+    const isKnown = instanceId !== undefined || instanceOf(id) !== UNKNOWN_INSTANCE
+    return isKnown && node.canReach(name) ? 'up' : 'unreachable'
+  }
+
+  send(to: string, message: Message): void {
+    this.mailbox.add(to, message)
+  }
+
+  announce(announcement: Announcement | undefined): void {
+    this.node.state.set(ANNOUNCEMENT, announcement)
+  }
+
+  recovered(lost: readonly string[]): void {
+    if (this.isUnused) return
+    this.node.logger.warn(
+      `A majority of the acceptors was lost (${listNames(lost.map(nameOf))}), so the other processes go on with what they know. A claim whose winner is gone too may be won again.`,
+    )
+  }
+
+  /** A coordinator decides. */
+  private get isUnused(): boolean {
+    return this.node.state.get(this.node.self.name, STORE) === 'coordinator'
+  }
+
+  private tick(): void {
+    if (!this.node.isClosed) this.run((machine) => machine.tick())
+  }
+
+  private relays(): string[] {
+    const acceptors = this.machine.epochs.current?.acceptors ?? []
+    return acceptors.filter((id) => id !== this.self && this.statusOf(id) === 'up').map(nameOf)
+  }
+
+  /** A member whose state has not arrived may be a process, so it is listed too. */
+  private listPeers(): Peer[] {
+    const { view, state, membership, self } = this.node
+    const joined = new Map(view.joined.map((each) => [each.name, each]))
+    const others = membership.peers.map(({ name }) => name).sort()
+    const names = [...new Set([...joined.keys(), ...others, self.name])]
+    const hasEpochs = (name: string): boolean =>
+      state.instanceOf(name) === undefined || state.get(name, HAS_EPOCHS) !== undefined
+    this.older = names.filter((name) => joined.has(name) && !hasEpochs(name))
+    return names.filter(hasEpochs).map((name) => ({
+      id: processId(name, state.instanceOf(name) ?? UNKNOWN_INSTANCE),
+      host: membership.get(name)?.host ?? '',
+      isReady: joined.has(name),
+      isLeaving: (joined.get(name) ?? view.standingOf(name))?.isLeaving ?? false,
+    }))
+  }
+}

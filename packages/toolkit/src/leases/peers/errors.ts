@@ -1,0 +1,17 @@
+import { listNames } from '../../node/health.ts'
+
+/** The acceptors have no room for another claim, so asking again soon is pointless. */
+export class ClaimsFullError extends Error {}
+
+/**
+ * The claim may be recorded at some acceptors. A later refusal then does not show that another call
+ * has won: version 0.1 forgets who holds a claim, and two such calls can refuse each other.
+ */
+export class UnconfirmedClaimError extends Error {}
+
+export function noQuorum(acceptors: readonly string[]): Error {
+  const which = acceptors.length > 0 ? ` (${listNames(acceptors)})` : ''
+  return new Error(
+    `No quorum of the oldest processes${which} answers; check that they run, and that their link port is open.`,
+  )
+}

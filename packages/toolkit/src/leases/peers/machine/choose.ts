@@ -1,0 +1,38 @@
+import type { Host, Peer } from './host.ts'
+import type { Liveness } from './liveness.ts'
+
+/** From this number of processes on there are five acceptors, which survive two crashes. */
+const FIVE_FROM = 7
+
+/** A higher minimum needs so many acceptors that it is their majority. */
+export function acceptorCount(processes: number, minimum: number): number {
+  return Math.max(processes >= FIVE_FROM ? 5 : 3, 2 * minimum - 1)
+}
+
+/**
+ * Picks the acceptors of an epoch that this process leads: the oldest processes, on different hosts
+ * where possible. A present acceptor is not replaced for a short silence.
+ */
+export function chooseAcceptors(
+  host: Host,
+  liveness: Liveness,
+  present: readonly string[],
+): string[] {
+  const minimum = host.minimum()
+  const living = host.peers().filter(({ id }) => !liveness.isLost(id))
+  const staying = living.filter(({ isLeaving }) => !isLeaving)
+  const count = acceptorCount(staying.length, minimum)
+  const isFit = ({ id }: Peer): boolean =>
+    host.statusOf(id) === 'up' || (present.includes(id) && !liveness.isOverdue(id))
+  const chosen = new Set(living.filter(({ id }) => id === host.self))
+  const fill = (size: number, peers: readonly Peer[], accepts: (peer: Peer) => boolean): void => {
+    for (const peer of peers) if (chosen.size < size && accepts(peer)) chosen.add(peer)
+  }
+  const isAlone = (peer: Peer): boolean => ![...chosen].some((each) => each.host === peer.host)
+  fill(count, staying, (peer) => isFit(peer) && isAlone(peer))
+  fill(count, staying, isFit)
+  fill(minimum, living, isFit)
+  // Silent acceptors stay while the others are a majority without them.
+  fill(Math.min(count, 2 * chosen.size - 1), staying, ({ id }) => present.includes(id))
+  return [...chosen].map(({ id }) => id)
+}

@@ -1,0 +1,186 @@
+import { CLAIM_RETENTION_MS } from '../../lease-store.ts'
+import type { ClaimEntry, VersionVector } from './messages.ts'
+
+export interface ClaimRecord {
+  readonly key: string
+  /** It is empty for a claim of version 0.1. */
+  readonly holder: string
+  readonly until: number
+  /** Of two records for one key, that of the later epoch names the holder. */
+  readonly epoch: number
+  readonly origin: Origin
+  readonly sequence: number
+  readonly position: number
+}
+
+/** A process that has written claims. */
+interface Origin {
+  readonly id: string
+  /** This log has all its claims up to this sequence number, or later ones for their keys. */
+  known: number
+  records: number
+}
+
+export interface ClaimPage {
+  readonly claims: ClaimEntry[]
+  readonly cursor: number
+  readonly isLast: boolean
+}
+
+const PAGE_SIZE = 1_000
+/** How many pages one call skips when the reader has their claims already. */
+const PAGES_SKIPPED = 50
+/** One `Map` of a million keys would block the event loop each time it grows. */
+const SHARDS = 32
+/** A copy of a claim seems to end later by its travel time, and that must not count as news. */
+export const TRAVEL_MS = 100
+
+export function entryOf(now: number, record: ClaimRecord): ClaimEntry {
+  const { key, until, holder, epoch, origin, sequence } = record
+  return [key, Math.ceil(until - now), holder, epoch, origin.id, sequence]
+}
+
+/** The claims that a process knows, by key and in the order of writing. Logs merge in any order. */
+export class ClaimLog {
+  size = 0
+  /** The cursor of a reader that has everything. */
+  end = 0
+  private readonly own: Origin
+  private readonly origins = new Map<string, Origin>()
+  private readonly shards: (Map<string, ClaimRecord> | undefined)[] = []
+  /** No page is empty. Replaced records stay until the sweep reaches them. */
+  private readonly pages: ClaimRecord[][] = []
+  private sweepIndex = 0
+
+  constructor(self: string) {
+    this.own = this.originOf(self)
+  }
+
+  get known(): VersionVector {
+    return Array.from(this.origins.values(), ({ id, known }) => [id, known])
+  }
+
+  get(key: string): ClaimRecord | undefined {
+    return this.shardOf(key).get(key)
+  }
+
+  write(now: number, key: string, holder: string, until: number, epoch: number): ClaimRecord {
+    const { own } = this
+    const position = ++this.end
+    return this.put(now, {
+      key,
+      holder,
+      until,
+      epoch,
+      origin: own,
+      sequence: ++own.known,
+      position,
+    })
+  }
+
+  merge(now: number, [key, leftMs, holder, epoch, id, sequence]: ClaimEntry): void {
+    if (leftMs <= -CLAIM_RETENTION_MS) return
+    const until = now + leftMs
+    const known = this.get(key)
+    if (known !== undefined) {
+      const isSameOrigin = known.epoch === epoch && known.origin.id === id
+      if (isSameOrigin && sequence <= known.sequence) return
+      const isLonger = until > known.until + TRAVEL_MS
+      const isLater = epoch === known.epoch ? isSameOrigin || isLonger : epoch > known.epoch
+      // Each side of a split may have won the key. It stays taken until the last claim ends.
+      if (!isLater && isLonger) this.write(now, key, known.holder, until, known.epoch)
+      if (!isLater) return
+      if (known.until > until + TRAVEL_MS) {
+        this.write(now, key, holder, known.until, epoch)
+        return
+      }
+    }
+    const position = ++this.end
+    this.put(now, { key, holder, until, epoch, origin: this.originOf(id), sequence, position })
+  }
+
+  /** This log has been given all of a log that had this vector. */
+  cover(vector: VersionVector): void {
+    for (const [id, sequence] of vector) {
+      const origin = this.origins.get(id)
+      if (origin !== undefined) origin.known = Math.max(origin.known, sequence)
+    }
+  }
+
+  /** Returns the next page of what was written after the cursor, without what the reader has. */
+  after(now: number, cursor: number, vector: VersionVector = []): ClaimPage {
+    const { pages } = this
+    const known = new Map(vector)
+    const isNews = (record: ClaimRecord): boolean =>
+      record.position > cursor &&
+      record.sequence > (known.get(record.origin.id) ?? 0) &&
+      this.get(record.key) === record
+    const first = pages.findLastIndex((page) => endOf(page) <= cursor) + 1
+    for (let index = first; ; index++) {
+      const claims = (pages[index] ?? []).filter(isNews).map((record) => entryOf(now, record))
+      if (index >= pages.length - 1) return { claims, cursor: this.end, isLast: true }
+      if (claims.length > 0 || index - first === PAGES_SKIPPED) {
+        return { claims, cursor: endOf(pages[index]), isLast: false }
+      }
+    }
+  }
+
+  /** Drops old records from a few pages. Successive calls go round all of them. */
+  sweep(now: number, pageCount: number): void {
+    const { pages } = this
+    for (let left = Math.min(pageCount, pages.length); left > 0; left--) {
+      if (this.sweepIndex >= pages.length) this.sweepIndex = 0
+      const kept = pages[this.sweepIndex].filter((record) => this.retain(now, record))
+      const previous = this.sweepIndex > 0 ? pages[this.sweepIndex - 1] : undefined
+      if (kept.length + (previous?.length ?? PAGE_SIZE) > PAGE_SIZE) pages[this.sweepIndex++] = kept
+      else {
+        previous?.push(...kept)
+        pages.splice(this.sweepIndex, 1)
+      }
+    }
+  }
+
+  private put(now: number, record: ClaimRecord): ClaimRecord {
+    const shard = this.shardOf(record.key)
+    if (!shard.has(record.key)) this.size++
+    shard.set(record.key, record)
+    record.origin.records++
+    const last = this.pages.at(-1)
+    if (last !== undefined && last.length < PAGE_SIZE) last.push(record)
+    else {
+      this.pages.push([record])
+      this.sweep(now, 2)
+    }
+    return record
+  }
+
+  /** A replaced record is dropped when its own time is over, which saves a lookup for all others. */
+  private retain(now: number, record: ClaimRecord): boolean {
+    const { key, until, origin } = record
+    if (until + CLAIM_RETENTION_MS > now) return true
+    if (--origin.records === 0 && origin !== this.own) this.origins.delete(origin.id)
+    if (this.get(key) !== record) return false
+    this.shardOf(key).delete(key)
+    this.size--
+    return false
+  }
+
+  private originOf(id: string): Origin {
+    const origin = this.origins.get(id) ?? { id, known: 0, records: 0 }
+    this.origins.set(id, origin)
+    return origin
+  }
+
+  private shardOf(key: string): Map<string, ClaimRecord> {
+    let hash = 0
+    for (let index = 0; index < key.length; index++)
+      hash = (hash * 11 + key.charCodeAt(index)) % SHARDS
+    const shard = this.shards[hash] ?? new Map<string, ClaimRecord>()
+    this.shards[hash] = shard
+    return shard
+  }
+}
+
+function endOf(page: readonly ClaimRecord[]): number {
+  return page[page.length - 1].position
+}

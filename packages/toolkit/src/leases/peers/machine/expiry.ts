@@ -1,0 +1,79 @@
+import { type Epoch, majorityOf } from './epochs.ts'
+import type { Host } from './host.ts'
+import type { LeaseTable } from './lease-table.ts'
+import type { Body } from './messages.ts'
+
+/** A span of the leader's time in which an acceptor had voted for no term that covers it. */
+type Gap = readonly [from: number, to: number]
+
+const ASK_INTERVAL_MS = 50
+
+/**
+ * Ends the leases of owners that no longer renew them. The leader's own timer is not enough, because
+ * renewals need not reach it. There has to be one moment at which the session had expired at a
+ * majority. The holder's deadline was then over too, and a holder never takes a lease back.
+ */
+export class Expiry {
+  private readonly host: Host
+  private readonly epoch: Epoch
+  private readonly table: LeaseTable
+  private readonly expire: (owner: string) => void
+  /** For each owner that has expired here, the latest gap of each other acceptor. */
+  private gaps = new Map<string, Map<string, Gap>>()
+  private askedAt = Number.NEGATIVE_INFINITY
+
+  constructor(host: Host, epoch: Epoch, table: LeaseTable, expire: (owner: string) => void) {
+    this.host = host
+    this.epoch = epoch
+    this.table = table
+    this.expire = expire
+  }
+
+  get isBusy(): boolean {
+    return this.gaps.size > 0
+  }
+
+  /** Asks the other acceptors about the owners that have expired here. */
+  ask(): void {
+    const { host, epoch } = this
+    const stamp = host.now()
+    if (stamp < this.askedAt + ASK_INTERVAL_MS) return
+    this.askedAt = stamp
+    const owners: string[] = []
+    for (const { owner, until, leases } of this.table.sessions.values()) {
+      if (until <= stamp && leases.size > 0) owners.push(owner)
+    }
+    if (owners.length + this.gaps.size === 0) return
+    this.gaps = new Map(owners.map((owner) => [owner, this.gaps.get(owner) ?? new Map()]))
+    for (const owner of owners) this.decide(owner)
+    if (owners.length === 0) return
+    for (const id of epoch.acceptors.slice(1)) {
+      if (host.statusOf(id) !== 'up') continue
+      host.send(id, { type: 'expire', epoch: epoch.number, stamp, owners })
+    }
+  }
+
+  onExpired(from: string, { stamp, owners }: Body<'expired'>): void {
+    const now = this.host.now()
+    for (const [owner, leftMs] of owners) {
+      // The acceptor looked at some time between the stamp and now.
+      this.gaps.get(owner)?.set(from, [now + leftMs, stamp])
+      this.decide(owner)
+    }
+  }
+
+  private decide(owner: string): void {
+    const gaps = this.gaps.get(owner)
+    const session = this.table.sessions.get(owner)
+    if (gaps === undefined || session === undefined) return
+    if (!this.isOver([session.until, this.host.now()], [...gaps.values()])) return
+    this.gaps.delete(owner)
+    this.expire(owner)
+  }
+
+  private isOver(own: Gap, others: readonly Gap[]): boolean {
+    const isIn = ([from, to]: Gap, moment: number): boolean => from <= moment && moment <= to
+    const votes = (moment: number): number => 1 + others.filter((gap) => isIn(gap, moment)).length
+    return [own, ...others].some(([, to]) => isIn(own, to) && votes(to) >= majorityOf(this.epoch))
+  }
+}

@@ -1,0 +1,62 @@
+import { type Epoch, majorityOf } from './epochs.ts'
+import type { Host } from './host.ts'
+import type { LeaseTable } from './lease-table.ts'
+import type { Replication } from './replication.ts'
+
+const RETRY_MS = 1_000
+
+/** The leader's work of giving the other acceptors its leases once, and its claims all the time. */
+export class Followers {
+  private readonly host: Host
+  private readonly epoch: Epoch
+  private readonly table: LeaseTable
+  private readonly replication: Replication
+  /** The end of the leader's log when the epoch began. */
+  private readonly inherited: number
+  /** When the snapshot was last sent to each acceptor that has not confirmed it. */
+  private readonly uninstalled = new Map<string, number>()
+
+  constructor(host: Host, epoch: Epoch, table: LeaseTable, replication: Replication, end: number) {
+    this.host = host
+    this.epoch = epoch
+    this.table = table
+    this.replication = replication
+    this.inherited = end
+    for (const id of epoch.acceptors.slice(1)) this.install(id)
+  }
+
+  /** A majority has all that earlier epochs decided, so nobody needs those any more. */
+  get isEstablished(): boolean {
+    const hasAll = (id: string): boolean =>
+      !this.uninstalled.has(id) && this.replication.hasDelivered(id, this.inherited)
+    return this.epoch.acceptors.filter(hasAll).length >= majorityOf(this.epoch)
+  }
+
+  get isBusy(): boolean {
+    const { host, replication } = this
+    return this.epoch.acceptors.some(
+      (id) => !replication.hasDelivered(id) && host.statusOf(id) === 'up',
+    )
+  }
+
+  onInstalled(from: string, epoch: number): void {
+    if (epoch === this.epoch.number) this.uninstalled.delete(from)
+  }
+
+  tick(): void {
+    const { host } = this
+    for (const id of this.epoch.acceptors.slice(1)) {
+      if (host.statusOf(id) !== 'up') continue
+      const sentAt = this.uninstalled.get(id) ?? Number.POSITIVE_INFINITY
+      if (host.now() >= sentAt + RETRY_MS) this.install(id)
+      else this.replication.offer(id)
+    }
+  }
+
+  private install(id: string): void {
+    const { host, epoch } = this
+    this.uninstalled.set(id, host.now())
+    host.send(id, { type: 'install', epoch, snapshot: this.table.snapshot(host.now()) })
+    this.replication.offer(id)
+  }
+}

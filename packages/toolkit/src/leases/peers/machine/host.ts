@@ -1,0 +1,37 @@
+import type { Announcement, Message } from './messages.ts'
+
+/** How this process sees another. `absent` means that gossip does not list it. */
+export type Status = 'up' | 'unreachable' | 'stuck' | 'absent'
+
+/** A process that gossip lists. Its id is never used by another process, nor after a restart. */
+export interface Peer {
+  readonly id: string
+  readonly host: string
+  /** It has finished joining. */
+  readonly isReady: boolean
+  readonly isLeaving: boolean
+}
+
+/** All that the state machine takes from its surroundings. No call may re-enter the machine. */
+export interface Host {
+  readonly self: string
+  /** How long the leases of this process last. */
+  readonly leaseMs: number
+  readonly maxClaims: number
+  /** The monotonic time. Acceptors use it, because it never runs ahead. */
+  now(): number
+  /** The monotonic time plus any time in suspension. Holders use it, because it never lags. */
+  holderNow(): number
+  wallNow(): number
+  /** The fewest acceptors that may decide. */
+  minimum(): number
+  /** All processes, this one included: the oldest first, and those that are joining last. */
+  peers(): readonly Peer[]
+  statusOf(id: string): Status
+  /** The message may be lost, late or repeated. It may be for this process. */
+  send(to: string, message: Message): void
+  /** Tells every present and future process of the epoch that this one leads. */
+  announce(announcement: Announcement | undefined): void
+  /** A recovery has ended, and claims that only these acceptors knew are forgotten. */
+  recovered(lost: readonly string[]): void
+}

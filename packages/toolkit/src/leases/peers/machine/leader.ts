@@ -1,0 +1,217 @@
+import { forward, type Vote } from './acceptor.ts'
+import { type ClaimLog, entryOf } from './claim-log.ts'
+import { type Epoch, halfOf, majorityOf } from './epochs.ts'
+import { Expiry } from './expiry.ts'
+import type { Host } from './host.ts'
+import { type LeaseRecord, type LeaseTable, leaseEntryOf } from './lease-table.ts'
+import type { Body, Chain, LeaseEntry } from './messages.ts'
+import { type Waiter, WaitQueues } from './wait-queues.ts'
+
+/** A snapshot has to fit into one message. This is about 150,000 leases with short names. */
+export const MAX_LEASE_BYTES = 10 * 2 ** 20
+/** With a larger quorum, asking all acceptors at once is quicker than a chain. */
+const LONGEST_CHAIN = 3
+/** How often the holder of a lease that others wait for is asked whether it still has it. */
+const CHECK_INTERVAL_MS = 1_000
+
+/**
+ * The first acceptor of an epoch. It puts requests in order and proposes each decision. A decision
+ * counts once its client has the votes of a quorum.
+ */
+export class Leader {
+  readonly epoch: Epoch
+  private readonly host: Host
+  private readonly table: LeaseTable
+  private readonly claims: ClaimLog
+  private readonly queues: WaitQueues
+  private readonly expiry: Expiry
+  /** Grants that only a chain has seen. Those that last until the next tick go to all acceptors. */
+  private readonly unspread = new Map<string, Waiter>()
+  /** Leases that have ended since the last tick. */
+  private readonly ended = new Map<string, LeaseEntry>()
+
+  constructor(host: Host, epoch: Epoch, table: LeaseTable, claims: ClaimLog) {
+    this.host = host
+    this.epoch = epoch
+    this.table = table
+    this.claims = claims
+    this.queues = new WaitQueues(host)
+    this.expiry = new Expiry(host, epoch, table, (owner) => this.releaseAllOf(owner))
+    // A release may have been lost while there was no leader.
+    for (const { owner, leases } of table.sessions.values()) {
+      if (leases.size > 0) this.check(owner, [...leases])
+    }
+  }
+
+  get isBusy(): boolean {
+    return this.unspread.size + this.ended.size > 0 || this.expiry.isBusy || this.queues.isBusy
+  }
+
+  onClaim(from: string, { key, holder, ttlMs, ageMs, isRetry }: Body<'claim'>): void {
+    const { host, claims, epoch } = this
+    const followers = this.followersUp(from)
+    // A record that cannot get a quorum would block its key although nobody has won it.
+    if (followers.length + 1 < halfOf(epoch)) return
+    if ((this.table.get(key)?.session.owner ?? holder) !== holder) return
+    const now = host.now()
+    let record = claims.get(key)
+    if (record === undefined && claims.size >= host.maxClaims) {
+      host.send(from, { type: 'full', caller: holder, key })
+      return
+    }
+    if (record?.holder === holder) {
+      // An epoch in between may have recorded another holder, which this one has to outrank.
+      if (record.epoch !== epoch.number) {
+        record = claims.write(now, key, holder, record.until, epoch.number)
+      }
+    } else if (record === undefined || record.until <= now - ageMs) {
+      record = claims.write(now, key, holder, now + ttlMs, epoch.number)
+    }
+    const claim = entryOf(now, record)
+    this.propose(from, followers, isRetry, (chain) => {
+      return { type: 'decision', caller: holder, claim, chain }
+    })
+  }
+
+  onAcquire(from: string, request: Body<'acquire'>): void {
+    const { name, owner, ticket } = request
+    const { host, table, queues } = this
+    const now = host.now()
+    const lease = table.get(name)
+    const isHolder = lease?.session.owner === owner && lease.ticket === ticket
+    const waiter = { client: from, request, heardAt: now, since: now - request.waitedMs }
+    const isFull = lease === undefined && table.bytes >= MAX_LEASE_BYTES
+    if (isHolder) {
+      // A record without a token in use may never have had a quorum, and is as good as a new grant.
+      const mayGrant = !this.isHolding || request.floor === lease.token
+      if (mayGrant) this.grant(waiter, Math.max(lease.token, request.floor), true)
+    } else if (isFull || (owner !== from && this.isClaimed(name, owner))) {
+      host.send(from, { type: 'refuse', owner, ticket, isFull })
+    } else if (lease === undefined && !queues.has(name) && !this.isHolding) {
+      this.grant(waiter, this.nextToken(request), request.isRetry)
+    } else {
+      queues.add(waiter)
+      if (lease === undefined) this.grantNext(name)
+      else if (lease.session.until <= now) this.expiry.ask()
+      else if (host.statusOf(lease.session.owner) !== 'up') queues.refuseImpatient(name)
+      else if (request.waitedMs < 0 || (request.isRetry && queues.isDue(name, CHECK_INTERVAL_MS))) {
+        // Nobody waits for a release to arrive, so one may be on its way, or lost.
+        this.check(lease.session.owner, [lease])
+      }
+    }
+  }
+
+  onRelease({ name, owner, ticket }: Body<'release'>): void {
+    const lease = this.table.get(name)
+    if (lease?.session.owner === owner && lease.ticket === ticket) this.end(lease)
+    else this.queues.remove(name, owner, ticket)
+  }
+
+  onHeld(from: string, { name, ticket }: Body<'held'>): void {
+    const lease = this.table.get(name)
+    if (lease?.session.owner === from && lease.ticket === ticket) this.queues.refuseImpatient(name)
+  }
+
+  onExpired(from: string, answer: Body<'expired'>): void {
+    if (answer.epoch === this.epoch.number) this.expiry.onExpired(from, answer)
+  }
+
+  releaseAllOf(owner: string): void {
+    for (const lease of [...(this.table.sessions.get(owner)?.leases ?? [])]) this.end(lease)
+  }
+
+  tick(): void {
+    const { host, epoch, table, ended } = this
+    this.expiry.ask()
+    for (const name of this.queues.sweep()) if (table.get(name) === undefined) this.grantNext(name)
+    for (const [name, waiter] of this.unspread) {
+      const lease = table.get(name)
+      if (lease !== undefined) this.grant(waiter, lease.token, true)
+    }
+    this.unspread.clear()
+    if (ended.size === 0) return
+    const leases = [...ended.values()]
+    ended.clear()
+    for (const id of epoch.acceptors.slice(1)) {
+      host.send(id, { type: 'forget', epoch: epoch.number, leases })
+    }
+  }
+
+  /** After a recovery, a holder on the other side of a split gets the time to lapse. */
+  private get isHolding(): boolean {
+    return this.host.now() < this.table.holdUntil
+  }
+
+  /** An older release takes a short lease on a key before it claims it. */
+  private isClaimed(key: string, holder: string): boolean {
+    const claim = this.claims.get(key)
+    return claim !== undefined && claim.holder !== holder && claim.until > this.host.now()
+  }
+
+  private end(lease: LeaseRecord): void {
+    this.table.delete(lease)
+    this.unspread.delete(lease.name)
+    this.ended.set(lease.name, leaseEntryOf(lease))
+    this.grantNext(lease.name)
+  }
+
+  private grantNext(name: string): void {
+    if (this.isHolding) return
+    const waiter = this.queues.takeFirst(name)
+    if (waiter !== undefined) this.grant(waiter, this.nextToken(waiter.request), false)
+  }
+
+  private grant(waiter: Waiter, token: number, toAll: boolean): void {
+    const { client, request, heardAt } = waiter
+    const { name, owner, ticket, stamp, leaseMs } = request
+    this.table.put(this.table.extend(owner, heardAt + leaseMs), [name, ticket, token])
+    const isSpread = this.propose(client, this.followersUp(client), toAll, (chain) => {
+      return { type: 'grant', name, owner, ticket, stamp, leaseMs, token, chain }
+    })
+    if (!isSpread) this.unspread.set(name, waiter)
+  }
+
+  /** The wall clock keeps tokens growing through a restart of all processes, if it is about right. */
+  private nextToken({ floor }: Body<'acquire'>): number {
+    const lowest = floor > 0 ? floor : Math.floor(this.host.wallNow()) * 1_000
+    return Math.max(this.table.highestToken + 1, lowest)
+  }
+
+  /** Sends a decision along one chain, or to each acceptor. Returns whether all were sent it. */
+  private propose(
+    client: string,
+    followers: readonly number[],
+    toAll: boolean,
+    voteOf: (chain: Chain) => Vote,
+  ): boolean {
+    const { host, epoch } = this
+    const half = halfOf(epoch)
+    // Of two acceptors the leader is enough, but a decision should survive its crash if it can.
+    const quorum = Math.max(half, Math.min(majorityOf(epoch), followers.length + 1))
+    const send = (route: readonly number[]): void => {
+      forward(host, epoch, voteOf({ epoch: epoch.number, client, quorum, voters: [0], route }))
+    }
+    if (!toAll && quorum > 1 && quorum <= Math.min(LONGEST_CHAIN, followers.length + 1)) {
+      send(followers.slice(0, quorum - 1).reverse())
+      return quorum === epoch.acceptors.length
+    }
+    for (let index = 1; index < epoch.acceptors.length; index++) send([index])
+    if (quorum === 1) send([])
+    return true
+  }
+
+  /** The positions of the other acceptors that answer. The client comes first, which saves a hop. */
+  private followersUp(client: string): number[] {
+    const { acceptors } = this.epoch
+    const positions: number[] = []
+    for (let index = 1; index < acceptors.length; index++) {
+      if (acceptors[index] === client) positions.unshift(index)
+      else if (this.host.statusOf(acceptors[index]) === 'up') positions.push(index)
+    }
+    return positions
+  }
+
+  private check(owner: string, leases: readonly LeaseRecord[]): void {
+    this.host.send(owner, { type: 'check', leases: leases.map(leaseEntryOf) })
+  }
+}

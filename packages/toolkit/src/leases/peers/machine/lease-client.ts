@@ -1,0 +1,267 @@
+import { SAFE_SHARE } from '../../lease-store.ts'
+import { type Epochs, halfOf } from './epochs.ts'
+import type { Host } from './host.ts'
+import type { Body, LeaseEntry } from './messages.ts'
+import { Pending, Tally } from './tally.ts'
+
+export type LeaseOutcome = 'granted' | 'refused' | 'full'
+
+/** One request for a lease, and then the lease. */
+export class Ticket {
+  readonly name: string
+  readonly owner: string
+  readonly number: number
+  readonly leaseMs: number
+  /** It is 0 until the lease is granted. */
+  token = 0
+  /** The lease lasts from this time of the holder on. */
+  stamp = Number.NEGATIVE_INFINITY
+  /** The lineage in which it was granted. */
+  lineage = 0
+  /** The question that the leader has yet to answer. */
+  question: Question | undefined
+
+  constructor(name: string, owner: string, number: number, leaseMs: number) {
+    this.name = name
+    this.owner = owner
+    this.number = number
+    this.leaseMs = leaseMs
+  }
+
+  isValid(now: number): boolean {
+    return now < this.stamp + SAFE_SHARE * this.leaseMs
+  }
+}
+
+export interface AskOptions {
+  /** Joins the queue if the lease is held. */
+  readonly waits: boolean
+  /** The lowest acceptable token. */
+  readonly floor: number
+  readonly done: (outcome: LeaseOutcome) => void
+}
+
+interface Question extends AskOptions {
+  readonly pending: Pending
+  /** A grant has come with an old stamp, and was asked for again. */
+  isRefreshed: boolean
+}
+
+interface Renewal {
+  readonly tickets: readonly Ticket[]
+  readonly since: number
+  readonly done: () => void
+}
+
+/** A holder that blocks at once keeps its lease only if the grant is this fresh. */
+const FRESH_MS = 300
+const RENEW_RETRY_MS = 300
+
+/** The leases that this process holds or asks for. */
+export class LeaseClient {
+  private readonly host: Host
+  private readonly epochs: Epochs
+  private readonly tickets = new Map<number | string, Ticket>()
+  private readonly asking = new Set<Ticket>()
+  private readonly held = new Set<Ticket>()
+  private readonly renewals = new Set<Renewal>()
+  private readonly renewed = new Tally()
+  private renewedAt = Number.NEGATIVE_INFINITY
+  private count = 0
+
+  constructor(host: Host, epochs: Epochs) {
+    this.host = host
+    this.epochs = epochs
+  }
+
+  get isBusy(): boolean {
+    return this.asking.size + this.renewals.size > 0
+  }
+
+  get entries(): LeaseEntry[] {
+    const now = this.host.holderNow()
+    const valid = [...this.held].filter((ticket) => ticket.isValid(now))
+    return valid.map(({ name, number, token }) => [name, number, token])
+  }
+
+  newTicket(name: string): Ticket {
+    return new Ticket(name, this.host.self, ++this.count, this.host.leaseMs)
+  }
+
+  /** Asks for a lease, or for one that is held once more. It replaces an earlier question. */
+  ask(ticket: Ticket, options: AskOptions): void {
+    const pending = new Pending(this.host.holderNow())
+    pending.isRetry = this.tickets.has(this.keyOf(ticket.owner, ticket.number))
+    const { waits, floor, done } = options
+    ticket.question = { waits, floor, done, pending, isRefreshed: false }
+    this.tickets.set(this.keyOf(ticket.owner, ticket.number), ticket)
+    this.asking.add(ticket)
+    this.send(ticket)
+  }
+
+  /** Gives up the lease, or the place in the queue. Nobody waits for the leader to hear of it. */
+  release(ticket: Ticket): void {
+    this.forget(ticket)
+    this.toLeader(ticket.name, ticket.owner, ticket.number)
+  }
+
+  /** Renews those that are still valid when a quorum has answered. Returns what gives it up. */
+  renew(tickets: readonly Ticket[], done: () => void): () => void {
+    const renewal = { tickets, since: this.host.holderNow(), done }
+    this.renewals.add(renewal)
+    this.sendRenewal()
+    return () => void this.renewals.delete(renewal)
+  }
+
+  onGrant({ name, owner, ticket: number, token, stamp, chain }: Body<'grant'>): void {
+    const { host, epochs } = this
+    const ticket = this.tickets.get(this.keyOf(owner, number))
+    if (ticket === undefined && owner === host.self) this.toLeader(name, owner, number)
+    const question = ticket?.question
+    if (ticket === undefined || question === undefined) return
+    if (chain.epoch !== epochs.current?.number) return
+    if (token < question.floor || stamp < question.pending.calledAt) return
+    const confirmed =
+      chain.voters.length >= chain.quorum
+        ? stamp
+        : question.pending.tally.add(token, chain.voters, chain.quorum, stamp)
+    if (confirmed === undefined) return
+    const now = host.holderNow()
+    if (this.isTooOld(ticket, question, now - confirmed)) {
+      question.isRefreshed = true
+      if (question.pending.sentAt <= confirmed || question.pending.isDue(now)) this.send(ticket)
+    } else if (ticket.token > 0 && !ticket.isValid(now)) this.settle(ticket, 'refused')
+    else {
+      ticket.token = token
+      ticket.stamp = Math.max(ticket.stamp, confirmed)
+      ticket.lineage = epochs.current.lineage
+      this.settle(ticket, 'granted')
+    }
+  }
+
+  onRefuse({ owner, ticket: number, isFull }: Body<'refuse'>): void {
+    const ticket = this.tickets.get(this.keyOf(owner, number))
+    if (ticket?.question !== undefined) this.settle(ticket, isFull ? 'full' : 'refused')
+  }
+
+  onCheck(from: string, { leases }: Body<'check'>): void {
+    const { host } = this
+    for (const [name, ticket] of leases) {
+      const known = this.tickets.get(ticket)
+      if (known !== undefined && this.held.has(known)) this.dropIfOver(known, host.holderNow())
+      if (!this.tickets.has(ticket))
+        host.send(from, { type: 'release', name, owner: host.self, ticket })
+      else if (leases.length === 1) host.send(from, { type: 'held', name, ticket })
+    }
+  }
+
+  onRenewed(from: string, { epoch: number, stamp }: Body<'renewed'>): void {
+    const epoch = this.epochs.current
+    const voter = epoch?.acceptors.indexOf(from) ?? -1
+    if (epoch?.number !== number || voter < 0) return
+    const confirmed = this.renewed.add(number, [voter], halfOf(epoch), stamp)
+    if (confirmed === undefined) return
+    const now = this.host.holderNow()
+    for (const renewal of this.renewals) {
+      const valid = renewal.tickets.filter((ticket) => ticket.isValid(now))
+      if (renewal.since > confirmed || valid.some((ticket) => this.isForeign(ticket))) continue
+      for (const ticket of valid) ticket.stamp = Math.max(ticket.stamp, confirmed)
+      this.renewals.delete(renewal)
+      renewal.done()
+    }
+  }
+
+  /** The acceptors of another lineage may not know our leases, so each is asked for again. */
+  onEpoch(): void {
+    for (const ticket of this.asking) {
+      if (ticket.question !== undefined) ticket.question.pending.tally = new Tally()
+      this.send(ticket)
+    }
+    for (const ticket of this.held) {
+      if (!this.isForeign(ticket) || this.asking.has(ticket)) continue
+      this.ask(ticket, { waits: false, floor: ticket.token, done: () => undefined })
+    }
+    if (this.renewals.size > 0) this.sendRenewal()
+  }
+
+  tick(): void {
+    const now = this.host.holderNow()
+    for (const ticket of this.held) this.dropIfOver(ticket, now)
+    // The first request for a name stands for the others, which may be thousands.
+    const names = new Set<string>()
+    for (const ticket of this.asking) {
+      const { question, name } = ticket
+      const isFirst = !names.has(name) || question?.waits === false || question?.isRefreshed
+      if (isFirst && question?.pending.isDue(now)) this.send(ticket)
+      names.add(name)
+    }
+    if (this.renewals.size > 0 && now >= this.renewedAt + RENEW_RETRY_MS) this.sendRenewal()
+  }
+
+  private isForeign({ lineage }: Ticket): boolean {
+    return lineage !== this.epochs.current?.lineage
+  }
+
+  /** A lease counts from the holder's own request, and that may have waited in the queue. */
+  private isTooOld({ leaseMs }: Ticket, { waits, isRefreshed }: Question, ageMs: number): boolean {
+    return ageMs > (waits && !isRefreshed ? FRESH_MS : leaseMs / 2)
+  }
+
+  private settle(ticket: Ticket, outcome: LeaseOutcome): void {
+    const { question } = ticket
+    ticket.question = undefined
+    this.asking.delete(ticket)
+    if (outcome === 'granted' && ticket.owner === this.host.self) this.held.add(ticket)
+    else this.forget(ticket)
+    question?.done(outcome)
+  }
+
+  /** Releases a lease that its holder has stopped renewing, as the other leases keep it alive. */
+  private dropIfOver(ticket: Ticket, now: number): void {
+    if (now < ticket.stamp + ticket.leaseMs) return
+    if (ticket.question !== undefined) this.settle(ticket, 'refused')
+    this.release(ticket)
+  }
+
+  /** Stops asking, and tells nobody. */
+  forget(ticket: Ticket): void {
+    ticket.question = undefined
+    ticket.stamp = Number.NEGATIVE_INFINITY
+    const key = this.keyOf(ticket.owner, ticket.number)
+    if (this.tickets.get(key) === ticket) this.tickets.delete(key)
+    this.asking.delete(ticket)
+    this.held.delete(ticket)
+  }
+
+  private send({ name, owner, number, leaseMs, question }: Ticket): void {
+    const leader = this.epochs.current?.acceptors[0]
+    if (leader === undefined || question === undefined) return
+    const { waits, floor, pending } = question
+    const stamp = this.host.holderNow()
+    const waitedMs = waits ? Math.floor(stamp - pending.calledAt) : -1
+    const { isRetry } = pending
+    const request = { name, owner, ticket: number, stamp, leaseMs, waitedMs, floor, isRetry }
+    this.host.send(leader, { type: 'acquire', ...request })
+    pending.sent(stamp)
+  }
+
+  private sendRenewal(): void {
+    const { host } = this
+    const epoch = this.epochs.current
+    if (epoch === undefined) return
+    const stamp = host.holderNow()
+    this.renewedAt = stamp
+    for (const id of epoch.acceptors) {
+      host.send(id, { type: 'renew', epoch: epoch.number, stamp, leaseMs: host.leaseMs })
+    }
+  }
+
+  private toLeader(name: string, owner: string, ticket: number): void {
+    const leader = this.epochs.current?.acceptors[0]
+    if (leader !== undefined) this.host.send(leader, { type: 'release', name, owner, ticket })
+  }
+
+  private keyOf(owner: string, number: number): number | string {
+    return owner === this.host.self ? number : `${number} ${owner}`
+  }
+}

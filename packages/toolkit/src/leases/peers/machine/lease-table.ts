@@ -1,0 +1,106 @@
+import { Buffer } from 'node:buffer'
+import type { LeaseEntry, OwnerEntry, Snapshot } from './messages.ts'
+
+/** How long after its expiry a session without leases is still listed. */
+const RETENTION_MS = 60_000
+/** The bytes of a lease in a snapshot, apart from its name. */
+const ENTRY_BYTES = 40
+
+/** The leases of one owner. They expire together, so one small message renews them all. */
+export interface Session {
+  readonly owner: string
+  until: number
+  readonly leases: Set<LeaseRecord>
+}
+
+export interface LeaseRecord {
+  readonly name: string
+  readonly session: Session
+  readonly ticket: number
+  readonly token: number
+  readonly bytes: number
+}
+
+export function leaseEntryOf({ name, ticket, token }: LeaseRecord): LeaseEntry {
+  return [name, ticket, token]
+}
+
+/** The leases that one acceptor knows. */
+export class LeaseTable {
+  readonly sessions = new Map<string, Session>()
+  highestToken = 0
+  holdUntil = Number.NEGATIVE_INFINITY
+  incompleteUntil = Number.NEGATIVE_INFINITY
+  /** The size of a snapshot, roughly. */
+  bytes = 0
+  private readonly leases = new Map<string, LeaseRecord>()
+
+  get(name: string): LeaseRecord | undefined {
+    return this.leases.get(name)
+  }
+
+  /** Never shortens a session. */
+  extend(owner: string, until: number): Session {
+    let session = this.sessions.get(owner)
+    if (session === undefined) {
+      session = { owner, until, leases: new Set() }
+      this.sessions.set(owner, session)
+    } else if (until > session.until) session.until = until
+    return session
+  }
+
+  /** The time until the owner's leases expire here. It is negative once they have. */
+  leftMs(now: number, owner: string): number {
+    return (this.sessions.get(owner)?.until ?? now - RETENTION_MS) - now
+  }
+
+  /** Of two leases for one name, that with the larger token is the later. */
+  put(session: Session, [name, ticket, token]: LeaseEntry): void {
+    const known = this.leases.get(name)
+    if (known !== undefined && known.token >= token) return
+    if (known !== undefined) this.delete(known)
+    const bytes = known?.bytes ?? ENTRY_BYTES + Buffer.byteLength(JSON.stringify(name))
+    const lease = { name, session, ticket, token, bytes }
+    this.leases.set(name, lease)
+    session.leases.add(lease)
+    this.bytes += bytes
+    this.highestToken = Math.max(this.highestToken, token)
+  }
+
+  delete(lease: LeaseRecord): void {
+    this.leases.delete(lease.name)
+    lease.session.leases.delete(lease)
+    this.bytes -= lease.bytes
+  }
+
+  snapshot(now: number): Snapshot {
+    const owners = Array.from(
+      this.sessions.values(),
+      ({ owner, until, leases }): OwnerEntry => [
+        owner,
+        Math.ceil(until - now),
+        Array.from(leases, leaseEntryOf),
+      ],
+    )
+    const holdMs = Math.max(0, this.holdUntil - now)
+    const incompleteMs = Math.max(0, this.incompleteUntil - now)
+    return { owners, highestToken: this.highestToken, holdMs, incompleteMs }
+  }
+
+  /** @param withLeases false takes over only the times and the highest token */
+  merge(now: number, snapshot: Snapshot, withLeases: boolean): void {
+    for (const [owner, leftMs, leases] of snapshot.owners) {
+      const session = this.extend(owner, now + leftMs)
+      if (withLeases) for (const entry of leases) this.put(session, entry)
+    }
+    this.highestToken = Math.max(this.highestToken, snapshot.highestToken)
+    this.holdUntil = Math.max(this.holdUntil, now + snapshot.holdMs)
+    this.incompleteUntil = Math.max(this.incompleteUntil, now + snapshot.incompleteMs)
+  }
+
+  sweep(now: number): void {
+    for (const { owner, until, leases } of this.sessions.values()) {
+      if (leases.size === 0 && until + RETENTION_MS <= now) this.sessions.delete(owner)
+    }
+  }
+}

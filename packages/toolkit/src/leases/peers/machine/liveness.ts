@@ -1,0 +1,95 @@
+import type { Host, Status } from './host.ts'
+
+/** How long a process is waited for, counting only time in which this one was awake. */
+const PATIENCE_MS = 10_000
+/** Gossip calls a process stuck when it has been blocked for this long. */
+const STUCK_AFTER_MS = 2_000
+/** After a longer gap between two inputs, what this process knows of the others is old news. */
+const ASLEEP_MS = 1_500
+/** The time for fresh news to arrive. */
+const WAKING_MS = 1_000
+const MAX_DEPARTED = 1_000
+
+/** Judges which processes are worth waiting for. It decides about time, and about recovery. */
+export class Liveness {
+  private readonly host: Host
+  private readonly silentSince = new Map<string, number>()
+  private readonly stuckSince = new Map<string, number>()
+  private readonly departed = new Map<string, 'left' | 'failed'>()
+  private ranAt: number
+  private wokeAt = Number.NEGATIVE_INFINITY
+
+  constructor(host: Host) {
+    this.host = host
+    this.ranAt = host.holderNow()
+  }
+
+  get isWaking(): boolean {
+    return this.host.now() < this.wokeAt + WAKING_MS
+  }
+
+  /** Is called before each input. Returns how long this process has stood still. */
+  run(): number {
+    const now = this.host.holderNow()
+    const gapMs = now - this.ranAt
+    this.ranAt = now
+    if (gapMs > ASLEEP_MS) this.wokeAt = this.host.now()
+    return gapMs
+  }
+
+  /** Looks at these processes, and forgets all others. */
+  observe(ids: ReadonlySet<string>): void {
+    const now = this.host.now()
+    const track = (times: Map<string, number>, id: string, since: number | false): void => {
+      if (since === false) times.delete(id)
+      else if (!times.has(id)) times.set(id, since)
+    }
+    for (const id of ids) {
+      const status = this.host.statusOf(id)
+      track(this.silentSince, id, status !== 'up' && now)
+      track(this.stuckSince, id, isDown(status) && now - (status === 'stuck' ? STUCK_AFTER_MS : 0))
+      if (status !== 'absent') this.departed.delete(id)
+    }
+    for (const times of [this.silentSince, this.stuckSince]) {
+      for (const id of times.keys()) if (!ids.has(id)) times.delete(id)
+    }
+  }
+
+  /** A message shows that its sender runs, whatever gossip says. */
+  heard(id: string): void {
+    this.silentSince.delete(id)
+    this.stuckSince.delete(id)
+  }
+
+  depart(id: string, how: 'left' | 'failed'): void {
+    const { departed } = this
+    departed.set(id, how)
+    const [first] = departed.keys()
+    if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
+  }
+
+  hasLeft(id: string): boolean {
+    return this.departed.get(id) === 'left'
+  }
+
+  /** It has gone, or its application has not run for a long time. A cut link is not enough. */
+  isLost(id: string): boolean {
+    const status = this.host.statusOf(id)
+    if (status === 'absent' && this.departed.has(id)) return this.hasLeft(id) || !this.isWaking
+    return isDown(status) && this.hasLasted(this.stuckSince.get(id))
+  }
+
+  /** It is lost, or has not been reachable for a long time. */
+  isOverdue(id: string): boolean {
+    return this.isLost(id) || this.hasLasted(this.silentSince.get(id))
+  }
+
+  private hasLasted(since: number | undefined): boolean {
+    return since !== undefined && this.host.now() - Math.max(since, this.wokeAt) >= PATIENCE_MS
+  }
+}
+
+/** An acceptor can be absent because gossip has not told us of it yet, so that takes time too. */
+function isDown(status: Status): boolean {
+  return status === 'stuck' || status === 'absent'
+}

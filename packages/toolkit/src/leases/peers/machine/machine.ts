@@ -1,0 +1,260 @@
+import { Acceptor, type Vote } from './acceptor.ts'
+import { ClaimClient } from './claim-client.ts'
+import { ClaimLog } from './claim-log.ts'
+import { type Epoch, Epochs, type History } from './epochs.ts'
+import { Followers } from './followers.ts'
+import type { Host } from './host.ts'
+import { Leader } from './leader.ts'
+import { LeaseClient } from './lease-client.ts'
+import { Liveness } from './liveness.ts'
+import type { Announcement, Body, Message, Sealed } from './messages.ts'
+import type { Outcome } from './proposer.ts'
+import { Replication } from './replication.ts'
+import { Succession } from './succession.ts'
+
+/** A process that stood still for this long may have been given up as failed or stuck. */
+const DOUBT_MS = 4_500
+const PAGES_PER_SWEEP = 10
+const SWEEP_INTERVAL_MS = 500
+/** These may complete a change of epoch. */
+const PROGRESS = new Set<Message['type']>(['state', 'page', 'copied', 'installed'])
+
+type Handlers = {
+  readonly [Type in Message['type']]: (from: string, message: Extract<Message, { type: Type }>) => void
+}
+
+/**
+ * One process's part in claims and leases on the peers. It does no I/O: the host calls `wake` before
+ * each input, and `tick` twice a second, or ten times while it `isBusy`.
+ * docs/internals/leases.md explains the protocol.
+ */
+export class Machine {
+  readonly epochs = new Epochs()
+  readonly log: ClaimLog
+  readonly claims: ClaimClient
+  readonly leases: LeaseClient
+  readonly acceptor: Acceptor
+  readonly replication: Replication
+  /** When another process last took part in a change of epoch with this one. */
+  changingAt = Number.NEGATIVE_INFINITY
+  private readonly host: Host
+  private readonly liveness: Liveness
+  private readonly succession: Succession
+  private leading: { readonly leader: Leader; readonly followers: Followers } | undefined
+  /** Up to this cursor, the log may have claims that the leader lacks. */
+  private unoffered = 0
+  private sweptAt = Number.NEGATIVE_INFINITY
+  private readonly handlers: Handlers = {
+    acquire: (from, message) => this.leaderFor(from)?.onAcquire(from, message),
+    grant: (from, message) => this.onVote(from, message),
+    refuse: (_from, message) => this.leases.onRefuse(message),
+    release: (_from, message) => this.leading?.leader.onRelease(message),
+    check: (from, message) => this.leases.onCheck(from, message),
+    held: (from, message) => this.leading?.leader.onHeld(from, message),
+    renew: (from, message) => this.acceptor.onRenew(from, message),
+    renewed: (from, message) => this.leases.onRenewed(from, message),
+    claim: (from, message) => this.leaderFor(from)?.onClaim(from, message),
+    decision: (from, message) => this.onVote(from, message),
+    full: (_from, message) => this.claims.onFull(message),
+    install: (from, message) => this.onInstall(from, message),
+    installed: (from, { epoch }) => this.leading?.followers.onInstalled(from, epoch),
+    forget: (from, message) => this.acceptor.onForget(from, message),
+    expire: (from, message) => this.acceptor.onExpire(from, message),
+    expired: (from, message) => this.leading?.leader.onExpired(from, message),
+    collect: (from, message) => this.onCollect(from, message),
+    state: (from, message) => this.onState(from, message),
+    news: (_from, { history }) => this.learn(history),
+    offer: (from, message) => this.replication.onOffer(from, message),
+    pull: (from, message) => this.replication.onPull(from, message),
+    page: (from, message) => this.replication.onPage(from, message),
+    copied: (from, message) => this.replication.onCopied(from, message),
+  }
+
+  constructor(host: Host) {
+    const { epochs } = this
+    const log = new ClaimLog(host.self)
+    const liveness = new Liveness(host)
+    const replication = new Replication(host, log)
+    this.host = host
+    this.log = log
+    this.liveness = liveness
+    this.replication = replication
+    this.claims = new ClaimClient(host, epochs, log)
+    this.leases = new LeaseClient(host, epochs)
+    this.acceptor = new Acceptor(host, epochs, log)
+    this.succession = new Succession({ host, epochs, liveness, replication }, this.acceptor)
+  }
+
+  get isBusy(): boolean {
+    const { leading } = this
+    const hasCalls = this.claims.isBusy || this.leases.isBusy
+    return (
+      hasCalls || (leading !== undefined && (leading.leader.isBusy || leading.followers.isBusy))
+    )
+  }
+
+  /** A change of epoch would need its answer. */
+  get isNeeded(): boolean {
+    const isAcceptor = ({ acceptors }: Epoch): boolean => acceptors.includes(this.host.self)
+    return this.hasUnoffered || this.epochs.open.some(isAcceptor)
+  }
+
+  get hasUnoffered(): boolean {
+    return this.unoffered > 0
+  }
+
+  /** Notices that this process has stood still. */
+  wake(): void {
+    if (this.liveness.run() < DOUBT_MS) return
+    this.acceptor.doubt()
+    this.succession.restart()
+    this.leading = undefined
+  }
+
+  tick(): void {
+    const now = this.host.now()
+    if (now >= this.sweptAt + SWEEP_INTERVAL_MS) {
+      this.sweptAt = now
+      this.log.sweep(now, PAGES_PER_SWEEP)
+      this.acceptor.table.sweep(now)
+    }
+    this.reconsider()
+    this.leading?.leader.tick()
+    this.leading?.followers.tick()
+    this.claims.tick()
+    this.leases.tick()
+    const leader = this.epochs.current?.acceptors[0]
+    if (leader === undefined || !this.hasUnoffered) return
+    if (this.replication.hasDelivered(leader, this.unoffered)) this.unoffered = 0
+    else this.replication.offer(leader)
+  }
+
+  /** The host's view of the processes may have changed. */
+  reconsider(): void {
+    const acceptors = this.epochs.open.flatMap((epoch) => epoch.acceptors)
+    this.liveness.observe(new Set([...this.host.peers().map(({ id }) => id), ...acceptors]))
+    this.advance()
+  }
+
+  /** A process that has failed may still be running, so its leases have to expire. */
+  onDeparture(id: string, how: 'left' | 'failed'): void {
+    this.liveness.depart(id, how)
+    this.replication.forget(id)
+    if (how === 'left') this.leading?.leader.releaseAllOf(id)
+  }
+
+  onAnnouncement({ epoch, isEstablished }: Announcement): void {
+    const { number } = epoch
+    this.learn({ open: [epoch], current: number, established: isEstablished ? number : 0 })
+  }
+
+  /** Makes sure that the leader gets all claims that are in the log now. */
+  offerLog(): void {
+    this.unoffered = this.log.end
+  }
+
+  receive(from: string, message: Message): void {
+    this.liveness.heard(from)
+    const handle = this.handlers[message.type] as (from: string, message: Message) => void
+    handle(from, message)
+    if (PROGRESS.has(message.type)) this.advance()
+  }
+
+  private onInstall(from: string, message: Body<'install'>): void {
+    this.onAnnouncement({ epoch: message.epoch, isEstablished: false })
+    this.acceptor.onInstall(from, message)
+  }
+
+  private onState(from: string, message: Body<'state'>): void {
+    if (from !== this.host.self) this.changingAt = this.host.now()
+    this.learn(message.history)
+    this.succession.onState(from, message)
+  }
+
+  private onVote(from: string, vote: Vote): void {
+    if (vote.chain.route.length > 0) this.acceptor.onVote(from, vote)
+    else if (vote.type === 'grant') this.leases.onGrant(vote)
+    else this.claims.onDecision(vote)
+  }
+
+  /** Returns the leader, or tells the client who that is. */
+  private leaderFor(client: string): Leader | undefined {
+    if (this.leading === undefined && this.epochs.current !== undefined) this.acceptor.tellNews(client)
+    return this.leading?.leader
+  }
+
+  private onCollect(from: string, request: Body<'collect'>): void {
+    const { acceptor, host } = this
+    const { round, proposal } = request
+    if (from !== host.self) this.changingAt = host.now()
+    const objects = this.succession.onCollect(from, request, this.leading !== undefined)
+    const isSealed = proposal !== undefined && acceptor.seal(proposal)
+    this.stepDownIfReplaced()
+    host.send(from, {
+      type: 'state',
+      round,
+      history: this.epochs.history,
+      objects,
+      isDoubtful: acceptor.isDoubtful,
+      end: this.log.end,
+      ...(isSealed && { sealed: this.sealed() }),
+    })
+  }
+
+  private sealed(): Sealed {
+    const { host } = this
+    const { installed, table } = this.acceptor
+    return {
+      installed: installed?.number ?? 0,
+      isLeader: installed?.acceptors[0] === host.self,
+      snapshot: table.snapshot(host.now()),
+      leaseMs: host.leaseMs,
+      held: this.leases.entries,
+    }
+  }
+
+  private advance(): void {
+    const outcome = this.succession.advance(this.leading !== undefined)
+    if (outcome !== undefined) this.begin(outcome)
+    const { leading } = this
+    if (leading === undefined || this.epochs.established === leading.leader.epoch.number) return
+    if (leading.followers.isEstablished) this.announce(leading.leader.epoch, true)
+  }
+
+  private begin({ epoch, table, lost }: Outcome): void {
+    const { host, log } = this
+    this.acceptor.install(epoch, table)
+    // The snapshots go first, so that the other acceptors can vote on what follows.
+    const followers = new Followers(host, epoch, table, this.replication, log.end)
+    this.announce(epoch, false)
+    this.leading = { leader: new Leader(host, epoch, table, log), followers }
+    if (lost.length > 0) host.recovered(lost)
+  }
+
+  private announce(epoch: Epoch, isEstablished: boolean): void {
+    this.onAnnouncement({ epoch, isEstablished })
+    this.host.announce({ epoch, isEstablished })
+  }
+
+  private learn(history: History): void {
+    const { epochs, acceptor, host } = this
+    const former = epochs.current
+    epochs.merge(history)
+    const { current } = epochs
+    if (current === undefined) return
+    const isReplaced = (acceptor.installed?.number ?? 0) < epochs.established
+    if (isReplaced && !current.acceptors.includes(host.self)) acceptor.retire()
+    if (current === former) return
+    this.stepDownIfReplaced()
+    this.succession.restart()
+    if (current.acceptors[0] !== host.self) host.announce(undefined)
+    // The other side of a split does not know what was won on this side.
+    if (current.lineage !== former?.lineage) this.offerLog()
+    this.claims.onEpoch()
+    this.leases.onEpoch()
+  }
+
+  private stepDownIfReplaced(): void {
+    if (this.leading?.leader.epoch !== this.acceptor.epoch) this.leading = undefined
+  }
+}

@@ -1,0 +1,204 @@
+import { chooseAcceptors } from './choose.ts'
+import { type Epoch, type Epochs, halfOf, majorityOf, nextNumber } from './epochs.ts'
+import type { Host } from './host.ts'
+import { LeaseTable } from './lease-table.ts'
+import type { Liveness } from './liveness.ts'
+import type { Body, Sealed } from './messages.ts'
+import type { Replication } from './replication.ts'
+
+export interface ProposerParts {
+  readonly host: Host
+  readonly epochs: Epochs
+  readonly liveness: Liveness
+  readonly replication: Replication
+}
+
+/** The start of a new epoch. */
+export interface Outcome {
+  readonly epoch: Epoch
+  readonly table: LeaseTable
+  /** The acceptors with which claims may have been lost. */
+  readonly lost: readonly string[]
+}
+
+const RETRY_MS = 500
+/** How long the new acceptors report a recovery. */
+const INCOMPLETE_MS = 60_000
+
+/**
+ * One attempt of this process to lead the next epoch. It collects the state of the earlier ones
+ * twice. The first round binds nobody: it copies the claims, and shows that the second can succeed.
+ * The second seals those that answer, and so stops all voting until the new epoch begins.
+ */
+export class Proposer {
+  proposal: Epoch | undefined
+  /** There is no reason to object: it is the leader itself, or an earlier proposer has given up. */
+  readonly isForced: boolean
+  private readonly parts: ProposerParts
+  private round: number
+  private readonly answers = new Map<string, Body<'state'>>()
+  private readonly askedAt = new Map<string, number>()
+
+  /** @param round this and the next number tell its answers from those of other attempts */
+  constructor(parts: ProposerParts, round: number, isForced: boolean) {
+    this.parts = parts
+    this.round = round
+    this.isForced = isForced
+  }
+
+  /** A later proposal is known, so this one cannot get its quorums. */
+  get isOutranked(): boolean {
+    return this.proposal !== undefined && this.parts.epochs.highest > this.proposal.number
+  }
+
+  onState(from: string, state: Body<'state'>): void {
+    if (state.round !== this.round || (this.proposal !== undefined && !state.sealed)) return
+    this.answers.set(from, state)
+    this.parts.replication.onOffer(from, state)
+  }
+
+  /** Asks whoever has yet to answer. Returns the new epoch once it may begin. */
+  advance(): Outcome | undefined {
+    const { host, epochs, liveness } = this.parts
+    if (this.hasEnough()) {
+      if (this.proposal !== undefined) return this.conclude(this.proposal)
+      const acceptors = chooseAcceptors(host, liveness, epochs.current?.acceptors ?? [])
+      const minimum = host.minimum()
+      if (acceptors.length < minimum) return undefined
+      const number = nextNumber(epochs.highest, host.self)
+      this.proposal = { number, acceptors, minimum, lineage: number }
+      this.round++
+      this.answers.clear()
+      this.askedAt.clear()
+    }
+    this.ask()
+    return undefined
+  }
+
+  private get earlier(): Epoch[] {
+    return this.parts.epochs.open.filter(({ number }) => number !== this.proposal?.number)
+  }
+
+  /** Those that have answered are asked again too, which tells them that this attempt goes on. */
+  private ask(): void {
+    const { host, liveness } = this.parts
+    const { round, isForced, proposal, earlier } = this
+    const mayVouch = (id: string): boolean => !liveness.isLost(id) && !this.isDoubtful(id)
+    const ids = this.hasQuorums(mayVouch)
+      ? [
+          host.self,
+          ...(proposal?.acceptors ?? []),
+          ...earlier.flatMap(({ acceptors }) => acceptors),
+        ]
+      : host.peers().map(({ id }) => id)
+    const now = host.now()
+    for (const id of ids) {
+      const askedAt = this.askedAt.get(id)
+      if (askedAt !== undefined && (now < askedAt + RETRY_MS || host.statusOf(id) !== 'up'))
+        continue
+      this.askedAt.set(id, now)
+      host.send(id, { type: 'collect', round, isForced, proposal })
+    }
+  }
+
+  private hasEnough(): boolean {
+    if (!this.hasAnswered(this.parts.host.self)) return false
+    return this.hasQuorums((id) => this.agrees(id) && !this.isDoubtful(id)) || this.hasEverybody()
+  }
+
+  /** The usual way: a majority of each earlier epoch that may have begun. */
+  private hasQuorums(counts: (id: string) => boolean): boolean {
+    const { earlier } = this
+    const hasQuorum = (epoch: Epoch): boolean =>
+      epoch.acceptors.filter(counts).length >= Math.max(majorityOf(epoch), epoch.minimum)
+    return earlier.length > 0 && earlier.every(hasQuorum)
+  }
+
+  /** The way for the first epoch, after a long stall, and when a majority is lost. */
+  private hasEverybody(): boolean {
+    const { host, liveness } = this.parts
+    const living = host.peers().filter(({ id }) => !liveness.isLost(id))
+    const missing = living.filter(({ id }) => !this.hasAnswered(id))
+    if (2 * missing.length >= living.length || missing.some(({ id }) => !liveness.isOverdue(id))) {
+      return false
+    }
+    const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
+    const isSettled = (epoch: Epoch): boolean =>
+      this.hasMajority(epoch) || (isReady && this.isBeyondRepair(epoch))
+    return this.earlier.length > 0 ? this.earlier.every(isSettled) : isReady
+  }
+
+  private hasMajority(epoch: Epoch): boolean {
+    return epoch.acceptors.filter((id) => this.agrees(id)).length >= majorityOf(epoch)
+  }
+
+  /** Silence never shrinks a majority. Only the loss of acceptors does. */
+  private isBeyondRepair(epoch: Epoch): boolean {
+    const [leader] = epoch.acceptors
+    const left = epoch.acceptors.filter((id) => !this.parts.liveness.isLost(id))
+    return left.length < majorityOf(epoch) && (!left.includes(leader) || this.hasAnswered(leader))
+  }
+
+  private hasAnswered(id: string): boolean {
+    const state = this.answers.get(id)
+    return state !== undefined && this.parts.replication.hasFetched(id, state.end)
+  }
+
+  private agrees(id: string): boolean {
+    return this.hasAnswered(id) && this.answers.get(id)?.objects === false
+  }
+
+  private isDoubtful(id: string): boolean {
+    return this.answers.get(id)?.isDoubtful === true
+  }
+
+  private conclude(proposal: Epoch): Outcome {
+    const { host, epochs } = this.parts
+    const now = host.now()
+    const sealed = new Map<string, Sealed>()
+    for (const [id, state] of this.answers) if (state.sealed) sealed.set(id, state.sealed)
+    const table = mergeTables(now, [...sealed.values()])
+    const short = this.earlier.filter((epoch) => !this.hasMajority(epoch))
+    if (short.length > 0) this.addHolders(table, sealed)
+    if (this.mustWaitOut(proposal)) {
+      const longestMs = Math.max(...Array.from(sealed.values(), ({ leaseMs }) => leaseMs))
+      table.holdUntil = Math.max(table.holdUntil, now + longestMs)
+    }
+    const lost = [...new Set(short.flatMap((epoch) => this.lostWithClaims(epoch)))]
+    if (lost.length > 0) table.incompleteUntil = now + INCOMPLETE_MS
+    const lineage = short.length > 0 ? undefined : epochs.current?.lineage
+    return { epoch: { ...proposal, lineage: lineage ?? proposal.number }, table, lost }
+  }
+
+  private addHolders(table: LeaseTable, sealed: ReadonlyMap<string, Sealed>): void {
+    const now = this.parts.host.now()
+    for (const [id, { held, leaseMs }] of sealed) {
+      for (const entry of held) table.put(table.extend(id, now + leaseMs), entry)
+    }
+  }
+
+  /** Fewer than the minimum vouch for the past, so the other side of a split may have a holder. */
+  private mustWaitOut({ minimum }: Epoch): boolean {
+    return minimum > 1 && this.earlier.length > 0 && !this.hasQuorums((id) => this.agrees(id))
+  }
+
+  /** An acceptor that leaves hands its claims over, or warns by itself. The leader has them all. */
+  private lostWithClaims(epoch: Epoch): string[] {
+    const missing = epoch.acceptors.filter((id) => !this.hasAnswered(id))
+    const answered = epoch.acceptors.length - missing.length
+    if (answered >= halfOf(epoch) && !missing.includes(epoch.acceptors[0])) return []
+    return missing.filter((id) => !this.parts.liveness.hasLeft(id))
+  }
+}
+
+/** The latest epoch has the leases of all earlier ones, and its leader knows which have ended. */
+function mergeTables(now: number, answers: readonly Sealed[]): LeaseTable {
+  const latest = Math.max(...answers.map(({ installed }) => installed))
+  const sources = answers.filter(({ installed }) => installed === latest)
+  const leader = sources.find(({ isLeader }) => isLeader)
+  const table = new LeaseTable()
+  for (const each of answers) {
+    table.merge(now, each.snapshot, leader === undefined ? sources.includes(each) : each === leader)
+  }
+  return table
+}

@@ -1,0 +1,127 @@
+import type { Acceptor } from './acceptor.ts'
+import { chooseAcceptors } from './choose.ts'
+import type { Epoch } from './epochs.ts'
+import type { Peer } from './host.ts'
+import type { Body } from './messages.ts'
+import { type Outcome, Proposer, type ProposerParts } from './proposer.ts'
+
+/** `forced`: nobody may object, because this is the leader or an earlier proposer has given up. */
+type Reason = 'forced' | 'vacant'
+
+/** Each process waits this much longer than the one before it, so that usually only one proposes. */
+const STAGGER_MS = 1_000
+/** How long a sealed acceptor waits for a proposer that no longer asks. */
+const SEALED_MS = 2_000
+/** How long a process keeps giving way to an older proposer that gets nowhere. */
+const GIVE_WAY_MS = 15_000
+const OUTRANKED_MS = 300
+
+/** Decides when this process proposes an epoch. Nothing here matters for safety. */
+export class Succession {
+  private readonly parts: ProposerParts
+  private readonly acceptor: Acceptor
+  private proposer: Proposer | undefined
+  private rounds = 0
+  private wantedSince: number | undefined
+  private notBefore = Number.NEGATIVE_INFINITY
+
+  constructor(parts: ProposerParts, acceptor: Acceptor) {
+    this.parts = parts
+    this.acceptor = acceptor
+  }
+
+  /** Starts, goes on with or gives up an attempt. Returns the new epoch once it may begin. */
+  advance(isLeading: boolean): Outcome | undefined {
+    const now = this.parts.host.now()
+    if (this.proposer?.isOutranked) this.giveWay(OUTRANKED_MS)
+    if (this.proposer?.proposal === undefined) {
+      const reason = this.reasonToPropose(isLeading)
+      this.wantedSince = reason && (this.wantedSince ?? now)
+      const isForced = reason === 'forced'
+      if (reason === undefined || this.proposer?.isForced !== isForced) this.proposer = undefined
+      if (this.wantedSince !== undefined && this.proposer === undefined) {
+        if (now < Math.max(this.notBefore, this.wantedSince + this.delayMs())) return undefined
+        this.rounds += 2
+        this.proposer = new Proposer(this.parts, this.rounds, isForced)
+      }
+    }
+    return this.proposer?.advance()
+  }
+
+  /** What the attempt has collected is out of date. */
+  restart(): void {
+    this.proposer = undefined
+    this.wantedSince = undefined
+  }
+
+  onState(from: string, state: Body<'state'>): void {
+    this.proposer?.onState(from, state)
+  }
+
+  /** Returns whether this process objects to the sender's attempt. */
+  onCollect(from: string, { isForced, proposal }: Body<'collect'>, isLeading: boolean): boolean {
+    const { host, epochs } = this.parts
+    if (from === host.self || proposal !== undefined) return false
+    const { wantedSince, candidates } = this
+    const isPatient = wantedSince !== undefined && host.now() < wantedSince + GIVE_WAY_MS
+    const position = candidates.indexOf(from)
+    const isAhead = position >= 0 && position < candidates.indexOf(host.self)
+    if (isPatient && isAhead && !this.isLeader && this.proposer?.proposal === undefined) {
+      this.giveWay(STAGGER_MS)
+    }
+    const leader = epochs.current?.acceptors[0]
+    if (isForced || leader === undefined || (leader === host.self && !isLeading)) return false
+    return host.statusOf(leader) === 'up' && this.peerOf(leader)?.isLeaving !== true
+  }
+
+  private get isLeader(): boolean {
+    return this.parts.epochs.current?.acceptors[0] === this.parts.host.self
+  }
+
+  /** The processes that could lead, in the order in which they try. */
+  private get candidates(): string[] {
+    const { host } = this.parts
+    const up = host.peers().filter(({ id }) => host.statusOf(id) === 'up')
+    const staying = up.filter(({ isLeaving }) => !isLeaving)
+    return [...staying, ...up.filter(({ isLeaving }) => isLeaving)].map(({ id }) => id)
+  }
+
+  private reasonToPropose(isLeading: boolean): Reason | undefined {
+    const { host, epochs, liveness } = this.parts
+    const { acceptor } = this
+    const { current } = epochs
+    if (acceptor.isSealed) return host.now() >= acceptor.sealedAt + SEALED_MS ? 'forced' : undefined
+    if (this.isLeader) return !isLeading || this.isOutdated(current) ? 'forced' : undefined
+    const self = this.peerOf(host.self)
+    if (liveness.isWaking || self === undefined || host.peers().length < host.minimum())
+      return undefined
+    if (current === undefined) return self.isReady ? 'vacant' : undefined
+    const [leader] = current.acceptors
+    const isRetiring = this.peerOf(leader)?.isLeaving === true && !self.isLeaving
+    return isRetiring || host.statusOf(leader) !== 'up' ? 'vacant' : undefined
+  }
+
+  private isOutdated(current: Epoch | undefined): boolean {
+    const { host, liveness } = this.parts
+    const present = current?.acceptors ?? []
+    // A leader that is leaving waits to be replaced, unless all are leaving.
+    if (this.peerOf(host.self)?.isLeaving && !this.peerOf(this.candidates[0])?.isLeaving)
+      return false
+    const chosen = chooseAcceptors(host, liveness, present)
+    const isSame = chosen.length === present.length && chosen.every((id) => present.includes(id))
+    return chosen.length >= host.minimum() && !(isSame && current?.minimum === host.minimum())
+  }
+
+  private delayMs(): number {
+    return this.isLeader ? 0 : STAGGER_MS * this.candidates.indexOf(this.parts.host.self)
+  }
+
+  private giveWay(durationMs: number): void {
+    this.proposer = undefined
+    this.notBefore = this.parts.host.now() + durationMs
+  }
+
+  private peerOf(id: string | undefined): Peer | undefined {
+    return this.parts.host.peers().find((peer) => peer.id === id)
+  }
+}

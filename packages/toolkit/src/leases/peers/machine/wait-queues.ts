@@ -1,0 +1,140 @@
+import type { Host } from './host.ts'
+import type { Body } from './messages.ts'
+
+/** A request for a lease, as the leader last heard it. */
+export interface Waiter {
+  readonly client: string
+  readonly request: Body<'acquire'>
+  readonly heardAt: number
+  /** When its call was made. */
+  readonly since: number
+}
+
+interface Queue {
+  readonly waiters: Waiter[]
+  checkedAt: number
+}
+
+/** A client repeats its first request for a name each second. A silent one holds nobody up. */
+const SILENT_MS = 3_000
+/** A client that seems unreachable or stuck gets the lease only right after it was heard. */
+const DOUBTED_MS = 50
+/** A silent client's requests are dropped. They get their place back when they are repeated. */
+const FORGET_MS = 10_000
+/** How long a request that does not wait is kept while the holder is asked. */
+const CHECK_MS = 1_000
+/** Further requests are dropped, and their clients repeat them. */
+const MAX_WAITERS = 100_000
+
+/** The leader's queue for each lease that is wanted, in the order of the calls. */
+export class WaitQueues {
+  private readonly host: Host
+  private readonly queues = new Map<string, Queue>()
+  private readonly heardAt = new Map<string, number>()
+  private count = 0
+  private impatient = 0
+
+  constructor(host: Host) {
+    this.host = host
+  }
+
+  get isBusy(): boolean {
+    return this.impatient > 0
+  }
+
+  has(name: string): boolean {
+    return this.queues.has(name)
+  }
+
+  add(waiter: Waiter): void {
+    const { name, owner, ticket, isRetry } = waiter.request
+    this.heardAt.set(waiter.client, waiter.heardAt)
+    const queue = this.queues.get(name) ?? { waiters: [], checkedAt: waiter.heardAt }
+    const { waiters } = queue
+    const known = isRetry ? indexOf(waiters, owner, ticket) : -1
+    if (known >= 0) waiters[known] = { ...waiter, since: waiters[known].since }
+    if (known >= 0 || this.count >= MAX_WAITERS) return
+    this.queues.set(name, queue)
+    waiters.splice(waiters.findLastIndex(({ since }) => since <= waiter.since) + 1, 0, waiter)
+    this.count++
+    if (isImpatient(waiter)) this.impatient++
+  }
+
+  remove(name: string, owner: string, ticket: number): void {
+    const index = indexOf(this.queues.get(name)?.waiters ?? [], owner, ticket)
+    if (index >= 0) this.take(name, index)
+  }
+
+  /** Removes the first waiter that can take the lease now. Those that do not wait are refused. */
+  takeFirst(name: string): Waiter | undefined {
+    const { host, heardAt } = this
+    const waiters = this.queues.get(name)?.waiters
+    if (waiters === undefined) return undefined
+    const now = host.now()
+    const index = waiters.findIndex(({ client }) => {
+      const silentMs = now - (heardAt.get(client) ?? Number.NEGATIVE_INFINITY)
+      return silentMs < (host.statusOf(client) === 'up' ? SILENT_MS : DOUBTED_MS)
+    })
+    if (index < 0) return undefined
+    const waiter = this.take(name, index)
+    this.refuseImpatient(name)
+    return waiter
+  }
+
+  /** Refuses the requests for a name that do not wait, if they came before the given time. */
+  refuseImpatient(name: string, before = Number.POSITIVE_INFINITY): void {
+    if (this.impatient === 0) return
+    this.removeAll(name, (waiter) => {
+      if (!isImpatient(waiter) || waiter.since >= before) return false
+      const { owner, ticket } = waiter.request
+      this.host.send(waiter.client, { type: 'refuse', owner, ticket, isFull: false })
+      return true
+    })
+  }
+
+  /** Returns true at most once in each interval. */
+  isDue(name: string, intervalMs: number): boolean {
+    const queue = this.queues.get(name)
+    const now = this.host.now()
+    if (queue === undefined || now < queue.checkedAt + intervalMs) return false
+    queue.checkedAt = now
+    return true
+  }
+
+  /** Drops what has waited in vain, and returns the names that are still wanted. */
+  sweep(): string[] {
+    const { heardAt, queues } = this
+    const now = this.host.now()
+    const { size } = heardAt
+    for (const [client, at] of heardAt) if (now - at > FORGET_MS) heardAt.delete(client)
+    for (const name of queues.keys()) {
+      if (heardAt.size < size) this.removeAll(name, ({ client }) => !heardAt.has(client))
+      this.refuseImpatient(name, now - CHECK_MS)
+    }
+    return [...queues.keys()]
+  }
+
+  private removeAll(name: string, matches: (waiter: Waiter) => boolean): void {
+    const waiters = this.queues.get(name)?.waiters ?? []
+    for (let index = waiters.length - 1; index >= 0; index--) {
+      if (matches(waiters[index])) this.take(name, index)
+    }
+  }
+
+  private take(name: string, index: number): Waiter {
+    const waiters = this.queues.get(name)?.waiters ?? []
+    const [waiter] = waiters.splice(index, 1)
+    if (waiters.length === 0) this.queues.delete(name)
+    this.count--
+    if (isImpatient(waiter)) this.impatient--
+    return waiter
+  }
+}
+
+function isImpatient({ request }: Waiter): boolean {
+  return request.waitedMs < 0
+}
+
+function indexOf(waiters: readonly Waiter[], owner: string, ticket: number): number {
+  return waiters.findIndex(({ request }) => request.ticket === ticket && request.owner === owner)
+}

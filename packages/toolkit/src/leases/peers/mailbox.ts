@@ -1,0 +1,91 @@
+import type { ClusterNode } from '../../node/node.ts'
+import type { Message } from './machine/messages.ts'
+import { isMessage } from './machine/validate.ts'
+import { instanceOf, MESSAGES, nameOf, processId } from './protocol.ts'
+
+/** `origin` is the sender's name, in an envelope that goes by way of a third process. */
+type Envelope = readonly [
+  senderInstance: string,
+  recipient: string,
+  messages: readonly Message[],
+  origin?: string,
+]
+
+/** A burst of requests stays in order, and does not stall the event loop that receives it. */
+const PER_ENVELOPE = 200
+
+/** Carries the state machine's messages, in one envelope for each recipient and turn. */
+export class Mailbox {
+  private readonly node: ClusterNode
+  private readonly relays: () => readonly string[]
+  private outgoing = new Map<string, Message[]>()
+  private isFlushing = false
+
+  /** @param relays names those that can pass messages on to a process whose link is cut */
+  constructor(node: ClusterNode, relays: () => readonly string[]) {
+    this.node = node
+    this.relays = relays
+  }
+
+  listen(receive: (from: string, messages: readonly Message[]) => void): void {
+    const { node } = this
+    node.requests.handle(MESSAGES, (envelope: unknown, { from }) => {
+      if (!isEnvelope(envelope)) return node.countMalformed()
+      const [instanceId, recipient, messages, origin] = envelope
+      const name = nameOf(recipient)
+      if (name !== node.self.name) {
+        if (origin === from && node.canReach(name)) node.requests.send(name, MESSAGES, envelope)
+      } else if (instanceOf(recipient) === node.instanceId) {
+        receive(processId(origin ?? from, instanceId), messages)
+      }
+    })
+  }
+
+  add(to: string, message: Message): void {
+    const messages = this.outgoing.get(to)
+    if (messages === undefined) this.outgoing.set(to, [message])
+    else messages.push(message)
+  }
+
+  /** Delivers what this process has sent to itself, which may add more, and then sends the rest. */
+  flush(self: string, receive: (message: Message) => void): void {
+    if (this.isFlushing || this.outgoing.size === 0) return
+    this.isFlushing = true
+    try {
+      for (let own = this.outgoing.get(self); own !== undefined; own = this.outgoing.get(self)) {
+        this.outgoing.delete(self)
+        for (const message of own) receive(message)
+      }
+    } finally {
+      this.isFlushing = false
+    }
+    const { outgoing } = this
+    this.outgoing = new Map()
+    for (const [to, messages] of outgoing) {
+      for (let first = 0; first < messages.length; first += PER_ENVELOPE) {
+        this.post(to, messages.slice(first, first + PER_ENVELOPE))
+      }
+    }
+  }
+
+  private post(to: string, messages: readonly Message[]): void {
+    const { node } = this
+    const name = nameOf(to)
+    if (node.membership.get(name) === undefined) return
+    const envelope: Envelope = [node.instanceId, to, messages]
+    const isCut = node.isLost(name) && !node.membership.isStuck(name)
+    const relays = isCut ? this.relays() : []
+    if (relays.length === 0) node.requests.send(name, MESSAGES, envelope)
+    else {
+      const relay = relays[Math.floor(node.random() * relays.length)]
+      node.requests.send(relay, MESSAGES, [node.instanceId, to, messages, node.self.name])
+    }
+  }
+}
+
+function isEnvelope(value: unknown): value is Envelope {
+  if (!Array.isArray(value)) return false
+  const [instanceId, recipient, messages, origin = ''] = value as unknown[]
+  const areTexts = [instanceId, recipient, origin].every((each) => typeof each === 'string')
+  return areTexts && Array.isArray(messages) && messages.every(isMessage)
+}

@@ -1,0 +1,96 @@
+import { messageOf } from '../common/errors.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { Backend } from './backend.ts'
+import type { Holding } from './holding.ts'
+import { Leases } from './leases.ts'
+import { LockQueue, TICKET } from './lock-queue.ts'
+import type { LockOrder, Waiter } from './lock-waiter.ts'
+
+const FIRST_POLL_MS = 5
+/** The first waiter polls, because a holder that has crashed wakes nobody. */
+const LONGEST_POLL_MS = 500
+/** The others poll too, in case those ahead of them cannot reach the store. */
+const BEHIND_POLL_MS = 2_000
+/** `ifAvailable` does not overtake waiters, but a ticket may have been given up a moment ago. */
+const TICKET_LAG_MS = 20
+
+/** Locks on a coordinator, which has no queue. The processes agree on an order among themselves. */
+export class PolledLocks implements LockOrder {
+  private readonly node: ClusterNode
+  private readonly backend: Backend
+  private readonly leases: Leases
+  private readonly queues = new Map<string, LockQueue>()
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    this.backend = node.use(Backend)
+    this.leases = node.use(Leases)
+    node.state.watch(TICKET, (member, id, ticket) => {
+      const name = id.slice(TICKET.length)
+      const queue = this.queueOf(name)
+      queue.update(member, ticket)
+      if (queue.isUnused) this.queues.delete(name)
+    })
+  }
+
+  async acquire(waiter: Waiter): Promise<Holding | undefined> {
+    const { name } = waiter
+    const ended = new Promise<undefined>((resolve) => {
+      waiter.interrupt = () => resolve(undefined)
+    })
+    const polling = this.poll(waiter, ended)
+    const holding = await Promise.race([ended, polling])
+    if (holding !== undefined || waiter.error === undefined) return holding
+    this.queues.get(name)?.turn.notify()
+    // An attempt that is in flight may still succeed.
+    void polling.then((late) => late && this.leases.release(late).then(() => this.leave(name)))
+    return undefined
+  }
+
+  stepAside(name: string): void {
+    this.queues.get(name)?.stepAside()
+  }
+
+  leave(name: string): void {
+    const queue = this.queueOf(name)
+    queue.leave()
+    if (queue.isUnused) this.queues.delete(name)
+  }
+
+  private async poll(waiter: Waiter, ended: Promise<unknown>): Promise<Holding | undefined> {
+    const { name, request, ifAvailable } = waiter
+    const isOver = (): boolean => waiter.error !== undefined
+    const queue = this.queueOf(name)
+    if (ifAvailable && queue.local.inUse > 0) return undefined
+    if (!(await queue.local.enter(ended))) return undefined
+    let pollMs = FIRST_POLL_MS
+    const yields = ifAvailable && !(await queue.turn.until(() => queue.isFirst, TICKET_LAG_MS))
+    while (!isOver() && !yields) {
+      if (!ifAvailable && !queue.isFirst && !this.backend.isFailing) {
+        queue.drawTicket()
+        await queue.turn.until(() => queue.isFirst || isOver(), BEHIND_POLL_MS)
+        if (isOver()) break
+      }
+      const decision = await this.leases.acquire([request]).catch(messageOf)
+      if (typeof decision === 'string') {
+        waiter.problem = decision
+        // A process that cannot reach the store must not hold up those that can.
+        if (this.backend.isFailing) queue.dropTicket()
+      } else if (decision[0] !== undefined) {
+        queue.isHeld = true
+        return decision[0]
+      } else if (ifAvailable) break
+      else queue.drawTicket()
+      if (!isOver()) await queue.turn.wait(pollMs)
+      pollMs = Math.min(2 * pollMs, LONGEST_POLL_MS)
+    }
+    this.leave(name)
+    return undefined
+  }
+
+  private queueOf(name: string): LockQueue {
+    const queue = this.queues.get(name) ?? new LockQueue(this.node, name)
+    this.queues.set(name, queue)
+    return queue
+  }
+}

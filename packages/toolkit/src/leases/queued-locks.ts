@@ -1,0 +1,64 @@
+import { messageOf } from '../common/errors.ts'
+import { Condition } from '../common/timing.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { Backend } from './backend.ts'
+import type { Holding } from './holding.ts'
+import { Leases } from './leases.ts'
+import type { LockOrder, Waiter } from './lock-waiter.ts'
+import { PeerStore } from './peers/peer-store.ts'
+
+const FIRST_RETRY_MS = 10
+const LONGEST_RETRY_MS = 500
+
+/** Locks on the peers. Every call joins the queue at the leader, so all are served in order. */
+export class QueuedLocks implements LockOrder {
+  private readonly backend: Backend
+  private readonly leases: Leases
+  private readonly peers: PeerStore
+  private readonly pause: Condition
+  /** The locks whose work runs here, with or without its lease. */
+  private readonly running = new Set<string>()
+
+  constructor(node: ClusterNode) {
+    this.backend = node.use(Backend)
+    this.leases = node.use(Leases)
+    this.peers = node.use(PeerStore)
+    this.pause = new Condition(node.clock)
+    node.view.changes.add(() => this.pause.notify())
+  }
+
+  async acquire(waiter: Waiter): Promise<Holding | undefined> {
+    const { backend, leases, peers, running } = this
+    const { name, request, ifAvailable } = waiter
+    for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, LONGEST_RETRY_MS)) {
+      if (waiter.error !== undefined || (ifAvailable && running.has(name))) return undefined
+      waiter.problem = backend.obstacle
+      try {
+        const asking = waiter.problem === undefined ? peers.ask(request, !ifAvailable) : undefined
+        waiter.interrupt = asking?.cancel
+        const grant = await asking?.granted
+        if (grant !== undefined && !running.has(name) && waiter.error === undefined) {
+          leases.checkInTime(grant.since)
+          running.add(name)
+          return leases.hold({ ...request, token: grant.token }, grant.since)
+        }
+        // Work that has outlasted its lease still keeps out the other calls of this process.
+        if (grant !== undefined) await peers.release(request)
+        if (asking !== undefined && ifAvailable) return undefined
+      } catch (error) {
+        waiter.problem = messageOf(error)
+        await peers.release(request)
+      }
+      waiter.interrupt = () => this.pause.notify()
+      if (waiter.error === undefined) await this.pause.wait(retryMs)
+    }
+  }
+
+  stepAside(): void {
+    // The leader passes the lock on when the lease expires.
+  }
+
+  leave(name: string): void {
+    this.running.delete(name)
+  }
+}

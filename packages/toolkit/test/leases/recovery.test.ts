@@ -1,0 +1,133 @@
+import { describe, expect, it } from 'vitest'
+import { Driver } from '../../src/leases/peers/driver.ts'
+import { nameOf } from '../../src/leases/peers/protocol.ts'
+import { anHour, codesOf, deploy, LINK_PORT, recoveriesOf, untilAborted, winners } from './support.ts'
+
+
+describe('among nine processes', () => {
+  it('the loss of the two oldest costs no lock and needs no recovery', async () => {
+    const { world, all } = await deploy(9)
+    const healthy = all.slice(2)
+    for (const { cluster, name } of healthy) cluster.lock(name, untilAborted).catch(() => undefined)
+    await world.advance(1_000)
+    for (const each of all.slice(0, 2)) each.powerOff()
+    await world.advance(20_000)
+    for (const { cluster } of healthy)
+      expect(cluster.stats().locks).toMatchObject({ held: 1, lost: 0 })
+    expect(healthy.flatMap(({ warnings }) => warnings)).toEqual([])
+  })
+
+  it('claims outlast all five acceptors through their winners, with one warning', async () => {
+    const { world, all } = await deploy(9)
+    const rest = all.slice(5)
+    for (const each of rest) expect(await winners([each], each.name)).toBe(1)
+    for (const each of all.slice(0, 5)) each.crash()
+    for (const { name } of rest) expect(await winners(rest, name)).toBe(0)
+    expect(rest.flatMap(recoveriesOf)).toHaveLength(1)
+    expect(rest.filter((each) => codesOf(each).includes('claims-incomplete'))).toHaveLength(3)
+    await world.advance(60_000)
+    expect(rest.flatMap(codesOf)).toEqual([])
+  })
+})
+
+it('acceptors are on different hosts where possible', async () => {
+  const { world } = await deploy(0)
+  const all = []
+  for (const host of [1, 1, 1, 2, 3]) {
+    const process = await world.join()
+    const { membership } = process.node
+    all.push({ process, host })
+    const get = membership.get.bind(membership)
+    membership.get = (name) => {
+      const member = get(name)
+      return (
+        member && {
+          ...member,
+          host: `${all.find((each) => each.process.name === name)?.host ?? name}`,
+        }
+      )
+    }
+  }
+  await world.advance(2_000)
+  const { current } = all[0].process.node.use(Driver).machine.epochs
+  expect(current.acceptors.map(nameOf)).toEqual(['member-1', 'member-4', 'member-5'])
+})
+
+describe('with a minimum, a process that restarts on the other side of a split', () => {
+  async function split() {
+    const { world, all } = await deploy(3, { minimum: 2 })
+    world.partition([all[0], all[1]])
+    await world.advance(30_000)
+    return { world, all }
+  }
+
+  it.each([0, 500, 3_000])('makes no second holder %i ms after the crash', async (delayMs) => {
+    const { world, all } = await split()
+    const first = await new Promise((resolve) => {
+      all[1].cluster
+        .lock('ledger', (lease) => (resolve(lease), untilAborted(lease)))
+        .catch(() => undefined)
+    })
+    const second = all[2].cluster.lock('ledger', () => first.signal.aborted)
+    all[0].crash()
+    await world.advance(delayMs)
+    world.start({ minimum: 2 })
+    expect(await second).toBe(true)
+  })
+
+  it('reports that claims may be won again', async () => {
+    const { world, all } = await split()
+    all[0].crash()
+    const next = await world.join({ minimum: 2 })
+    expect(await next.cluster.claim('report', anHour)).toBe(true)
+    expect(codesOf(next)).toContain('claims-incomplete')
+    expect([all[2], next].flatMap(recoveriesOf)).toHaveLength(1)
+  })
+})
+
+it('when a split heals, both sides keep their claims and the locks that only one side holds', async () => {
+  const { world, all } = await deploy(3)
+  world.partition([all[2]])
+  await world.advance(20_000)
+  const hold = ({ cluster }, name) => void cluster.lock(name, untilAborted).catch(() => undefined)
+  for (const each of [all[1], all[2]]) {
+    expect(await winners([each], each.name)).toBe(1)
+    hold(each, each.name)
+    hold(each, 'both')
+  }
+  await world.advance(1_000)
+  world.heal()
+  await world.advance(40_000)
+  expect([await winners(all, all[1].name), await winners(all, all[2].name)]).toEqual([0, 0])
+  const locks = [all[1], all[2]].map(({ cluster }) => cluster.stats().locks)
+  expect([locks[0].held + locks[1].held, locks[0].lost + locks[1].lost]).toEqual([3, 1])
+})
+
+it('cut links never shrink a majority, however long they last', async () => {
+  const { world, all } = await deploy(3)
+  for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
+  for (const { machine } of all) machine.resetConnections()
+  await world.advance(60_000)
+  expect(await winners(all, 'report', { ttlMs: 20_000 })).toBe(0)
+  for (const { machine } of all) machine.filteredPorts.clear()
+  expect(await winners(all, 'next report')).toBe(1)
+})
+
+it('a process that cannot reach the leader decides by way of another acceptor', async () => {
+  const { world, all } = await deploy(4)
+  const pair = [all[0], all[3]]
+  world.drop((from, to) => pair.includes(from) && pair.includes(to))
+  await world.advance(10_000)
+  expect(await winners([all[3]], 'report')).toBe(1)
+  expect(await all[3].cluster.lock('job', () => 'ran', { timeoutMs: 10_000 })).toBe('ran')
+})
+
+it('idle acceptors send no more than other processes', async () => {
+  const { world, all } = await deploy(9, { minimum: 3 })
+  await winners(all, 'report')
+  await world.advance(5_000)
+  const before = all.map(({ traffic }) => traffic.bytes)
+  await world.advance(10_000)
+  const sent = all.map(({ traffic }, index) => traffic.bytes - before[index])
+  expect(Math.max(...sent)).toBeLessThan(2_000)
+})
