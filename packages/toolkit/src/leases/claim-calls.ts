@@ -28,7 +28,7 @@ export class ClaimCalls {
 
   add(key: string, ttlMs: number): void {
     if (this.recent.size === GENERATION_KEYS) {
-      [this.older, this.recent] = [this.recent, new Map<string, number>()]
+      ;[this.older, this.recent] = [this.recent, new Map<string, number>()]
     }
     this.recent.set(key, this.node.clock.now() + ttlMs)
   }
