@@ -19,6 +19,7 @@ export class ClaimClient {
   private readonly epochs: Epochs
   private readonly log: ClaimLog
   private readonly calls = new Map<string, Call>()
+  private wokeAt = Number.NEGATIVE_INFINITY
 
   constructor(host: Host, epochs: Epochs, log: ClaimLog) {
     this.host = host
@@ -39,10 +40,11 @@ export class ClaimClient {
     return () => void (this.calls.get(id) === call && this.calls.delete(id))
   }
 
-  onDecision({ caller, claim, chain }: Body<'decision'>): void {
+  onDecision({ caller, stamp, claim, chain }: Body<'decision'>): void {
     const [key, , holder] = claim
     const call = this.calls.get(idOf(caller, key))
-    if (call === undefined || chain.epoch !== this.epochs.current?.number) return
+    if (call === undefined || stamp < this.wokeAt || chain.epoch !== this.epochs.current?.number)
+      return
     if (call.pending.tally.add(holder, chain.voters, chain.quorum) === undefined) return
     // A winner keeps its own claim, for the day when all acceptors that know it are lost.
     if (holder === caller) this.log.merge(this.host.now(), claim)
@@ -54,6 +56,11 @@ export class ClaimClient {
     const call = this.calls.get(idOf(caller, key))
     this.calls.delete(idOf(caller, key))
     call?.done('full')
+  }
+
+  /** The others may have recovered without this process, so an earlier answer no longer counts. */
+  doubt(): void {
+    this.wokeAt = this.host.holderNow()
   }
 
   onEpoch(): void {
@@ -79,6 +86,7 @@ export class ClaimClient {
       holder: request.holder,
       ttlMs: Math.max(1, request.ttlMs - waitedMs),
       ageMs: request.ageMs + waitedMs,
+      stamp: now,
       isRetry: pending.isRetry,
     })
     pending.sent(now)

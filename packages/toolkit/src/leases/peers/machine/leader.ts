@@ -47,7 +47,7 @@ export class Leader {
     return this.unspread.size + this.ended.size > 0 || this.expiry.isBusy || this.queues.isBusy
   }
 
-  onClaim(from: string, { key, holder, ttlMs, ageMs, isRetry }: Body<'claim'>): void {
+  onClaim(from: string, { key, holder, ttlMs, ageMs, stamp, isRetry }: Body<'claim'>): void {
     const { host, claims, epoch } = this
     const followers = this.followersUp(from)
     // A record that cannot get a quorum would block its key although nobody has won it.
@@ -69,7 +69,7 @@ export class Leader {
     }
     const claim = entryOf(now, record)
     this.propose(from, followers, isRetry, (chain) => {
-      return { type: 'decision', caller: holder, claim, chain }
+      return { type: 'decision', caller: holder, stamp, claim, chain }
     })
   }
 

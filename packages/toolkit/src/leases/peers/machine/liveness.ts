@@ -68,6 +68,11 @@ export class Liveness {
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
   }
 
+  /** The processes that have gone without a goodbye, and may be running behind a split. */
+  get failed(): string[] {
+    return [...this.departed.keys()].filter((id) => !this.hasLeft(id))
+  }
+
   hasLeft(id: string): boolean {
     return this.departed.get(id) === 'left'
   }

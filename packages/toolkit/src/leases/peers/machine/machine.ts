@@ -20,7 +20,10 @@ const SWEEP_INTERVAL_MS = 500
 const PROGRESS = new Set<Message['type']>(['state', 'page', 'copied', 'installed'])
 
 type Handlers = {
-  readonly [Type in Message['type']]: (from: string, message: Extract<Message, { type: Type }>) => void
+  readonly [Type in Message['type']]: (
+    from: string,
+    message: Extract<Message, { type: Type }>,
+  ) => void
 }
 
 /**
@@ -107,6 +110,7 @@ export class Machine {
   wake(): void {
     if (this.liveness.run() < DOUBT_MS) return
     this.acceptor.doubt()
+    this.claims.doubt()
     this.succession.restart()
     this.leading = undefined
   }
@@ -179,7 +183,8 @@ export class Machine {
 
   /** Returns the leader, or tells the client who that is. */
   private leaderFor(client: string): Leader | undefined {
-    if (this.leading === undefined && this.epochs.current !== undefined) this.acceptor.tellNews(client)
+    if (this.leading === undefined && this.epochs.current !== undefined)
+      this.acceptor.tellNews(client)
     return this.leading?.leader
   }
 

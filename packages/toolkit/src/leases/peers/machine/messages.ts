@@ -70,6 +70,7 @@ interface Claim {
   readonly holder: string
   readonly ttlMs: number
   readonly ageMs: number
+  readonly stamp: number
   readonly isRetry: boolean
 }
 
@@ -107,7 +108,12 @@ export interface Bodies {
   renew: { readonly epoch: number; readonly stamp: number; readonly leaseMs: number }
   renewed: { readonly epoch: number; readonly stamp: number }
   claim: Claim
-  decision: { readonly caller: string; readonly claim: ClaimEntry; readonly chain: Chain }
+  decision: {
+    readonly caller: string
+    readonly stamp: number
+    readonly claim: ClaimEntry
+    readonly chain: Chain
+  }
   full: { readonly caller: string; readonly key: string }
   // Between the leader and the other acceptors.
   install: { readonly epoch: Epoch; readonly snapshot: Snapshot }

@@ -164,7 +164,8 @@ export class Proposer {
       const longestMs = Math.max(...Array.from(sealed.values(), ({ leaseMs }) => leaseMs))
       table.holdUntil = Math.max(table.holdUntil, now + longestMs)
     }
-    const lost = [...new Set(short.flatMap((epoch) => this.lostWithClaims(epoch)))]
+    const missing = short.flatMap((epoch) => this.lostWithClaims(epoch))
+    const lost = [...new Set([...missing, ...this.possibleFounders(proposal)])]
     if (lost.length > 0) table.incompleteUntil = now + INCOMPLETE_MS
     const lineage = short.length > 0 ? undefined : epochs.current?.lineage
     return { epoch: { ...proposal, lineage: lineage ?? proposal.number }, table, lost }
@@ -178,8 +179,14 @@ export class Proposer {
   }
 
   /** Fewer than the minimum vouch for the past, so the other side of a split may have a holder. */
-  private mustWaitOut({ minimum }: Epoch): boolean {
-    return minimum > 1 && this.earlier.length > 0 && !this.hasQuorums((id) => this.agrees(id))
+  private mustWaitOut(proposal: Epoch): boolean {
+    if (this.earlier.length === 0) return this.possibleFounders(proposal).length > 0
+    return proposal.minimum > 1 && !this.hasQuorums((id) => this.agrees(id))
+  }
+
+  /** While this side of a split was below the minimum, the other may have begun an epoch. */
+  private possibleFounders({ minimum }: Epoch): string[] {
+    return minimum > 1 && this.earlier.length === 0 ? this.parts.liveness.failed : []
   }
 
   /** An acceptor that leaves hands its claims over, or warns by itself. The leader has them all. */

@@ -1,0 +1,51 @@
+import { cut, cutPair, restart, type Scenario, stall } from './search.ts'
+
+export const scenarios: readonly Scenario[] = [
+  { name: 'two start', size: 2, minimum: 1, claimsAt: [500, 500], endMs: 1_500 },
+  { name: 'three start', size: 3, minimum: 1, claimsAt: [500, 500], endMs: 1_500 },
+  {
+    name: 'the leader of four restarts',
+    size: 4,
+    minimum: 1,
+    events: { 1000: (world) => restart(world, world.processes[0]) },
+    claimsAt: [750, 1_250],
+    endMs: 3_000,
+  },
+  {
+    name: 'the leader is cut off from a holder',
+    size: 3,
+    minimum: 1,
+    events: { 1000: (world) => cutPair(world, world.processes.slice(0, 2), 10_000) },
+    claimsAt: [500, 1_000],
+    endMs: 9_000,
+  },
+  {
+    name: 'the leader is cut off from all',
+    size: 2,
+    minimum: 1,
+    events: { 1000: (world) => cut(world, [world.processes[0]], 14_000) },
+    claimsAt: [1_000, 1_000],
+    endMs: 13_000,
+  },
+  {
+    name: 'two of three stall',
+    size: 3,
+    minimum: 1,
+    events: {
+      1000: (world) => world.processes.slice(0, 2).map((each) => stall(world, each, 13_000)),
+    },
+    claimsAt: [1_250, 1_250],
+    endMs: 14_500,
+  },
+  {
+    name: 'a process restarts on the other side of a split',
+    size: 3,
+    minimum: 2,
+    events: {
+      1000: (world) => cut(world, world.processes.slice(0, 2), 18_000, true),
+      10000: (world) => restart(world, world.processes[0]),
+    },
+    claimsAt: [8_000, 9_000],
+    endMs: 17_000,
+  },
+]

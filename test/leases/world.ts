@@ -1,0 +1,262 @@
+// The real state machines on a network whose every step the search can replay and disturb.
+import { SAFE_SHARE } from '../../packages/toolkit/src/leases/lease-store.ts'
+import type { Host, Peer, Status } from '../../packages/toolkit/src/leases/peers/machine/host.ts'
+import type { Ticket } from '../../packages/toolkit/src/leases/peers/machine/lease-client.ts'
+import { Machine } from '../../packages/toolkit/src/leases/peers/machine/machine.ts'
+import type {
+  Announcement,
+  Message,
+} from '../../packages/toolkit/src/leases/peers/machine/messages.ts'
+
+export const TICK_MS = 250
+const LEASE_MS = 6_000
+const STUCK_MS = 2_000
+const OVERDUE_MS = 1_000
+const FAILED_MS = 6_000
+
+export interface Packet {
+  readonly from: Process
+  readonly to: Process
+  readonly message: Message | Announcement
+  notBefore: number
+}
+
+/** A process, with an application that claims one key and holds one lock. */
+export class Process implements Host {
+  readonly self: string
+  readonly leaseMs = LEASE_MS
+  readonly maxClaims = 10
+  readonly machine: Machine
+  stalledSince = 0
+  stalledUntil = 0
+  crashedAt = Number.POSITIVE_INFINITY
+  /** Until then its view is stale: it takes all others for stuck. */
+  misledUntil = 0
+  announcement: Announcement | undefined
+  ticket: Ticket | undefined
+  /** The deadline that the work under the lock goes by. */
+  holdsUntil = Number.NEGATIVE_INFINITY
+  private readonly world: World
+  private readonly failed = new Set<Process>()
+  private readonly calls: (() => void)[] = []
+  private giveUpRenewal: (() => void) | undefined
+
+  constructor(world: World, self: string) {
+    this.world = world
+    this.self = self
+    this.machine = new Machine(this)
+  }
+
+  get isRunning(): boolean {
+    return this.world.time < this.crashedAt && this.world.time >= this.stalledUntil
+  }
+
+  now = (): number => this.world.time
+  holderNow = this.now
+  wallNow = (): number => 0
+  minimum = (): number => this.world.minimum
+
+  peers(): Peer[] {
+    return this.world.processes
+      .filter((each) => !this.failed.has(each))
+      .map(({ self }) => ({ id: self, host: self, isReady: true, isLeaving: false }))
+  }
+
+  statusOf(id: string): Status {
+    const { world } = this
+    const other = world.find(id)
+    if (other === this) return 'up'
+    if (this.failed.has(other)) return 'absent'
+    const isStuck = world.time < other.stalledUntil && world.time >= other.stalledSince + STUCK_MS
+    if (isStuck || world.time < this.misledUntil) return 'stuck'
+    const silentSince = Math.min(other.crashedAt, world.cutSince(this, other))
+    return world.time >= silentSince + OVERDUE_MS ? 'unreachable' : 'up'
+  }
+
+  send(to: string, message: Message): void {
+    const { world } = this
+    const packet = { from: this, to: world.find(to), message, notBefore: 0 }
+    if (packet.to === this) this.calls.push(() => this.machine.receive(to, message))
+    else world.packets.push(packet)
+  }
+
+  announce(announcement: Announcement | undefined): void {
+    this.announcement = announcement
+    this.repeatAnnouncement()
+  }
+
+  recovered(): void {
+    this.world.recoveries++
+  }
+
+  /** Runs the input, and all that the process sends to itself because of it. */
+  run(input: () => void): void {
+    this.calls.push(input)
+    if (!this.isRunning) return
+    this.machine.wake()
+    for (let call = this.calls.shift(); call !== undefined; call = this.calls.shift()) call()
+  }
+
+  tick(): void {
+    const { world, machine, ticket } = this
+    for (const other of world.processes) {
+      const since = Math.min(other.crashedAt, world.splitSince(this, other))
+      if (world.time < since + FAILED_MS) this.failed.delete(other)
+      else if (!this.failed.has(other)) {
+        this.failed.add(other)
+        machine.onDeparture(other.self, 'failed')
+      }
+    }
+    machine.tick()
+    if (world.time % 2_000 === 0) this.repeatAnnouncement()
+    if (ticket === undefined || world.time >= this.holdsUntil) return
+    const sentAt = world.time
+    this.giveUpRenewal?.()
+    this.giveUpRenewal = machine.leases.renew([ticket], () => {
+      const isKept = world.time < this.holdsUntil && ticket.isValid(world.time)
+      this.holdsUntil = isKept ? sentAt + SAFE_SHARE * LEASE_MS : Number.NEGATIVE_INFINITY
+    })
+  }
+
+  claim(): void {
+    const request = { name: 'job', holder: this.self, ttlMs: 3_600_000, ageMs: 0 }
+    this.run(() =>
+      this.machine.claims.claim(request, (outcome) => this.world.decided(this, outcome === 'won')),
+    )
+  }
+
+  lock(): void {
+    const { leases } = this.machine
+    const ticket = leases.newTicket('lock')
+    const done = (): void => {
+      this.ticket = ticket
+      this.holdsUntil = ticket.stamp + SAFE_SHARE * LEASE_MS
+      this.world.granted(this, ticket.token)
+    }
+    this.run(() => leases.ask(ticket, { waits: true, floor: 0, done }))
+  }
+
+  unlock(): void {
+    this.run(() => {
+      this.holdsUntil = Number.NEGATIVE_INFINITY
+      if (this.ticket !== undefined) this.machine.leases.release(this.ticket)
+    })
+  }
+
+  /** The member state is fetched again after a loss, which repeating it stands for. */
+  private repeatAnnouncement(): void {
+    const { world, announcement: message } = this
+    for (const to of world.processes) {
+      if (message && to !== this) world.packets.push({ from: this, to, message, notBefore: 0 })
+    }
+  }
+}
+
+interface Cut {
+  readonly separates: (one: Process, other: Process) => boolean
+  /** Gossip does not get through either. */
+  readonly isSplit: boolean
+  readonly since: number
+  readonly until: number
+}
+
+export class World {
+  readonly minimum: number
+  readonly processes: Process[] = []
+  readonly packets: Packet[] = []
+  readonly cuts: Cut[] = []
+  readonly violations: string[] = []
+  readonly decisions = new Set<Process>()
+  time = 0
+  recoveries = 0
+  private readonly winners: Process[] = []
+  private token = 0
+
+  constructor(size: number, minimum: number) {
+    this.minimum = minimum
+    while (this.processes.length < size) this.start()
+  }
+
+  start(): Process {
+    const process = new Process(this, String.fromCharCode(97 + this.processes.length))
+    this.processes.push(process)
+    return process
+  }
+
+  find(id: string): Process {
+    return this.processes[id.charCodeAt(0) - 97]
+  }
+
+  cutSince(one: Process, other: Process, onlySplits = false): number {
+    let earliest = Number.POSITIVE_INFINITY
+    for (const { separates, isSplit, since, until } of this.cuts) {
+      const counts = this.time < until && (isSplit || !onlySplits) && separates(one, other)
+      if (counts) earliest = Math.min(earliest, since)
+    }
+    return earliest
+  }
+
+  splitSince(one: Process, other: Process): number {
+    return this.cutSince(one, other, true)
+  }
+
+  /** Takes the first packet that can arrive now. Those for a stalled process wait for it. */
+  nextPacket(): Packet | undefined {
+    const { packets, time } = this
+    const index = packets.findIndex(
+      ({ to, notBefore }) => time >= Math.max(notBefore, to.stalledUntil),
+    )
+    return index < 0 ? undefined : packets.splice(index, 1)[0]
+  }
+
+  deliver({ from, to, message }: Packet): void {
+    if (!to.isRunning || this.cutSince(from, to) <= this.time) return
+    const { machine } = to
+    to.run(() =>
+      'type' in message ? machine.receive(from.self, message) : machine.onAnnouncement(message),
+    )
+  }
+
+  /** The manual excuses a second winner only after a recovery that lacked the first one. */
+  decided(process: Process, isWon: boolean): void {
+    this.decisions.add(process)
+    if (!isWon) return
+    const wasLost = (winner: Process): boolean =>
+      winner.crashedAt <= this.time ||
+      winner.stalledUntil - winner.stalledSince >= 10_000 ||
+      this.cuts.some(({ isSplit }) => isSplit)
+    const hasAllCrashed = this.processes.every(
+      (each) => each === process || each.crashedAt <= this.time,
+    )
+    const isWarned = this.recoveries > 0 || hasAllCrashed
+    for (const winner of this.winners) {
+      const isExcused = isWarned && wasLost(winner) && !this.hasWoken(winner, process)
+      if (!isExcused) this.violations.push(`${winner.self} and ${process.self} both won the claim`)
+    }
+    this.winners.push(process)
+  }
+
+  granted(process: Process, token: number): void {
+    for (const other of this.processes) {
+      const holds = other !== process && other.crashedAt > this.time && other.holdsUntil > this.time
+      // Without a minimum, the manual allows a holder on each side of a recovery.
+      if (holds && (this.minimum > 1 || !this.wasCutOff(other))) {
+        this.violations.push(`${other.self} and ${process.self} both hold the lock`)
+      }
+    }
+    if (token <= this.token && this.recoveries === 0) this.violations.push('the token did not grow')
+    this.token = Math.max(this.token, token)
+  }
+
+  /** A second winner that began its stall before the first one's has been able to ask it. */
+  private hasWoken(winner: Process, second: Process): boolean {
+    const isSplit = this.cuts.some((cut) => cut.isSplit)
+    return !isSplit && winner.isRunning && winner.stalledUntil < second.stalledUntil
+  }
+
+  private wasCutOff(holder: Process): boolean {
+    const wasMisled = this.processes.some(({ misledUntil }) => misledUntil > 0)
+    const isLost = holder.stalledUntil > 0 || wasMisled || this.cuts.some(({ isSplit }) => isSplit)
+    return this.recoveries > 0 && isLost
+  }
+}
