@@ -35,7 +35,8 @@ try {
   for (const mode of ['plain', 'pipelined']) await start(mode, await startRedis())
   const rows: string[][] = []
   for (const [row, [call, name]] of Object.entries(calls).entries()) {
-    if (flags.row === 0 || flags.row === row + 1) rows.push([name, ...(await compare(call as Call))])
+    if (flags.row === 0 || flags.row === row + 1)
+      rows.push([name, ...(await compare(call as Call))])
   }
   report.table(['The request makes', 'hearsay, µs of CPU', 'Redis, µs of CPU', 'Times Redis'], rows)
   report.finish()

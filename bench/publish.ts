@@ -4,7 +4,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { barChart } from './publish/chart.ts'
 import { headlineTable } from './publish/headline.ts'
-import { markdownTable, ratiosOf, type Results, readResults } from './publish/results.ts'
+import { markdownTable, type Results, ratiosOf, readResults } from './publish/results.ts'
 
 const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
 const SECTION = /(?<=<!-- figures: ([a-z.-]+) -->\n)[\s\S]*?(?=<!-- end -->)/g

@@ -59,7 +59,8 @@ const failed = (wanted.length > 0 ? wanted : isPublishing ? published : all).fil
 })
 if (isPublishing) {
   const program = ['--import', loader, `${root}bench/publish.ts`]
-  if (spawnSync(process.execPath, program, { stdio: 'inherit' }).status !== 0) failed.push('publish')
+  if (spawnSync(process.execPath, program, { stdio: 'inherit' }).status !== 0)
+    failed.push('publish')
 }
 if (failed.length > 0) {
   console.error(`Failed: ${failed.join(', ')}`)

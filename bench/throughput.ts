@@ -48,7 +48,10 @@ try {
     rates.push([name, whole(ours), ...theirs.map((each) => ratio(ours / each))])
     costs.push([name, ...results.map(({ cpuUs }) => cpuUs.toFixed(1))])
   }
-  report.table(['Workload', 'hearsay, per second', ...names.slice(1).map((name) => `Times ${name}`)], rates)
+  report.table(
+    ['Workload', 'hearsay, per second', ...names.slice(1).map((name) => `Times ${name}`)],
+    rates,
+  )
   report.table(['CPU of all processes, µs for each call', ...names], costs)
   report.finish()
 } finally {

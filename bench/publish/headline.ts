@@ -15,18 +15,38 @@ const headlines: readonly Headline[] = [
     en: 'Small messages on one topic, to three subscribers',
     zh: '单个主题的小消息，三个订阅者',
   },
-  { benchmark: 'throughput', rows: [3], en: 'The same over 1,000 topics', zh: '同上，分散到 1,000 个主题' },
+  {
+    benchmark: 'throughput',
+    rows: [3],
+    en: 'The same over 1,000 topics',
+    zh: '同上，分散到 1,000 个主题',
+  },
   { benchmark: 'throughput', rows: [4], en: 'Messages of 64 KiB', zh: '64 KiB 的消息' },
-  { benchmark: 'throughput', rows: [5], en: 'Requests, 50 at once, against `GET`', zh: '50 个并发请求，对比 `GET`' },
+  {
+    benchmark: 'throughput',
+    rows: [5],
+    en: 'Requests, 50 at once, against `GET`',
+    zh: '50 个并发请求，对比 `GET`',
+  },
   { benchmark: 'throughput', rows: [6], en: 'Requests, one at a time', zh: '逐个发送的请求' },
-  { benchmark: 'locks', rows: [0], en: 'Hand-overs of one lock among eight processes', zh: '八个进程争用一把锁时的交接次数' },
+  {
+    benchmark: 'locks',
+    rows: [0],
+    en: 'Hand-overs of one lock among eight processes',
+    zh: '八个进程争用一把锁时的交接次数',
+  },
   {
     benchmark: 'per-request',
     rows: [1, 2, 3],
     en: 'HTTP requests per CPU second, each with one `publish`, `take` or `ask`',
     zh: '每 CPU 秒的 HTTP 请求数，每个请求调用一次 `publish`、`take` 或 `ask`',
   },
-  { benchmark: 'per-request', rows: [4], en: 'The same with one free `lock`', zh: '同上，每个请求获取一把空闲的 `lock`' },
+  {
+    benchmark: 'per-request',
+    rows: [4],
+    en: 'The same with one free `lock`',
+    zh: '同上，每个请求获取一把空闲的 `lock`',
+  },
 ]
 
 const words = {

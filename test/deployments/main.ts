@@ -7,28 +7,16 @@ import { once } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { setImmediate } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { leaseCheckers } from './checkers/all.ts'
 import { drawPlan } from './draw-plan.ts'
 import { ROWS } from './excuses.ts'
 import { type Outcome, runSeed } from './run.ts'
 
 const text = { type: 'string' } as const
 const { values } = parseArgs({
-  options: {
-    seed: text,
-    seeds: text,
-    from: text,
-    jobs: text,
-    job: text,
-    with: text,
-    leases: { type: 'boolean' },
-  },
+  options: { seed: text, seeds: text, from: text, jobs: text, job: text, with: text },
 })
 
-function numberOf(
-  name: Exclude<keyof typeof values, 'leases' | 'with'>,
-  otherwise: number,
-): number {
+function numberOf(name: Exclude<keyof typeof values, 'with'>, otherwise: number): number {
   const number = Number(values[name] ?? otherwise)
   if (Number.isSafeInteger(number) && number > 0) return number
   console.error(`--${name} takes a whole number from 1 on.`)
@@ -47,9 +35,7 @@ async function runCatching(seed: number): Promise<Outcome> {
   const uncaught = new Set<string>()
   const note = ({ stack }: Error): void => void uncaught.add(`uncaught: ${stack}`)
   process.on('uncaughtException', note)
-  const plan = drawPlan(seed)
-  const checkers = plan.checkers.filter((name) => values.leases || !(name in leaseCheckers))
-  const outcome = await runSeed(seed, { ...plan, checkers })
+  const outcome = await runSeed(seed)
   // Node reports a rejection only when the event loop turns, which could be during the next seed.
   await setImmediate()
   process.off('uncaughtException', note)

@@ -39,7 +39,7 @@ describe('what the page reads', () => {
 
   it('says every verdict in Chinese, too, with every step', () => {
     expect(verdictCodes.filter((code) => !(code in chineseVerdicts))).toEqual([])
-    const figure = { host: '10.0.0.1', port: 1, sinceMs: 0, isAsked: true, isStuck: false }
+    const figure = { host: '10.0.0.1', port: 1, sinceMs: 0, hasLinks: true, isStuck: false }
     const key = steps.key(figure)
     const { key: _, ...others } = steps
     const all = [...key, ...Object.values(others).flatMap((make) => make('a', figure))]

@@ -49,7 +49,9 @@ it('no listener or handler runs in the context of a request', async () => {
   for (const where of ['message', 'handler', 'map', 'adapter']) {
     expect(seen[where], where).toEqual(Array(6).fill(undefined))
   }
-  expect(new Set([...seen.presence, ...seen.member, ...seen.rebalance])).toEqual(new Set([undefined]))
+  expect(new Set([...seen.presence, ...seen.member, ...seen.rebalance])).toEqual(
+    new Set([undefined]),
+  )
 })
 
 it('what a listener enters does not reach the next message', async () => {

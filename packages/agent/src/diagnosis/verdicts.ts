@@ -1,7 +1,7 @@
 import { namesText, steps } from './advice.ts'
 import { applicationHealth } from './application-health.ts'
 import { disagreements } from './disagreements.ts'
-import { type MissingMember, missingMembers, groupByTime } from './missing-members.ts'
+import { groupByTime, type MissingMember, missingMembers } from './missing-members.ts'
 import { overload, overloadedMembers } from './overload.ts'
 import type { VerdictJson } from './schemas.ts'
 import { flapping, selfReports, unreadableMembers } from './self-reports.ts'

@@ -1,8 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { Driver } from '../../src/leases/peers/driver.ts'
 import { nameOf } from '../../src/leases/peers/protocol.ts'
-import { anHour, codesOf, deploy, LINK_PORT, recoveriesOf, untilAborted, winners } from './support.ts'
-
+import {
+  anHour,
+  codesOf,
+  deploy,
+  LINK_PORT,
+  recoveriesOf,
+  untilAborted,
+  winners,
+} from './support.ts'
 
 describe('among nine processes', () => {
   it('the loss of the two oldest costs no lock and needs no recovery', async () => {
@@ -65,7 +72,7 @@ describe('with a minimum, a process that restarts on the other side of a split',
     const { world, all } = await split()
     const first = await new Promise((resolve) => {
       all[1].cluster
-        .lock('ledger', (lease) => (resolve(lease), untilAborted(lease)))
+        .lock('ledger', (lease) => Promise.all([resolve(lease), untilAborted(lease)]))
         .catch(() => undefined)
     })
     const second = all[2].cluster.lock('ledger', () => first.signal.aborted)
