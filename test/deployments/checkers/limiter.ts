@@ -1,9 +1,10 @@
 import type { Taken } from '../../../packages/toolkit/src/index.ts'
+import { Limiters } from '../../../packages/toolkit/src/limiter/limiters.ts'
 import type { Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 
 const LIMIT = 3
-/** A take waits for 50 ms and three round trips, here on a slow clock. */
+/** A take waits for 50 ms and three measured round trips, here on a slow clock. */
 const LONGEST_TAKE_MS = 55
 const ROUND_TRIPS = 3.1
 
@@ -18,10 +19,13 @@ export function limiter(context: Context): Checker {
 
   const take = async (replica: Replica, key: string): Promise<Taken> => {
     const askedAt = fleet.now
+    const { node } = replica.process
+    const beforeMs = node.use(Limiters).longestRoundTripMs
     const logins = replica.cluster.limiter('logins', { limit: LIMIT, windowMs: 3_600_000 })
     const taken = await logins.take(key)
     const tookMs = Math.round(fleet.now - Math.max(askedAt, replica.stall.until))
-    const longestMs = LONGEST_TAKE_MS + ROUND_TRIPS * fleet.plan.roundTripMs
+    const measuredMs = Math.max(beforeMs, node.use(Limiters).longestRoundTripMs)
+    const longestMs = LONGEST_TAKE_MS + ROUND_TRIPS * Math.max(measuredMs, fleet.plan.roundTripMs)
     if (tookMs > longestMs) fail(`a take at ${replica.id} took ${tookMs} ms`)
     return taken
   }

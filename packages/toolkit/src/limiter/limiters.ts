@@ -113,14 +113,15 @@ export class Limiters implements Feature {
     return this.slowOwners.reasons()
   }
 
+  get longestRoundTripMs(): number {
+    return Math.max(0, ...this.node.view.joined.map(({ name }) => this.peers.roundTrips.msTo(name)))
+  }
+
   async handOver(_graceMs: number, deadline: number): Promise<void> {
     const { clock, view } = this.node
     // Takes that were sent before the others learned of our leaving still have to be forwarded.
     if (this.counts.windows.size > 0 && view.active.length > 1) {
-      const furthestMs = Math.max(
-        ...view.active.map(({ name }) => this.peers.roundTrips.msTo(name)),
-      )
-      await sleep(clock, 2 * ANSWER_MS + furthestMs)
+      await sleep(clock, 2 * ANSWER_MS + this.longestRoundTripMs)
     }
     await this.handover.finish(deadline)
   }

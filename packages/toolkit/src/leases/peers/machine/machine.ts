@@ -171,6 +171,7 @@ export class Machine {
 
   private onState(from: string, message: Body<'state'>): void {
     if (from !== this.host.self) this.changingAt = this.host.now()
+    for (const id of message.left) this.liveness.depart(id, 'left')
     this.learn(message.history)
     this.succession.onState(from, message)
   }
@@ -202,6 +203,9 @@ export class Machine {
       objects,
       isDoubtful: acceptor.isDoubtful,
       end: this.log.end,
+      left: this.epochs.open.flatMap(({ acceptors }) =>
+        acceptors.filter((id) => this.liveness.hasLeft(id)),
+      ),
       ...(isSealed && { sealed: this.sealed() }),
     })
   }

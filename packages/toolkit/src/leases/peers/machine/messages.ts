@@ -83,6 +83,8 @@ interface State {
   readonly isDoubtful: boolean
   /** The cursor of a reader that has all its claims. */
   readonly end: number
+  /** The acceptors whose goodbye it has heard. */
+  readonly left: readonly string[]
   readonly sealed?: Sealed | undefined
 }
 

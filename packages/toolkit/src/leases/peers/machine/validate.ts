@@ -75,6 +75,7 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
     history,
     objects: flag,
     isDoubtful: flag,
+    left: list(text),
     end: integer,
     sealed: optional(
       fields({ installed: integer, isLeader: flag, snapshot, leaseMs: number, held: leases }),
