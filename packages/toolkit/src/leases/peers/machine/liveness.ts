@@ -48,7 +48,6 @@ export class Liveness {
       const status = this.host.statusOf(id)
       track(this.silentSince, id, status !== 'up' && now)
       track(this.stuckSince, id, isDown(status) && now - (status === 'stuck' ? STUCK_AFTER_MS : 0))
-      if (status !== 'absent') this.departed.delete(id)
     }
     for (const times of [this.silentSince, this.stuckSince]) {
       for (const id of times.keys()) if (!ids.has(id)) times.delete(id)
@@ -63,14 +62,14 @@ export class Liveness {
 
   depart(id: string, how: 'left' | 'failed'): void {
     const { departed } = this
-    departed.set(id, how)
+    if (!this.hasLeft(id)) departed.set(id, how)
     const [first] = departed.keys()
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
   }
 
   /** The processes that have gone without a goodbye, and may be running behind a split. */
   get failed(): string[] {
-    return [...this.departed.keys()].filter((id) => !this.hasLeft(id))
+    return [...this.departed.keys()].filter((id) => !this.hasLeft(id) && this.host.statusOf(id) === 'absent')
   }
 
   hasLeft(id: string): boolean {
@@ -80,7 +79,8 @@ export class Liveness {
   /** It has gone, or its application has not run for a long time. A cut link is not enough. */
   isLost(id: string): boolean {
     const status = this.host.statusOf(id)
-    if (status === 'absent' && this.departed.has(id)) return this.hasLeft(id) || !this.isWaking
+    if (this.hasLeft(id)) return true
+    if (status === 'absent' && this.departed.has(id)) return !this.isWaking
     return isDown(status) && this.hasLasted(this.stuckSince.get(id))
   }
 
