@@ -124,6 +124,8 @@ it('decides for a task that reaches PostgreSQL, but not the other processes', as
     'joining',
     false,
   ])
+  await task.call('singleton', 'clock')
+  await expect.poll(() => task.call('running')).toEqual(['clock'])
 })
 
 it('lets only one of two schemas decide, and doctor names both', async () => {

@@ -27,7 +27,7 @@ export interface ProcessOptions {
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: tests read events without declaring them
-export type ProcessEvent = Record<string, any>
+export type ProcessEvent = Record<string, any> // eslint-disable-line @typescript-eslint/no-explicit-any
 
 /** The flags that let Node.js run TypeScript, with our packages taken from their sources. */
 export const ON_SOURCES = [

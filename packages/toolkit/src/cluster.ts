@@ -88,7 +88,7 @@ export class Cluster implements AsyncDisposable {
   on(event: 'error', listener: (error: unknown, origin: ErrorOrigin) => unknown): Stop
   on(
     event: MemberEvent | 'rebalance' | 'health' | 'error',
-    given: (...given: never[]) => unknown,
+    given: (event: never, origin: never) => unknown,
   ): Stop {
     checkEvent(event, 'join', 'leave', 'fail', 'rebalance', 'health', 'error')
     const listener = given as () => unknown

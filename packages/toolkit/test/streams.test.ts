@@ -259,7 +259,7 @@ describe('the limits of streams', () => {
     for (const id of ['', undefined, 7, ['a'], 'é'.repeat(128)]) {
       expect(await codeOf(streams.read(id))).toBe('ERR_NAME')
     }
-    for (const after of ['x', 5, [ids[0]], `${ids[0]}\n`, `${ids[0]}0`]) {
+    for (const after of ['x', 5, [ids[0]], `${String(ids[0])}\n`, `${String(ids[0])}0`]) {
       expect(await codeOf(streams.read('__proto__', { after }))).toBe('ERR_CONFIG')
     }
     expect(await codeOf(streams.start('chat', ['x']))).toBe('ERR_CONFIG')

@@ -30,7 +30,7 @@ describe('hearsay cluster', { timeout: 60_000 }, () => {
     const response = await fetch(`http://${first?.http ?? ''}/v1/members`)
     expect(((await response.json()) as object[]).length).toBe(3)
     await cluster.narrated(`Dashboard  http://${first?.http ?? ''}/`)
-    const shared = (await cluster.event('shared' as 'ready')) as unknown as SharedKey
+    const shared = (await cluster.event('shared')) as unknown as SharedKey
     expect(shared).toMatchObject({ key: 'greeting', writtenOn: 'node-1' })
     expect(shared.readOn.map(({ name }) => name)).toEqual(['node-2', 'node-3'])
     await expect

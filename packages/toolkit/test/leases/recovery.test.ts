@@ -72,7 +72,10 @@ describe('with a minimum, a process that restarts on the other side of a split',
     const { world, all } = await split()
     const first = await new Promise((resolve) => {
       all[1].cluster
-        .lock('ledger', (lease) => Promise.all([resolve(lease), untilAborted(lease)]))
+        .lock('ledger', (lease) => {
+          resolve(lease)
+          return untilAborted(lease)
+        })
         .catch(() => undefined)
     })
     const second = all[2].cluster.lock('ledger', () => first.signal.aborted)
@@ -137,4 +140,16 @@ it('idle acceptors send no more than other processes', async () => {
   await world.advance(10_000)
   const sent = all.map(({ traffic }, index) => traffic.bytes - before[index])
   expect(Math.max(...sent)).toBeLessThan(2_000)
+})
+
+it('a deploy that stops first and reuses the names needs no recovery', async () => {
+  const { world, all } = await deploy(3, { minimum: 3 })
+  expect(await winners(all, 'report')).toBe(1)
+  for (const [index, old] of [...all].entries()) {
+    await old.stop()
+    await world.advance(500)
+    all[index] = await world.join({ minimum: 3, name: old.name }, { host: old.machine.host })
+  }
+  expect([await winners(all, 'report'), await winners(all, 'next')]).toEqual([0, 1])
+  expect(world.processes.flatMap(recoveriesOf)).toEqual([])
 })

@@ -44,7 +44,9 @@ export class Expiry {
       if (until <= stamp && leases.size > 0) owners.push(owner)
     }
     if (owners.length + this.gaps.size === 0) return
-    this.gaps = new Map(owners.map((owner) => [owner, this.gaps.get(owner) ?? new Map()]))
+    this.gaps = new Map(
+      owners.map((owner) => [owner, this.gaps.get(owner) ?? new Map<string, Gap>()]),
+    )
     for (const owner of owners) this.decide(owner)
     if (owners.length === 0) return
     for (const id of epoch.acceptors.slice(1)) {

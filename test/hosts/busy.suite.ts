@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest'
+import { createNetwork, startMember } from '../support/index.ts'
+
+it('three hosts that block at the same moment have one winner and one holder', async () => {
+  const network = await createNetwork()
+  const hosts = network.publish(network.hosts(3))
+  const members = await Promise.all(hosts.map((host) => startMember({ host })))
+  await Promise.all(members.map((each) => each.run((cluster) => cluster.ready({ members: 3 }))))
+  const busyTick = async (cluster, tick, busyMs) => {
+    const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+    block(busyMs)
+    const [isWon, held] = await Promise.all([
+      cluster.claim(`report ${tick}`, { ttlMs: 600_000 }),
+      cluster.lock('ledger', () => {
+        const from = Date.now()
+        block(200)
+        return { from, to: Date.now() }
+      }),
+    ])
+    return { isWon, ...held }
+  }
+  for (const tick of [0, 1, 2, 3]) {
+    const results = await Promise.all(
+      members.map((each, index) =>
+        each.run(busyTick, tick, 3_000 + ((index + tick) % 3) * 50 * tick),
+      ),
+    )
+    expect(results.filter(({ isWon }) => isWon)).toHaveLength(1)
+    const [first, second, third] = results.sort((one, other) => one.from - other.from)
+    expect(Math.min(second.from - first.to, third.from - second.to)).toBeGreaterThanOrEqual(0)
+  }
+})
