@@ -54,7 +54,13 @@ describe.concurrent.each(['0.2.0'])('Of the release %s,', (release) => {
       expires_at = now() + CASE WHEN holder IS NULL THEN interval '0' ELSE interval '1 hour' END`,
     )
     const [{ token }] = await sql(url, 'SELECT token FROM hearsay_leases WHERE holder IS NULL')
-    const holder = await expectLeases({ postgres: url })
+    // This role may neither create nor alter tables.
+    await sql(
+      url,
+      `CREATE ROLE app LOGIN; REVOKE CREATE ON SCHEMA public FROM PUBLIC;
+      GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO app`,
+    )
+    const holder = await expectLeases({ postgres: url.replace('postgres@', 'app@') })
     expect(await holder.call('tryLock', 'released')).toBeGreaterThan(BigInt(token as string))
   })
 
