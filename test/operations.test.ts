@@ -40,7 +40,7 @@ let exposed: ReadonlySet<string> = new Set()
 beforeAll(async () => {
   const list = new FakeMemberlist()
   const stats = () => list.stats()
-  const agent = { stats, store: new FakeStore(), lost: { failed: [] } }
+  const agent = { stats, store: new FakeStore(), failures: { failed: [] } }
   const metrics = new Metrics(agent, async () => [])
   const text = await metrics.text()
   exposed = new Set([...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name))

@@ -1,13 +1,8 @@
 import { Buffer } from 'node:buffer'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import {
-  byeReasons,
-  decodeFrame,
-  encodeFrame,
-  type Frame,
-  responseOutcomes,
-} from '../../src/links/frame.ts'
+import { byeReasons, decodeFrame, encodeFrame, type Frame } from '../../src/links/frame.ts'
+import { responseOutcomes } from '../../src/links/requests/types.ts'
 import { FrameSplitter } from '../../src/links/sockets/frame-splitter.ts'
 
 const text = fc.string({ unit: 'grapheme', maxLength: 40 })

@@ -219,12 +219,12 @@ describe('the rest of an encrypted connection', () => {
 })
 
 it('a link may be quiet for longer than a preamble may take', async () => {
-  const limits = { preambleMs: 50 }
+  const limits = { preambleMs: 700 }
   const [a, b] = [await side([one]), await side([one], { limits })]
   const ours = await dial(a, b)
   const heard = frames(await b.accepted(), 1)
   // Sockets keep their time by the real clock.
-  await new Promise((resolve) => setTimeout(resolve, 200))
+  await new Promise((resolve) => setTimeout(resolve, 900))
   ours?.write(framed('still here'))
   expect(await heard).toEqual(['still here'])
 })

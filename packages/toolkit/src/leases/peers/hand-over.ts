@@ -7,7 +7,7 @@ import { acceptorCount } from './machine/choose.ts'
 import { OlderReleases } from './older-releases.ts'
 
 /** How long a leaving acceptor whose claims are safe waits for successors that do not answer. */
-const SILENT_MS = 1_000
+const SILENT_MS = 700
 /** How long it waits for those that do, and a joining process for its place among the acceptors. */
 const CHANGE_MS = 3_000
 /** A leaving process with the only copy of a claim sits out an outage that gossip would not notice. */

@@ -33,7 +33,7 @@ export class Ticket {
   }
 }
 
-export interface AskOptions {
+export interface QuestionOptions {
   /** Joins the queue if the lease is held. */
   readonly waits: boolean
   /** The lowest acceptable token. */
@@ -41,7 +41,7 @@ export interface AskOptions {
   readonly done: (outcome: LeaseOutcome) => void
 }
 
-interface Question extends AskOptions {
+interface Question extends QuestionOptions {
   readonly pending: Pending
   /** A grant has come with an old stamp, and was asked for again. */
   isRefreshed: boolean
@@ -89,7 +89,7 @@ export class LeaseClient {
   }
 
   /** Asks for a lease, or for one that is held once more. It replaces an earlier question. */
-  ask(ticket: Ticket, options: AskOptions): void {
+  ask(ticket: Ticket, options: QuestionOptions): void {
     const pending = new Pending(this.host.holderNow())
     pending.isRetry = this.tickets.has(this.keyOf(ticket.owner, ticket.number))
     const { waits, floor, done } = options
