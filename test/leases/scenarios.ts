@@ -33,6 +33,8 @@ export const scenarios: readonly Scenario[] = [
     minimum: 1,
     events: {
       1000: (world) => world.processes.slice(0, 2).map((each) => stall(world, each, 13_000)),
+      // What the third has sent in the meantime is lost with its connections.
+      13750: (world) => cut(world, [world.processes[2]], 2_000),
     },
     claimsAt: [1_250, 1_250],
     endMs: 14_500,

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { Acceptor } from '../../packages/toolkit/src/leases/peers/machine/acceptor.ts'
 import { Expiry } from '../../packages/toolkit/src/leases/peers/machine/expiry.ts'
+import { Machine } from '../../packages/toolkit/src/leases/peers/machine/machine.ts'
 import { Proposer } from '../../packages/toolkit/src/leases/peers/machine/proposer.ts'
 import { Replication } from '../../packages/toolkit/src/leases/peers/machine/replication.ts'
 import { scenarios } from './scenarios.ts'
@@ -35,7 +35,15 @@ it.each([
     'cut off from all',
     'hasEverybody',
   ],
-  ['a stall causes doubt', Acceptor, 'doubt', () => undefined, 'two of three stall'],
+  [
+    'a stall causes doubt',
+    Machine,
+    'wake',
+    function () {
+      this.liveness.run()
+    },
+    'two of three stall',
+  ],
   ['expiry needs a majority', Expiry, 'isOver', () => true, 'cut off from a holder'],
   ['a recovery waits a lease', Proposer, 'mustWaitOut', () => false, 'other side'],
   [
