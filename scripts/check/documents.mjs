@@ -29,7 +29,9 @@ function pages() {
   const inDocs = readdirSync(join(root, 'docs'), { recursive: true }).map((file) => `docs/${file}`)
   const ofPackages = readdirSync(join(root, 'packages')).map((name) => `packages/${name}/README.md`)
   const all = [...readdirSync(root), ...ofPackages, ...inDocs]
+  // The generated reference shows signatures, not programs.
   return all
+    .filter((file) => !/^docs\/api\b/.test(file))
     .filter((file) => file.endsWith('.md') && existsSync(join(root, file)))
     .map((file) => file.replaceAll('\\', '/'))
 }

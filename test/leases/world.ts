@@ -53,7 +53,7 @@ export class Process implements Host {
 
   now = (): number => this.world.time
   holderNow = this.now
-  wallNow = (): number => 0
+  wallNow = this.now
   minimum = (): number => this.world.minimum
 
   peers(): Peer[] {

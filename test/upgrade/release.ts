@@ -1,6 +1,14 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join } from 'node:path'
 import { root, runOutside } from '../support/index.ts'
 
 /** The commits of the releases whose members must work in one cluster with today's. */
@@ -16,12 +24,20 @@ export async function buildRelease(commit: string): Promise<string> {
       `The release ${commit} is not in this checkout's history: run \`git fetch --unshallow\`.`,
     )
   }
-  rmSync(folder, { recursive: true, force: true })
-  mkdirSync(folder, { recursive: true })
-  execFileSync('tar', ['-x'], { cwd: folder, input: archive.stdout })
-  for (const script of ['scripts/setup.mjs', 'scripts/javascript.mjs']) {
-    await runOutside([process.execPath, script], folder)
+  // Suites run side by side, so each builds in a folder of its own, and the first to finish wins.
+  mkdirSync(dirname(folder), { recursive: true })
+  const unfinished = mkdtempSync(`${folder}-`)
+  try {
+    execFileSync('tar', ['-x'], { cwd: unfinished, input: archive.stdout })
+    for (const script of ['scripts/setup.mjs', 'scripts/javascript.mjs']) {
+      await runOutside([process.execPath, script], unfinished)
+    }
+    writeFileSync(join(unfinished, '.built'), '')
+    chmodSync(unfinished, 0o755)
+    renameSync(unfinished, folder)
+  } catch (error) {
+    rmSync(unfinished, { recursive: true, force: true })
+    if (!existsSync(join(folder, '.built'))) throw error
   }
-  writeFileSync(join(folder, '.built'), '')
   return folder
 }
