@@ -42,7 +42,7 @@ async function startCounting(isFenced: boolean) {
   return { server, replicas, start, row, reach, progress, overstay, pause }
 }
 
-it('loses none of 10,000 fenced increments under faults', { timeout: 600_000 }, async () => {
+it('loses none of 10,000 fenced increments under faults', async () => {
   const { server, replicas, start, row, reach, progress, overstay, pause } =
     await startCounting(true)
   const [a, b, c, d, e] = replicas

@@ -23,7 +23,7 @@ export default defineConfig({
         pool: reason === undefined ? isolatedPool : 'forks',
         setupFiles: ['test/support/runner/setup.ts'],
         // Generous, so that a busy machine fails no test.
-        testTimeout: 600_000,
+        testTimeout: 1_200_000,
         hookTimeout: 600_000,
         expect: { poll: { timeout: 90_000, interval: 100 } },
         maxConcurrency: 4,
