@@ -69,7 +69,9 @@ export class Liveness {
 
   /** The processes that have gone without a goodbye, and may be running behind a split. */
   get failed(): string[] {
-    return [...this.departed.keys()].filter((id) => !this.hasLeft(id) && this.host.statusOf(id) === 'absent')
+    return [...this.departed.keys()].filter(
+      (id) => !this.hasLeft(id) && this.host.statusOf(id) === 'absent',
+    )
   }
 
   hasLeft(id: string): boolean {
