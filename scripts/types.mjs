@@ -2,13 +2,13 @@
 //   node scripts/types.mjs
 // It reads the declarations that `tsc -b` left in dist/types. What is written is understood by every
 // TypeScript from 5.0 on, which scripts/packages.mjs tries.
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { rollup } from 'rollup'
 import { dts } from 'rollup-plugin-dts'
-import { entriesOf, isInstalledWith, libraries } from './javascript.mjs'
+import { entriesOf, isInstalledWith, libraries, manifest } from './javascript.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 
@@ -31,6 +31,16 @@ export async function buildTypes() {
       chunkFileNames: ({ name }) => `${name.replace(/\.d$/, '')}-types.d.cts`,
     })
     await bundle.close()
+    writeModuleTypes(name)
+  }
+}
+
+/** An entry point that gives `import` an ES module needs declarations that say so. */
+function writeModuleTypes(name) {
+  for (const { types, default: file } of Object.values(manifest(name).exports)) {
+    if (types.import === undefined) continue
+    const text = `export * from './${basename(file)}'\n`
+    writeFileSync(join(root, 'packages', name, types.import), text)
   }
 }
 

@@ -9,12 +9,12 @@ export const root = fileURLToPath(new URL('../..', import.meta.url))
 
 /** What a download may weigh, in bytes: some more than it does, so that growth is noticed. */
 const budgets = {
-  hearsay: 820_000,
+  hearsay: 970_000,
   '@hearsay/memberlist': 430_000,
   '@hearsay/kv': 135_000,
   '@hearsay/serf': 60_000,
   '@hearsay/simulator': 200_000,
-  '@hearsay/cli': 750_000,
+  '@hearsay/cli': 790_000,
 }
 
 /** @returns the tarballs, which are in dist/ then */

@@ -1,12 +1,9 @@
 import { X509Certificate } from 'node:crypto'
 import { isIPv6 } from 'node:net'
-import tls from 'node:tls'
+import tls, { type PeerCertificate } from 'node:tls'
 
 /** As in `node:tls`, where releases such as 22.23 and 24.17 never match an IPv6 address. */
-export function checkServerIdentity(
-  host: string,
-  certificate: tls.PeerCertificate,
-): Error | undefined {
+export function checkServerIdentity(host: string, certificate: PeerCertificate): Error | undefined {
   const [address] = host.split('%')
   if (isIPv6(address) && new X509Certificate(certificate.raw).checkIP(address)) return undefined
   return tls.checkServerIdentity(host, certificate)
