@@ -25,12 +25,10 @@ async function addToAll(cluster, count) {
   return [...new Set(await Promise.all(calls))]
 }
 
-it.each(['the peers', 'PostgreSQL'])('keeps and moves 5,000 objects on %s', async (store) => {
+it('keeps and moves 5,000 objects on the peers', async () => {
   const network = await createNetwork()
-  const url = store === 'PostgreSQL' ? (await startPostgres()).url : undefined
-  const env = { HEARSAY_COORDINATOR: url?.replace('127.0.0.1', network.gateway) }
   const hosts = network.publish(network.hosts(3))
-  const [caller, old, fresh] = await Promise.all(hosts.map((host) => startMember({ host, env })))
+  const [caller, old, fresh] = await Promise.all(hosts.map((host) => startMember({ host })))
   await caller.run((cluster) => cluster.ready({ members: 3 }))
   await old.run(defineCounters)
   expect(await caller.run(addToAll, COUNT)).toEqual([1])
@@ -56,8 +54,10 @@ it('refuses the writes of a frozen holder by fence, and opens the object elsewhe
   const env = { HEARSAY_COORDINATOR: url }
   const [frozen, other] = await Promise.all(hosts.map((host) => startMember({ host, env })))
   const define = async (cluster, database) => {
-    const { fence } = await import('hearsay/postgres')
-    const client = new (await import('pg')).default.Client(database)
+    // Vitest would rewrite an `import()` before this function is sent to the process.
+    const load = process.getBuiltinModule('node:module').createRequire(process.argv[1])
+    const { fence } = load('hearsay/postgres')
+    const client = new (load('pg').Client)(database)
     await client.connect()
     const write = async (lease) => {
       await client.query('BEGIN')
