@@ -3,13 +3,13 @@
 // Most checks use the built packages, so name `build` too after a change. Nothing is tried twice.
 import { parseArgs } from 'node:util'
 import { Runner, summarize } from './check/runner.ts'
-import { lint, patient, prelude, sensitive, untimed } from './check/table.mjs'
+import { alone, lint, patient, prelude, sensitive, untimed } from './check/table.mjs'
 
 const { values, positionals: names } = parseArgs({
   options: { all: { type: 'boolean' }, list: { type: 'boolean' }, run: { type: 'string' } },
   allowPositionals: true,
 })
-const checks = [...prelude.flat(), ...lint, ...sensitive, ...patient, ...untimed]
+const checks = [...prelude.flat(), ...lint, ...sensitive, ...patient, ...untimed, ...alone]
 
 if (values.run !== undefined) {
   const counts = await checks.find(({ name }) => name === values.run).run()
@@ -41,6 +41,7 @@ async function runChosen() {
     runner.drain(waiting, 5),
     runner.drain(computing, 19),
   ])
+  await runner.drain(chosen(alone))
   summarize(runner.results)
   process.exitCode = runner.results.some(({ failed }) => failed > 0) ? 1 : 0
 }

@@ -64,21 +64,18 @@ export const sensitive = [
   check('examples', runExamples),
   check('packages', () => tool('scripts/release.mjs', 'minor', '--dry-run', '--built')),
   check('next', () => next(['16'])),
-  check('dashboard', () => inBrowser('dashboard')),
   check('interop', () => interop(...interopNames.filter((name) => !products.includes(name)))),
   check('kv-crash', crash),
-  ...suites.filter(isSensitive),
   slow('interop-products', () => interop(...products)),
   slow('next-older', () => next(['14', '15'])),
   slow('host-versions', () => typeScriptTool('scripts/check/host-versions.ts')),
   slow('installing', () => typeScriptTool('test/install/main.ts')),
   slow('windows', windows),
   slow('image', image),
-  slow('simulator-report', () => inBrowser('simulator')),
 ]
 
 /** Beside those. They wait for as long as a busy machine needs. */
-export const patient = [...suites.filter((each) => !isSensitive(each)), check('site', site)]
+export const patient = suites.filter((each) => !isSensitive(each))
 
 /** In virtual time, on what is left of the processor. */
 export const untimed = [
@@ -87,6 +84,14 @@ export const untimed = [
   check('swarm', () => swarm(1, 200)),
   slow('swarm-slow', () => swarm(201, 800)),
   slow('evidence', evidence),
+]
+
+/** Last, with the machine to themselves: a busy one fails browsers and causes false alarms. */
+export const alone = [
+  check('dashboard', () => inBrowser('dashboard')),
+  check('site', site),
+  ...suites.filter(isSensitive),
+  slow('simulator-report', () => inBrowser('simulator')),
 ]
 
 /** All at once, since checks that run side by side would wait for each other's apt-get. */
