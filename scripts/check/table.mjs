@@ -64,7 +64,6 @@ export const sensitive = [
   check('examples', runExamples),
   check('packages', () => tool('scripts/release.mjs', 'minor', '--dry-run', '--built')),
   check('next', () => next(['16'])),
-  check('interop', () => interop(...interopNames.filter((name) => !products.includes(name)))),
   check('kv-crash', crash),
   slow('interop-products', () => interop(...products)),
   slow('next-older', () => next(['14', '15'])),
@@ -88,6 +87,7 @@ export const untimed = [
 
 /** Last, with the machine to themselves: a busy one fails browsers and causes false alarms. */
 export const alone = [
+  check('interop', () => interop(...interopNames.filter((name) => !products.includes(name)))),
   check('dashboard', () => inBrowser('dashboard')),
   check('site', site),
   ...suites.filter(isSensitive),
