@@ -57,7 +57,7 @@ export async function runInterop(names) {
   if (packages !== undefined) console.log(packages)
   await Promise.all(names.map((name) => prepare(name)))
   const files = names.map((name) => join(suite, `${name}.test.mjs`))
-  const counted = { passed: 0, failed: 0, skipped: [] }
+  const counted = { passed: 0, failed: 0, skipped: [], failures: [] }
   for (const group of [files.filter(isHeavy), files.filter((file) => !isHeavy(file))]) {
     if (group.length > 0) await runTests(group, counted)
   }
@@ -109,6 +109,7 @@ async function runTests(files, counted) {
     if (why !== undefined) counted.skipped.push([title, why])
     else if (isFailure) counted.failed++
     else counted.passed++
+    if (isFailure) counted.failures.push(title)
     console.log(
       why === undefined ? `${isFailure ? 'FAILED' : 'passed'}  ${title}` : `skipped ${title}`,
     )

@@ -178,8 +178,9 @@ for (const [first, second] of pairs) {
 clusterTest('two of the Go example and two Node agents share their keys', async (cluster) => {
   const seed = await Example.start(cluster, 'go-0')
   const node = await Agent.start(cluster, 'node-0', seed)
-  const all = [seed, node, await Example.start(cluster, 'go-1', node)]
-  all.push(await Agent.start(cluster, 'node-1', seed))
+  // Each joins all the others: with the local profile, gossip often misses one until the next push/pull.
+  const all = [seed, node, await Example.start(cluster, 'go-1', seed, node)]
+  all.push(await Agent.start(cluster, 'node-1', ...all))
   // Who is not known to a writer is not told, and gets it at no other time than at a join.
   await Promise.all([node.knows('go-1'), node.knows('node-1'), all[3].knows('go-1')])
   await seed.says(/joined go-1/)
