@@ -50,4 +50,48 @@ export const scenarios: readonly Scenario[] = [
     claimsAt: [8_000, 9_000],
     endMs: 17_000,
   },
+  {
+    name: 'a split heals',
+    size: 2,
+    minimum: 1,
+    events: { 1000: (world) => cut(world, [world.processes[0]], 10_000, true) },
+    locksAt: 2_000,
+    claimsAt: [2_000, 17_500],
+    endMs: 18_000,
+  },
+  {
+    name: 'the leader of four leaves',
+    size: 4,
+    minimum: 1,
+    events: { 500: (world) => world.processes[0].leave() },
+    claimsAt: [1_250, 1_250],
+    endMs: 1_500,
+  },
+  {
+    name: 'three replace one in a deploy',
+    size: 1,
+    minimum: 1,
+    events: {
+      750: (world) => {
+        while (world.processes.length < 4) world.start()
+        world.processes[0].leave()
+      },
+    },
+    callers: [0, 3],
+    claimsAt: [500, 2_500],
+    endMs: 3_000,
+  },
+  {
+    name: 'all three acceptors of five exit at once',
+    size: 5,
+    minimum: 1,
+    events: {
+      1000: (world) => {
+        for (const each of world.processes.slice(0, 3)) world.exit(each)
+      },
+    },
+    callers: [4, 3],
+    claimsAt: [500, 1_250],
+    endMs: 3_000,
+  },
 ]

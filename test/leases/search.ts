@@ -8,7 +8,11 @@ export interface Scenario {
   readonly minimum: number
   /** Trouble that every schedule of this scenario has. */
   readonly events?: Readonly<Record<number, (world: World) => void>>
-  /** When the last two processes claim the key. The last one also waits for the lock from then on. */
+  /** The first holds the lock from the start, and the second waits for it. Default: the last two. */
+  readonly callers?: readonly [number, number]
+  /** When the second asks for the lock. Default: with its claim. */
+  readonly locksAt?: number
+  /** When each of them claims the key. */
   readonly claimsAt: readonly [number, number]
   readonly endMs: number
 }
@@ -29,7 +33,7 @@ const SETTLE_MS = 30_000
 export function stall(world: World, process: Process, durationMs: number): void {
   if (!process.isRunning) return
   process.stalledSince = world.time
-  process.stalledUntil = world.time + durationMs
+  process.stalledUntil = world.troubleFor(durationMs)
 }
 
 export function cut(
@@ -40,37 +44,42 @@ export function cut(
 ): void {
   const separates = (one: Process, other: Process): boolean =>
     side.includes(one) !== side.includes(other)
-  world.cuts.push({ separates, isSplit, since: world.time, until: world.time + durationMs })
+  world.cuts.push({ separates, isSplit, since: world.time, until: world.troubleFor(durationMs) })
 }
 
 export function cutPair(world: World, pair: readonly Process[], durationMs: number): void {
   const separates = (one: Process, other: Process): boolean =>
     pair.includes(one) && pair.includes(other)
-  world.cuts.push({ separates, isSplit: false, since: world.time, until: world.time + durationMs })
+  const until = world.troubleFor(durationMs)
+  world.cuts.push({ separates, isSplit: false, since: world.time, until })
 }
 
 export function restart(world: World, process: Process): void {
   if (process.crashedAt !== FOR_EVER) return
-  process.crashedAt = world.time
+  world.crash(process)
   world.start()
 }
 
 /** Each hits the packet that is about to arrive, or its recipient. */
 export const faults: readonly Fault[] = [
-  { name: 'loss', apply: () => false },
+  { name: 'loss', apply: (world) => world.troubleFor(0) < 0 },
   {
     name: 'delay of 3 s',
     apply: (world, _process, packet) =>
-      !world.packets.push({ ...packet, notBefore: world.time + 3_000 }),
+      !world.packets.push({ ...packet, notBefore: world.troubleFor(3_000) }),
   },
   { name: 'crash and restart', apply: restart },
   { name: 'stall of 3 s', apply: (world, process) => stall(world, process, 3_000) },
   { name: 'stall of 12 s', apply: (world, process) => stall(world, process, 12_000) },
   {
     name: 'stale view for 3 s',
-    apply: (world, process) => (process.misledUntil = world.time + 3_000),
+    apply: (world, process) => (process.misledUntil = world.troubleFor(3_000)),
   },
   { name: 'cut links for 12 s', apply: (world, process) => cut(world, [process], 12_000) },
+  {
+    name: 'cut links of two for 12 s',
+    apply: (world, process) => cut(world, [process, world.processes[0]], 12_000),
+  },
 ]
 
 export interface Run {
@@ -81,15 +90,17 @@ export interface Run {
 
 export function replay(scenario: Scenario, choices: readonly Choice[]): Run {
   const world = new World(scenario.size, scenario.minimum)
-  const all = [...world.processes]
-  const [first, second] = [all[all.length - 2], all[all.length - 1]]
+  const { size, claimsAt, locksAt = claimsAt[1], callers = [size - 2, size - 1] } = scenario
+  const first = world.processes[callers[0]]
+  // It may be one that the scenario starts later.
+  const second = (): Process => world.processes[callers[1]]
   const steps: number[] = []
   /** Renewals and announcements repeat for ever, so only the first of each kind gets a fault. */
   const seen = new Set<string>()
   let step = 0
   const isDecided = (): boolean =>
-    [first, second].every((each) => each.crashedAt !== FOR_EVER || world.decisions.has(each)) &&
-    (second.crashedAt !== FOR_EVER || second.ticket !== undefined)
+    [first, second()].every((each) => each.crashedAt !== FOR_EVER || world.decisions.has(each)) &&
+    (second().crashedAt !== FOR_EVER || second().ticket !== undefined)
   const lastMs = scenario.endMs + choices.length * 12_000 + SETTLE_MS
   for (
     ;
@@ -98,9 +109,10 @@ export function replay(scenario: Scenario, choices: readonly Choice[]): Run {
   ) {
     if (world.time === 250) first.lock()
     scenario.events?.[world.time]?.(world)
-    if (world.time === scenario.claimsAt[0]) first.claim()
-    if (world.time === scenario.claimsAt[1]) second.claim()
-    if (world.time === scenario.claimsAt[1]) second.lock()
+    if (world.time === claimsAt[0]) first.claim()
+    if (world.time === claimsAt[1]) second().claim()
+    if (world.time === locksAt) second().lock()
+    world.checkHealed()
     if (world.time >= scenario.endMs && first.ticket !== undefined && first.holdsUntil > 0)
       first.unlock()
     for (const each of world.processes) if (each.isRunning) each.run(() => each.tick())

@@ -1,12 +1,10 @@
 // The real state machines on a network whose every step the search can replay and disturb.
 import { SAFE_SHARE } from '../../packages/toolkit/src/leases/lease-store.ts'
+import type { History } from '../../packages/toolkit/src/leases/peers/machine/epochs.ts'
 import type { Host, Peer, Status } from '../../packages/toolkit/src/leases/peers/machine/host.ts'
 import type { Ticket } from '../../packages/toolkit/src/leases/peers/machine/lease-client.ts'
 import { Machine } from '../../packages/toolkit/src/leases/peers/machine/machine.ts'
-import type {
-  Announcement,
-  Message,
-} from '../../packages/toolkit/src/leases/peers/machine/messages.ts'
+import type { Message } from '../../packages/toolkit/src/leases/peers/machine/messages.ts'
 
 export const TICK_MS = 250
 const LEASE_MS = 6_000
@@ -17,7 +15,7 @@ const FAILED_MS = 6_000
 export interface Packet {
   readonly from: Process
   readonly to: Process
-  readonly message: Message | Announcement
+  readonly message: Message | History
   notBefore: number
 }
 
@@ -32,7 +30,10 @@ export class Process implements Host {
   crashedAt = Number.POSITIVE_INFINITY
   /** Until then its view is stale: it takes all others for stuck. */
   misledUntil = 0
-  announcement: Announcement | undefined
+  /** It exits as soon as nobody needs it, and `crashedAt` is then the time of its goodbye. */
+  isLeaving = false
+  hasLeft = false
+  announcement: History | undefined
   ticket: Ticket | undefined
   /** The deadline that the work under the lock goes by. */
   holdsUntil = Number.NEGATIVE_INFINITY
@@ -59,7 +60,7 @@ export class Process implements Host {
   peers(): Peer[] {
     return this.world.processes
       .filter((each) => !this.failed.has(each))
-      .map(({ self }) => ({ id: self, host: self, isReady: true, isLeaving: false }))
+      .map(({ self, isLeaving }) => ({ id: self, host: self, isReady: true, isLeaving }))
   }
 
   statusOf(id: string): Status {
@@ -80,13 +81,13 @@ export class Process implements Host {
     else world.packets.push(packet)
   }
 
-  announce(announcement: Announcement | undefined): void {
+  announce(announcement: History | undefined): void {
     this.announcement = announcement
     this.repeatAnnouncement()
   }
 
   recovered(): void {
-    this.world.recoveries++
+    this.world.warnings++
   }
 
   /** Runs the input, and all that the process sends to itself because of it. */
@@ -101,13 +102,17 @@ export class Process implements Host {
     const { world, machine, ticket } = this
     for (const other of world.processes) {
       const since = Math.min(other.crashedAt, world.splitSince(this, other))
-      if (world.time < since + FAILED_MS) this.failed.delete(other)
+      if (!other.hasLeft && world.time < since + FAILED_MS) this.failed.delete(other)
       else if (!this.failed.has(other)) {
         this.failed.add(other)
-        machine.onDeparture(other.self, 'failed')
+        machine.onDeparture(other.self, other.hasLeft ? 'left' : 'failed')
       }
     }
     machine.tick()
+    if (this.isLeaving && !machine.isNeeded) {
+      this.hasLeft = true
+      this.crashedAt = world.time
+    }
     if (world.time % 2_000 === 0) this.repeatAnnouncement()
     if (ticket === undefined || world.time >= this.holdsUntil) return
     const sentAt = world.time
@@ -143,6 +148,14 @@ export class Process implements Host {
     })
   }
 
+  leave(): void {
+    this.unlock()
+    this.run(() => {
+      this.isLeaving = true
+      this.machine.offerLog()
+    })
+  }
+
   /** The member state is fetched again after a loss, which repeating it stands for. */
   private repeatAnnouncement(): void {
     const { world, announcement: message } = this
@@ -168,9 +181,13 @@ export class World {
   readonly violations: string[] = []
   readonly decisions = new Set<Process>()
   time = 0
-  recoveries = 0
+  /** How often a process has warned that claims may be forgotten. */
+  warnings = 0
+  /** When the last fault so far ends. */
+  troubledUntil = 0
   private readonly winners: Process[] = []
   private token = 0
+  private wereAllLost = false
 
   constructor(size: number, minimum: number) {
     this.minimum = minimum
@@ -181,6 +198,26 @@ export class World {
     const process = new Process(this, String.fromCharCode(97 + this.processes.length))
     this.processes.push(process)
     return process
+  }
+
+  crash(process: Process): void {
+    process.crashedAt = this.troubleFor(0)
+    const remembers = ({ crashedAt, machine }: Process): boolean =>
+      crashedAt > this.time && machine.epochs.current !== undefined
+    this.wereAllLost ||= this.winners.length > 0 && !this.processes.some(remembers)
+  }
+
+  /** It says goodbye but has no time to hand anything over, and warns of that. */
+  exit(process: Process): void {
+    this.crash(process)
+    process.hasLeft = true
+    this.warnings++
+  }
+
+  /** Notes a fault that begins now, and returns when it ends. */
+  troubleFor(durationMs: number): number {
+    this.troubledUntil = Math.max(this.troubledUntil, this.time + durationMs)
+    return this.time + durationMs
   }
 
   find(id: string): Process {
@@ -212,9 +249,7 @@ export class World {
   deliver({ from, to, message }: Packet): void {
     if (!to.isRunning || this.cutSince(from, to) <= this.time) return
     const { machine } = to
-    to.run(() =>
-      'type' in message ? machine.receive(from.self, message) : machine.onAnnouncement(message),
-    )
+    to.run(() => ('type' in message ? machine.receive(from.self, message) : machine.learn(message)))
   }
 
   /** The manual excuses a second winner only after a recovery that lacked the first one. */
@@ -224,39 +259,56 @@ export class World {
     const wasLost = (winner: Process): boolean =>
       winner.crashedAt <= this.time ||
       winner.stalledUntil - winner.stalledSince >= 10_000 ||
-      this.cuts.some(({ isSplit }) => isSplit)
-    const hasAllCrashed = this.processes.every(
-      (each) => each === process || each.crashedAt <= this.time,
-    )
-    const isWarned = this.recoveries > 0 || hasAllCrashed
+      this.isSplit
+    const isWarned = this.warnings > 0 || this.wereAllLost
     for (const winner of this.winners) {
-      const isExcused = isWarned && wasLost(winner) && !this.hasWoken(winner, process)
-      if (!isExcused) this.violations.push(`${winner.self} and ${process.self} both won the claim`)
+      const isForgotten = isWarned && wasLost(winner) && !this.hasWoken(winner, process)
+      if (isForgotten || (this.isSplit && this.minimum === 1)) continue
+      this.violations.push(`${winner.self} and ${process.self} both won the claim`)
     }
     this.winners.push(process)
   }
 
   granted(process: Process, token: number): void {
-    for (const other of this.processes) {
-      const holds = other !== process && other.crashedAt > this.time && other.holdsUntil > this.time
+    for (const other of this.holders) {
       // Without a minimum, the manual allows a holder on each side of a recovery.
-      if (holds && (this.minimum > 1 || !this.wasCutOff(other))) {
+      if (other !== process && (this.minimum > 1 || !this.wasCutOff(other))) {
         this.violations.push(`${other.self} and ${process.self} both hold the lock`)
       }
     }
-    if (token <= this.token && this.recoveries === 0) this.violations.push('the token did not grow')
+    if (token <= this.token && this.warnings === 0 && !this.isSplit) {
+      this.violations.push('the token did not grow')
+    }
     this.token = Math.max(this.token, token)
+  }
+
+  /** Of two holders, one has to give way within a lease after the last fault. */
+  checkHealed(): void {
+    if (!this.isHealed || this.holders.length < 2) return
+    this.violations.push(`${this.holders.map(({ self }) => self).join(' and ')} both keep the lock`)
+  }
+
+  private get holders(): Process[] {
+    const { time } = this
+    return this.processes.filter((each) => each.crashedAt > time && each.holdsUntil > time)
+  }
+
+  private get isHealed(): boolean {
+    return this.time > this.troubledUntil + LEASE_MS
+  }
+
+  private get isSplit(): boolean {
+    return !this.isHealed && this.cuts.some(({ isSplit }) => isSplit)
   }
 
   /** A second winner that began its stall before the first one's has been able to ask it. */
   private hasWoken(winner: Process, second: Process): boolean {
-    const isSplit = this.cuts.some((cut) => cut.isSplit)
-    return !isSplit && winner.isRunning && winner.stalledUntil < second.stalledUntil
+    return !this.isSplit && winner.isRunning && winner.stalledUntil < second.stalledUntil
   }
 
   private wasCutOff(holder: Process): boolean {
     const wasMisled = this.processes.some(({ misledUntil }) => misledUntil > 0)
-    const isLost = holder.stalledUntil > 0 || wasMisled || this.cuts.some(({ isSplit }) => isSplit)
-    return this.recoveries > 0 && isLost
+    const isLost = holder.stalledUntil > 0 || wasMisled
+    return this.isSplit || (this.warnings > 0 && isLost)
   }
 }

@@ -5,10 +5,11 @@ import { type HealthReason, listNames } from '../../node/health.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { HolderClock } from '../holder-clock.ts'
+import type { History } from './machine/epochs.ts'
 import type { Host, Peer, Status } from './machine/host.ts'
 import { Machine } from './machine/machine.ts'
-import type { Announcement, Message } from './machine/messages.ts'
-import { isAnnouncement } from './machine/validate.ts'
+import type { Message } from './machine/messages.ts'
+import { isHistory } from './machine/validate.ts'
 import { Mailbox } from './mailbox.ts'
 import {
   ANNOUNCEMENT,
@@ -69,7 +70,7 @@ export class Driver implements Feature, Host {
     )
     const announced = (member: string, _id: string, value: unknown): void => {
       if (member === node.self.name || value === undefined) return
-      if (isAnnouncement(value)) this.call((machine) => machine.onAnnouncement(value))
+      if (isHistory(value)) this.call((machine) => machine.learn(value))
       else node.countMalformed()
     }
     state.watch(ANNOUNCEMENT, announced)
@@ -171,8 +172,8 @@ export class Driver implements Feature, Host {
     this.mailbox.add(to, message)
   }
 
-  announce(announcement: Announcement | undefined): void {
-    this.node.state.set(ANNOUNCEMENT, announcement)
+  announce(history: History | undefined): void {
+    this.node.state.set(ANNOUNCEMENT, history)
   }
 
   recovered(lost: readonly string[]): void {

@@ -57,7 +57,7 @@ export class Acceptor {
   /** Stops voting in all earlier epochs. Returns false if a later proposal has come first. */
   seal(proposal: Epoch): boolean {
     if (proposal.number < this.promised) return false
-    this.epochs.add(proposal, 'proposed')
+    this.epochs.merge({ open: [proposal], current: 0, established: 0 })
     // A proposer that repeats its question may already have counted the first answer.
     if (proposal.number > this.promised) this.doubtReportedTo = proposal.number
     this.promised = proposal.number

@@ -9,7 +9,10 @@ export interface Epoch {
   readonly lineage: number
 }
 
-/** What a process knows of the epochs. */
+/**
+ * What a process knows of the epochs. An epoch never travels without it: whoever knew only one that
+ * is not established would take its majority for enough, and miss what the earlier ones decided.
+ */
 export interface History {
   readonly open: readonly Epoch[]
   /** The number of the latest epoch that is known to have begun, or 0. */
@@ -64,11 +67,5 @@ export class Epochs {
     this.open = [...byNumber.values()]
       .filter(({ number }) => number >= this.established)
       .sort((one, other) => one.number - other.number)
-  }
-
-  add(epoch: Epoch, stage: 'proposed' | 'begun' | 'established'): void {
-    const { number } = epoch
-    const current = stage === 'proposed' ? 0 : number
-    this.merge({ open: [epoch], current, established: stage === 'established' ? number : 0 })
   }
 }

@@ -1,14 +1,24 @@
-import { type Epoch, majorityOf } from './epochs.ts'
+import { type Epoch, type History, majorityOf } from './epochs.ts'
 import type { Host } from './host.ts'
 import type { LeaseTable } from './lease-table.ts'
 import type { Replication } from './replication.ts'
 
 const RETRY_MS = 1_000
 
+/** What the leader has when its epoch begins. */
+export interface Beginning {
+  readonly epoch: Epoch
+  readonly history: History
+  readonly table: LeaseTable
+  /** The end of its log. */
+  readonly end: number
+}
+
 /** The leader's work of giving the other acceptors its leases once, and its claims all the time. */
 export class Followers {
   private readonly host: Host
   private readonly epoch: Epoch
+  private readonly history: History
   private readonly table: LeaseTable
   private readonly replication: Replication
   /** The end of the leader's log when the epoch began. */
@@ -16,9 +26,10 @@ export class Followers {
   /** When the snapshot was last sent to each acceptor that has not confirmed it. */
   private readonly uninstalled = new Map<string, number>()
 
-  constructor(host: Host, epoch: Epoch, table: LeaseTable, replication: Replication, end: number) {
+  constructor(host: Host, replication: Replication, { epoch, history, table, end }: Beginning) {
     this.host = host
     this.epoch = epoch
+    this.history = history
     this.table = table
     this.replication = replication
     this.inherited = end
@@ -54,9 +65,9 @@ export class Followers {
   }
 
   private install(id: string): void {
-    const { host, epoch } = this
+    const { host, epoch, history } = this
     this.uninstalled.set(id, host.now())
-    host.send(id, { type: 'install', epoch, snapshot: this.table.snapshot(host.now()) })
+    host.send(id, { type: 'install', epoch, history, snapshot: this.table.snapshot(host.now()) })
     this.replication.offer(id)
   }
 }

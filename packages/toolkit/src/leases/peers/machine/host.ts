@@ -1,4 +1,5 @@
-import type { Announcement, Message } from './messages.ts'
+import type { History } from './epochs.ts'
+import type { Message } from './messages.ts'
 
 /** How this process sees another. `absent` means that gossip does not list it. */
 export type Status = 'up' | 'unreachable' | 'stuck' | 'absent'
@@ -31,7 +32,7 @@ export interface Host {
   /** The message may be lost, late or repeated. It may be for this process. */
   send(to: string, message: Message): void
   /** Tells every present and future process of the epoch that this one leads. */
-  announce(announcement: Announcement | undefined): void
+  announce(history: History | undefined): void
   /** A recovery has ended, and claims that only these acceptors knew are forgotten. */
   recovered(lost: readonly string[]): void
 }

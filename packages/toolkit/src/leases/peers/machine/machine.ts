@@ -7,7 +7,7 @@ import type { Host } from './host.ts'
 import { Leader } from './leader.ts'
 import { LeaseClient } from './lease-client.ts'
 import { Liveness } from './liveness.ts'
-import type { Announcement, Body, Message, Sealed } from './messages.ts'
+import type { Body, Message, Sealed } from './messages.ts'
 import type { Outcome } from './proposer.ts'
 import { Replication } from './replication.ts'
 import { Succession } from './succession.ts'
@@ -135,8 +135,10 @@ export class Machine {
 
   /** The host's view of the processes may have changed. */
   reconsider(): void {
-    const acceptors = this.epochs.open.flatMap((epoch) => epoch.acceptors)
-    this.liveness.observe(new Set([...this.host.peers().map(({ id }) => id), ...acceptors]))
+    const ids = new Set<string>()
+    for (const { id } of this.host.peers()) ids.add(id)
+    for (const { acceptors } of this.epochs.open) for (const id of acceptors) ids.add(id)
+    this.liveness.observe(ids)
     this.advance()
   }
 
@@ -147,9 +149,23 @@ export class Machine {
     if (how === 'left') this.leading?.leader.releaseAllOf(id)
   }
 
-  onAnnouncement({ epoch, isEstablished }: Announcement): void {
-    const { number } = epoch
-    this.learn({ open: [epoch], current: number, established: isEstablished ? number : 0 })
+  /** Takes in what another process knows of the epochs. */
+  learn(history: History): void {
+    const { epochs, acceptor, host } = this
+    const former = epochs.current
+    epochs.merge(history)
+    const { current } = epochs
+    if (current === undefined) return
+    const isReplaced = (acceptor.installed?.number ?? 0) < epochs.established
+    if (isReplaced && !current.acceptors.includes(host.self)) acceptor.retire()
+    if (current === former) return
+    this.stepDownIfReplaced()
+    this.succession.restart()
+    if (current.acceptors[0] !== host.self) host.announce(undefined)
+    // The other side of a split does not know what was won on this side.
+    if (current.lineage !== former?.lineage) this.offerLog()
+    this.claims.onEpoch()
+    this.leases.onEpoch()
   }
 
   /** Makes sure that the leader gets all claims that are in the log now. */
@@ -165,7 +181,7 @@ export class Machine {
   }
 
   private onInstall(from: string, message: Body<'install'>): void {
-    this.onAnnouncement({ epoch: message.epoch, isEstablished: false })
+    this.learn(message.history)
     this.acceptor.onInstall(from, message)
   }
 
@@ -193,6 +209,7 @@ export class Machine {
     const { acceptor, host } = this
     const { round, proposal } = request
     if (from !== host.self) this.changingAt = host.now()
+    this.learn(request.history)
     const objects = this.succession.onCollect(from, request, this.leading !== undefined)
     const isSealed = proposal !== undefined && acceptor.seal(proposal)
     this.stepDownIfReplaced()
@@ -226,41 +243,27 @@ export class Machine {
     const outcome = this.succession.advance(this.leading !== undefined)
     if (outcome !== undefined) this.begin(outcome)
     const { leading } = this
-    if (leading === undefined || this.epochs.established === leading.leader.epoch.number) return
-    if (leading.followers.isEstablished) this.announce(leading.leader.epoch, true)
+    if (leading === undefined) return
+    const { number } = leading.leader.epoch
+    if (this.epochs.established === number || !leading.followers.isEstablished) return
+    this.announce({ ...this.epochs.history, established: number })
   }
 
   private begin({ epoch, table, lost }: Outcome): void {
-    const { host, log } = this
+    const { host, log, epochs } = this
+    const earlier = epochs.open.filter(({ number }) => number !== epoch.number)
+    const history = { ...epochs.history, open: [...earlier, epoch], current: epoch.number }
     this.acceptor.install(epoch, table)
     // The snapshots go first, so that the other acceptors can vote on what follows.
-    const followers = new Followers(host, epoch, table, this.replication, log.end)
-    this.announce(epoch, false)
+    const followers = new Followers(host, this.replication, { epoch, history, table, end: log.end })
+    this.announce(history)
     this.leading = { leader: new Leader(host, epoch, table, log), followers }
     if (lost.length > 0) host.recovered(lost)
   }
 
-  private announce(epoch: Epoch, isEstablished: boolean): void {
-    this.onAnnouncement({ epoch, isEstablished })
-    this.host.announce({ epoch, isEstablished })
-  }
-
-  private learn(history: History): void {
-    const { epochs, acceptor, host } = this
-    const former = epochs.current
-    epochs.merge(history)
-    const { current } = epochs
-    if (current === undefined) return
-    const isReplaced = (acceptor.installed?.number ?? 0) < epochs.established
-    if (isReplaced && !current.acceptors.includes(host.self)) acceptor.retire()
-    if (current === former) return
-    this.stepDownIfReplaced()
-    this.succession.restart()
-    if (current.acceptors[0] !== host.self) host.announce(undefined)
-    // The other side of a split does not know what was won on this side.
-    if (current.lineage !== former?.lineage) this.offerLog()
-    this.claims.onEpoch()
-    this.leases.onEpoch()
+  private announce(history: History): void {
+    this.learn(history)
+    this.host.announce(this.epochs.history)
   }
 
   private stepDownIfReplaced(): void {

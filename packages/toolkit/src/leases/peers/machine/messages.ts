@@ -28,11 +28,6 @@ export interface Snapshot {
   readonly incompleteMs: number
 }
 
-export interface Announcement {
-  readonly epoch: Epoch
-  readonly isEstablished: boolean
-}
-
 /** A decision of the leader goes from acceptor to acceptor, and from the last one to the client. */
 export interface Chain {
   readonly epoch: number
@@ -118,7 +113,7 @@ export interface Bodies {
   }
   full: { readonly caller: string; readonly key: string }
   // Between the leader and the other acceptors.
-  install: { readonly epoch: Epoch; readonly snapshot: Snapshot }
+  install: { readonly epoch: Epoch; readonly history: History; readonly snapshot: Snapshot }
   installed: { readonly epoch: number }
   forget: { readonly epoch: number; readonly leases: readonly LeaseEntry[] }
   expire: { readonly epoch: number; readonly stamp: number; readonly owners: readonly string[] }
@@ -131,6 +126,7 @@ export interface Bodies {
   collect: {
     readonly round: number
     readonly isForced: boolean
+    readonly history: History
     readonly proposal?: Epoch | undefined
   }
   state: State

@@ -81,23 +81,22 @@ export class Proposer {
 
   /** Those that have answered are asked again too, which tells them that this attempt goes on. */
   private ask(): void {
-    const { host, liveness } = this.parts
+    const { host, epochs } = this.parts
     const { round, isForced, proposal, earlier } = this
-    const mayVouch = (id: string): boolean => !liveness.isLost(id) && !this.isDoubtful(id)
-    const ids = this.hasQuorums(mayVouch)
-      ? [
+    const ids = this.mayHaveUnknownEpoch()
+      ? host.peers().map(({ id }) => id)
+      : [
           host.self,
           ...(proposal?.acceptors ?? []),
           ...earlier.flatMap(({ acceptors }) => acceptors),
         ]
-      : host.peers().map(({ id }) => id)
     const now = host.now()
     for (const id of ids) {
       const askedAt = this.askedAt.get(id)
       if (askedAt !== undefined && (now < askedAt + RETRY_MS || host.statusOf(id) !== 'up'))
         continue
       this.askedAt.set(id, now)
-      host.send(id, { type: 'collect', round, isForced, proposal })
+      host.send(id, { type: 'collect', round, isForced, history: epochs.history, proposal })
     }
   }
 
@@ -122,6 +121,7 @@ export class Proposer {
     if (2 * missing.length >= living.length || missing.some(({ id }) => !liveness.isOverdue(id))) {
       return false
     }
+    if (missing.length >= host.minimum() && this.mayHaveUnknownEpoch()) return false
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
     const isSettled = (epoch: Epoch): boolean =>
       this.hasMajority(epoch) || (isReady && this.isBeyondRepair(epoch))
@@ -130,6 +130,11 @@ export class Proposer {
 
   private hasMajority(epoch: Epoch): boolean {
     return epoch.acceptors.filter((id) => this.agrees(id)).length >= majorityOf(epoch)
+  }
+
+  /** No majority can vouch for the past, so processes that do not answer may have gone on alone. */
+  private mayHaveUnknownEpoch(): boolean {
+    return !this.hasQuorums((id) => !this.parts.liveness.isLost(id) && !this.isDoubtful(id))
   }
 
   /** Silence never shrinks a majority. Only the loss of acceptors does. */
@@ -165,7 +170,7 @@ export class Proposer {
       table.holdUntil = Math.max(table.holdUntil, now + longestMs)
     }
     const missing = short.flatMap((epoch) => this.lostWithClaims(epoch))
-    const lost = [...new Set([...missing, ...this.possibleFounders(proposal)])]
+    const lost = [...new Set([...missing, ...this.possibleFounders()])]
     if (lost.length > 0) table.incompleteUntil = now + INCOMPLETE_MS
     const lineage = short.length > 0 ? undefined : epochs.current?.lineage
     return { epoch: { ...proposal, lineage: lineage ?? proposal.number }, table, lost }
@@ -180,13 +185,17 @@ export class Proposer {
 
   /** Fewer than the minimum vouch for the past, so the other side of a split may have a holder. */
   private mustWaitOut(proposal: Epoch): boolean {
-    if (this.earlier.length === 0) return this.possibleFounders(proposal).length > 0
-    return proposal.minimum > 1 && !this.hasQuorums((id) => this.agrees(id))
+    if (proposal.minimum === 1) return false
+    if (this.earlier.length === 0) return this.possibleFounders().length > 0
+    return !this.hasQuorums((id) => this.agrees(id))
   }
 
-  /** While this side of a split was below the minimum, the other may have begun an epoch. */
-  private possibleFounders({ minimum }: Epoch): string[] {
-    return minimum > 1 && this.earlier.length === 0 ? this.parts.liveness.failed : []
+  /** Processes that are stuck or have failed may have begun an epoch of which nobody here has heard. */
+  private possibleFounders(): string[] {
+    const { host, liveness } = this.parts
+    if (this.earlier.length > 0) return []
+    const stuck = host.peers().flatMap(({ id }) => (liveness.isLost(id) ? [id] : []))
+    return [...stuck, ...liveness.failed]
   }
 
   /** An acceptor that leaves hands its claims over, or warns by itself. The leader has them all. */

@@ -1,4 +1,5 @@
-import type { Announcement, Bodies, Message } from './messages.ts'
+import type { History } from './epochs.ts'
+import type { Bodies, Message } from './messages.ts'
 
 export type Check = (value: unknown) => boolean
 
@@ -64,12 +65,12 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
   claim: { key: text, holder: text, ttlMs: number, ageMs: number, stamp: number, isRetry: flag },
   decision: { caller: text, stamp: number, claim, chain },
   full: { caller: text, key: text },
-  install: { epoch, snapshot },
+  install: { epoch, history, snapshot },
   installed: { epoch: integer },
   forget: { epoch: integer, leases },
   expire: { epoch: integer, stamp: number, owners: list(text) },
   expired: { epoch: integer, stamp: number, owners },
-  collect: { round: integer, isForced: flag, proposal: optional(epoch) },
+  collect: { round: integer, isForced: flag, history, proposal: optional(epoch) },
   state: {
     round: integer,
     history,
@@ -95,6 +96,4 @@ export function isMessage(value: unknown): value is Message {
   return checks.get((value as Partial<Message> | null | undefined)?.type)?.(value) ?? false
 }
 
-export const isAnnouncement = fields({ epoch, isEstablished: flag }) as (
-  value: unknown,
-) => value is Announcement
+export const isHistory = history as (value: unknown) => value is History
