@@ -1,4 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { sleep } from '../../packages/toolkit/src/common/timing.ts'
+import { Proposer } from '../../packages/toolkit/src/leases/peers/machine/proposer.ts'
+import { PeerStore } from '../../packages/toolkit/src/leases/peers/peer-store.ts'
 import { Joining } from '../../packages/toolkit/src/node/joining.ts'
 import { Deployment } from '../../packages/toolkit/src/testing/deployment.ts'
 import { checkers } from './checkers/all.ts'
@@ -50,7 +53,7 @@ function sabotage(cluster) {
 }
 
 describe('random deployments', () => {
-  it.each([4])('keep every promise with seed %i', async (seed) => {
+  it.each([4, 315, 492])('keep every promise with seed %i', async (seed) => {
     expect((await runSeed(seed)).violations).toEqual([])
   })
 
@@ -70,6 +73,22 @@ describe('random deployments', () => {
       (name) => !['failover', 'waits', 'recovery'].includes(name),
     )
     expect(violations.map((text) => text.split(':')[0]).sort()).toEqual(expected.sort())
+  })
+
+  it('fail when a claim takes long without a fault', async () => {
+    const { claim } = PeerStore.prototype
+    vi.spyOn(PeerStore.prototype, 'claim').mockImplementation(async function (...given) {
+      await sleep(this.node.clock, 2_500)
+      return claim.apply(this, given)
+    })
+    const { violations } = await runSeed(1, { ...plan, checkers: ['waits'] })
+    expect(violations).toEqual([expect.stringMatching(/^waits: a claim at p\d took 25\d\d ms/)])
+  })
+
+  it('fail when processes recover without a loss', async () => {
+    vi.spyOn(Proposer.prototype, 'possibleFounders').mockReturnValue(['p9'])
+    const { violations } = await runSeed(1, { ...plan, checkers: ['recovery'] })
+    expect(violations).toEqual([expect.stringMatching(/^recovery: p\d recovers although/)])
   })
 
   it('fail when no singleton takes over', async () => {

@@ -15,6 +15,8 @@ export class LockQueue {
   /** Is notified when it may be this process's turn. */
   readonly turn: Condition
   isHeld = false
+  /** How many tickets have been given up. */
+  moves = 0
   private readonly node: ClusterNode
   private readonly id: string
   private readonly tickets = new Map<string, number>()
@@ -64,7 +66,7 @@ export class LockQueue {
 
   update(member: string, ticket: unknown): void {
     if (typeof ticket === 'number') this.tickets.set(member, ticket)
-    else this.tickets.delete(member)
+    else if (this.tickets.delete(member)) this.moves++
     // A holder needs a ticket only to wake the others with.
     if (this.isHeld) this.drawTicket()
     else if (this.isFirst) this.turn.notify()

@@ -100,9 +100,11 @@ export class Locks implements Feature {
     return this.released.until(() => this.counts.held === 0, deadline - this.node.clock.now())
   }
 
-  stop(): void {
+  /** A waiter may have got its lock while other features were handing over. */
+  completeWork(deadline: number): Promise<unknown> {
     this.hasStopped = true
     for (const waiter of this.waiters) waiter.end(closed())
+    return this.handOver(0, deadline)
   }
 
   private async run<Result>(

@@ -9,7 +9,7 @@ import type { LockOrder, Waiter } from './lock-waiter.ts'
 const FIRST_POLL_MS = 5
 /** The first waiter polls, because a holder that has crashed wakes nobody. */
 const LONGEST_POLL_MS = 500
-/** The others poll too, in case those ahead of them cannot reach the store. */
+/** The others poll when the queue stands still, in case those ahead cannot reach the store. */
 const BEHIND_POLL_MS = 2_000
 /** `ifAvailable` does not overtake waiters, but a ticket may have been given up a moment ago. */
 const TICKET_LAG_MS = 20
@@ -65,20 +65,27 @@ export class PolledLocks implements LockOrder {
     if (!(await queue.local.enter(ended))) return undefined
     let pollMs = FIRST_POLL_MS
     const yields = ifAvailable && !(await queue.turn.until(() => queue.isFirst, TICKET_LAG_MS))
+    const isBehind = (): boolean => !ifAvailable && !queue.isFirst && !this.backend.isFailing
+    let gaveWayAt: number | undefined
     while (!isOver() && !yields) {
-      if (!ifAvailable && !queue.isFirst && !this.backend.isFailing) {
+      if (isBehind()) {
+        const { moves } = queue
         queue.drawTicket()
         await queue.turn.until(() => queue.isFirst || isOver(), BEHIND_POLL_MS)
-        if (isOver()) break
+        if (isOver() || queue.moves !== moves) continue
       }
+      const wasBehind = isBehind()
       const decision = await this.leases.acquire([request]).catch(messageOf)
       if (typeof decision === 'string') {
         waiter.problem = decision
         // A process that cannot reach the store must not hold up those that can.
         if (this.backend.isFailing) queue.dropTicket()
       } else if (decision[0] !== undefined) {
-        queue.isHeld = true
-        return decision[0]
+        queue.isHeld = !wasBehind || !isBehind() || gaveWayAt === queue.moves
+        if (queue.isHeld) return decision[0]
+        // It may have become free just now, so the waiter ahead gets one more interval to take it.
+        await this.leases.release(decision[0])
+        gaveWayAt = queue.moves
       } else if (ifAvailable) break
       else queue.drawTicket()
       if (!isOver()) await queue.turn.wait(pollMs)

@@ -268,7 +268,10 @@ export class ClusterNode {
 
   private async shutDown(): Promise<void> {
     this.stopping.emit()
+    const limitMs = Math.max(LEAVE_GRACE_MS, this.drainTimeoutMs)
+    const deadline = this.clock.now() + limitMs
     await this.drain(LEAVE_GRACE_MS)
+    await this.callAll(limitMs, (each) => each.completeWork?.(deadline))
     this.pubsub.end()
     await this.callAll(CLOSE_STEP_MS, (each) => each.stop?.())
     this.isClosed = true

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { deploy, untilAborted } from './support.ts'
+import { anHour, deploy, untilAborted } from './support.ts'
 
 const codeOf = (promise: Promise<unknown>) => promise.catch((error: { code: string }) => error.code)
 
@@ -95,6 +95,18 @@ describe('a lock', () => {
       'ERR_CLOSED',
     ])
     expect(await all[1].cluster.lock('job', () => 1, { timeoutMs: 1_000 })).toBe(1)
+  })
+
+  it('that is granted while its process leaves is held until its work ends', async () => {
+    const { world, all } = await deploy(3)
+    // With a claim to hand over and blocked successors, the leader takes a while to leave.
+    await all[0].cluster.claim('key', anHour)
+    for (const each of all.slice(1)) each.block(500)
+    const stopping = all[0].stop()
+    await world.advance(100)
+    const work = ({ signal }) => world.advance(1_000).then(() => signal.aborted)
+    expect(await codeOf(all[0].cluster.lock('job', work))).toBe(false)
+    await stopping
   })
 
   it('reaches a waiter although another process keeps taking it if available', async () => {
