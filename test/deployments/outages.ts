@@ -116,7 +116,10 @@ export class Outages {
       for (const to of alive) {
         open.met.add(from, to)
         if (!reached.has(to)) open.cut.add(from, to)
-        const isNeverSeen = !reached.has(to) && now - from.startedAt >= BOOTSTRAP_MS - TICK_MS
+        // A newcomer gets no event for a process that fails before the two have met.
+        const hasFailed = (): boolean => alive.some((each) => open.lost.has(each, to))
+        const isNeverSeen =
+          !reached.has(to) && (now - from.startedAt >= BOOTSTRAP_MS - TICK_MS || hasFailed())
         if (from !== to && (stuck.includes(to) || (isNeverSeen && !knows(from, to)))) {
           open.lost.add(from, to)
         }
