@@ -18,10 +18,13 @@ export class ClaimClient {
   private readonly host: Host
   private readonly epochs: Epochs
   private readonly log: ClaimLog
+  private readonly hasUnoffered: () => boolean
   private readonly calls = new Map<string, Call>()
   private wokeAt = Number.NEGATIVE_INFINITY
 
-  constructor(host: Host, epochs: Epochs, log: ClaimLog) {
+  /** @param hasUnoffered whether the log may have claims that the leader lacks */
+  constructor(host: Host, epochs: Epochs, log: ClaimLog, hasUnoffered: () => boolean) {
+    this.hasUnoffered = hasUnoffered
     this.host = host
     this.epochs = epochs
     this.log = log
@@ -78,6 +81,8 @@ export class ClaimClient {
   private send({ request, pending }: Call): void {
     const leader = this.epochs.current?.acceptors[0]
     if (leader === undefined) return
+    // After a split, the leader has to learn what this side knows of the key before it decides.
+    if (this.hasUnoffered() && this.log.get(request.name) !== undefined) return
     const now = this.host.holderNow()
     const waitedMs = Math.floor(now - pending.calledAt)
     this.host.send(leader, {

@@ -82,7 +82,7 @@ export class Machine {
     this.log = log
     this.liveness = liveness
     this.replication = replication
-    this.claims = new ClaimClient(host, epochs, log)
+    this.claims = new ClaimClient(host, epochs, log, () => this.hasUnoffered)
     this.leases = new LeaseClient(host, epochs)
     this.acceptor = new Acceptor(host, epochs, log)
     this.succession = new Succession({ host, epochs, liveness, replication }, this.acceptor)
