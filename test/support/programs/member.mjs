@@ -1,7 +1,11 @@
 // Joins a cluster as its variables say, and runs the functions that `Member` sends.
-import { joinCluster } from 'hearsay'
+import { createRequire } from 'node:module'
 
-const cluster = await joinCluster(JSON.parse(process.argv[2]))
+const { options, checkout } = JSON.parse(process.argv[2])
+const { joinCluster } = checkout
+  ? createRequire(`${checkout}/packages/toolkit/package.json`)('hearsay')
+  : await import('hearsay')
+const cluster = await joinCluster(options)
 for (const type of ['join', 'leave', 'fail']) {
   cluster.on(type, ({ member }) => process.send({ type, name: member.name }))
 }

@@ -43,12 +43,11 @@ function acquireSql(schema: string): string {
     RETURNING name, token`
 }
 
+// It has no join, since one that is planned for a small table takes quadratic time.
 const renewSql = (schema: string): string => `
-  UPDATE ${schema}.hearsay_leases lease SET expires_at = clock_timestamp() + $5 * interval '1 ms'
-  FROM unnest($2::text[], $3::text[], $4::bigint[]) WITH ORDINALITY held (name, holder, token, place)
-  WHERE app = $1 AND lease.name = ANY ($2)
-    AND (lease.name, lease.holder, lease.token) = (held.name, held.holder, held.token)
-  RETURNING place`
+  UPDATE ${schema}.hearsay_leases SET expires_at = clock_timestamp() + $4 * interval '1 ms'
+  WHERE app = $1 AND name = ANY ($2) AND $3::jsonb ? concat_ws(E'\\n', name, holder, token)
+  RETURNING concat_ws(E'\\n', name, holder, token) AS lease`
 
 // A release does not wait for the disk. If a crash undoes it, the lease merely has to expire.
 const releaseSql = (schema: string): string => `
@@ -101,13 +100,16 @@ export class PostgresLeases implements LeaseStore {
   }
 
   async renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {
-    const tokens = leases.map(({ token }) => String(token))
-    const values = [this.app, ...columnsOf(leases), tokens, this.leaseMs]
+    const [names, holders] = columnsOf(leases)
+    // Stored names have no line breaks.
+    const keys = leases.map(({ token }, index) => `${names[index]}\n${holders[index]}\n${token}`)
+    const wanted = JSON.stringify(Object.fromEntries(keys.map((key) => [key, true])))
+    const values = [this.app, names, wanted, this.leaseMs]
     const statement: Statement = (schema) => ({ text: renewSql(schema), values })
-    const rows = await this.database.query<'place'>(statement, signal, true)
+    const rows = await this.database.query<'lease'>(statement, signal, true)
     this.database.expectRenewals()
-    const renewed = new Set(rows.map(({ place }) => Number(place) - 1))
-    return leases.map((_, index) => renewed.has(index))
+    const renewed = new Set(rows.map(({ lease }) => lease))
+    return keys.map((key) => renewed.has(key))
   }
 
   async release({ name, holder, token }: HeldLease, signal: AbortSignal): Promise<void> {

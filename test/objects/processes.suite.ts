@@ -25,10 +25,12 @@ async function addToAll(cluster, count) {
   return [...new Set(await Promise.all(calls))]
 }
 
-it('keeps and moves 5,000 objects on the peers', async () => {
+it.each(['the peers', 'PostgreSQL'])('keeps and moves 5,000 objects on %s', async (store) => {
   const network = await createNetwork()
+  const url = store === 'PostgreSQL' ? (await startPostgres()).url : undefined
+  const env = { HEARSAY_COORDINATOR: url?.replace('127.0.0.1', network.gateway) }
   const hosts = network.publish(network.hosts(3))
-  const [caller, old, fresh] = await Promise.all(hosts.map((host) => startMember({ host })))
+  const [caller, old, fresh] = await Promise.all(hosts.map((host) => startMember({ host, env })))
   await caller.run((cluster) => cluster.ready({ members: 3 }))
   await old.run(defineCounters)
   expect(await caller.run(addToAll, COUNT)).toEqual([1])
