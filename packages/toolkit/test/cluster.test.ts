@@ -113,6 +113,7 @@ const endings = {
   'process.exit': { end: (program: Program) => program.tell('exit 3'), code: 3 },
   'the end of its work': { end: (program: Program) => program.tell('end'), code: 0 },
   SIGTERM: { end: (program: Program) => program.child.kill('SIGTERM'), code: 143 },
+  'an emitted SIGTERM': { end: (program: Program) => program.tell('emit'), code: 143 },
   SIGINT: { end: (program: Program) => program.child.kill('SIGINT'), code: 130 },
   SIGUSR2: {
     end: (program: Program) => program.child.kill('SIGUSR2'),

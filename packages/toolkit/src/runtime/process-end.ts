@@ -19,6 +19,8 @@ const endSignals: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
  */
 const otherSignals = ['SIGHUP', 'SIGUSR2', 'SIGPWR'] as const
 const signals = [...endSignals, ...otherSignals].filter((signal) => signal in constants.signals)
+/** One for each signal, because `process.emit('SIGTERM')` does not pass its name. */
+const listeners = new Map(signals.map((signal) => [signal, () => hearSignal(signal)]))
 
 const nodes = new Set<Leaver>()
 /** Those of them that hand over at a signal. */
@@ -50,7 +52,7 @@ export function watchProcessEnd(node: Leaver, hearsSignals: boolean): () => void
   if (hearsSignals && signalled.size === 0) {
     listening.copies++
     // Counted first, because a `once` listener is removed before it is called.
-    for (const signal of signals) process.prependListener(signal, hearSignal)
+    for (const [signal, listener] of listeners) process.prependListener(signal, listener)
   }
   nodes.add(node)
   if (hearsSignals) signalled.add(node)
@@ -60,7 +62,7 @@ export function watchProcessEnd(node: Leaver, hearsSignals: boolean): () => void
 function unwatch(node: Leaver): void {
   if (signalled.delete(node) && signalled.size === 0) {
     listening.copies--
-    for (const signal of signals) process.off(signal, hearSignal)
+    for (const [signal, listener] of listeners) process.off(signal, listener)
   }
   if (nodes.delete(node) && nodes.size === 0) {
     process.off('exit', guardGoodbye).off('exit', sayGoodbye).off('disconnect', letGo)

@@ -54,6 +54,8 @@ createInterface(process.stdin).on('line', (line) => {
       say('drains')
     })
     say('will drain')
+  } else if (command === 'emit') {
+    process.emit('SIGTERM')
   } else if (command === 'set') {
     void cluster
       .map('m')
