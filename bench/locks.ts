@@ -18,7 +18,7 @@ const TITLE = 'Locks'
 const flags = readFlags(TITLE, {
   contenders: [8, 'processes that want the same lock'],
   seconds: [2, 'length of one measurement'],
-  warmup: [15, 'seconds that each candidate runs before it is measured'],
+  warmup: [40, 'seconds that each group of processes runs before it is measured'],
   rounds: [5, 'measurements of each candidate, in turn'],
   hold: [0, 'milliseconds of work under a contended lock'],
 })
@@ -48,15 +48,14 @@ async function measure(
   }
 }
 
-/** The medians of each candidate. An extra first round only warms up. */
+/** The medians of each candidate. */
 async function compare(candidates: readonly Candidate[], holdMs: number): Promise<Figures[]> {
   const results = candidates.map((): Figures[] => [])
-  for (let round = 0; round <= flags.rounds; round++) {
-    const seconds = round === 0 ? flags.warmup : flags.seconds
+  for (let round = 0; round < flags.rounds; round++) {
     for (const [index, each] of candidates.entries())
-      results[index].push(await measure(each, holdMs, seconds))
+      results[index].push(await measure(each, holdMs, flags.seconds))
   }
-  return results.map(([, ...rounds]) => {
+  return results.map((rounds) => {
     const of = (figure: keyof Figures): number => median(rounds.map((each) => each[figure]))
     return { turns: of('turns'), handOvers: of('handOvers'), longestWaitMs: of('longestWaitMs') }
   })
@@ -67,6 +66,7 @@ const [redis, postgres] = await Promise.all([startRedis(), LocalPostgres.create(
 const report = new Report(TITLE, flags, {
   contention: `${flags.contenders} processes, each asks again at once; ${flags.hold} ms of work`,
   'hand-over': 'a turn whose holder is another process than in the turn before',
+  figures: `medians of ${flags.rounds} rounds of ${flags.seconds} s, after ${flags.warmup} s to warm up`,
   setup: 'hearsay by TCP with a key; Redis without TLS or a disk; PostgreSQL with fsync',
 })
 const onPostgres = await startGroup('hearsay', undefined, { HEARSAY_COORDINATOR: postgres.url })
@@ -78,6 +78,8 @@ const contended: Candidate[] = [
     return { name: `redis-semaphore, retry ${retryMs} ms`, children: onRedis, retryMs }
   }),
 ]
+// Each process takes only an eighth of the turns, so the compiler needs long.
+for (const each of contended.slice(0, 3)) await measure(each, flags.hold, flags.warmup)
 const figures = await compare(contended, flags.hold)
 const best = Math.max(...figures.slice(2).map(({ handOvers }) => handOvers))
 report.table(
@@ -93,6 +95,7 @@ const free: Candidate[] = [
   { name: 'hearsay on PostgreSQL', children: onPostgres.slice(0, 1) },
   { name: 'hearsay on the peers', children: contended[0].children.slice(-1) },
 ]
+for (const each of free) await measure(each, 0, flags.warmup / flags.contenders)
 const costs = (await compare(free, 0)).map(({ turns }) => 1e6 / turns)
 report.table(
   ['free lock', 'µs', 'of bare SQL'],

@@ -27,7 +27,7 @@ interface Call {
   reject(error: unknown): void
 }
 
-/** The unanswered calls of this process to one object. */
+/** The calls of this process to one object. It is kept while its instance is listed. */
 class Route {
   readonly object: ObjectId
   /** Where the latest call went. */
@@ -69,7 +69,11 @@ export class Router implements Feature {
     this.placement = node.use(Placement)
     this.counts = node.use(ObjectCounts)
     this.idle = new Condition(node.clock)
-    node.use(Directory).changes.add((key) => this.routes.get(key)?.search?.changed.notify())
+    node.use(Directory).changes.add((key) => {
+      const route = this.routes.get(key)
+      route?.search?.changed.notify()
+      if (route !== undefined) this.forgetIfUnused(route)
+    })
     node.view.changes.add(() => {
       for (const { search } of this.routes.values()) search?.changed.notify()
     })
@@ -225,7 +229,8 @@ export class Router implements Feature {
 
   private forgetIfUnused(route: Route): void {
     const { key } = route.object
-    const isUnused = route.inFlight === 0 && route.search === undefined
+    const isIdle = route.inFlight === 0 && route.search === undefined
+    const isUnused = isIdle && route.entry?.isOver !== false
     if (isUnused && this.routes.get(key) === route) this.routes.delete(key)
   }
 
