@@ -5,6 +5,7 @@ import type { Feature } from '../node/feature.ts'
 import { Joining } from '../node/joining.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
+import { ATTEMPT_MS } from './attempt.ts'
 import { Backend } from './backend.ts'
 import { ClaimCalls } from './claim-calls.ts'
 import { CLAIM_RETENTION_MS } from './lease-store.ts'
@@ -165,7 +166,7 @@ export class Claims implements Feature {
         ttlMs: Math.max(1, ttlMs - ageMs),
       }
       // An attempt that is cut short may take the key without anyone running the job.
-      const attemptMs = Math.max(leftMs(), SHORTEST_ATTEMPT_MS)
+      const attemptMs = Math.min(Math.max(leftMs(), SHORTEST_ATTEMPT_MS), ATTEMPT_MS)
       return await backend.decide((store, signal) => store.claim(request, signal), attemptMs)
     }
     let problem: unknown

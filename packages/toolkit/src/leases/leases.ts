@@ -3,6 +3,7 @@ import { every } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
+import { ATTEMPT_MS } from './attempt.ts'
 import { Backend } from './backend.ts'
 import { HolderClock } from './holder-clock.ts'
 import { type Holder, Holding } from './holding.ts'
@@ -143,9 +144,10 @@ export class Leases implements Feature, Holder {
     const { leaseMs } = this.backend
     const sentAt = this.now()
     const held = holdings.map((holding) => holding.held)
+    const limitMs = Math.min(leaseMs / 3, ATTEMPT_MS)
     this.isRenewing = true
     const results = await this.backend
-      .decide((store, signal) => store.renew(held, signal), leaseMs / 3)
+      .decide((store, signal) => store.renew(held, signal), limitMs)
       .catch(messageOf)
     this.isRenewing = false
     this.problem = typeof results === 'string' ? results : undefined

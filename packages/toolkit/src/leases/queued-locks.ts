@@ -40,7 +40,7 @@ export class QueuedLocks implements LockOrder {
         if (grant !== undefined && !running.has(name) && waiter.error === undefined) {
           leases.checkInTime(grant.since)
           running.add(name)
-          return leases.hold({ ...request, token: grant.token }, grant.since)
+          return leases.hold({ token: grant.token, ...request }, grant.since)
         }
         // Work that has outlasted its lease still keeps out the other calls of this process.
         if (grant !== undefined) await peers.release(request)

@@ -113,8 +113,10 @@ export class Acceptor {
     if (vote.type === 'decision') this.claims.merge(now, vote.claim)
     else
       table.put(table.extend(vote.owner, now + vote.leaseMs), [vote.name, vote.ticket, vote.token])
-    const voters = [...chain.voters, chain.route[0]]
-    forward(host, epoch, { ...vote, chain: { ...chain, voters, route: chain.route.slice(1) } })
+    const { client, quorum, route } = chain
+    const voters = [...chain.voters, route[0]]
+    const next = { epoch: epoch.number, client, quorum, voters, route: route.slice(1) }
+    forward(host, epoch, { ...vote, chain: next })
   }
 
   onForget(from: string, { epoch, leases }: Body<'forget'>): void {

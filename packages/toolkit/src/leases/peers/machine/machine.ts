@@ -253,10 +253,11 @@ export class Machine {
     const { host, log, epochs } = this
     const earlier = epochs.open.filter(({ number }) => number !== epoch.number)
     const history = { ...epochs.history, open: [...earlier, epoch], current: epoch.number }
-    this.acceptor.install(epoch, table)
     // The snapshots go first, so that the other acceptors can vote on what follows.
     const followers = new Followers(host, this.replication, { epoch, history, table, end: log.end })
     this.announce(history)
+    // It answers the renewals that have waited, and their senders need the new history for that.
+    this.acceptor.install(epoch, table)
     this.leading = { leader: new Leader(host, epoch, table, log), followers }
     if (lost.length > 0) host.recovered(lost)
   }
