@@ -53,7 +53,7 @@ function sabotage(cluster) {
 }
 
 describe('random deployments', () => {
-  it.each([4, 315, 492, 1_114, 1_322])('keep every promise with seed %i', async (seed) => {
+  it.each([4, 315, 492, 1_114, 1_322, 1_497, 1_816, 1_892])('keep every promise with seed %i', async (seed) => {
     expect((await runSeed(seed)).violations).toEqual([])
   })
 

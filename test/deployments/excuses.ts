@@ -123,11 +123,13 @@ export class Excuses {
   }
 
   private lostTo(observer: Replica): Replica[] {
-    const { replicas, convergedAt } = this.fleet
+    const { replicas, convergedAt, troubles } = this.fleet
     const { open } = this.outages
+    const isLeavingInFault = (each: Replica): boolean =>
+      each !== observer && each.state === 'leaving' && troubles.length > 0
     return replicas.filter((each) =>
       isAlive(each)
-        ? open?.lost.has(observer, each)
+        ? open?.lost.has(observer, each) === true || isLeavingInFault(each)
         : each.endedAt >= convergedAt && (each.state === 'crashed' || each.endedInFault),
     )
   }

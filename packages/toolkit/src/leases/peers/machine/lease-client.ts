@@ -67,6 +67,7 @@ export class LeaseClient {
   private readonly renewals = new Set<Renewal>()
   private readonly renewed = new Tally()
   private renewedAt = Number.NEGATIVE_INFINITY
+  private heldBackUntil = Number.NEGATIVE_INFINITY
   private count = 0
 
   constructor(host: Host, epochs: Epochs) {
@@ -171,6 +172,11 @@ export class LeaseClient {
     }
   }
 
+  /** Asks for no new lease until the holders on this side of a split have told the leader, or lapsed. */
+  holdBack(): void {
+    this.heldBackUntil = this.host.now() + this.host.leaseMs
+  }
+
   /** The acceptors of another lineage may not know our leases, so each is asked for again. */
   onEpoch(): void {
     for (const ticket of this.asking) {
@@ -233,10 +239,15 @@ export class LeaseClient {
     this.held.delete(ticket)
   }
 
-  private send({ name, owner, number, leaseMs, question }: Ticket): void {
+  private send(ticket: Ticket): void {
+    const { name, owner, number, leaseMs, question } = ticket
     const leader = this.epochs.current?.acceptors[0]
     if (leader === undefined || question === undefined) return
     const { waits, floor, pending } = question
+    if (floor === 0 && this.host.now() < this.heldBackUntil) {
+      if (!waits) this.settle(ticket, 'refused')
+      return
+    }
     const stamp = this.host.holderNow()
     const waitedMs = waits ? Math.floor(stamp - pending.calledAt) : -1
     const { isRetry } = pending

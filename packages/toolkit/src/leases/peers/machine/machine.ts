@@ -162,8 +162,11 @@ export class Machine {
     this.stepDownIfReplaced()
     this.succession.restart()
     if (current.acceptors[0] !== host.self) host.announce(undefined)
-    // The other side of a split does not know what was won on this side.
-    if (current.lineage !== former?.lineage) this.offerLog()
+    // The other side of a split does not know what was won on this side, nor what is held.
+    if (current.lineage !== former?.lineage) {
+      this.offerLog()
+      if (former !== undefined && acceptor.promised !== current.lineage) this.leases.holdBack()
+    }
     this.claims.onEpoch()
     this.leases.onEpoch()
   }

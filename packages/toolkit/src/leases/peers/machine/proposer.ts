@@ -137,10 +137,12 @@ export class Proposer {
     return !this.hasQuorums((id) => !this.parts.liveness.isLost(id) && !this.isDoubtful(id))
   }
 
-  /** Silence never shrinks a majority. Only the loss of acceptors does. */
+  /** Silence never shrinks a majority. Only the loss of acceptors does, if the news of it is fresh. */
   private isBeyondRepair(epoch: Epoch): boolean {
+    const { liveness } = this.parts
+    if (liveness.isWaking || [...this.answers.values()].some(({ objects }) => objects)) return false
     const [leader] = epoch.acceptors
-    const left = epoch.acceptors.filter((id) => !this.parts.liveness.isLost(id))
+    const left = epoch.acceptors.filter((id) => !liveness.isLost(id))
     return left.length < majorityOf(epoch) && (!left.includes(leader) || this.hasAnswered(leader))
   }
 
