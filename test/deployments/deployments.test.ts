@@ -53,9 +53,13 @@ function sabotage(cluster) {
 }
 
 describe('random deployments', () => {
-  it.each([4, 315, 492, 1_114, 1_322, 1_497, 1_816, 1_892])('keep every promise with seed %i', async (seed) => {
-    expect((await runSeed(seed)).violations).toEqual([])
-  })
+  // All but the first have found a fault that the first 300 did not.
+  it.each([4, 315, 492, 1_114, 1_322, 1_497, 1_816, 1_892, 2_826, 2_829])(
+    'keep every promise with seed %i',
+    async (seed) => {
+      expect((await runSeed(seed)).violations).toEqual([])
+    },
+  )
 
   it('replay exactly', async () => {
     expect(await runSeed(2)).toEqual({ ...(await runSeed(2)), violations: [] })

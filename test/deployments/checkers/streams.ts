@@ -36,7 +36,7 @@ export function streams({ fleet, draws, fail }: Context): Checker {
       }
     })
     started.push({ id, length, at })
-    await read(draws.pick(fleet.running), started[started.length - 1])
+    await read(draws.pick(fleet.running.filter(isReady)), started[started.length - 1])
   }
 
   const read = async (replica: Replica | undefined, stream: Started | undefined): Promise<void> => {

@@ -52,7 +52,7 @@ export async function handOverStreams(
 /** A process of an older release has no handler, and a full one refuses. Then the next is asked. */
 async function move(node: ClusterNode, log: StreamLog): Promise<void> {
   const { key, generation, chunks, end } = log
-  for (const member of successorsOf(node)) {
+  for (const member of [...successorsOf(node), ...newcomersOf(node)]) {
     const keepMs = log.expiresAt - node.clock.now()
     if (keepMs <= 0 || log.isHandedOver || node.isClosed) return
     const transfer: Transfer = { key, generation, chunks, end, keepMs }
@@ -67,4 +67,12 @@ function successorsOf(node: ClusterNode): string[] {
     .filter(({ name, isLeaving }) => !isLeaving && node.canReach(name))
     .map(({ name }) => name)
     .reverse()
+}
+
+/** A deploy may end a process while its replacement is still joining. */
+function newcomersOf(node: ClusterNode): string[] {
+  const isNew = (name: string): boolean => node.view.standingOf(name)?.rank === undefined
+  return node.membership.peers
+    .filter(({ name, isStuck }) => !isStuck && isNew(name) && node.canReach(name))
+    .map(({ name }) => name)
 }

@@ -42,6 +42,8 @@ export class StreamStore implements Feature {
   private readonly node: ClusterNode
   private readonly expiries = new Map<StreamLog, CancelTimer>()
   private lastGeneration = ''
+  private startedAtHandOver = 0
+  private isClosing = false
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -67,10 +69,13 @@ export class StreamStore implements Feature {
 
   /**
    * Begins a stream that replaces the given generation. The caller has to finish it.
-   * @throws HearsayError ERR_OVERLOAD
+   * @throws HearsayError ERR_OVERLOAD, ERR_CLOSED
    */
   create(key: string, former: string, keepMs: number): StreamLog {
     const { clock, instanceId, keepAlive } = this.node
+    if (this.isClosing) {
+      throw new HearsayError('ERR_CLOSED', 'This process is leaving, so it starts no stream.')
+    }
     if (!this.hasRoom(key, streamLimits.chunkOverheadBytes)) {
       throw new HearsayError(
         'ERR_OVERLOAD',
@@ -121,7 +126,14 @@ export class StreamStore implements Feature {
   }
 
   handOver(_graceMs: number, deadline: number): Promise<void> {
+    this.startedAtHandOver = this.counts.started
     return handOverStreams(this.node, this, deadline)
+  }
+
+  /** A stream may have started while other features were handing over. */
+  async completeWork(deadline: number): Promise<void> {
+    this.isClosing = true
+    if (this.counts.started > this.startedAtHandOver) await this.handOver(0, deadline)
   }
 
   losses(): string[] {
@@ -170,7 +182,7 @@ export class StreamStore implements Feature {
       this.node.countMalformed()
       return false
     }
-    if (this.node.phase !== 'ready') return false
+    if (this.node.phase === 'leaving') return false
     if ((this.logs.get(key)?.generation ?? '') >= generation) return true
     const log = new StreamLog(this.node.clock, transfer, keepMs)
     for (const chunk of chunks) log.append(chunk, sizeOf(chunk) + streamLimits.chunkOverheadBytes)
