@@ -71,17 +71,21 @@ const report = new Report(TITLE, flags, {
 })
 const onPostgres = await startGroup('hearsay', undefined, { HEARSAY_COORDINATOR: postgres.url })
 const onRedis = await startGroup('redis', redis.port)
+const onChain = await startGroup('chain', 0)
+const voters = onChain.slice(0, 3).map(({ about }) => about)
+await Promise.all(onChain.map((child) => child.call('meet', { voters })))
 const contended: Candidate[] = [
   { name: 'hearsay on the peers', children: await startGroup('hearsay', undefined) },
+  { name: 'the same hops over bare TLS', children: onChain },
   { name: 'hearsay on PostgreSQL', children: onPostgres },
   ...[1, 2, 5, 10].map((retryMs) => {
     return { name: `redis-semaphore, retry ${retryMs} ms`, children: onRedis, retryMs }
   }),
 ]
 // Each process takes only an eighth of the turns, so the compiler needs long.
-for (const each of contended.slice(0, 3)) await measure(each, flags.hold, flags.warmup)
+for (const each of contended.slice(0, 4)) await measure(each, flags.hold, flags.warmup)
 const figures = await compare(contended, flags.hold)
-const best = Math.max(...figures.slice(2).map(({ handOvers }) => handOvers))
+const best = Math.max(...figures.slice(3).map(({ handOvers }) => handOvers))
 report.table(
   ['contended lock', 'hand-overs/s', "of Redis's best", 'turns/s', 'longest wait, ms'],
   figures.map(({ handOvers, turns, longestWaitMs }, index) => [

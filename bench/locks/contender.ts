@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import pg from 'pg'
 import { serve } from '../support/child.mjs'
 import { HOST, joinWithKey } from '../support/keyed-cluster.ts'
+import { Chain } from './chain.ts'
 
 export interface Turns {
   /** When each turn began, in milliseconds of the machine's monotonic clock. */
@@ -70,13 +71,18 @@ async function contend(lock: Lock, { forMs, holdMs, retryMs }: Round): Promise<T
   return { times, longestWaitMs }
 }
 
-function offer(lock: Lock, port?: number): void {
-  serve({ contend: (round: Round) => contend(lock, round) }, port)
+function offer(lock: Lock, port?: number, more = {}): void {
+  serve({ contend: (round: Round) => contend(lock, round), ...more }, port)
 }
 
 if (kind === 'redis') offer(redisLock())
 else if (kind === 'sql') offer(await sqlLock())
-else {
+else if (kind === 'chain') {
+  const chain = new Chain()
+  await chain.listen()
+  const meet = ({ voters }: Pick<Chain, 'voters'>): unknown => (chain.voters = voters)
+  offer((work) => chain.lock(work), chain.port, { meet })
+} else {
   const cluster = await joinWithKey(Number(target))
   offer((work) => cluster.lock('lock', work), cluster.self.port)
 }
