@@ -65,7 +65,10 @@ export class Chain {
   }
 
   private send(port: number, message: Message): void {
-    if (port === this.port) return this.receive(message)
+    if (port === this.port) {
+      this.receive(message)
+      return
+    }
     const client = {
       pskCallback: () => ({ psk, identity: 'bench' }),
       checkServerIdentity: () => undefined,

@@ -31,7 +31,7 @@ export interface LockOrder {
   /** Resolves with undefined as soon as the waiter ends, or if the lock is not available. */
   acquire(waiter: Waiter): Promise<Holding | undefined>
   /** The lease is lost, but the work goes on. Other processes should not wait for it. */
-  stepAside(name: string): void
+  stepAside?(name: string): void
   /** The work has ended, and the lease is released. */
   leave(name: string): void
 }

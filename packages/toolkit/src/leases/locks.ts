@@ -8,7 +8,7 @@ import { Backend } from './backend.ts'
 import type { Holding } from './holding.ts'
 import type { Lease } from './lease-store.ts'
 import { checkRoom, Leases } from './leases.ts'
-import { Waiter } from './lock-waiter.ts'
+import { type LockOrder, Waiter } from './lock-waiter.ts'
 import { PolledLocks } from './polled-locks.ts'
 import { QueuedLocks } from './queued-locks.ts'
 
@@ -58,7 +58,7 @@ export class Locks implements Feature {
     options: LockOptions = {},
   ): Promise<Awaited<Result> | undefined> {
     const { node, counts, wanted } = this
-    const order = this.backend.queue === undefined ? this.polled : this.queued
+    const order: LockOrder = this.backend.queue === undefined ? this.polled : this.queued
     checkFunction(work, 'The work of a lock')
     const waiter = this.newWaiter(name, { ...options })
     wanted.set(name, (wanted.get(name) ?? 0) + 1)
@@ -70,7 +70,7 @@ export class Locks implements Feature {
       if (holding === undefined) return undefined
       holding.onLost = ({ message }) => {
         node.logger.warn(`The work of the lock "${name}" is aborted. ${message}`)
-        order.stepAside(name)
+        order.stepAside?.(name)
       }
       counts.acquired++
       counts.held++

@@ -54,10 +54,6 @@ export class QueuedLocks implements LockOrder {
     }
   }
 
-  stepAside(): void {
-    // The leader passes the lock on when the lease expires.
-  }
-
   leave(name: string): void {
     this.running.delete(name)
   }

@@ -3,7 +3,8 @@ import type { ClaimLog } from './claim-log.ts'
 import type { Epochs } from './epochs.ts'
 import type { Host } from './host.ts'
 import type { Body } from './messages.ts'
-import { Pending, Tally } from './tally.ts'
+import { Pending } from './pending.ts'
+import { Tally } from './tally.ts'
 
 export type ClaimOutcome = 'won' | 'taken' | 'full'
 

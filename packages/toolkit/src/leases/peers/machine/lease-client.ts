@@ -2,7 +2,8 @@ import { SAFE_SHARE } from '../../lease-store.ts'
 import { type Epochs, halfOf } from './epochs.ts'
 import type { Host } from './host.ts'
 import type { Body, LeaseEntry } from './messages.ts'
-import { Pending, Tally } from './tally.ts'
+import { Pending } from './pending.ts'
+import { Tally } from './tally.ts'
 
 export type LeaseOutcome = 'granted' | 'refused' | 'full'
 

@@ -13,30 +13,3 @@ export class Tally {
     return [...stamps.values()].sort((one, other) => other - one)[Math.max(1, quorum) - 1]
   }
 }
-
-const FIRST_RETRY_MS = 300
-const LONGEST_RETRY_MS = 1_000
-
-/** A request that is repeated until it has its votes. */
-export class Pending {
-  readonly calledAt: number
-  tally = new Tally()
-  /** Whether it has been sent before. */
-  isRetry = false
-  sentAt = Number.NEGATIVE_INFINITY
-  private dueAt = Number.NEGATIVE_INFINITY
-
-  constructor(now: number) {
-    this.calledAt = now
-  }
-
-  isDue(now: number): boolean {
-    return now >= this.dueAt
-  }
-
-  sent(now: number): void {
-    this.isRetry = true
-    this.sentAt = now
-    this.dueAt = now + Math.min(LONGEST_RETRY_MS, Math.max(FIRST_RETRY_MS, now - this.calledAt))
-  }
-}
