@@ -72,8 +72,14 @@ export class Excuses {
     const { plan, now, replicas } = this.fleet
     const { open } = this.outages
     if (plan.hasCoordinator || plan.minimum > 1 || open === undefined) return undefined
+    // A newcomer that reaches both sides may have joined either.
+    const hasJoinedOtherSide = (by: Outage['cut'], newcomer: Replica, holder: Replica): boolean =>
+      newcomer.startedAt >= open.from &&
+      replicas.some((each) => by.hasEither(holder, each) && open.isBeside(by, newcomer, each))
+    const isApart = (by: Outage['cut'], from: Replica, to: Replica): boolean =>
+      open.separates(by, from, to, now, replicas) || hasJoinedOtherSide(by, from, to)
     const areApart = (by: Outage['cut']): boolean =>
-      open.separates(by, one, other, now, replicas) || open.separates(by, other, one, now, replicas)
+      isApart(by, one, other) || isApart(by, other, one)
     if (open.isLongSplit && areApart(open.cut)) return ROWS[0]
     const hasRecovered = this.recoveries.some(({ outage }) => outage === open)
     return hasRecovered && areApart(open.lost) ? ROWS[1] : undefined
@@ -104,12 +110,14 @@ export class Excuses {
     if (this.wereAllLost(askedAt) || (hasCrashed && this.mayBeOnlyCopies(crashes, doneAt))) {
       return ROWS[5]
     }
+    const isCutOff = (outage: Outage, survivor: Replica): boolean =>
+      (outage.isLongSplit && outage.separates(outage.cut, replica, survivor, now, replicas)) ||
+      (outage.stopped.has(survivor) && outage.lost.has(replica, survivor))
     const hasSideEnded = (outage: Outage): boolean =>
-      outage.isLongSplit &&
       doneAt >= outage.from &&
       askedAt <= outage.until &&
       !isAlive(replica) &&
-      outage.survivors.every((each) => outage.separates(outage.cut, replica, each, now, replicas))
+      outage.survivors.every((each) => isCutOff(outage, each))
     return this.outages.all.some(hasSideEnded) ? ROWS[6] : undefined
   }
 

@@ -46,6 +46,10 @@ export class Outage {
     this.from = from
   }
 
+  isBeside(by: Pairs, one: Replica, other: Replica): boolean {
+    return this.met.has(one, other) && !by.hasEither(one, other)
+  }
+
   /**
    * Whether what `one` knew could not reach `other`: they were separated and have not merged by that
    * time, or the whole side of `one` ended before it could merge.
@@ -54,8 +58,7 @@ export class Outage {
     const side = new Set([one])
     for (const known of side) {
       for (const each of all) {
-        const isBeside = this.met.has(known, each) && !by.hasEither(known, each)
-        if (isBeside && !by.hasEither(one, each)) side.add(each)
+        if (this.isBeside(by, known, each) && !by.hasEither(one, each)) side.add(each)
       }
     }
     if (side.has(other) || !this.met.has(one, one)) return false

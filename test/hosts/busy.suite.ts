@@ -30,3 +30,23 @@ it('three hosts that block at the same moment have one winner and one holder', a
     expect(Math.min(second.from - first.to, third.from - second.to)).toBeGreaterThanOrEqual(0)
   }
 })
+
+it.for([0, 1])('host %i keeps its lock while it works in steps of 2.3 s', async (index) => {
+  const network = await createNetwork()
+  const members = []
+  for (const host of network.hosts(3)) {
+    network.publish([host])
+    members.push(await startMember({ host }))
+  }
+  await Promise.all(members.map((each) => each.run((cluster) => cluster.ready({ members: 3 }))))
+  const wasAborted = await members[index].run((cluster) =>
+    cluster.lock('batch', async ({ signal }) => {
+      for (let step = 0; step < 5; step++) {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_300)
+        await new Promise(setImmediate)
+      }
+      return signal.aborted
+    }),
+  )
+  expect(wasAborted).toBe(false)
+})

@@ -149,6 +149,11 @@ export class ClusterNode {
     return this.links?.isLost(name) ?? false
   }
 
+  /** Sends what waits for these members before the application can block again. */
+  writeNow(names: readonly string[]): void {
+    this.links?.writeNow(names)
+  }
+
   /** Reports an error of the application's code, which must not end the process. */
   failed(what: string, error: unknown, source?: Source, consequence = ''): void {
     this.failures.report(`${what} failed${consequence}`, error, source)

@@ -35,6 +35,8 @@ export interface LinkPipe extends Pipe {
   finish?(): Tail | undefined
   /** Takes what the other end's `finish` returned, if it belongs to this connection. */
   append?(tail: Tail): void
+  /** Sends what waits without any delay. */
+  writeNow?(): void
 }
 
 export interface PipeHandler {

@@ -199,6 +199,14 @@ export class LinkNode {
     this.links.requests.send(this.clock.now(), name, handler, content)
   }
 
+  /** Writes what waits for these members at once. After a block, that otherwise takes a few turns. */
+  writeNow(names: readonly string[]): void {
+    this.flush()
+    for (const [pipe, { peer }] of this.pipes) {
+      if (peer !== undefined && names.includes(peer.name)) pipe.writeNow?.()
+    }
+  }
+
   respond(request: IncomingRequest, response: OutgoingResponse): void {
     this.links.requests.respond(this.clock.now(), request, response)
   }

@@ -74,6 +74,11 @@ export class SocketPipe implements LinkPipe {
     this.wasFull ||= this.waitingBytes >= linkLimits.waitingBytes
   }
 
+  /** Sends what waits without reading the socket first, although that can lose a peer's last frames. */
+  writeNow(): void {
+    if (!this.isClosing) this.flush()
+  }
+
   /** The process ends now. Sends what waits, or returns it if TLS would not take it in this turn. */
   finish(): Tail | undefined {
     if (this.name === undefined || this.queuedBytes === 0 || this.socket.writableLength === 0) {

@@ -15,6 +15,9 @@ import { nameOf } from './protocol.ts'
 
 export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
 
+/** A lease that is this old has waited for a blocked event loop, and may not last another turn. */
+const LATE_MS = 750
+
 /** A request for a lease that has no time limit. */
 export interface Asking {
   /** The lease counts from `since`, on the holder's clock. */
@@ -103,6 +106,7 @@ export class PeerStore implements LeaseStore {
       )
       // The application may block before the turn ends.
       this.driver.flush()
+      if (tickets.some(({ stamp }) => since - stamp > LATE_MS)) this.node.writeNow(this.acceptors)
       await (this.older.arePresent ? Promise.all([renewing, this.older.renew(tickets)]) : renewing)
     }
     const now = this.driver.holderNow()
@@ -205,6 +209,10 @@ export class PeerStore implements LeaseStore {
   }
 
   private noQuorum(): Error {
-    return noQuorum(this.driver.machine.epochs.current?.acceptors.map(nameOf) ?? [])
+    return noQuorum(this.acceptors)
+  }
+
+  private get acceptors(): string[] {
+    return this.driver.machine.epochs.current?.acceptors.map(nameOf) ?? []
   }
 }

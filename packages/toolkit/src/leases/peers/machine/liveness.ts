@@ -8,6 +8,8 @@ const STUCK_AFTER_MS = 2_000
 const ASLEEP_MS = 1_500
 /** The time for fresh news to arrive. */
 const WAKING_MS = 1_000
+/** A process that was heard this lately has not failed, and is about to refute that. */
+const REFUTING_MS = 1_000
 const MAX_DEPARTED = 1_000
 
 /** Judges which processes are worth waiting for. It decides about time, and about recovery. */
@@ -15,6 +17,7 @@ export class Liveness {
   private readonly host: Host
   private readonly silentSince = new Map<string, number>()
   private readonly stuckSince = new Map<string, number>()
+  private readonly heardAt = new Map<string, number>()
   private readonly departed = new Map<string, 'left' | 'failed'>()
   private ranAt: number
   private wokeAt = Number.NEGATIVE_INFINITY
@@ -52,12 +55,14 @@ export class Liveness {
     for (const times of [this.silentSince, this.stuckSince]) {
       for (const id of times.keys()) if (!ids.has(id)) times.delete(id)
     }
+    for (const [id, at] of this.heardAt) if (now - at >= REFUTING_MS) this.heardAt.delete(id)
   }
 
   /** A message shows that its sender runs, whatever gossip says. */
   heard(id: string): void {
     this.silentSince.delete(id)
     this.stuckSince.delete(id)
+    this.heardAt.set(id, this.host.now())
   }
 
   depart(id: string, how: 'left' | 'failed'): void {
@@ -82,7 +87,7 @@ export class Liveness {
   isLost(id: string): boolean {
     const status = this.host.statusOf(id)
     if (this.hasLeft(id)) return true
-    if (status === 'absent' && this.departed.has(id)) return !this.isWaking
+    if (status === 'absent' && this.departed.has(id)) return !this.isWaking && !this.heardAt.has(id)
     return isDown(status) && this.hasLasted(this.stuckSince.get(id))
   }
 
