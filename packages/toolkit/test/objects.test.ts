@@ -367,6 +367,7 @@ describe('what reaches an object', () => {
     }
     expect(() => cluster.objects('room', { idleMs: 5 })).toThrow('`open` must be a function')
     expect(() => cluster.objects('room', { idle: 5 })).toThrow('no option "idle"')
+    expect(() => cluster.objects('room', () => ({}))).toThrow('such as { open }, not a function')
     expect(await errorOf(cluster.objects('typo').get('r').a())).toMatchObject(
       notRun('ERR_NO_HANDLER'),
     )

@@ -264,6 +264,13 @@ describe('the limits of streams', () => {
     }
     expect(await codeOf(streams.start('chat', ['x']))).toBe('ERR_CONFIG')
     expect(() => answers(all[0], { keepMs: 0 })).toThrow('keepMs from 1000')
+    expect(() => all[0].cluster.streams('s', 5_000)).toThrow('such as { keepMs }, not a number')
+    await expect(streams.read('__proto__', ids[0])).rejects.toThrow('such as { after }')
+    for (const result of [5, 'text']) {
+      await streams.start('wrong', () => result)
+      const chunks = (await streams.read('wrong'))[Symbol.asyncIterator]()
+      await expect(chunks.next()).rejects.toThrow('must return an iterable of chunks')
+    }
     expect(await all[0].cluster.streams('other').read('__proto__')).toBeUndefined()
     await all[0].stop()
     expect(await codeOf(streams.read('chat'))).toBe('ERR_CLOSED')

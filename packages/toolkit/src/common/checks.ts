@@ -64,3 +64,10 @@ export function checkName(name: unknown): void {
     throw new HearsayError('ERR_NAME', `Names that begin with ${RESERVED} are for hearsay itself.`)
   }
 }
+
+/** @throws HearsayError ERR_CONFIG: a value stands where the options belong */
+export function checkIsOptions(what: string, options: unknown, example: string): void {
+  if (typeof options === 'object' || options === undefined) return
+  const text = `${what} takes options such as ${example}, not a ${typeof options}.`
+  throw new HearsayError('ERR_CONFIG', text)
+}

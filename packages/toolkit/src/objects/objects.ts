@@ -1,5 +1,5 @@
 import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
-import { checkName, checkOptionsOf } from '../common/checks.ts'
+import { checkIsOptions, checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
 import { keyOf } from '../common/ids.ts'
@@ -83,6 +83,7 @@ export class NamedObjects<Live extends object> implements Objects<Live> {
 
   constructor(node: ClusterNode, name: string, options: Partial<ObjectDefinition<Live>>) {
     checkName(name)
+    checkIsOptions('objects', options, '{ open }')
     const { timeoutMs = 30_000, ...definition } = { ...options }
     checkOptionsOf('objects', { ...options }, 'open', 'close', 'idleMs', 'concurrent', 'timeoutMs')
     this.node = node

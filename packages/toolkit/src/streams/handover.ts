@@ -39,7 +39,7 @@ export async function handOverStreams(
   }
   const { producing } = held.counts
   if (producing > 0) {
-    logger.warn(`${producing} streams are aborted, because \`drainTimeoutMs\` is over.`)
+    logger.warn(`Running streams are aborted (${producing}), because \`drainTimeoutMs\` is over.`)
     held.abortAll()
   }
   await moveFinished(leftMs() + LAST_TRANSFERS_MS)

@@ -1,6 +1,6 @@
 import { asReceived } from '../codec/content.ts'
 import { decodeOne } from '../codec/values.ts'
-import { checkName, checkOptionsOf } from '../common/checks.ts'
+import { checkIsOptions, checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction } from '../common/emitter.ts'
 import { type ErrorCode, HearsayError } from '../common/errors.ts'
 import { keyOf, labelOf } from '../common/ids.ts'
@@ -84,6 +84,7 @@ export class NamedStreams<Data> implements Streams<Data> {
 
   constructor(node: ClusterNode, name: string, options: StreamsOptions) {
     checkName(name)
+    checkIsOptions('streams', options, '{ keepMs }')
     checkOptionsOf('streams', { ...options }, 'keepMs')
     const { keepMs = 60_000 } = { ...options }
     if (keepMs < SHORTEST_KEEP_MS || keepMs > LONGEST_KEEP_MS) {
@@ -119,6 +120,7 @@ export class NamedStreams<Data> implements Streams<Data> {
   read(id: string, options?: ReadOptions): Promise<AsyncIterable<StreamChunk<Data>> | undefined> {
     const { client } = this
     return this.call('read', async () => {
+      checkIsOptions('read', options, '{ after }')
       const { after, signal } = { ...options }
       checkOptionsOf('read', { ...options }, 'after', 'signal')
       const wanted = { key: keyOf(this.name, id), label: labelOf(this.name, id), signal }
@@ -162,7 +164,13 @@ export class NamedStreams<Data> implements Streams<Data> {
   }
 
   private async consume(log: StreamLog, label: string, produce: Producer<Data>): Promise<void> {
-    for await (const data of await produce({ signal: log.signal })) {
+    const chunks = await produce({ signal: log.signal })
+    if (!isIterable(chunks)) {
+      throw new TypeError(
+        'A producer must return an iterable of chunks, as an async generator does.',
+      )
+    }
+    for await (const data of chunks) {
       if (log.end !== undefined) return
       try {
         this.store.append(log, encodeChunk(data))
@@ -184,4 +192,10 @@ export class NamedStreams<Data> implements Streams<Data> {
     this.store.counts.failed++
     this.node.failed(`The stream ${label}`, error, { kind: 'stream', name: this.name })
   }
+}
+
+/** A string is iterable too, but would be sent letter by letter. */
+function isIterable(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false
+  return Symbol.asyncIterator in value || Symbol.iterator in value
 }
