@@ -27,7 +27,7 @@ function section({ tables, settings }: Results): string {
 
 function hardware({ processor, cores, memoryGiB, system, node }: Results): string {
   const linux = /^\d+\.\d+/.exec(system)?.[0] ?? system
-  return `Hardware: ${cores} ${processor} cores, ${memoryGiB} GiB, Linux ${linux}, Node ${node.slice(1)}.`
+  return `Hardware: ${processor}, ${cores} cores, ${memoryGiB} GiB, Linux ${linux}, Node ${node.slice(1)}.`
 }
 
 const throughput = readResults('throughput')
