@@ -155,7 +155,7 @@ it('needs one more attempt for a renewal when a firewall has forgotten every con
   const url = urlAt((firewall.address() as AddressInfo).port)
   const { leases, lease } = await holding(`${url}?application_name=behind`)
   const busy = () => [1, 2, 3, 4].map(() => leases.renew([lease], never()))
-  const used = () => sessions("application_name = 'behind' AND query LIKE '%ORDINALITY%'")
+  const used = () => sessions("application_name = 'behind' AND query LIKE '%concat_ws%'")
   await expect.poll(() => Promise.all(busy()).then(used)).toBe(4)
   for (const socket of sockets) socket.unpipe()
   await expect(leases.renew([lease], AbortSignal.timeout(200))).rejects.toThrow('check the network')
