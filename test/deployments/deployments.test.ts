@@ -54,7 +54,7 @@ function sabotage(cluster) {
 
 describe('random deployments', () => {
   // All but the first have found a fault that the first 300 did not.
-  it.each([4, 315, 492, 1_114, 1_322, 1_497, 1_816, 1_892, 2_826, 2_829])(
+  it.each([4, 315, 492, 1_114, 1_322, 1_497, 1_816, 1_892, 2_826, 2_829, 4_635, 8_142])(
     'keep every promise with seed %i',
     async (seed) => {
       expect((await runSeed(seed)).violations).toEqual([])

@@ -16,6 +16,7 @@ export const ROWS = [
 export type Row = (typeof ROWS)[number]
 
 const RECOVERY_WARNING = 'A majority of the acceptors was lost'
+const HAND_OVER_WARNING = 'This process leaves with claims'
 /** A recovery collects claims for about this long, and a winner may end meanwhile. */
 const COLLECT_MS = 3_000
 
@@ -48,10 +49,11 @@ export class Excuses {
     this.fleet = fleet
     this.outages = new Outages(fleet)
     fleet.on('warning', (by, text) => {
-      if (!text.startsWith(RECOVERY_WARNING)) return
+      const isRecovery = text.startsWith(RECOVERY_WARNING)
+      if (!isRecovery && !text.startsWith(HAND_OVER_WARNING)) return
       const isFounded = this.lostTo(by).length >= fewestToLose(fleet)
       if (isFounded) this.recoveries.push({ by, at: fleet.now, outage: this.outages.open })
-      fleet.emit('recovery', by, isFounded)
+      if (isRecovery) fleet.emit('recovery', by, isFounded)
     })
     fleet.on('ended', () => {
       const hasJoined = (each: Replica): boolean => each.state === 'leaving' || isReady(each)

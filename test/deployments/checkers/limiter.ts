@@ -1,4 +1,4 @@
-import type { Member, Taken } from '../../../packages/toolkit/src/index.ts'
+import type { Taken } from '../../../packages/toolkit/src/index.ts'
 import { Limiters } from '../../../packages/toolkit/src/limiter/limiters.ts'
 import type { Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
@@ -7,8 +7,6 @@ const LIMIT = 3
 /** A take waits for 50 ms and three measured round trips, here on a slow clock. */
 const LONGEST_TAKE_MS = 55
 const ROUND_TRIPS = 3.1
-
-const namesOf = (members: readonly Member[]): string => members.map(({ name }) => name).join()
 
 /** A limit holds over all processes, counts survive a graceful deploy, and a take never waits long. */
 export function limiter(context: Context): Checker {
@@ -23,15 +21,14 @@ export function limiter(context: Context): Checker {
     const askedAt = fleet.now
     const { node } = replica.process
     const beforeMs = node.use(Limiters).longestRoundTripMs
-    const { members } = replica.cluster
+    const { joined } = node.view
     const logins = replica.cluster.limiter('logins', { limit: LIMIT, windowMs: 3_600_000 })
     const taken = await logins.take(key)
     const tookMs = Math.round(fleet.now - Math.max(askedAt, replica.stall.until))
     const measuredMs = Math.max(beforeMs, node.use(Limiters).longestRoundTripMs)
     const longestMs = LONGEST_TAKE_MS + ROUND_TRIPS * Math.max(measuredMs, fleet.plan.roundTripMs)
     // While its key moves, a take may wait for the former owner and then for the next.
-    const hasMoved =
-      replica.state !== 'running' || namesOf(members) !== namesOf(replica.cluster.members)
+    const hasMoved = replica.state !== 'running' || joined !== node.view.joined
     if (tookMs > (hasMoved ? 2 : 1) * longestMs) fail(`a take at ${replica.id} took ${tookMs} ms`)
     return taken
   }

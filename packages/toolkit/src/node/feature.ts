@@ -17,7 +17,7 @@ export interface Feature {
   /** Like `drain`, but the others have been told that this process no longer owns anything. */
   handOver?(graceMs: number, deadline: number): Promise<unknown>
   /** At `leave()`, after all hand-overs. The feature refuses new work, and waits for what has begun. */
-  completeWork?(deadline: number): Promise<unknown>
+  completeWork?(deadline: number): unknown
   /** The links close next. The feature refuses further calls and cancels its timers. */
   stop?(): void | Promise<void>
   /** The process exits within this turn, so only synchronous work has an effect. */

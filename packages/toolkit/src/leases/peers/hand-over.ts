@@ -22,6 +22,7 @@ export class HandOver implements Feature {
   private readonly older: OlderReleases
   private expectedSince: number | undefined
   private retiredAt: number | undefined
+  private hasWarned = false
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -79,6 +80,14 @@ export class HandOver implements Feature {
     }
   }
 
+  /** The process that has the copy may have been leaving too, behind a broken link. */
+  completeWork(): void {
+    const { node, driver } = this
+    if (!node.isStarted || !driver.machine.isNeeded) return
+    const staying = driver.peers().flatMap(({ id, isLeaving }) => (isLeaving ? [] : [id]))
+    if (staying.length > 0 && !this.hasCopy(staying)) this.warn()
+  }
+
   /** Whether a process that stays has all the claims of this one. */
   private hasCopy(successors: readonly string[]): boolean {
     const { log, replication, epochs, hasUnoffered } = this.driver.machine
@@ -97,6 +106,8 @@ export class HandOver implements Feature {
   }
 
   private warn(): void {
+    if (this.hasWarned) return
+    this.hasWarned = true
     this.node.logger.warn(
       'This process leaves with claims that it could not hand over. They may be won again.',
     )
