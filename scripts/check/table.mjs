@@ -80,15 +80,15 @@ export const patient = suites.filter((each) => !isSensitive(each))
 export const untimed = [
   check('deployments', () => typeScriptTool('test/deployments/main.ts')),
   check('simulator-outputs', simulatorOutputs),
-  check('swarm', () => swarm(1, 200)),
-  slow('swarm-slow', () => swarm(201, 800)),
+  check('swarm', () => swarm(1, 50)),
+  slow('swarm-slow', () => swarm(51, 950)),
   slow('evidence', evidence),
 ]
 
 /** Last, with the machine to themselves: a busy one fails browsers and causes false alarms. */
 export const alone = [
   check('interop', () => interop(...interopNames.filter((name) => !products.includes(name)))),
-  check('dashboard', () => inBrowser('dashboard')),
+  slow('dashboard', () => inBrowser('dashboard')),
   check('site', site),
   ...suites.filter(isSensitive),
   slow('simulator-report', () => inBrowser('simulator')),
