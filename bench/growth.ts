@@ -15,7 +15,7 @@ interface Result extends Usage {
 const TITLE = 'Each feature at 1x and 10x'
 const flags = readFlags(TITLE, {
   row: [0, 'only this row of the first table, from 1'],
-  largest: [300, 'the largest cluster of the second table: 10, 30, 100 or 300'],
+  largest: [100, 'the largest cluster of the second table: 10, 30, 100 or 300'],
   deploy: [30, 'the largest cluster that gets a surge deploy'],
 })
 const report = new Report(TITLE, flags, {
