@@ -6,7 +6,7 @@ export const TICK_MS = 250
 const BOOTSTRAP_MS = 59_000
 /** A process that is stuck for 10 s counts as lost, here on the fastest clock. */
 const STUCK_MS = 9_800
-/** Once all members see each other again, one of two holders gives way within a lease. */
+/** Once all members are connected again, one of two holders gives way within a lease. */
 const MERGE_MS = 6_000
 
 class Pairs {
@@ -90,9 +90,7 @@ export class Outages {
     const { alive, running, now } = this.fleet
     if (this.open !== undefined) this.open.survivors = alive
     if (this.sample() || this.open === undefined) return
-    const isMerged = running.every(({ cluster }) =>
-      alive.every(({ process }) => cluster.members.some(({ name }) => name === process.name)),
-    )
+    const isMerged = running.every((one) => alive.every((other) => isConnected(one, other)))
     this.open.until = isMerged ? Math.min(this.open.until, now + MERGE_MS) : Infinity
     if (now > this.open.until) this.open = undefined
   }
@@ -142,6 +140,11 @@ export class Outages {
     }
     return reached
   }
+}
+
+/** Gossip is not enough: a busy process takes several of its steps to open a link. */
+function isConnected({ process: { node } }: Replica, { process: { name } }: Replica): boolean {
+  return node.membership.get(name) !== undefined && node.state.instanceOf(name) !== undefined
 }
 
 function knows(one: Replica, { process }: Replica): boolean {
