@@ -51,12 +51,16 @@ export const faults: Readonly<Record<string, Inject>> = {
       dns.failure = undefined
     }
   },
-  'clock jump': ({ draws }, { process: { clockError } }) => {
-    const jumpMs = draws.pick([-3_600_000, -30_000, 30_000, 3_600_000])
-    clockError.epochMs += jumpMs
-    return () => {
-      clockError.epochMs -= jumpMs
+  'clock jump': (fleet, victim) => {
+    const jumpMs = fleet.draws.pick([-3_600_000, -30_000, 30_000, 3_600_000])
+    // As the manual says, a jump back during a suspension hides that from the holder.
+    const jump = (byMs: number): void => {
+      const stoppedMs = victim.stoppedUntil - fleet.now
+      if (byMs < 0 && stoppedMs >= 0) fleet.world.after(stoppedMs + 1, () => jump(byMs))
+      else victim.process.clockError.epochMs += byMs
     }
+    jump(jumpMs)
+    return () => jump(-jumpMs)
   },
 }
 
