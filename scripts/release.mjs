@@ -25,14 +25,17 @@ function fail(...lines) {
   process.exit(1)
 }
 
+/** The changelog knows it. The manifests may already carry the number of the next one. */
+const lastRelease = () => /^## (\d+\.\d+\.\d+)/m.exec(read('CHANGELOG.md'))[1]
+
 /** The next version after one, or the one that is asked for. */
-function nextVersion(current, wanted = '') {
+function nextVersion(last, wanted = '') {
   const index = steps.indexOf(wanted)
   if (index < 0) {
     if (/^\d+\.\d+\.\d+(-[0-9a-z.]+)?$/.test(wanted)) return wanted
     fail(`Which version? Say major, minor, patch or one like 1.2.3, not "${wanted}".`)
   }
-  const numbers = current.split('-')[0].split('.').map(Number)
+  const numbers = last.split('.').map(Number)
   return numbers
     .map((number, at) => (at < index ? number : at === index ? number + 1 : 0))
     .join('.')
@@ -104,7 +107,7 @@ function runScript(...command) {
 }
 
 const current = JSON.parse(read('packages/toolkit/package.json')).version
-const version = nextVersion(current, positionals[0])
+const version = nextVersion(lastRelease(), positionals[0])
 const tag = `v${version}`
 checkRepository(tag)
 if (!isDryRun) runScript('--import', './scripts/typescript.mjs', 'scripts/check.mjs', '--all')
