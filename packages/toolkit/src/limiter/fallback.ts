@@ -23,6 +23,10 @@ export class Fallback {
     return this.counts.take({ ...take, cost: Math.min(take.cost * processes, take.limit) })
   }
 
+  delete(key: string): void {
+    this.counts.windows.delete(key)
+  }
+
   /** The owner answers again. The hits here would be outdated by the next time that it does not. */
   forget({ key, limit }: Take): void {
     const { windows } = this.counts

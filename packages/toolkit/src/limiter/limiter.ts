@@ -19,6 +19,10 @@ export interface LimiterHost {
   checkOpen(): void
   /** Has the take counted by the owner of its key, or here if the owner does not answer in time. */
   count(take: Take, done: (counted: Counted, isFromOwner: boolean) => void): void
+  /** Drops what this process has counted alone for the key of a take. */
+  forgetFallback(key: string): void
+  /** Calls `lift` at every other process. It never rejects. */
+  liftElsewhere(limiter: string, key: string): Promise<unknown>
 }
 
 const LONGEST_KEY = 128
@@ -68,12 +72,58 @@ export class Limiter {
         finish(refused)
         return
       }
+      const { lifts } = refusals
       host.count(take, ({ allowed, count, resetAfterMs }, isFromOwner) => {
         const taken = takenOf(allowed, Math.max(0, take.limit - count), resetAfterMs)
-        if (isFromOwner && !allowed) refusals.add(host.clock.now(), take, taken)
+        if (isFromOwner && !allowed && lifts === refusals.lifts)
+          refusals.add(host.clock.now(), take, taken)
         finish(taken)
       })
     })
+  }
+
+  /**
+   * What is left for this key, and whether a `take` would be allowed. It consumes nothing.
+   * @throws HearsayError ERR_CONFIG: the key is not a string; ERR_CLOSED
+   */
+  async peek(key: string): Promise<Taken> {
+    const { limit } = this.options
+    const cost = Math.min(1, limit)
+    this.check(key, cost)
+    this.host.checkOpen()
+    const { count, resetAfterMs } = await new Promise<Counted>((resolve) => {
+      this.host.count(this.takeOf(key, 'add', 0, limit), resolve)
+    })
+    return takenOf(count + cost <= limit, Math.max(0, limit - count), resetAfterMs)
+  }
+
+  /**
+   * Gives this key its whole limit back, at every process. It waits up to a second for those that
+   * do not answer.
+   * @throws HearsayError ERR_CONFIG: the key is not a string; ERR_CLOSED
+   */
+  async reset(key: string): Promise<void> {
+    await this.resetHere(key)
+    await this.host.liftElsewhere(this.name, key)
+  }
+
+  /** @internal */
+  get limit(): number {
+    return this.options.limit
+  }
+
+  /** @internal Deletes the count at its owner. Other processes may still have cached a refusal. */
+  async resetHere(key: string): Promise<void> {
+    this.check(key, this.options.limit)
+    await this.count(key, 'delete', 0)
+    this.lift(key)
+  }
+
+  /** @internal Forgets what this process knows of the key without asking its owner. */
+  lift(key: string): void {
+    const whole = this.takeOf(key, 'delete', 0, 0).key
+    this.refusals.lift(whole)
+    this.host.forgetFallback(whole)
   }
 
   /** @internal For adapters, whose hosts compare the count with their own limit. */

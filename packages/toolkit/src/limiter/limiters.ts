@@ -32,6 +32,8 @@ export interface LimiterStats {
 const ANSWER_MS = 50
 /** While counts move, the owner has to ask another process, which may be further away. */
 const ROUND_TRIPS = 3
+const LIFT = 'hearsay:limiter:lift'
+const LIFT_TIMEOUT_MS = 1_000
 const UPKEEP_MS = 1_000
 const SWEPT_PER_UPKEEP = 10_000
 const WARN_EVERY_MS = 60_000
@@ -72,7 +74,14 @@ export class Limiters implements Feature {
       totals: this.totals,
       checkOpen: () => node.checkOpen('it cannot count a rate limit'),
       count: (take, done) => this.route(take, this.own, done),
+      forgetFallback: (key) => this.fallback.delete(key),
+      liftElsewhere: (name, key) => this.liftElsewhere(name, key),
     }
+    node.requests.handle(LIFT, (request: unknown) => {
+      const [name, key] = Array.isArray(request) ? (request as unknown[]) : []
+      if (typeof name === 'string' && typeof key === 'string') this.find(name)?.lift(key)
+      else node.countMalformed()
+    })
     peers.respond(wire.COUNT, wire.decodeCount, ({ view, takes }) => {
       if (view === peers.view && this.isSettled) {
         return wire.encodeResults(takes.map((take) => this.count(take)))
@@ -96,6 +105,14 @@ export class Limiters implements Feature {
     const limiter = new Limiter(name, options, this.host)
     this.byName.keep(name, limiter)
     return limiter
+  }
+
+  find(name: string): Limiter | undefined {
+    return this.byName.get(name)
+  }
+
+  get all(): Iterable<Limiter> {
+    return this.byName.values()
   }
 
   stats(): LimiterStats {
@@ -153,6 +170,15 @@ export class Limiters implements Feature {
         `The limiter ${JSON.stringify(name)} ignores the option "${option}"; it has limit, windowMs.`,
       )
     }
+  }
+
+  private liftElsewhere(name: string, key: string): Promise<unknown> {
+    const { keepAlive, membership, requests } = this.node
+    const options = { timeoutMs: LIFT_TIMEOUT_MS }
+    const lifts = membership.peers.map((peer) =>
+      requests.request(peer.name, LIFT, [name, key], options),
+    )
+    return keepAlive.during(Promise.allSettled(lifts))
   }
 
   private route(take: Take, batcher: Batcher, done: Parameters<LimiterHost['count']>[1]): void {

@@ -8,11 +8,13 @@ interface Refusal {
 }
 
 /**
- * Whom the owner has refused, until the window ends. Nothing is given back before, so the same answer
+ * Whom the owner has refused, until the window ends. Only a reset gives something back before, so the same answer
  * holds for whatever costs as much: who goes on trying costs no other process anything. Each call
  * passes the monotonic time in ms.
  */
 export class Refusals {
+  /** Counts resets. A refusal that was on its way during one may be outdated. */
+  lifts = 0
   private readonly byKey: Expiring<Refusal>
 
   /** @param bound beyond so many some are forgotten, and their owners are asked again */
@@ -29,6 +31,11 @@ export class Refusals {
     const refusal = this.byKey.get(now, key)
     if (refusal?.limit !== limit || refusal.remaining >= cost) return undefined
     return takenOf(false, refusal.remaining, Math.ceil(refusal.endsAt - now))
+  }
+
+  lift(key: string): void {
+    this.lifts++
+    this.byKey.delete(key)
   }
 
   add(now: number, { key, limit }: Take, { remaining, resetAfterMs }: Taken): void {
