@@ -10,6 +10,7 @@ import { Handlers, type RequestStats } from '../requests/handlers.ts'
 import { type StreamStats, streamStats } from '../streams/streams.ts'
 import type { TopicStats } from '../topics/topic.ts'
 import { Topics } from '../topics/topics.ts'
+import { TopicTraffic } from './topic-traffic.ts'
 import { reportVisibility } from './visibility.ts'
 
 export type { LinkState }
@@ -37,7 +38,7 @@ export interface ClusterStats extends RequestStats {
 
 /** Agents fetch the statistics of a process by a request of this name. */
 export const STATISTICS = 'hearsay:stats'
-/** The response to an agent lists at most this many topics. */
+/** The response to an agent lists at most this many topics, the busiest first. */
 export const TOPICS_TOLD = 1_000
 
 export class Statistics {
@@ -46,17 +47,18 @@ export class Statistics {
   constructor(node: ClusterNode) {
     this.node = node
     reportVisibility(node)
-    node.requests.handle(STATISTICS, () => this.read(TOPICS_TOLD))
+    const traffic = node.use(TopicTraffic)
+    node.requests.handle(STATISTICS, async () => this.read(await traffic.busiest(TOPICS_TOLD)))
   }
 
-  read(mostTopics = Number.POSITIVE_INFINITY): ClusterStats {
+  read(topics = this.node.use(Topics).stats()): ClusterStats {
     const { node } = this
     return {
       members: node.membership.members.length,
       lagMs: node.lag.ms,
       links: node.linkStates,
       malformed: node.malformed,
-      topics: node.use(Topics).stats(mostTopics),
+      topics,
       claims: node.use(Claims).stats(),
       singletons: node.use(Singletons).stats(),
       locks: node.use(Locks).stats(),

@@ -55,10 +55,13 @@ export class Topics implements Feature {
     return topic as Topic<Data>
   }
 
-  stats(most: number): TopicStats[] {
+  get all(): Iterable<Topic<unknown>> {
+    return this.byName.values()
+  }
+
+  stats(): TopicStats[] {
     const all: TopicStats[] = []
-    for (const topic of this.byName.values()) {
-      if (all.length >= most) break
+    for (const topic of this.all) {
       const stats = topic.stats()
       if (stats.listeners + stats.published + stats.received > 0) all.push(stats)
     }
