@@ -2,6 +2,7 @@ import { systemClock } from '@hearsay/memberlist/internal'
 import { linkLimits } from '@hearsay/memberlist/links'
 import type { Cluster } from '../cluster.ts'
 import { checkOptionsOf } from '../common/checks.ts'
+import type { EndRun } from '../diagnostics/job-runs.ts'
 import { RunWatch } from './node-cron/run-watch.ts'
 import { tasksNamed } from './node-cron/tasks.ts'
 import { checkHost } from './support/check-host.ts'
@@ -37,9 +38,9 @@ const BACKGROUND_ANSWER_MS = 4_500
 export function createCoordinator(options: CronOptions = {}): RunCoordinator {
   checkOptionsOf('createCoordinator', options, 'cluster', 'noOverlap')
   /** Ends each run that was allowed. */
-  const ends = new Map<string, () => void>()
-  const onComplete = (key: string): void => {
-    ends.get(key)?.()
+  const ends = new Map<string, (isComplete: boolean) => void>()
+  const endRun = (key: string, isComplete: boolean): void => {
+    ends.get(key)?.(isComplete)
     ends.delete(key)
   }
   const shouldRun = async (key: string, ttlMs: number): Promise<boolean> => {
@@ -53,28 +54,34 @@ export function createCoordinator(options: CronOptions = {}): RunCoordinator {
         ? { timeoutMs: Math.max(1, askedAt + BACKGROUND_ANSWER_MS - systemClock.now()) }
         : {}
     const dueAt = Date.parse(key.slice(job.length + 1))
-    const watch = new RunWatch(tasks, dueAt, ttlMs, () => onComplete(key))
+    const watch = new RunWatch(tasks, dueAt, ttlMs, () => endRun(key, false))
+    const run = { job, scheduledAt: Number.isNaN(dueAt) ? Date.now() : dueAt }
     let release: (() => void) | undefined
+    let record: EndRun | undefined
     try {
       const cluster = await clusterOf(options)
       if (watch.isOver) return skip(cluster, job)
-      if (!(await cluster.claim(nameOf(key), { ttlMs, ...limit() }))) return false
+      const { jobs } = internalsOf(cluster)
+      const claim = (): Promise<boolean> => cluster.claim(nameOf(key), { ttlMs, ...limit() })
+      if (!(await jobs.claim(run, nameOf(key), claim))) return false
       if (options.noOverlap === true) {
         release = await tryLock(cluster, job, limit().timeoutMs ?? ttlMs)
         if (release === undefined) return false
       }
+      if (!watch.isOver) record = await jobs.begin(run)
       if (watch.isOver) return skip(cluster, job)
       return true
     } finally {
-      const end = (): void => {
+      const end = (isComplete: boolean): void => {
         watch.stop()
+        record?.(watch.outcome ?? (isComplete ? 'done' : 'lost'))
         release?.()
       }
-      if (release === undefined || watch.isOver) end()
+      if (record === undefined || watch.isOver) end(false)
       else ends.set(key, end)
     }
   }
-  return { shouldRun, onComplete }
+  return { shouldRun, onComplete: (key) => endRun(key, true) }
 }
 
 /**

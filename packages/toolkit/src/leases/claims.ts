@@ -1,4 +1,5 @@
 import { checkName, checkOptionsOf } from '../common/checks.ts'
+import { Emitter } from '../common/emitter.ts'
 import { HearsayError, messageOf } from '../common/errors.ts'
 import { Condition } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
@@ -55,6 +56,8 @@ const WARN_INTERVAL_MS = 10_000
 
 /** The application's claims. Each waits until the store can decide, and none is skipped silently. */
 export class Claims implements Feature {
+  /** Emits before a call gives false because there was no decision. */
+  readonly undecided = new Emitter<[key: string]>((error) => this.node.failed('A claim', error))
   private readonly node: ClusterNode
   private readonly backend: Backend
   private readonly calls: ClaimCalls
@@ -83,6 +86,7 @@ export class Claims implements Feature {
       return isWon
     } catch (error) {
       counts.undecided++
+      this.undecided.emit(key)
       this.warn(key, error)
       return false
     } finally {

@@ -13,6 +13,7 @@ export interface Holder {
 /** A lease that this process holds, and its deadline. A lease that is lost stays lost. */
 export class Holding {
   readonly held: HeldLease
+  readonly acquiredAt: number
   /** When the request was sent that the lease counts from. */
   since = Number.NEGATIVE_INFINITY
   deadline = Number.POSITIVE_INFINITY
@@ -27,6 +28,7 @@ export class Holding {
   constructor(holder: Holder, held: HeldLease) {
     this.holder = holder
     this.held = held
+    this.acquiredAt = holder.now()
   }
 
   /** Creates what the application's work is given. */

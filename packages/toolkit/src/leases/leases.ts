@@ -60,6 +60,11 @@ export class Leases implements Feature, Holder {
     return this.clock.now()
   }
 
+  /** The leases of this process. Some may have been lost. */
+  get held(): Iterable<Holding> {
+    return this.holdings
+  }
+
   /** Makes one attempt, and rejects if there was no decision. Each holding has to be released. */
   async acquire(requests: readonly LeaseRequest[]): Promise<(Holding | undefined)[]> {
     const { obstacle } = this.backend

@@ -91,6 +91,11 @@ export class Locks implements Feature {
     }
   }
 
+  /** The calls that wait, each with the name of its lock. */
+  get waiting(): Iterable<{ readonly name: string }> {
+    return this.waiters
+  }
+
   stats(): LockStats {
     return { ...this.counts, waiting: this.waiters.size }
   }

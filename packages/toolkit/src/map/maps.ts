@@ -94,6 +94,11 @@ export class Maps implements Feature {
     }
   }
 
+  /** Whether the application has asked for this map. */
+  isOpen(name: string): boolean {
+    return this.opened.get(prefixOf(name)) !== undefined
+  }
+
   get(name: string): ReplicatedMap {
     const prefix = prefixOf(name)
     const known = this.opened.get(prefix)

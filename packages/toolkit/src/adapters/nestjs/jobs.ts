@@ -73,8 +73,9 @@ export class Jobs {
       throw new HearsayError('ERR_CONFIG', text)
     }
     this.byName.set(name, job)
-    const run = this.isOurs(job, name).then(async (isOurs) => {
-      if (isOurs) await work()
+    const run = this.claimRun(job, name).then(async (scheduledAt) => {
+      if (scheduledAt === undefined) return
+      await internalsOf(this.cluster).jobs.record({ job: name, scheduledAt }, work)
     })
     this.running.set(run, name)
     await run.finally(() => this.running.delete(run))
@@ -92,21 +93,25 @@ export class Jobs {
     throw new HearsayError('ERR_CONFIG', text)
   }
 
-  private async isOurs(job: Job, name: string): Promise<boolean> {
+  /** Resolves with the time at which the run was due, or with undefined if it is not ours. */
+  private async claimRun(job: Job, name: string): Promise<number | undefined> {
     const now = Date.now()
     if (job.intervalMs !== undefined) return this.claim(name, dueOfInterval(job.intervalMs, now))
     // A job that is due while Nest creates it fires just before it is in the registry.
     await Promise.resolve()
     const cronJobs = this.registries.flatMap((registry) => [...registry.getCronJobs().values()])
     const cronJob = cronJobs.find(({ context }) => context === job)
-    if (cronJob === undefined) return false
+    if (cronJob === undefined) return undefined
     const due = dueOfCron(cronJob, now)
     // If no run is due, somebody has fired the job by hand.
-    return due === undefined || this.claim(name, due)
+    return due === undefined ? now : this.claim(name, due)
   }
 
-  private claim(name: string, { at, nextAt }: Due): Promise<boolean> {
+  private async claim(name: string, { at, nextAt }: Due): Promise<number | undefined> {
     const key = fitName(`nestjs:${name}:${new Date(at).toISOString()}`, linkLimits.nameBytes)
-    return this.cluster.claim(key, { ttlMs: nextAt - at + CLOCK_SKEW_MS })
+    const claim = (): Promise<boolean> =>
+      this.cluster.claim(key, { ttlMs: nextAt - at + CLOCK_SKEW_MS })
+    const { jobs } = internalsOf(this.cluster)
+    return (await jobs.claim({ job: name, scheduledAt: at }, key, claim)) ? at : undefined
   }
 }

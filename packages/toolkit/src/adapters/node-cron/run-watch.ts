@@ -4,7 +4,7 @@ import type { Task, TaskEvent } from './tasks.ts'
 const STOPS = ['task:stopped', 'task:destroyed']
 
 /**
- * Notices that a run is over although node-cron 4.6 never calls `onComplete` for it:
+ * Learns from a task's events how a run ended, and notices that it is over although node-cron 4.6 never calls `onComplete` for it:
  * - The process of a background task exits. It crashed, ended itself, or was killed by `stop`,
  *   `destroy` or `maxExecutions` before its last message.
  * - That process has stopped waiting for the answer of `shouldRun`.
@@ -12,6 +12,8 @@ const STOPS = ['task:stopped', 'task:destroyed']
  */
 export class RunWatch {
   isOver = false
+  /** Undefined until a task has reported the end of the run. */
+  outcome: 'done' | 'failed' | undefined
   private readonly dueAt: number
   private readonly over: () => void
   /** Tasks may share a name, and we are not told which of them has asked. */
@@ -24,6 +26,8 @@ export class RunWatch {
     this.over = over
     this.candidates = new Set(tasks)
     for (const task of tasks) {
+      this.onRun(task, 'execution:finished', () => (this.outcome ??= 'done'))
+      this.onRun(task, 'execution:failed', () => (this.outcome = 'failed'))
       if (task.taskPath === undefined) this.watchInline(task)
       else this.watchBackground(task, graceMs)
     }

@@ -1,4 +1,5 @@
 import { RESERVED } from '../../common/checks.ts'
+import { JobRuns } from '../../diagnostics/job-runs.ts'
 import type { Limiter, LimiterOptions } from '../../limiter/limiter.ts'
 import { Limiters } from '../../limiter/limiters.ts'
 import { Maps } from '../../map/maps.ts'
@@ -12,6 +13,7 @@ import { Topics } from '../../topics/topics.ts'
 /** The node, and the features under reserved names, which cannot collide with an application's. */
 export interface Internals {
   readonly node: ClusterNode
+  readonly jobs: JobRuns
   topic<Data>(name: string): Topic<Data>
   presence(name: string, options: PresenceOptions): Presence
   limiter(name: string, options: LimiterOptions): Limiter
@@ -22,6 +24,7 @@ export interface Internals {
 export function createInternals(node: ClusterNode): Internals {
   return {
     node,
+    jobs: node.use(JobRuns),
     topic: (name) => node.use(Topics).get(RESERVED + name),
     presence: (name, options) => node.use(Presences).get(RESERVED + name, options),
     limiter: (name, options) => node.use(Limiters).get(RESERVED + name, options),

@@ -1,0 +1,202 @@
+import { createHash } from 'node:crypto'
+import { RESERVED } from '../common/checks.ts'
+import { Claims } from '../leases/claims.ts'
+import { Maps } from '../map/maps.ts'
+import type { ReplicatedMap } from '../map/replicated-map.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { eachInSlices } from './slices.ts'
+
+/**
+ * - `undecided`: no process learned in time whether the run was its own, so probably none ran it.
+ * - `lost`: the process ended, or can no longer be reached, and has not reported the end of the run.
+ */
+export type JobOutcome = 'running' | 'done' | 'failed' | 'undecided' | 'lost'
+
+export interface JobRun {
+  /** When the run was due, in ISO 8601. */
+  readonly scheduledAt: string
+  /** The process that ran it. For an undecided run, one of those that tried. */
+  readonly member: string
+  /** For a running job, the time so far. Undefined if the run is undecided or lost. */
+  readonly durationMs: number | undefined
+  readonly outcome: JobOutcome
+}
+
+export interface JobOverview {
+  readonly name: string
+  /** The last ten, the newest first. */
+  readonly runs: readonly JobRun[]
+}
+
+/** One run of a job, on which all processes agree. */
+export interface DueRun {
+  readonly job: string
+  readonly scheduledAt: number
+}
+
+export type EndRun = (outcome: 'done' | 'failed' | 'lost') => void
+
+/** A value of the map. Its fields are part of the wire. */
+interface Stored extends DueRun {
+  readonly member: string
+  readonly instanceId: string
+  readonly startedAt: number
+  readonly durationMs?: number
+  readonly outcome: JobOutcome
+}
+
+export const jobOutcomes = ['running', 'done', 'failed', 'undecided', 'lost'] as const
+export const jobLimits = {
+  runs: 10,
+  /** Over all jobs. Beyond it, a new run replaces the oldest. */
+  records: 10_000,
+  retentionMs: 100 * 86_400_000,
+  nameLength: 256,
+} as const
+/** How long a job waits until another process knows of its start, in case it crashes this one. */
+const CONFIRM_MS = 250
+
+/**
+ * The last runs of the adapters' jobs, in a map of hearsay's own, so that they outlive each process.
+ *
+ * Each run has a key to itself, because runs at different processes overlap. A job reuses ten keys,
+ * so it leaves no deleted ones behind. Undecided runs have ten more: a process that is cut off notes
+ * those later than the others note the same runs as done, and the later write to a key wins.
+ */
+export class JobRuns {
+  private readonly node: ClusterNode
+
+  constructor(node: ClusterNode) {
+    this.node = node
+  }
+
+  /** Makes the claim of `key`, and records the run as undecided if there is no decision. */
+  async claim(run: DueRun, key: string, claim: () => Promise<boolean>): Promise<boolean> {
+    const stop = this.node.use(Claims).undecided.add((undecided) => {
+      if (undecided === key) void this.write(this.recordOf(run, 'undecided'))
+    })
+    return await claim().finally(stop)
+  }
+
+  /** Records that the run begins in this process. It never rejects. */
+  async begin(run: DueRun): Promise<EndRun> {
+    const { clock, view, self } = this.node
+    const record = this.recordOf(run, 'running')
+    const hasPeer = view.active.some(({ name }) => name !== self.name)
+    await this.write(record, hasPeer ? 1 : 0)
+    const startedAt = clock.now()
+    return (outcome) => {
+      const duration = outcome !== 'lost' && { durationMs: Math.round(clock.now() - startedAt) }
+      void this.write({ ...record, ...duration, outcome })
+    }
+  }
+
+  /** Runs the work, and records its start and its end. It rejects with what the work throws. */
+  async record(run: DueRun, work: () => unknown): Promise<void> {
+    const end = await this.begin(run)
+    try {
+      await work()
+    } catch (error) {
+      end('failed')
+      throw error
+    }
+    end('done')
+  }
+
+  async list(): Promise<JobOverview[]> {
+    const byJob = new Map<string, Map<number, Stored>>()
+    await eachInSlices(this.node.clock, this.map, ([, record]) => {
+      if (!isStored(record)) return
+      const runs = byJob.get(record.job) ?? new Map<number, Stored>()
+      byJob.set(record.job, runs)
+      if (record.outcome !== 'undecided' || !runs.has(record.scheduledAt)) {
+        runs.set(record.scheduledAt, record)
+      }
+    })
+    const jobs: JobOverview[] = []
+    const add = ([name, runs]: [string, Map<number, Stored>]): void => {
+      const newest = [...runs.values()].sort((one, other) => other.scheduledAt - one.scheduledAt)
+      jobs.push({ name, runs: newest.slice(0, jobLimits.runs).map((run) => this.runOf(run)) })
+    }
+    await eachInSlices(this.node.clock, byJob, add, jobLimits.runs)
+    return jobs
+  }
+
+  private get map(): ReplicatedMap {
+    return this.node.use(Maps).get(`${RESERVED}jobs`)
+  }
+
+  private recordOf({ job, scheduledAt }: DueRun, outcome: JobOutcome): Stored {
+    const { clock, self, instanceId } = this.node
+    const name = job.length > jobLimits.nameLength ? `${job.slice(0, 200)}…${digest(job)}` : job
+    const startedAt = Math.round(clock.wallNow())
+    return { job: name, scheduledAt, member: self.name, instanceId, startedAt, outcome }
+  }
+
+  private runOf({ scheduledAt, member, instanceId, startedAt, ...record }: Stored): JobRun {
+    const { clock, membership, state } = this.node
+    const run = { scheduledAt: new Date(scheduledAt).toISOString(), member }
+    if (record.outcome !== 'running') {
+      return { ...run, durationMs: record.durationMs, outcome: record.outcome }
+    }
+    const isAlive =
+      membership.get(member) !== undefined &&
+      (state.instanceOf(member) ?? instanceId) === instanceId
+    if (!isAlive) return { ...run, durationMs: undefined, outcome: 'lost' }
+    const durationMs = Math.max(0, Math.round(clock.wallNow() - startedAt))
+    return { ...run, durationMs, outcome: 'running' }
+  }
+
+  /** A job runs even if it cannot be recorded, because the maps are full or this process has left. */
+  private async write(record: Stored, acks = 0): Promise<void> {
+    const { map } = this
+    const key = this.keyFor(record)
+    if (key === undefined) return
+    const options = { ttlMs: jobLimits.retentionMs, acks, timeoutMs: CONFIRM_MS }
+    const isFull = map.size >= jobLimits.records && !map.has(key)
+    await Promise.allSettled([map.set(key, record, options), isFull && this.dropOldest()])
+  }
+
+  /** The key that the run has, or else that of the job's oldest run. None if all are newer. */
+  private keyFor({ job, scheduledAt, outcome }: Stored): string | undefined {
+    const { map } = this
+    const prefix = `${digest(job)}:${outcome === 'undecided' ? 'u' : ''}`
+    let oldest: { key?: string; at: number } = { at: scheduledAt }
+    for (let slot = 0; slot < jobLimits.runs; slot++) {
+      const key = `${prefix}${slot}`
+      const at = timeOf(map.get(key))
+      if (at === scheduledAt) return key
+      if (at < oldest.at) oldest = { key, at }
+    }
+    return oldest.key
+  }
+
+  private async dropOldest(): Promise<void> {
+    let oldest = { key: '', at: Number.POSITIVE_INFINITY }
+    for (const [key, record] of this.map) {
+      if (timeOf(record) < oldest.at) oldest = { key, at: timeOf(record) }
+    }
+    await this.map.delete(oldest.key, { acks: 0 })
+  }
+}
+
+function digest(name: string): string {
+  return createHash('sha256').update(name, 'utf16le').digest('base64url').slice(0, 16)
+}
+
+function timeOf(record: unknown): number {
+  return isStored(record) ? record.scheduledAt : Number.NEGATIVE_INFINITY
+}
+
+/** An agent can write anything to any key. */
+function isStored(value: unknown): value is Stored {
+  const { job, scheduledAt, member, startedAt, durationMs = 0, outcome } = Object(value) as Stored
+  return (
+    typeof job === 'string' &&
+    typeof member === 'string' &&
+    [scheduledAt, startedAt, durationMs].every(
+      (time) => Number.isFinite(time) && time >= 0 && time < 1e15,
+    ) &&
+    jobOutcomes.includes(outcome)
+  )
+}
