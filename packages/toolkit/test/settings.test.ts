@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { findApp } from '../src/config/app.ts'
-import { checkRuntime, clusterSettings, type JoinClusterOptions } from '../src/config/settings.ts'
+import { clusterSettings, type JoinClusterOptions } from '../src/config/settings.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-settings-'))
 afterAll(() => {
@@ -39,14 +39,6 @@ describe('the app', () => {
   it('has to be given where there is no package.json', () => {
     expect(() => clusterSettings({}, {}, folder('bare'))).toThrow("joinCluster({ app: 'shop' })")
     expect(clusterSettings({ app: 'a' }, {}, folder('bare')).app).toBe('a')
-  })
-})
-
-describe('a gossip key', () => {
-  it('is refused on Bun and Deno, which cannot encrypt links with it', () => {
-    expect(() => checkRuntime({ ...process.versions, bun: '1.4' })).toThrow('Bun cannot encrypt')
-    expect(() => checkRuntime({ ...process.versions, deno: '2.9' })).toThrow('Deno cannot encrypt')
-    expect(settings({ key }).keys).toHaveLength(1)
   })
 })
 

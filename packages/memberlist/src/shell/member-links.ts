@@ -4,6 +4,7 @@ import { detached } from '../context.ts'
 import { LONGEST_TIMEOUT_MS } from '../limits.ts'
 import { toBytes } from '../links/content.ts'
 import type { IncomingRequest, OutgoingResponse } from '../links/requests/types.ts'
+import { OWN_HANDSHAKES } from '../links/sockets/handshakes.ts'
 import { LinkNode, linkPorts } from '../links/sockets/link-node.ts'
 import type { MemberlistEvent } from './events.ts'
 import type { Member } from './member.ts'
@@ -49,7 +50,7 @@ export class MemberLinks implements AsyncDisposable {
     list.messages.attach(node)
     for (const member of list.members) this.present(member)
     list.on('event', this.happened)
-    list.announce({ links: { port: node.port, lowest: 1, highest: 1, isStuck: false } })
+    list.announce({ links: { port: node.port, ...OWN_HANDSHAKES, isStuck: false } })
   }
 
   /**
@@ -125,7 +126,8 @@ export class MemberLinks implements AsyncDisposable {
   }
 
   private present({ name, host, speaks, local }: Member): void {
-    if (!local && speaks?.links !== undefined) this.node.present(name, host, speaks.links.port)
+    const links = speaks?.links
+    if (!local && links !== undefined) this.node.present(name, host, links.port, links)
   }
 }
 

@@ -25,7 +25,7 @@ export interface Speaks {
 export interface SpokenLinks {
   /** TCP port; the host is the member's. */
   readonly port: number
-  /** Versions of the frames that it understands. */
+  /** The handshakes with which it can encrypt a link: 1 by a pre-shared key, 2 by a certificate. */
   readonly lowest: number
   readonly highest: number
   /** The application's thread does not answer, though the member does. */

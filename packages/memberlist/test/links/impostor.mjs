@@ -30,6 +30,6 @@ const report = (link) => {
 server.listen(0, '127.0.0.1', () => {
   const ordinary = tls.connect({ socket: dial(), host: '127.0.0.1' }, () => {
     console.log(`an ordinary client: ${ordinary.authorized ? 'trusted' : 'not trusted'}`)
-    encryptOutgoing(dial(), secret, report).on('error', () => report(undefined))
+    encryptOutgoing(dial(), secret.credentials, 1, report).on('error', () => report(undefined))
   })
 })

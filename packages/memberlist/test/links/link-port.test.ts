@@ -311,8 +311,7 @@ describe('an outsider', () => {
 
   it('does not come back with a ticket from the time when it had a key', async () => {
     const b = await side([one])
-    const { keyId, psk } = linkSecret(one, new Uint8Array(0))
-    if (psk === undefined) throw new Error('a key has one')
+    const { psk, identity } = linkSecret(one, new Uint8Array(0)).credentials
     const enter = (options: tls.ConnectionOptions): tls.TLSSocket => {
       const socket = connect(b.number, HOST)
       // Anybody can repeat a preamble that it heard.
@@ -325,7 +324,7 @@ describe('an outsider', () => {
         ...options,
       })
     }
-    const member = enter({ pskCallback: () => ({ psk, identity: keyId.toString('hex') }) })
+    const member = enter({ pskCallback: () => ({ psk, identity }) })
     const ticket = new Promise<Buffer>((resolve) => {
       member.on('session', resolve)
     })

@@ -143,7 +143,6 @@ export function clusterSettings(
     mayUseNetwork,
     hasCoordinator: coordinator !== undefined,
   })
-  if (keys.length > 0) checkRuntime(process.versions)
   const isOnNetwork = keys.length > 0 || (mayUseNetwork && !staysOnMachine(discovery))
   const defaultHosts = isOnNetwork ? ['::', '0.0.0.0'] : ['127.0.0.1']
   const hosts = bind.host === undefined ? defaultHosts : [bind.host]
@@ -242,17 +241,6 @@ function keysOf(given: JoinClusterOptions['key'], variable: string): Uint8Array[
   const texts = typeof given === 'string' ? splitList(given) : given
   // An empty key is a mistake, not a wish for no encryption.
   return (texts.length > 0 ? texts : ['']).map(readKey)
-}
-
-/** Links between processes that have a key need TLS with a pre-shared key. */
-export function checkRuntime({ bun, deno }: NodeJS.ProcessVersions): void {
-  const runtime = bun !== undefined ? 'Bun' : deno !== undefined ? 'Deno' : undefined
-  if (runtime === undefined) return
-  throw new HearsayError(
-    'ERR_CONFIG',
-    `There is a gossip key, and ${runtime} cannot encrypt with it: it has no TLS with pre-shared keys. ` +
-      'Nothing was opened. Run this program on Node, or without a key on one machine.',
-  )
 }
 
 type Timeouts = Readonly<Record<'bootstrapTimeoutMs' | 'drainTimeoutMs' | 'leaseMs', number>>

@@ -149,6 +149,11 @@ export class ClusterNode {
     return this.links?.isLost(name) ?? false
   }
 
+  /** Says why there can be no link to the member, if its release is the reason. */
+  incompatibility(name: string): string | undefined {
+    return this.links?.incompatibility(name)
+  }
+
   /** Sends what waits for these members before the application can block again. */
   writeNow(names: readonly string[]): void {
     this.links?.writeNow(names)
@@ -306,10 +311,10 @@ export class ClusterNode {
     this.clock.defer(() => this.updateHealth())
   }
 
-  private connect({ name, host, linkPort }: PlainMember): void {
+  private connect({ name, host, linkPort, handshakes }: PlainMember): void {
     this.keepAlive.met()
     if (linkPort === 0 || this.links === undefined) return
-    this.links.present(name, host, linkPort)
+    this.links.present(name, host, linkPort, handshakes)
     this.state.present(name)
   }
 }

@@ -31,7 +31,10 @@ export class Reachability implements Feature {
 
   reasons(): HealthReason[] {
     const { node } = this
-    const lost = node.membership.peers
+    const { peers } = node.membership
+    const incompatible = peers.flatMap(({ name }) => node.incompatibility(name) ?? [])
+    if (incompatible.length > 0) return [{ code: 'link-unreachable', message: incompatible[0] }]
+    const lost = peers
       .filter(({ name, isStuck }) => !isStuck && node.isLost(name))
       .map(({ name, host, linkPort }) => `${name} (${host}, TCP port ${linkPort})`)
     if (lost.length === 0) return []

@@ -21,7 +21,13 @@ export interface LinkSockets {
   /** Offers a faster way to that advertised address for processes on the same machine. */
   listenNear?(host: string, port: number): void
   /** Calls `done` once, without a pipe if it failed. `attempt` selects one of the offered keys. */
-  dial(host: string, port: number, attempt: number, done: (pipe?: LinkPipe) => void): void
+  dial(
+    host: string,
+    port: number,
+    attempt: number,
+    done: (pipe?: LinkPipe) => void,
+    handshake?: number,
+  ): void
   /** Closes the listener and every connection. */
   close(): Promise<void>
 }

@@ -10,6 +10,7 @@ import type { IncomingRequest, OutgoingRequest, OutgoingResponse } from '../requ
 import type { SubscriberEffects } from '../topics/subscriber.ts'
 import type { Publication } from '../topics/topic.ts'
 import type { LinkEnvironment, LinkPipe, LinkSockets } from './environment.ts'
+import { commonHandshake, FIRST_HANDSHAKES, type Handshakes, OWN_HANDSHAKES } from './handshakes.ts'
 import { LinkPort } from './link-port.ts'
 import { LinkSecrets, type LinkSecurity } from './secrets.ts'
 import { type AddressedTail, decodeTail, TAIL_TYPE } from './tail.ts'
@@ -51,6 +52,8 @@ export function linkPorts(given: number | undefined, gossipPort: number): readon
 interface Address {
   readonly host: string
   readonly port: number
+  /** Undefined: there is none that both can do. */
+  readonly handshake: number | undefined
   /** Which of our keys is tried next. */
   keyIndex: number
 }
@@ -105,7 +108,8 @@ export class LinkNode {
         flushSoon: () => void Promise.resolve().then(this.flush),
         unreachable: (peer) => {
           const { host, port } = this.addresses.get(peer) ?? { host: '', port: 0 }
-          options.warn('links-blocked', blockedText(peer, host, port), host, port)
+          const text = this.incompatibility(peer) ?? blockedText(peer, host, port)
+          options.warn('links-blocked', text, host, port)
         },
         stalling: (peer) => {
           const { host, port } = this.addresses.get(peer) ?? { host: '', port: 0 }
@@ -145,10 +149,11 @@ export class LinkNode {
   }
 
   /** That member is there, and takes links at this address. */
-  present(name: string, host: string, port: number): void {
+  present(name: string, host: string, port: number, theirs: Handshakes = FIRST_HANDSHAKES): void {
     const former = this.addresses.get(name)
-    if (former?.host !== host || former.port !== port) {
-      this.addresses.set(name, { host, port, keyIndex: 0 })
+    const handshake = commonHandshake(OWN_HANDSHAKES, theirs)
+    if (former?.host !== host || former.port !== port || former.handshake !== handshake) {
+      this.addresses.set(name, { host, port, handshake, keyIndex: 0 })
     }
     this.links.present(this.clock.now(), name)
   }
@@ -177,6 +182,13 @@ export class LinkNode {
   /** Like `canReach`, but also true for a member that is only slow to answer. */
   mayDeliver(name: string): boolean {
     return this.links.liveness.mayDeliver(name)
+  }
+
+  /** Says why there can be no encrypted link to that member, if its release is the reason. */
+  incompatibility(name: string): string | undefined {
+    const address = this.addresses.get(name)
+    if (address === undefined || address.handshake !== undefined) return undefined
+    return this.secrets.offered[0].credentials && incompatibleText(name, address.host)
   }
 
   /** That member has refused connections for a second, or has not answered for three. */
@@ -246,7 +258,8 @@ export class LinkNode {
       const tail = pipe.finish?.()
       const address = peer && this.addresses.get(peer.name)
       if (tail === undefined || address === undefined) return []
-      return { ...tail, host: address.host, port: address.port, keyId: pipe.keyId ?? '' }
+      const { host, port, handshake } = address
+      return { ...tail, host, port, handshake, keyId: pipe.keyId ?? '' }
     })
   }
 
@@ -256,13 +269,13 @@ export class LinkNode {
     const address = this.addresses.get(attempt.peer.name)
     // Only members that are present are dialled, and those have one.
     if (address === undefined) return
-    const { host, port, keyIndex } = address
-    this.sockets.dial(host, port, keyIndex, (pipe) => {
+    const dialled = (pipe?: LinkPipe): void => {
       if (pipe === undefined) {
         address.keyIndex++
         this.links.dialFailed(this.clock.now(), attempt)
       } else this.attach(pipe, this.links.dialled(this.clock.now(), attempt, pipe))
-    })
+    }
+    this.sockets.dial(address.host, address.port, address.keyIndex, dialled, address.handshake)
   }
 
   private attach(pipe: LinkPipe, connection: Connection): void {
@@ -315,6 +328,13 @@ function outgrownText(peer: string): string {
   return (
     `${peer} runs an earlier release, which takes ${most} subscriptions from a process. ` +
     'Its messages on our other topics do not arrive until it is upgraded.'
+  )
+}
+
+function incompatibleText(peer: string, host: string): string {
+  return (
+    `${peer} at ${host} runs hearsay 0.3 or earlier, which cannot open encrypted links with Bun or ` +
+    'Deno. Messages and requests do not get there. Upgrade that process, or run this one on Node.'
   )
 }
 

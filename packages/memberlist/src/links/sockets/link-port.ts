@@ -1,10 +1,12 @@
-import { Buffer } from 'node:buffer'
 import { connect, createServer, type NetConnectOpts, type Server, type Socket } from 'node:net'
+import { systemClock } from '../../clock.ts'
 import { endpointText } from '../../transport/address.ts'
 import { listen } from '../../transport/bind.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { LinkSockets } from './environment.ts'
+import { commonHandshake, OWN_HANDSHAKES } from './handshakes.ts'
 import { type LinkSecret, PREAMBLE_BYTES, readPreamble, writePreamble } from './preamble.ts'
+import { readFirst } from './read-first.ts'
 import type { LinkSecrets } from './secrets.ts'
 import { SocketPipe } from './socket-pipe.ts'
 import { encryptIncoming, encryptOutgoing } from './tls.ts'
@@ -67,46 +69,56 @@ export class LinkPort implements LinkSockets {
     port: number,
     attempt: number,
     done: (pipe: SocketPipe | undefined) => void,
+    handshake = OWN_HANDSHAKES.lowest,
   ): void {
     const { offered } = this.secrets
     const secret = offered[attempt % offered.length]
     const { greetingMs } = this.limits
     const dialFar = (): void => {
-      this.dialBy({ host, port, noDelay: true }, greetingMs, secret, done)
+      this.dialBy({ host, port, noDelay: true }, greetingMs, secret, handshake, done)
     }
+    const doneNear = (pipe: SocketPipe | undefined): void => (pipe ? done(pipe) : dialFar())
     const path = nearPath(host, port)
     if (path === undefined) dialFar()
-    else this.dialBy({ path }, greetingMs / 4, secret, (pipe) => (pipe ? done(pipe) : dialFar()))
+    else this.dialBy({ path }, greetingMs / 4, secret, handshake, doneNear)
   }
 
   private dialBy(
     address: NetConnectOpts,
     withinMs: number,
     secret: LinkSecret,
+    handshake: number,
     done: (pipe: SocketPipe | undefined) => void,
   ): void {
     const socket = connect(address)
     this.hold(socket)
     let isDone = false
-    const finish = (connected: Socket | undefined): void => {
+    const finish = (connected: Socket | undefined, name?: string): void => {
       if (isDone) return
       isDone = true
       if (connected === undefined) socket.destroy()
-      done(connected && new SocketPipe(connected, secret.keyId.toString('hex')))
+      done(connected && new SocketPipe(connected, secret.keyId.toString('hex'), name))
     }
     const fail = (): void => finish(undefined)
     socket.setTimeout(withinMs, fail)
     socket.on('error', fail)
     socket.once('close', fail)
     // The handshake does not wait for an answer to the preamble: it costs no round trip.
-    socket.write(writePreamble(secret))
-    if (secret.psk === undefined) {
+    socket.write(writePreamble(secret, handshake))
+    if (secret.credentials === undefined) {
       socket.once('connect', () => finish(socket))
       return
     }
-    const encrypted = encryptOutgoing(socket, secret, finish)
-    encrypted.on('error', fail)
-    encrypted.once('close', fail)
+    try {
+      const encrypted = encryptOutgoing(socket, secret.credentials, handshake, (name) => {
+        finish(name === undefined ? undefined : encrypted, name)
+      })
+      encrypted.on('error', fail)
+      encrypted.once('close', fail)
+    } catch {
+      // The machine's policy may forbid an algorithm. The link is then reported as unreachable.
+      socket.destroy()
+    }
   }
 
   /** Closes the listener and every connection. */
@@ -135,38 +147,44 @@ export class LinkPort implements LinkSockets {
       if (unproven.has(socket)) counters.silent++
       socket.destroy()
     })
-    const read = (): void => {
-      const preamble: unknown = socket.read(PREAMBLE_BYTES)
-      if (!Buffer.isBuffer(preamble)) return
-      socket.off('readable', read)
+    readFirst(socket, PREAMBLE_BYTES, (preamble) => {
       unproven.delete(socket)
       // It was for the preamble. Below TLS it would never be reset, and would close every quiet link.
       socket.setTimeout(0)
-      const secret = readPreamble(preamble, this.secrets.accepted)
-      if (secret !== undefined) {
-        this.encrypt(socket, secret)
-        return
-      }
+      const proven = readPreamble(preamble, this.secrets.accepted)
+      if (proven !== undefined && this.encrypt(socket, proven.secret, proven.handshake)) return
       counters.strangers++
       socket.destroy()
-    }
-    socket.on('readable', read)
+    })
     this.wait(unproven, limits.unproven, socket)
   }
 
-  private encrypt(socket: Socket, secret: LinkSecret): void {
+  /** Returns false if that handshake is not possible here. */
+  private encrypt(socket: Socket, { keyId, credentials }: LinkSecret, handshake: number): boolean {
     const { handshakes, limits } = this
-    const open = (link: Socket): void => {
-      handshakes.delete(socket)
-      this.accepted(new SocketPipe(link, secret.keyId.toString('hex')))
+    const open = (link: Socket, name?: string): void => {
+      this.accepted(new SocketPipe(link, keyId.toString('hex'), name))
     }
-    if (secret.psk === undefined) {
+    if (credentials === undefined) {
       open(socket)
-      return
+      return true
     }
+    const asked = { lowest: handshake, highest: handshake }
+    if (commonHandshake(OWN_HANDSHAKES, asked) === undefined) return false
     this.wait(handshakes, limits.handshakes, socket)
-    // What waits behind the preamble stays in the socket, and is read by TLS.
-    encryptIncoming(socket, secret, limits.greetingMs, open)
+    const cancel = systemClock.after(limits.greetingMs, () => socket.destroy())
+    socket.once('close', cancel)
+    try {
+      // What waits behind the preamble stays in the socket, and is read by TLS.
+      encryptIncoming(socket, credentials, handshake, (link, name) => {
+        cancel()
+        handshakes.delete(socket)
+        open(link, name)
+      })
+      return true
+    } catch {
+      return false
+    }
   }
 
   /** Adds the socket to the set, and closes the oldest one if there are too many. */

@@ -5,14 +5,13 @@ import { realTimers, systemClock } from '../../clock.ts'
 import { linkLimits } from '../limits.ts'
 import type { LinkPipe, PipeHandler, Tail } from './environment.ts'
 import { FrameReader } from './frame-reader.ts'
-import { secretNameOf } from './tls.ts'
 
 /** A link's connection on a socket, encrypted or not. */
 export class SocketPipe implements LinkPipe {
   /** The key by which it was opened. */
   readonly keyId: string
   private readonly socket: Socket
-  /** Undefined: it is not encrypted. */
+  /** Only the two ends know it. Undefined: the connection is not encrypted. */
   private readonly name: string | undefined
   private readonly reader: FrameReader
   /** How long the thread had been busy in all at the last write. */
@@ -32,11 +31,11 @@ export class SocketPipe implements LinkPipe {
   /** The socket itself does not say so if a write has just failed. */
   private isClosing = false
 
-  constructor(socket: Socket, keyId: string) {
+  constructor(socket: Socket, keyId: string, name?: string) {
     this.socket = socket
     this.reader = new FrameReader(socket, this.take)
     this.keyId = keyId
-    this.name = secretNameOf(socket)
+    this.name = name
   }
 
   start(handler: PipeHandler): void {

@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter } from '../../wire/bytes.ts'
 import { FIRST_OPTIONAL_TYPE } from '../frame.ts'
 import { linkLimits } from '../limits.ts'
-import type { Tail } from './environment.ts'
+import type { LinkPipe, Tail } from './environment.ts'
 import { LinkPort } from './link-port.ts'
 import { LinkSecrets, type LinkSecurity } from './secrets.ts'
 
@@ -19,6 +19,7 @@ export interface AddressedTail extends Tail {
   readonly port: number
   /** A key that the peer has. */
   readonly keyId: string
+  readonly handshake: number | undefined
 }
 
 /** Resolves when each peer has read its part, or cannot be reached. Never rejects. */
@@ -31,12 +32,14 @@ export async function sendTails(
   const sockets = new LinkPort(secrets, linkLimits)
   const keyIds = secrets.offered.map(({ keyId }) => keyId.toString('hex'))
   const send = (tail: AddressedTail, done: () => void): void => {
-    sockets.dial(tail.host, tail.port, Math.max(0, keyIds.indexOf(tail.keyId)), (pipe) => {
+    const dialled = (pipe: LinkPipe | undefined): void => {
       if (pipe === undefined) done()
       pipe?.start({ frame: () => undefined, drained: () => undefined, closed: done })
       pipe?.write(encodeTail(tail))
       pipe?.close()
-    })
+    }
+    const attempt = Math.max(0, keyIds.indexOf(tail.keyId))
+    sockets.dial(tail.host, tail.port, attempt, dialled, tail.handshake)
   }
   await Promise.all(all.map((tail) => new Promise<void>((resolve) => send(tail, resolve))))
 }

@@ -10,7 +10,7 @@ import {
   defaultMemberEnvironment,
   systemClock,
 } from '@hearsay/memberlist/internal'
-import { type AddressedTail, sendTails } from '@hearsay/memberlist/links'
+import { type AddressedTail, OWN_HANDSHAKES, sendTails } from '@hearsay/memberlist/links'
 import { AddressJoiner } from './address-joiner.ts'
 import type { FromMember, OpenRequest, PlainMember, Problem, ToMember } from './messages.ts'
 import { HERE_MS, STUCK_MS } from './messages.ts'
@@ -145,7 +145,7 @@ export class MemberHost {
   }
 
   private announce(): void {
-    const links = { port: this.linkPort, lowest: 1, highest: 1, isStuck: this.isStuck }
+    const links = { port: this.linkPort, ...OWN_HANDSHAKES, isStuck: this.isStuck }
     // A member that is given has its own store, or none.
     this.list?.announce({ links, ...(this.given === undefined && { map: true }) })
   }
@@ -204,6 +204,7 @@ function plain({ name, host, port, meta, speaks }: Member): PlainMember {
     port,
     meta,
     linkPort: links?.port ?? 0,
+    handshakes: links && { lowest: links.lowest, highest: links.highest },
     keepsMaps: speaks?.map ?? false,
     isStuck: links?.isStuck ?? false,
   }

@@ -1,5 +1,5 @@
 import type { Settings } from '@hearsay/memberlist'
-import type { AddressedTail } from '@hearsay/memberlist/links'
+import type { AddressedTail, Handshakes } from '@hearsay/memberlist/links'
 
 // The messages between the application's thread and the member. The member may run on a thread of
 // its own, so they are plain data.
@@ -33,6 +33,7 @@ export interface PlainMember {
   readonly meta: Uint8Array
   /** The port for links. 0 if it has none. */
   readonly linkPort: number
+  readonly handshakes: Handshakes | undefined
   /** It keeps the replicated maps. */
   readonly keepsMaps: boolean
   /** Its application's thread does not answer. */
