@@ -11,7 +11,7 @@ export interface UserEvent {
   readonly type: 'user'
   readonly name: string
   readonly payload: Uint8Array
-  /** Its Lamport time. Events may arrive out of order. */
+  /** Its Lamport time. Events may arrive out of order. One that waits may be sent with a later time. */
   readonly time: number
   /** Whether the sender allows handlers to skip it for a later event of the same name. */
   readonly coalesce: boolean
@@ -33,7 +33,7 @@ export interface QueryEvent {
 
 export interface SerfWarning {
   readonly type: 'warning'
-  readonly code: 'callback-failed' | 'overload'
+  readonly code: 'callback-failed' | 'overload' | 'events-missed' | 'events-unsent'
   readonly text: string
 }
 

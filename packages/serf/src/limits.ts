@@ -14,6 +14,12 @@ export const serfLimits = {
   historyTicks: 512,
   /** Events, and queries, that are remembered to recognize duplicates. The oldest go first. */
   historyEntries: 2_048,
+  /** Our events wait while one that is still being gossiped is this far behind the clock. */
+  gossipedTicks: 128,
+  /** Our events that wait to be gossiped. A further one fails with ERR_OVERLOAD. */
+  waitingEvents: 4_096,
+  /** How long an event waits for this member to join a cluster. Then it is counted as unsent. */
+  eventWaitMs: 60_000,
   /** How far one message may move a Lamport clock. The state of a push/pull may move it further. */
   clockJump: 2 ** 32,
   /** Intents that wait for their member to appear. The oldest go first. */

@@ -8,6 +8,7 @@ import {
   type MemberlistEvent,
 } from '@hearsay/memberlist'
 import { type ClusterKeys, clusterKeys } from './cluster-keys.ts'
+import { Drops } from './drops.ts'
 import { Events, openQueue, type QueryEvent, type SerfEvent, type SerfListener } from './events.ts'
 import { KeyResponder } from './key-responder.ts'
 import {
@@ -33,12 +34,13 @@ import { encodeTags, type Tags } from './wire/tags.ts'
 
 const REAP_INTERVAL_MS = 15_000
 const BROADCAST_TIMEOUT_MS = 5_000
+const EVENTS_POLL_MS = 20
 /** For how many gossip intervals a member that has left still answers, while the news spreads. */
 const LINGER_INTERVALS = 5
 
 export interface SerfStats {
   readonly clocks: Readonly<Record<'member' | 'event' | 'query', number>>
-  /** Input from the network that was dropped, by reason. */
+  /** Input from the network that was dropped or missed, and our own unsent events, by reason. */
   readonly dropped: Readonly<Partial<Record<DropReason, number>>>
 }
 
@@ -50,7 +52,7 @@ export class Serf implements AsyncDisposable {
   private readonly engine: Engine
   private readonly keyResponder: KeyResponder
   private readonly output = new Events()
-  private readonly dropped: Partial<Record<DropReason, number>> = {}
+  private readonly drops = new Drops((warning) => this.output.emit(warning))
   private readonly reaper: NodeJS.Timeout
   /** Ends each wait that is under way, for shutdown. */
   private readonly waits = new Set<() => void>()
@@ -96,12 +98,13 @@ export class Serf implements AsyncDisposable {
     this.keyResponder = new KeyResponder(list, saveKeys)
     this.engine = new Engine(list.local, {
       random: Math.random,
-      broadcast: (bytes) => this.broadcast(bytes),
+      hasPeers: () => this.hasPeers,
+      broadcast: (bytes, finished) => this.broadcast(bytes, finished),
       send: (to, bytes) => this.send(to, bytes),
       memberChanged: (type, member) => this.output.emit({ type, member }),
       userEvent: (event) => this.output.emit({ ...event, type: 'user' }),
       query: (query) => this.asked(query),
-      dropped: (reason) => this.count(reason),
+      dropped: (reason, count) => this.drops.count(reason, count),
     })
     list.on('event', (event) => this.follow(event))
     this.reaper = setInterval(() => {
@@ -125,6 +128,7 @@ export class Serf implements AsyncDisposable {
   /** @throws MemberlistError as `Memberlist.join` */
   async join(addresses: readonly string[], options?: JoinOptions): Promise<JoinResult> {
     this.checkPresent()
+    this.engine.outbox.joining()
     this.joins++
     return await this.memberlist.join(addresses, options).finally(() => this.joins--)
   }
@@ -139,8 +143,9 @@ export class Serf implements AsyncDisposable {
   }
 
   /**
-   * Gossips an event to all members, this one included.
-   * @throws MemberlistError ERR_CONFIG, ERR_TOO_LARGE, ERR_CLOSED
+   * Gossips an event to all members, this one included. Events of a burst wait for their turn, and
+   * those sent before a join wait for the join.
+   * @throws MemberlistError ERR_CONFIG, ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
    */
   userEvent(
     name: string,
@@ -148,7 +153,12 @@ export class Serf implements AsyncDisposable {
     options: { readonly coalesce?: boolean } = {},
   ): void {
     this.checkPresent()
-    this.engine.sendEvent(checkedName(name), payloadBytes(payload), options.coalesce === true)
+    this.engine.sendEvent(
+      performance.now(),
+      checkedName(name),
+      payloadBytes(payload),
+      options.coalesce === true,
+    )
   }
 
   /**
@@ -190,7 +200,8 @@ export class Serf implements AsyncDisposable {
   }
 
   /**
-   * Tells the cluster that this member leaves. It keeps running until `shutdown`. Idempotent.
+   * Gossips the events that wait, and tells the cluster that this member leaves. Events that did not
+   * get out in time cause the warning `events-unsent`. It keeps running until `shutdown`. Idempotent.
    * @throws MemberlistError ERR_TIMEOUT if the news did not get out in time; it has left anyway
    */
   async leave({
@@ -208,6 +219,7 @@ export class Serf implements AsyncDisposable {
     this.isShutDown = true
     clearInterval(this.reaper)
     for (const end of this.waits) end()
+    this.engine.outbox.close()
     await this.memberlist.shutdown()
     this.output.close()
   }
@@ -224,7 +236,7 @@ export class Serf implements AsyncDisposable {
       event: events.clock.time,
       query: queries.history.clock.time,
     }
-    return { clocks, dropped: { ...this.dropped } }
+    return { clocks, dropped: { ...this.drops.counts } }
   }
 
   on<Type extends SerfEvent['type']>(type: Type, listener: SerfListener<Type>): this {
@@ -254,6 +266,7 @@ export class Serf implements AsyncDisposable {
       this.engine.present(event.member)
     else if ((type === 'leave' || type === 'fail') && !event.member.local) {
       this.engine.members.gone(performance.now(), event.member.name, type === 'leave')
+      this.engine.outbox.release()
     }
   }
 
@@ -308,14 +321,23 @@ export class Serf implements AsyncDisposable {
     const { memberlist: list, engine } = this
     const deadline = performance.now() + timeoutMs
     const remainingMs = (): number => Math.max(1, Math.round(deadline - performance.now()))
+    await this.gossipEvents(deadline - timeoutMs / 2)
     const intent = engine.intend(performance.now(), 'leave')
     // If another process holds our name, the intent would be about that process.
-    if (list.nameTakenBy === undefined) await this.spread(intent, timeoutMs / 2)
+    if (list.nameTakenBy === undefined) await this.spread(intent, remainingMs() / 2)
     clearInterval(this.reaper)
     engine.members.gone(performance.now(), this.local.name, true)
-    await list.leave({ timeoutMs: remainingMs() })
+    await list.leave({ timeoutMs: remainingMs() }).finally(() => engine.outbox.close())
     const lingerMs = LINGER_INTERVALS * list.settings.gossipIntervalMs
     if (this.hasPeers) await this.wait(Math.min(lingerMs, remainingMs()))
+  }
+
+  /** Waits until our events were gossiped. If there is nobody to tell, only for a running join. */
+  private async gossipEvents(deadline: number): Promise<void> {
+    const isOwed = (): boolean => this.engine.outbox.size > 0 && (this.hasPeers || this.joins > 0)
+    while (isOwed() && !this.isShutDown && performance.now() < deadline) {
+      await this.wait(Math.min(EVENTS_POLL_MS, deadline - performance.now()))
+    }
   }
 
   private async spread(intent: Uint8Array, timeoutMs: number): Promise<void> {
@@ -337,9 +359,15 @@ export class Serf implements AsyncDisposable {
     })
   }
 
-  private broadcast(bytes: Uint8Array): void {
-    if (bytes.length > this.memberlist.packetBudget) this.count('too-large')
-    else if (!this.isShutDown) this.memberlist.broadcast(bytes)
+  private broadcast(bytes: Uint8Array, finished?: (isSent: boolean) => void): void {
+    if (this.isShutDown) return
+    if (bytes.length > this.memberlist.packetBudget) {
+      this.drops.count('too-large')
+      queueMicrotask(() => finished?.(false))
+      return
+    }
+    const queued = this.memberlist.broadcast(bytes)
+    if (finished) void queued.finished.then((outcome) => finished(outcome === 'sent'))
   }
 
   private send({ name, host, port }: Address, bytes: Uint8Array): void {
@@ -347,10 +375,6 @@ export class Serf implements AsyncDisposable {
     const to = member?.host === host && member.port === port ? member : { host, port }
     // A reply may be lost like any packet, and the transport counts what it cannot send.
     this.memberlist.send(to, bytes).catch(() => undefined)
-  }
-
-  private count(reason: DropReason): void {
-    this.dropped[reason] = (this.dropped[reason] ?? 0) + 1
   }
 
   private get hasPeers(): boolean {

@@ -75,9 +75,10 @@ describe('membership', () => {
 describe('user events', () => {
   test('those from before the join are skipped, and missed ones come once by push/pull', () => {
     const [a, b] = [engineOf('a'), engineOf('b')]
-    a.engine.sendEvent('old', payload, false)
+    a.engine.outbox.synced(0)
+    a.engine.sendEvent(0, 'old', payload, false)
     b.engine.mergeState(0, a.engine.localState(), true)
-    a.engine.sendEvent('missed', payload, false)
+    a.engine.sendEvent(0, 'missed', payload, false)
     b.engine.mergeState(0, a.engine.localState(), false)
     expect(b.did.userEvent.map(({ name }) => name)).toEqual(['missed'])
     for (const bytes of a.did.broadcast) b.engine.receive(0, bytes)
@@ -85,7 +86,7 @@ describe('user events', () => {
   })
 
   test('a full history stays bounded and still accepts nothing twice', () => {
-    const history = new History()
+    const history = new History(() => undefined)
     const keys = Array.from({ length: 5_000 }, (_, index) => index)
     const accepted = () => keys.filter((key) => history.add(key >> 6, String(key), key)).length
     expect([accepted(), accepted()]).toEqual([5_000, 0])

@@ -37,6 +37,7 @@ export function engineOf(name, tags = {}) {
   let draws = 0
   const engine = new Engine(nodeOf(name, tags), {
     ...Object.fromEntries(effects),
+    hasPeers: () => true,
     random: () => (++draws * 0.618) % 1,
   })
   for (const other of 'abcd') if (other !== name) engine.present(nodeOf(other))
@@ -45,7 +46,8 @@ export function engineOf(name, tags = {}) {
 }
 
 const { engine, did } = engineOf('b')
-engine.sendEvent('deploy', payload, false)
+engine.outbox.synced(0)
+engine.sendEvent(0, 'deploy', payload, false)
 const reply = encodeMessage({ type: 'reply', time: 1, id: 7, from: 'c', ack: false, payload })
 
 /** For `npm run fuzz`: valid input of each kind, and a check that must not throw for any bytes. */

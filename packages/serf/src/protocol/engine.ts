@@ -1,4 +1,3 @@
-import { Buffer } from 'node:buffer'
 import { serfLimits } from '../limits.ts'
 import {
   type Address,
@@ -11,9 +10,10 @@ import {
 import { decodeCoordinate } from '../wire/payloads.ts'
 import { decodeState, encodeState, type State } from '../wire/state.ts'
 import { decodeTags } from '../wire/tags.ts'
-import { type Effects, encodeWithin } from './effects.ts'
-import { History, LamportClock } from './lamport.ts'
+import type { Effects } from './effects.ts'
+import { eventKey, History, LamportClock } from './lamport.ts'
 import { Membership, type SerfMember } from './membership.ts'
+import { Outbox } from './outbox.ts'
 import { Queries } from './queries.ts'
 import { Vivaldi } from './vivaldi.ts'
 
@@ -28,7 +28,10 @@ export class Engine {
   readonly queries: Queries
   readonly vivaldi: Vivaldi
   readonly memberClock = new LamportClock()
-  readonly events = new History<EventMessage>()
+  readonly events = new History<EventMessage>((count) =>
+    this.effects.dropped('missed-event', count),
+  )
+  readonly outbox: Outbox
   /** Whether it has merged any peer's state yet. */
   hasSynced = false
   private readonly name: string
@@ -38,6 +41,7 @@ export class Engine {
     this.name = self.name
     this.effects = effects
     this.vivaldi = new Vivaldi(() => effects.random())
+    this.outbox = new Outbox(this.events, effects)
     this.members = new Membership((type, member) => {
       if (type === 'member-reap') this.vivaldi.peers.delete(member.name)
       effects.memberChanged(type, member)
@@ -53,6 +57,7 @@ export class Engine {
   }
 
   present({ name, host, port, meta }: Node): void {
+    if (name !== this.name) this.outbox.found()
     const tags = decodeTags(meta)
     if (tags === undefined) this.effects.dropped('malformed')
     this.members.present({ name, host, port, tags: Object.freeze(tags ?? {}) })
@@ -65,17 +70,9 @@ export class Engine {
     return encodeMessage(intent)
   }
 
-  /** @throws MemberlistError ERR_TOO_LARGE */
-  sendEvent(name: string, payload: Uint8Array, coalesce: boolean): void {
-    const event: EventMessage = {
-      type: 'event',
-      time: this.events.clock.time,
-      name,
-      payload,
-      coalesce,
-    }
-    this.effects.broadcast(encodeWithin(event, serfLimits.eventBytes))
-    this.takeEvent(event)
+  /** @throws MemberlistError ERR_TOO_LARGE, ERR_OVERLOAD */
+  sendEvent(now: number, name: string, payload: Uint8Array, coalesce: boolean): void {
+    this.deliver(this.outbox.add(now, { name, payload, coalesce }))
   }
 
   receive(now: number, bytes: Uint8Array): void {
@@ -95,6 +92,7 @@ export class Engine {
   }
 
   localState(): Uint8Array {
+    this.outbox.found()
     const state = this.members.state()
     const intentTimes = new Map(state.intentTimes)
     // Peers read these times as joins. At the time of our leave, they would ignore the leave itself.
@@ -116,6 +114,11 @@ export class Engine {
       this.effects.dropped('malformed')
       return
     }
+    this.outbox.found()
+    if (!this.hasSynced || skipsEvents) {
+      this.events.expectFrom(state.eventTime)
+      this.queries.history.expectFrom(state.queryTime)
+    }
     this.memberClock.witness(state.memberTime - 1)
     this.events.clock.witness(state.eventTime - 1)
     this.queries.history.clock.witness(state.queryTime - 1)
@@ -127,6 +130,7 @@ export class Engine {
     this.hasSynced = true
     if (skipsEvents) this.events.forgetBefore(state.eventTime)
     for (const event of state.events.toSorted((a, b) => a.time - b.time)) this.takeEvent(event)
+    this.outbox.synced(now)
   }
 
   private mergeIntents(now: number, { intentTimes, left }: State): void {
@@ -173,10 +177,13 @@ export class Engine {
   }
 
   private takeEvent(event: EventMessage): boolean {
-    const key = `${Buffer.from(event.payload).toString('base64')} ${event.name}`
-    const isNew = this.events.add(event.time, key, event)
-    // The application gets a copy, since the original goes into push/pulls.
-    if (isNew) this.effects.userEvent({ ...event, payload: event.payload.slice() })
+    const isNew = this.events.add(event.time, eventKey(event), event)
+    if (isNew) this.deliver(event)
     return isNew
+  }
+
+  private deliver(event: EventMessage): void {
+    // The application gets a copy, since the original goes into push/pulls.
+    this.effects.userEvent({ ...event, payload: event.payload.slice() })
   }
 }

@@ -1,4 +1,6 @@
+import { Buffer } from 'node:buffer'
 import { serfLimits } from '../limits.ts'
+import type { EventMessage } from '../wire/messages.ts'
 
 export class LamportClock {
   /** The time that our next message gets. */
@@ -14,15 +16,32 @@ export class LamportClock {
   }
 }
 
+/** Two events of one time are the same if their keys are. */
+export function eventKey({ name, payload }: EventMessage): string {
+  return `${Buffer.from(payload).toString('base64')} ${name}`
+}
+
 /**
  * The recent messages on one clock. It accepts each at most once: when it forgets the messages of a
- * time, it also stops accepting that time.
+ * time, it also stops accepting that time. Only a message advances the clock, so a time that is
+ * forgotten without any message stands for one that was missed.
  */
 export class History<Item> {
   readonly clock = new LamportClock()
   private readonly byTime = new Map<number, Map<string, Item>>()
   private size = 0
   private oldest = 0
+  private expectedFrom = Number.POSITIVE_INFINITY
+  private readonly missed: (count: number) => void
+
+  constructor(missed: (count: number) => void) {
+    this.missed = missed
+  }
+
+  /** Messages before this time are from before we joined, and do not count as missed. */
+  expectFrom(time: number): void {
+    this.expectedFrom = time
+  }
 
   /** Returns false for a message that is a duplicate or too old. */
   add(time: number, key: string, item: Item): boolean {
@@ -38,12 +57,15 @@ export class History<Item> {
 
   forgetBefore(oldest: number): void {
     if (oldest <= this.oldest) return
+    let missed = oldest - Math.max(this.oldest, this.expectedFrom)
     this.oldest = oldest
     for (const [time, items] of this.byTime) {
       if (time >= oldest) continue
       this.size -= items.size
       this.byTime.delete(time)
+      if (time >= this.expectedFrom) missed--
     }
+    if (missed > 0) this.missed(missed)
   }
 
   items(): Item[] {

@@ -30,7 +30,7 @@ interface OpenQuery {
 
 /** Queries spread by gossip. Replies go straight to the source, and through relays if it asks. */
 export class Queries {
-  readonly history = new History<undefined>()
+  readonly history = new History<undefined>((count) => this.effects.dropped('missed-query', count))
   /** Our queries that still take replies, by Lamport time. */
   private readonly open = new Map<number, OpenQuery>()
   private readonly self: () => SerfMember

@@ -1,0 +1,176 @@
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { quick } from '../../memberlist/test/shell/quick.ts'
+import { VirtualCluster } from '../../memberlist/test/shell/virtual-cluster.ts'
+import { Serf, serfLimits } from '../src/index.ts'
+import { encodeMessage } from '../src/wire/messages.ts'
+import { engineOf, query } from './samples.ts'
+
+let cluster: VirtualCluster
+
+beforeEach(() => {
+  cluster = new VirtualCluster()
+})
+afterEach(async () => {
+  await Promise.all(running.splice(0).map((serf) => serf.shutdown()))
+  await cluster[Symbol.asyncDispose]()
+})
+
+const running = []
+const addressOf = (name) => `10.0.0.${name.charCodeAt(0)}`
+const numbers = (count) => Array.from({ length: count }, (_, index) => String(index))
+
+async function member(name, options = {}) {
+  const transport = await cluster.network.transport({ host: addressOf(name), port: 7946 })
+  // No push/pull makes up for what gossip misses.
+  const serf = await Serf.create({ ...quick, pushPullIntervalMs: 0, ...options, name, transport })
+  running.push(serf)
+  const [heard, warnings] = [[], []]
+  serf.on('user', (event) => heard.push(event.name))
+  serf.on('warning', ({ code }) => warnings.push(code))
+  return Object.assign(serf, { heard, warnings })
+}
+
+const join = (serf, ...names) => cluster.finish(serf.join(names.map(addressOf)))
+
+async function pair() {
+  const [a, b] = [await member('a'), await member('b')]
+  await join(b, 'a')
+  await cluster.elapse(200)
+  return [a, b]
+}
+
+/** A cluster whose event clock is further ahead than Serf looks back. */
+async function oldCluster() {
+  const a = await member('a')
+  for (const name of numbers(600)) a.userEvent(name)
+  await cluster.elapse(10)
+  a.heard.length = 0
+  return a
+}
+
+describe('a burst of events', () => {
+  test('arrives whole, each event once', async () => {
+    const [a, b] = await pair()
+    for (const name of numbers(1_000)) a.userEvent(name)
+    await cluster.until(() => b.heard.length >= 1_000)
+    await cluster.elapse(500)
+    for (const { heard } of [a, b]) expect(heard.toSorted((x, y) => x - y)).toEqual(numbers(1_000))
+    expect([a.stats().dropped, b.stats().dropped]).toEqual([{}, {}])
+  })
+
+  test('is refused where the queue ends', async () => {
+    const [a] = await pair()
+    for (const name of numbers(serfLimits.gossipedTicks + serfLimits.waitingEvents))
+      a.userEvent(name)
+    expect(() => a.userEvent('more')).toThrow(expect.objectContaining({ code: 'ERR_OVERLOAD' }))
+    await cluster.elapse(10)
+    expect(a.heard).not.toContain('more')
+  })
+
+  test('is not refused by a member that is alone, or has become so', async () => {
+    const [a, b] = await pair()
+    await cluster.finish(b[Symbol.asyncDispose]())
+    for (const lone of [a, await member('c')]) {
+      for (const name of numbers(5_000)) lone.userEvent(name)
+      await cluster.finish(lone.leave())
+      expect([lone.heard.length, lone.warnings]).toEqual([5_000, []])
+    }
+  })
+
+  test('from a sender that gossips the newest first is counted where it is missed', async () => {
+    const [a, b] = await pair()
+    for (let time = 1_000; time > 0; time--) {
+      const event = { type: 'event', time, name: 'e', payload: Uint8Array.of(), coalesce: false }
+      await a.memberlist.send('b', encodeMessage(event))
+      if (time % 100 === 0) await cluster.elapse(10)
+    }
+    await cluster.elapse(100)
+    expect([b.heard.length, b.stats().dropped]).toEqual([512, { 'missed-event': 488 }])
+    expect(b.warnings).toEqual(['events-missed'])
+  })
+
+  test('of queries is counted where it is missed', () => {
+    const [a, b] = [engineOf('a'), engineOf('b')]
+    b.engine.mergeState(0, a.engine.localState(), true)
+    b.hear({ ...query, time: 1_000 })
+    expect(b.did.dropped).toEqual(['missed-query'])
+  })
+})
+
+describe('an event that is sent before the first sync', () => {
+  test.each([
+    ['before the join', (send, join) => [send(), join()]],
+    ['during the join', (send, join) => [join(), send()]],
+  ])('arrives once: %s', async (_, order) => {
+    const [a, b] = [await oldCluster(), await member('b', { pushPullIntervalMs: 100 })]
+    await Promise.all(
+      order(
+        () => b.userEvent('early'),
+        () => join(b, 'a'),
+      ),
+    )
+    await cluster.elapse(500)
+    expect([a.heard, b.heard]).toEqual([['early'], ['early']])
+    expect([a.stats().dropped, b.stats().dropped]).toEqual([{}, {}])
+  })
+
+  test('arrives when a retry of the join succeeds, though the member has found itself', async () => {
+    const b = await member('b')
+    await join(b, 'a', 'b').catch(() => undefined)
+    b.userEvent('early')
+    const a = await oldCluster()
+    await cluster.until(() => a.heard.length > 0)
+    expect(a.heard).toEqual(['early'])
+  })
+
+  test('is counted instead if the join comes much later', async () => {
+    const [a, b] = [engineOf('a'), engineOf('b')]
+    b.engine.sendEvent(0, 'stale', Uint8Array.of(), false)
+    b.engine.mergeState(serfLimits.eventWaitMs + 1, a.engine.localState(), true)
+    expect([b.did.dropped, b.engine.events.items()]).toEqual([['unsent-event'], []])
+  })
+
+  test('is past for those who join that member, unless they replay', async () => {
+    const a = await member('a')
+    a.userEvent('old')
+    const [b, c] = [await member('b'), await member('c', { replayEvents: true })]
+    for (const each of [b, c]) await join(each, 'a')
+    await cluster.elapse(500)
+    expect([a.heard, b.heard, c.heard]).toEqual([['old'], [], ['old']])
+  })
+
+  test('does not count as missed for a member that replays', async () => {
+    await oldCluster()
+    const b = await member('b', { replayEvents: true })
+    await join(b, 'a')
+    expect([b.heard.length, b.stats().dropped]).toEqual([512, {}])
+  })
+})
+
+describe('leaving', () => {
+  test('gossips the events that wait first', async () => {
+    const [a, b] = await pair()
+    for (const name of numbers(300)) a.userEvent(name)
+    await cluster.finish(a[Symbol.asyncDispose]())
+    expect([b.heard.length, b.member('a').status, a.warnings]).toEqual([300, 'left', []])
+  })
+
+  test('ends in time, and reports at least the events that did not arrive', async () => {
+    const [a, b] = await pair()
+    for (const name of numbers(4_000)) a.userEvent(name, 'x'.repeat(400))
+    const start = performance.now()
+    await cluster.finish(a.leave({ timeoutMs: 1_000 }))
+    expect(performance.now() - start).toBeLessThanOrEqual(1_020)
+    expect([b.member('a').status, a.warnings]).toEqual(['left', ['events-unsent']])
+    const unsent = a.stats().dropped['unsent-event']
+    expect(unsent).toBeGreaterThanOrEqual(4_000 - b.heard.length)
+    expect(unsent).toBeLessThanOrEqual(4_000 - b.heard.length + serfLimits.gossipedTicks)
+  })
+
+  test('by shutdown alone reports them too', async () => {
+    const [a] = await pair()
+    a.userEvent('last')
+    await a.shutdown()
+    expect([a.stats().dropped, a.warnings]).toEqual([{ 'unsent-event': 1 }, ['events-unsent']])
+  })
+})
