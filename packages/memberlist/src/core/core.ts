@@ -75,6 +75,8 @@ export class Core {
   /** News about members: at most one message for each. */
   readonly membership: TransmitLimitedQueue
   readonly userMessages: TransmitLimitedQueue
+  /** Shares of packets that a long message in `userMessages` has saved up; see `sender.ts`. */
+  savedUserBytes = 0
   /** By slot. Bound: one for each member. */
   readonly suspicions = new Map<number, Suspicion>()
   /** By slot: when the next timer of its suspicions fires, in monotonic ms. */

@@ -50,6 +50,18 @@ export class TransmitLimitedQueue {
     return this.totalBytes
   }
 
+  /** How many broadcasts were not sent even once. */
+  get unsent(): number {
+    return this.tiers.at(0)?.length ?? 0
+  }
+
+  /** The length of the longest message. */
+  get longest(): number {
+    let longest = 0
+    for (const tier of this.tiers) longest = Math.max(longest, tier.at(-1)?.message.length ?? 0)
+    return longest
+  }
+
   has(subject: Name | string): boolean {
     return this.all.has(subject)
   }

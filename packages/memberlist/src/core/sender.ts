@@ -1,3 +1,4 @@
+import { COMPOUND_OVERHEAD, PART_OVERHEAD } from '../wire/compound.ts'
 import type { Writer } from '../wire/writer.ts'
 import { isCongested } from './congestion.ts'
 import type { Core } from './core.ts'
@@ -54,18 +55,27 @@ export function flush(core: Core, { host, port }: Address, checksum: boolean): b
   return false
 }
 
-/**
- * Fills a packet with queued news. News about members goes first, as in Go. But while messages of the application wait,
- * `userMessageShare` per cent of the packet belong to them, so that many changes in the cluster
- * cannot hold them up.
- */
+/** Fills a packet with queued news. News about members goes first, as in Go. */
 function addGossip(core: Core, aboutMembers: boolean): void {
   if (!core.hasNews) return
-  const { builder, settings, transmitLimit, membership, userMessages } = core
-  if (aboutMembers) {
-    const share = userMessages.length === 0 ? 0 : settings.userMessageShare
-    const kept = Math.floor((builder.room * share) / 100)
-    membership.fill(builder, transmitLimit, kept, isCongested(core))
-  }
+  const { builder, transmitLimit, membership, userMessages } = core
+  if (aboutMembers) membership.fill(builder, transmitLimit, keptForUser(core), isCongested(core))
   userMessages.fill(builder, transmitLimit, 0)
+}
+
+/**
+ * While messages of the application wait, `userMessageShare` per cent of the packet belong to them,
+ * so that many changes in the cluster cannot hold them up. A message that is longer than this share
+ * gets its room each time that the shares of several packets add up to its length.
+ */
+function keptForUser(core: Core): number {
+  const { builder, settings, userMessages } = core
+  if (userMessages.length === 0) return 0
+  const share = Math.floor((builder.room * settings.userMessageShare) / 100)
+  const needed = userMessages.longest + COMPOUND_OVERHEAD + 2 * PART_OVERHEAD
+  if (needed <= share) return share
+  core.savedUserBytes += share
+  if (core.savedUserBytes < needed) return share
+  core.savedUserBytes = 0
+  return share + needed
 }

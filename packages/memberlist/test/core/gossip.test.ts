@@ -254,6 +254,31 @@ describe('the share of user messages', () => {
     expect(half.others).toBeLessThan(firstPacket(25).others)
   })
 
+  it('lets a message of any permitted length out while membership fills every packet', () => {
+    for (const length of [100, 340, 346, 348, 350, 700, 1_000, 1_390]) {
+      const bench = among(3)
+      for (let index = 0; index < 100; index++) {
+        bench.me.hear([alive(`n${100 + index}`, { host: host(2), port: 1_000 + index })])
+      }
+      say(bench, 'u'.repeat(length))
+      bench.world.run(2 * INTERVAL)
+      const types = bench.me.said().map(({ type }) => type)
+      expect(types, `${length} bytes`).toContain('user')
+      expect(types.filter((type) => type === 'alive').length).toBeGreaterThan(50)
+    }
+  })
+
+  it('leaves most packets to membership when every message needs a whole one', () => {
+    const bench = among(3)
+    for (let index = 0; index < 100; index++) {
+      bench.me.hear([alive(`n${100 + index}`, { host: host(2), port: 1_000 + index })])
+      say(bench, 'u'.repeat(1_380))
+    }
+    bench.world.run(4 * INTERVAL)
+    const firsts = bench.me.sent().map(({ messages }) => messages[0].type)
+    expect(firsts.join(' ')).toBe(Array(3).fill('alive alive alive user').join(' '))
+  })
+
   it('is not kept when there are none', () => {
     const bench = among(1)
     for (let index = 0; index < 100; index++) {
