@@ -204,6 +204,12 @@ export class Engine {
     this.gossip.arm()
   }
 
+  /** Sends queued broadcasts now, in at most so many packets. */
+  sendBroadcasts(now: number, packets: number): void {
+    this.core.now = now
+    this.gossip.sendBroadcasts(packets)
+  }
+
   /**
    * Sends a message of the application in a packet. Returns false if it cannot arrive.
    * @param to a member's record, or any address
@@ -292,6 +298,12 @@ export class Engine {
 
   get hasCompany(): boolean {
     return this.core.hasCompany
+  }
+
+  /** The application's broadcasts that wait, and how many of them were not sent even once. */
+  get broadcasts(): { readonly queued: number; readonly unsent: number } {
+    const { length, unsent } = this.core.userMessages
+    return { queued: length, unsent }
   }
 
   /** Whether we are checking if another process has our name. The event `name` tells the result. */

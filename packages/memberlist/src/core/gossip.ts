@@ -57,6 +57,20 @@ export class Gossip {
     }
   }
 
+  /** Extra rounds of the application's broadcasts, of at most so many packets in all. */
+  sendBroadcasts(packets: number): void {
+    const { core, targets } = this
+    const gossipNodes = Math.max(1, core.settings.gossipNodes)
+    for (let left = packets; left > 0 && core.userMessages.length > 0; left -= targets.length) {
+      core.members.pick('gossip-target', Math.min(gossipNodes, left), targets, this.isPresent)
+      if (targets.length === 0) return
+      for (const slot of targets) sendGossip(core, core.members.record(slot), false)
+    }
+  }
+
+  private readonly isPresent = (slot: number): boolean =>
+    slot !== this.core.self && !this.core.members.isGone(slot)
+
   /** Members that are alive, suspected, or dead so recently that they may still refute. */
   private readonly isTarget = (slot: number): boolean => {
     const { members, now, settings, self } = this.core

@@ -233,6 +233,20 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
+   * Sends the queued broadcasts now, some 1,600 packets a second, instead of a few in each round of
+   * gossip. It ends when the queue is empty, after `timeoutMs` (5 s), or if nobody else is there.
+   * @returns how many broadcasts are still queued
+   * @throws MemberlistError ERR_CONFIG, ERR_ABORTED, ERR_CLOSED
+   */
+  async flush({ timeoutMs = GOODBYE_MS, signal }: TellOptions = {}): Promise<number> {
+    checkTimeout(timeoutMs)
+    await this.node.flush.run(timeoutMs, signal)
+    this.checkOpen()
+    if (signal?.aborted) throw abortedError(signal, 'Sending the queued broadcasts')
+    return this.node.engine.broadcasts.queued
+  }
+
+  /**
    * Sends one message to one member: by packet, which may be lost; by stream when it is too large
    * for one. Go: `SendBestEffort`.
    * @throws MemberlistError ERR_CONFIG (no bytes), ERR_UNKNOWN_MEMBER, ERR_ADDRESS, ERR_CLOSED,
@@ -326,6 +340,9 @@ export class Memberlist implements AsyncDisposable {
   /**
    * Tells the others that this member leaves, so that none takes it for failed. It runs on until
    * `shutdown`. Idempotent. Go: `Leave`.
+   *
+   * Queued broadcasts go out first, as with `flush`, in half of `timeoutMs` at most. The warning
+   * `overload` says how many are left after that.
    * @throws MemberlistError ERR_TIMEOUT when it could not be told in time, ERR_ABORTED when the signal
    * fired while it was told; it has left all the same
    */

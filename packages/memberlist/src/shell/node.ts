@@ -20,6 +20,7 @@ import type { RejectionReason } from '../wire/rejection.ts'
 import { Events } from './emitter.ts'
 import type { MemberEnvironment } from './environment.ts'
 import { Exchanges } from './exchanges.ts'
+import { Flush } from './flush.ts'
 import { engineHooks } from './hooks.ts'
 import type { JoinOutcome } from './join.ts'
 import { metadataWarning } from './metadata-warning.ts'
@@ -68,6 +69,7 @@ export class MemberlistNode implements Effects, Parts {
   private readonly nameChecks = new Set<() => void>()
   private readonly timers: Timers
   readonly tunnel: Tunnel
+  readonly flush: Flush
   readonly ownAddress: OwnAddress
   readonly warnings: Warnings
   /** Bound: `limits.pingsUnderWay`. */
@@ -114,6 +116,7 @@ export class MemberlistNode implements Effects, Parts {
       deliver: this.packet,
       blocked: (record, failedChecks) => this.tunnelInUse(record, failedChecks),
     })
+    this.flush = new Flush(this, this.tunnel)
     this.ownAddress = new OwnAddress(this, this.tunnel, options.isAddressAutomatic)
     this.exchanges = new Exchanges(this, this.tunnel, this.ownAddress)
     this.start(prepared, options)

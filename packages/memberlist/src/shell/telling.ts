@@ -44,7 +44,8 @@ export function announce(node: MemberlistNode, more: Partial<Speaks>): void {
 }
 
 /**
- * Tells the others that this member leaves.
+ * Sends the queued broadcasts, in half of the time at most, and then tells the others that this
+ * member leaves.
  * @throws MemberlistError ERR_TIMEOUT, ERR_CLOSED
  */
 export async function tellLeaving(
@@ -60,6 +61,7 @@ export async function tellLeaving(
   const graceMs = Math.min(timeoutMs, probeTimeoutMs, JOIN_GRACE_MS)
   if (joiner.isUnderWay && !node.engine.hasCompany) await joiner.finish(graceMs)
   joiner.close()
+  const flushedMs = node.flush.isNeeded ? await sendLastBroadcasts(node, timeoutMs / 2) : 0
   node.checkOpen()
   const { engine, events, tunnel } = node
   tunnel.leaving()
@@ -73,8 +75,23 @@ export async function tellLeaving(
     events.emitter.on('fail', goneToo)
   })
   const otherwise = `Leaving was not told to all within ${timeoutMs} ms; some may take this member for failed.`
-  await inTime(node, told, timeoutMs, otherwise)
+  await inTime(node, told, timeoutMs, otherwise, flushedMs)
   await tunnel.flush()
+}
+
+/** Returns how much of the time it has taken. */
+async function sendLastBroadcasts(node: MemberlistNode, timeoutMs: number): Promise<number> {
+  const { clock, engine, flush, warnings } = node
+  const startedAt = clock.now()
+  await flush.run(timeoutMs)
+  if (flush.isNeeded) {
+    const { queued, unsent } = engine.broadcasts
+    const text =
+      `This member leaves with ${queued} broadcasts still queued, ${unsent} of them never sent. ` +
+      'Shutting down drops them. Give leave() more time, or await flush() before it.'
+    warnings.say({ type: 'warning', code: 'overload', text })
+  }
+  return Math.min(timeoutMs, clock.now() - startedAt)
 }
 
 async function inTime(
@@ -82,9 +99,11 @@ async function inTime(
   told: Promise<unknown>,
   timeoutMs: number,
   otherwise: string,
+  spentMs = 0,
 ): Promise<void> {
   const done = told.then(() => true)
-  const isTold = !node.engine.hasCompany || (await within(node.clock, timeoutMs, done, true))
+  const isTold =
+    !node.engine.hasCompany || (await within(node.clock, timeoutMs - spentMs, done, true))
   node.checkOpen()
   if (!isTold) throw new MemberlistError('ERR_TIMEOUT', otherwise, { data: { timeoutMs } })
 }
