@@ -119,8 +119,11 @@ export class PeerStore implements LeaseStore {
     return Promise.resolve()
   }
 
-  /** @param waits joins the leader's queue if the lease is held */
-  ask(request: LeaseRequest, waits: boolean): Asking {
+  /**
+   * @param waits joins the leader's queue if the lease is held
+   * @param waitedMs how long the call has waited in this process, which counts for its place there
+   */
+  ask(request: LeaseRequest, waits: boolean, waitedMs = 0): Asking {
     const { driver, node, older } = this
     const known = this.ticketOf(request, driver.holderNow())
     if (known === undefined) this.checkCompany()
@@ -133,7 +136,7 @@ export class PeerStore implements LeaseStore {
         // Work that begins at the end of a turn leaves room for a renewal before its second step.
         const done = (outcome: LeaseOutcome): void => void node.clock.defer(() => resolve(outcome))
         if (isCancelled) resolve('refused')
-        else driver.call(({ leases }) => leases.ask(ticket, { waits, floor, done }))
+        else driver.call(({ leases }) => leases.ask(ticket, { waits, waitedMs, floor, done }))
       })
     const decide = async (): Asking['granted'] => {
       const outcome = await ask(ticket.token, waits)

@@ -37,12 +37,14 @@ export class Ticket {
 export interface QuestionOptions {
   /** Joins the queue if the lease is held. */
   readonly waits: boolean
+  /** How long the call had waited before it was asked here. */
+  readonly waitedMs?: number
   /** The lowest acceptable token. */
   readonly floor: number
   readonly done: (outcome: LeaseOutcome) => void
 }
 
-interface Question extends QuestionOptions {
+interface Question extends Required<QuestionOptions> {
   readonly pending: Pending
   /** A grant has come with an old stamp, and was asked for again. */
   isRefreshed: boolean
@@ -94,8 +96,8 @@ export class LeaseClient {
   ask(ticket: Ticket, options: QuestionOptions): void {
     const pending = new Pending(this.host.holderNow())
     pending.isRetry = this.tickets.has(this.keyOf(ticket.owner, ticket.number))
-    const { waits, floor, done } = options
-    ticket.question = { waits, floor, done, pending, isRefreshed: false }
+    const { waits, waitedMs = 0, floor, done } = options
+    ticket.question = { waits, waitedMs, floor, done, pending, isRefreshed: false }
     this.tickets.set(this.keyOf(ticket.owner, ticket.number), ticket)
     this.asking.add(ticket)
     this.send(ticket)
@@ -250,7 +252,7 @@ export class LeaseClient {
       return
     }
     const stamp = this.host.holderNow()
-    const waitedMs = waits ? Math.floor(stamp - pending.calledAt) : -1
+    const waitedMs = waits ? Math.floor(question.waitedMs + stamp - pending.calledAt) : -1
     const { isRetry } = pending
     const request = { name, owner, ticket: number, stamp, leaseMs, waitedMs, floor, isRetry }
     this.host.send(leader, { type: 'acquire', ...request })
