@@ -1,6 +1,7 @@
 import type { RequestResult } from '@hearsay/memberlist/links'
 import { decodeOne } from '../codec/values.ts'
 import { HearsayError } from '../common/errors.ts'
+import { causeOf } from './responses.ts'
 
 /** Marks an error as one after which no handler has run, unless it says so itself. */
 export function unsent<Thrown>(error: Thrown): Thrown {
@@ -22,9 +23,8 @@ export function abortedError(what: string, signal: AbortSignal, wasSent: boolean
 export function requestError(what: string, answer: RequestResult): HearsayError {
   switch (answer.outcome) {
     case 'threw': {
-      const thrown = decodeOne(answer)
-      const { message = '', code } = (thrown ?? {}) as { message?: string; code?: string }
-      return new HearsayError('ERR_HANDLER', `${what} failed: ${message}`, { message, code }, true)
+      const cause = causeOf(decodeOne(answer))
+      return new HearsayError('ERR_HANDLER', `${what} failed: ${cause.message}`, cause, true)
     }
     case 'no-handler':
     case 'not-owner':

@@ -1,8 +1,9 @@
 import type { OutgoingResponse } from '@hearsay/memberlist/links'
 import { encodeContent } from '../codec/content.ts'
+import { HearsayError } from '../common/errors.ts'
 
 /** Some messages have a whole query in them, or what it was about. */
-const MESSAGE_LENGTH = 10_000
+const TEXT_LENGTH = 10_000
 
 export const NO_HANDLER = { outcome: 'no-handler', form: 0, data: new Uint8Array(0) } as const
 
@@ -18,20 +19,42 @@ export function returned(result: unknown): OutgoingResponse {
 }
 
 export function threw(error: unknown): OutgoingResponse {
+  return { outcome: 'threw', ...encodeContent(described(error)) }
+}
+
+/** The part of an error that another process gets. Its other properties may be secret. */
+export interface Thrown {
+  readonly name?: string | undefined
+  readonly message: string
+  readonly code?: string | number | undefined
+  readonly stack?: string | undefined
+}
+
+/** An ERR_HANDLER that was thrown on stands for its cause, so the first caller gets the original. */
+export function described(error: unknown): Thrown {
   try {
-    return { outcome: 'threw', ...encodeContent(described(error)) }
+    const isPassedOn = error instanceof HearsayError && error.code === 'ERR_HANDLER'
+    const original = isPassedOn ? (error.cause ?? error) : error
+    const { name, message, code, stack } = Object(original) as Record<string, unknown>
+    return {
+      name: textOf(name),
+      message: textOf(message) ?? String(original).slice(0, TEXT_LENGTH),
+      code: Number.isFinite(code) ? (code as number) : textOf(code),
+      stack: textOf(stack, 2 * TEXT_LENGTH),
+    }
   } catch {
-    return threw('It threw something that cannot be shown as text.')
+    return { message: 'It threw something that cannot be shown as text.' }
   }
 }
 
-/** The part of an error that another process gets: no stack, and nothing that may be secret. */
-export function described(error: unknown): {
-  readonly message: string
-  readonly code: string | undefined
-} {
-  const message = String(error instanceof Error ? error.message : error).slice(0, MESSAGE_LENGTH)
-  if (!(error instanceof Error)) return { message, code: undefined }
-  const code = 'code' in error && typeof error.code === 'string' ? error.code : undefined
-  return { message, code }
+/** The stack is not enumerable, so a server that sends the cause on as JSON does not reveal it. */
+export function causeOf(thrown: unknown): Error {
+  const { name = 'Error', message, code, stack } = described(thrown ?? '')
+  const cause = Object.defineProperty(new Error(message), 'message', { enumerable: true })
+  cause.stack = stack ?? `${name}: ${message}`
+  return Object.assign(cause, { name, code })
+}
+
+function textOf(value: unknown, length = TEXT_LENGTH): string | undefined {
+  return typeof value === 'string' ? value.slice(0, length) : undefined
 }
