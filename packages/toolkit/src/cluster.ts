@@ -1,6 +1,9 @@
 import { checkName, checkOptionsOf } from './common/checks.ts'
 import { checkEvent, type Stop, stopOf } from './common/emitter.ts'
 import { channels, trace } from './common/tracing.ts'
+import { Inspector } from './diagnostics/inspector.ts'
+import { type OverviewOptions, Overviews } from './diagnostics/overview.ts'
+import type { Overview } from './diagnostics/overview-rows.ts'
 import { type ClusterStats, Statistics } from './diagnostics/statistics.ts'
 import { type ClaimOptions, Claims } from './leases/claims.ts'
 import type { Lease } from './leases/lease-store.ts'
@@ -34,7 +37,17 @@ import type { Topic } from './topics/topic.ts'
 import { Topics } from './topics/topics.ts'
 
 /** These features serve other processes, so they exist before the application first uses them. */
-const features = [Claims, Limiters, Locks, Maps, Ownership, Presences, Statistics, StreamStore]
+const features = [
+  Claims,
+  Inspector,
+  Limiters,
+  Locks,
+  Maps,
+  Ownership,
+  Presences,
+  Statistics,
+  StreamStore,
+]
 
 /** Only hearsay creates clusters, so the node stays out of the public types. */
 export let createCluster: (node: ClusterNode) => Cluster
@@ -72,6 +85,15 @@ export class Cluster implements AsyncDisposable {
   /** Figures on what this process does in the cluster. */
   stats(): ClusterStats {
     return this.node.use(Statistics).read()
+  }
+
+  /**
+   * Asks every process which locks, singletons and objects it holds, and lists the last runs of the
+   * adapters' jobs. The answer has names and times, and no payloads.
+   * @throws HearsayError ERR_CONFIG, ERR_CLOSED
+   */
+  overview(options?: OverviewOptions): Promise<Overview> {
+    return this.node.use(Overviews).read(options)
   }
 
   /** Says whether this process is ready for traffic, and what is wrong if it is not healthy. */

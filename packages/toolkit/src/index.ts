@@ -11,6 +11,14 @@ export type {
   TraceHeaders,
 } from './common/tracing.ts'
 export type { JoinClusterOptions, Logger } from './config/settings.ts'
+export type { JobOutcome, JobOverview, JobRun } from './diagnostics/job-runs.ts'
+export type { OverviewOptions } from './diagnostics/overview.ts'
+export type {
+  LockOverview,
+  ObjectOverview,
+  Overview,
+  SingletonOverview,
+} from './diagnostics/overview-rows.ts'
 export type { ClusterStats, LinkState } from './diagnostics/statistics.ts'
 export type { Discovery, DiscoveryContext, JoinAddress, Lookup } from './discovery/discovery.ts'
 export { joinCluster } from './join-cluster.ts'

@@ -7,12 +7,19 @@ import { onThisThread } from './runtime/member/member-thread.ts'
 import { nodeRuntime } from './runtime/node-runtime.ts'
 
 export { Cluster } from './cluster.ts'
-export { clusterSettings } from './config/settings.ts'
+export { type ClusterSettings, clusterSettings } from './config/settings.ts'
 export { coordinatorFrom } from './coordinators/from-environment.ts'
+export { Inspector } from './diagnostics/inspector.ts'
+export { jobOutcomes } from './diagnostics/job-runs.ts'
+export type { MapRequest } from './diagnostics/map-access.ts'
+export { overviewLimits } from './diagnostics/overview.ts'
+export { listNames } from './diagnostics/overview-rows.ts'
 export { STATISTICS, TOPICS_TOLD } from './diagnostics/statistics.ts'
+export { sourcesOf } from './discovery/sources.ts'
 export { SINGLETON } from './leases/singleton.ts'
 export type { ClusterNode } from './node/node.ts'
 export { HANDLES } from './node/view.ts'
+export { AddressJoiner } from './runtime/member/address-joiner.ts'
 
 export interface ConnectOptions {
   /** TCP port for links. Default: gossip port + 1000, else a free one. */
@@ -20,6 +27,8 @@ export interface ConnectOptions {
   /** The link port that others use, if it is mapped. */
   readonly advertiseLinkPort?: number | undefined
   readonly logger?: Logger
+  /** With false, it does not copy the others' state, such as their handlers and who is online. */
+  readonly copiesState?: boolean
 }
 
 /**
@@ -29,13 +38,14 @@ export interface ConnectOptions {
  */
 export async function connectCluster(
   member: Memberlist,
-  { linkPort, advertiseLinkPort, logger = silent }: ConnectOptions = {},
+  { linkPort, advertiseLinkPort, logger = silent, copiesState = true }: ConnectOptions = {},
 ): Promise<{ readonly cluster: Cluster; readonly node: ClusterNode }> {
   const node = new ClusterNode(
     nodeRuntime((hear) => onThisThread(hear, member)),
     { logger },
   )
   const cluster = createCluster(node)
+  if (!copiesState) node.state.stop()
   try {
     await node.open(undefined, {
       hosts: [member.bound.host],

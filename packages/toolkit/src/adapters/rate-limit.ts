@@ -24,6 +24,7 @@ export class ExpressStore {
   private readonly name: string
   private readonly options: AdapterOptions
   private windowMs = 60_000
+  private limit: unknown
 
   /** @param name stores with the same name count together, at all processes */
   constructor(name: string, options: AdapterOptions = {}) {
@@ -39,8 +40,18 @@ export class ExpressStore {
     this.options = options
   }
 
-  init({ windowMs }: { readonly windowMs: number }): void {
+  /** Version 6 calls the limit `max`. */
+  init({
+    windowMs,
+    limit,
+    max,
+  }: {
+    readonly windowMs: number
+    readonly limit?: unknown
+    readonly max?: unknown
+  }): void {
     this.windowMs = windowMs
+    this.limit = limit ?? max
   }
 
   async increment(key: string): Promise<Client> {
@@ -60,7 +71,9 @@ export class ExpressStore {
   }
 
   private async count(key: string, cost: number, operation: Operation = 'add'): Promise<Client> {
-    const what = { cluster: this.options.cluster, name: this.name, key, windowMs: this.windowMs }
+    const { name, windowMs } = this
+    const rule = { name: this.prefix, limit: this.limit }
+    const what = { cluster: this.options.cluster, name, key, windowMs, rule }
     const { count: totalHits, resetAfterMs } = await count(what, operation, cost)
     return { totalHits, resetTime: new Date(Date.now() + resetAfterMs) }
   }

@@ -55,7 +55,16 @@ export class RateLimiterHearsay extends Store {
 
   private count(key: string, operation: Operation, points: number, ms: number): Promise<Counted> {
     const windowMs = ms > 0 ? Math.min(ms, FOREVER_MS) : FOREVER_MS
-    return count({ cluster: this.cluster, name: 'flexible', key, windowMs }, operation, points)
+    const rule = {
+      name: this.keyPrefix || 'flexible',
+      limit: this.points,
+      keyPrefix: this.getKey(''),
+    }
+    return count(
+      { cluster: this.cluster, name: 'flexible', key, windowMs, rule },
+      operation,
+      points,
+    )
   }
 }
 

@@ -1,8 +1,11 @@
+import { HearsayError } from '../common/errors.ts'
 import { nextTurn } from '../common/timing.ts'
+import type { Asking } from '../node/requests.ts'
 import type { Clock } from '../runtime/runtime.ts'
 
 /** So many items take a few milliseconds, even if each has to be decoded. */
 const SLICE = 1_000
+const MAX_WAITING = 64
 
 /**
  * Visits every item, and lets the event loop run after each slice of them.
@@ -21,6 +24,32 @@ export async function eachInSlices<Item>(
     if (count < SLICE) continue
     count = 0
     await nextTurn(clock)
+  }
+}
+
+/** Answers expensive requests one after the other, so that many of them stall no more than one. */
+export class OneAtATime {
+  private readonly clock: Clock
+  private last: Promise<unknown> = Promise.resolve()
+  private waiting = 0
+
+  constructor(clock: Clock) {
+    this.clock = clock
+  }
+
+  /** Skips the work if its caller has given up by then. @throws HearsayError ERR_OVERLOAD */
+  run<Result>(asking: Asking, work: () => Promise<Result>): Promise<Result | undefined> {
+    if (this.waiting >= MAX_WAITING) {
+      throw new HearsayError('ERR_OVERLOAD', `${MAX_WAITING} such requests wait already.`)
+    }
+    this.waiting++
+    const result = this.last.then(() => (asking.isGone === true ? undefined : work()))
+    const next = (): Promise<void> => {
+      this.waiting--
+      return nextTurn(this.clock)
+    }
+    this.last = result.then(next, next)
+    return result
   }
 }
 

@@ -3,17 +3,33 @@ import type { ClusterNode } from '../node/node.ts'
 import type { TopicStats } from '../topics/topic.ts'
 import { Topics } from '../topics/topics.ts'
 import { compareText, eachInSlices, FirstItems } from './slices.ts'
+import { areRows, askEveryone } from './survey.ts'
 
-/** Agents ask by this name how many messages a second each topic has. */
-export const TOPIC_RATES = 'hearsay:topic-rates'
-/** How long a process watches its topics for that. */
-export const RATE_SAMPLE_MS = 1_000
+const TOPIC_RATES = 'hearsay:topic-rates'
+/** How long a process watches its topics to measure their rates. */
+const RATE_SAMPLE_MS = 1_000
 const MAX_RATES = 1_000
 
-export interface TopicRate extends TopicStats {
-  readonly publishedPerSecond: number
-  readonly receivedPerSecond: number
+/** One topic in the whole cluster. */
+export interface TopicRate {
+  readonly name: string
+  /** The messages that are published on it each second. */
+  readonly perSecond: number
+  /** The messages that the present members have published since they joined. */
+  readonly published: number
+  /** The number of members that subscribe to it. */
+  readonly subscribers: number
 }
+
+export interface TopicRates {
+  /** The busiest first. */
+  readonly topics: readonly TopicRate[]
+  readonly isTruncated: boolean
+  readonly silent: readonly string[]
+}
+
+/** One member's share of each figure. */
+type Measured = Omit<TopicRates, 'silent'>
 
 /** The counters at an earlier moment. A topic that is let go takes its entry with it. */
 type Sample = WeakMap<object, Pick<TopicStats, 'published' | 'received'>>
@@ -48,7 +64,34 @@ export class TopicTraffic {
     return this.ranking
   }
 
-  private async measure(): Promise<{ topics: TopicRate[]; isTruncated: boolean }> {
+  /** Has every member watch its topics for a second, and waits `timeoutMs` beyond that. */
+  async rates(timeoutMs: number): Promise<TopicRates> {
+    const sums = new Map<string, TopicRate>()
+    let isTruncated = false
+    const silent = await askEveryone(this.node, {
+      handler: TOPIC_RATES,
+      request: undefined,
+      timeoutMs: RATE_SAMPLE_MS + timeoutMs,
+      isAnswer: isMeasured,
+      take: (_member, answer) => {
+        isTruncated ||= answer.isTruncated
+        for (const { name, perSecond, published, subscribers } of answer.topics) {
+          const sum = sums.get(name)
+          sums.set(name, {
+            name,
+            perSecond: perSecond + (sum?.perSecond ?? 0),
+            published: published + (sum?.published ?? 0),
+            subscribers: subscribers + (sum?.subscribers ?? 0),
+          })
+        }
+      },
+    })
+    const busiest = new FirstItems(MAX_RATES, byRate)
+    await eachInSlices(this.node.clock, sums.values(), (topic) => busiest.add(topic))
+    return { topics: busiest.items, isTruncated: isTruncated || busiest.isTruncated, silent }
+  }
+
+  private async measure(): Promise<Measured> {
     const { clock } = this.node
     const sample: Sample = new WeakMap()
     const startedAt = clock.now()
@@ -56,10 +99,11 @@ export class TopicTraffic {
     await sleep(clock, RATE_SAMPLE_MS)
     const seconds = (clock.now() - startedAt) / 1_000
     const { items, isTruncated } = await this.changes(sample, MAX_RATES)
-    const topics = items.map(({ stats, published, received }) => ({
-      ...stats,
-      publishedPerSecond: published / seconds,
-      receivedPerSecond: received / seconds,
+    const topics = items.map(({ stats, published }) => ({
+      name: stats.name,
+      perSecond: published / seconds,
+      published: stats.published,
+      subscribers: Math.min(1, stats.listeners),
     }))
     return { topics, isTruncated }
   }
@@ -80,6 +124,23 @@ export class TopicTraffic {
     })
     return busiest
   }
+}
+
+function isMeasured(value: unknown): value is Measured {
+  const { topics, isTruncated } = Object(value) as Measured
+  const counts = { perSecond: 'number', published: 'number', subscribers: 'number' } as const
+  return (
+    typeof isTruncated === 'boolean' && areRows<TopicRate>(topics, { name: 'string', ...counts })
+  )
+}
+
+function byRate(one: TopicRate, other: TopicRate): number {
+  return (
+    other.perSecond - one.perSecond ||
+    other.subscribers - one.subscribers ||
+    other.published - one.published ||
+    compareText(one.name, other.name)
+  )
 }
 
 function byTraffic(one: Change, other: Change): number {

@@ -99,6 +99,10 @@ export class Maps implements Feature {
     return this.opened.get(prefixOf(name)) !== undefined
   }
 
+  keysOf(name: string): Iterable<string> {
+    return this.index.keysOf(prefixOf(name))?.keys() ?? []
+  }
+
   get(name: string): ReplicatedMap {
     const prefix = prefixOf(name)
     const known = this.opened.get(prefix)

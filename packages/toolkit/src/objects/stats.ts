@@ -20,3 +20,17 @@ export class ObjectCounts implements ObjectStats {
   waiting = 0
   handled = 0
 }
+
+export interface ListedObject {
+  readonly type: string
+  readonly id: string
+  readonly queued: number
+  /** The age of its oldest running call, `open` or `close`. 0 if it is idle. */
+  readonly runningMs: number
+  readonly isStuck: boolean
+}
+
+/** Lets `overview()` list the objects of this process without starting their host. */
+export class ObjectListing {
+  list: () => Iterable<ListedObject> = () => []
+}

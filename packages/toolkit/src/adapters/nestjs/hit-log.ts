@@ -1,5 +1,6 @@
 import { heapShare } from '@hearsay/memberlist/internal'
 import { Expiring } from '../../common/expiring.ts'
+import type { LimitState } from '../../diagnostics/limit-access.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
 /** One request, with the rule of its throttler. */
@@ -23,6 +24,8 @@ interface Entry {
   resetsAt: number
   blockedUntil: number | undefined
   endsAt: number
+  /** That of the last hit here. It does not move with the entry. */
+  limit?: number
 }
 
 /** A key with a few hits takes about 500 bytes. */
@@ -52,6 +55,7 @@ export class HitLog {
     const now = this.clock.now()
     const entry = this.current(now, key)
     const { hits } = entry
+    entry.limit = limit
     if (entry.resetsAt <= now) entry.resetsAt = now + ttlMs
     // Without a block, a request is refused only until the oldest hit stops counting.
     const isFull = blockMs <= 0 && hits.length >= limit
@@ -66,6 +70,23 @@ export class HitLog {
       timeToExpire: seconds(entry.resetsAt - now),
       isBlocked: refusedUntil !== undefined,
       timeToBlockExpire: seconds((refusedUntil ?? now) - now),
+    }
+  }
+
+  /** Undefined if the key has no hits here. */
+  stateOf(key: string): LimitState | undefined {
+    if (!this.has(key)) return undefined
+    const now = this.clock.now()
+    const { hits, limit, blockedUntil, endsAt } = this.current(now, key)
+    const isFull = hits.length >= (limit ?? Number.POSITIVE_INFINITY)
+    const refusedUntil = blockedUntil ?? (isFull ? (hits.at(0) ?? endsAt) : undefined)
+    return {
+      allowed: refusedUntil === undefined,
+      used: hits.length,
+      limit,
+      remaining: limit === undefined ? undefined : Math.max(0, limit - hits.length),
+      retryAfterMs: Math.ceil((refusedUntil ?? now) - now),
+      resetAfterMs: Math.ceil(endsAt - now),
     }
   }
 

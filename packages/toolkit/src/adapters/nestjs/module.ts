@@ -15,6 +15,7 @@ import type { JoinClusterOptions } from '../../config/settings.ts'
 import { joinCluster } from '../../join-cluster.ts'
 import { checkHost } from '../support/check-host.ts'
 import { Jobs } from './jobs.ts'
+import { modulesByCluster } from './throttler-access.ts'
 
 /** The cluster's injection token, for `app.get()` and for `overrideProvider()` in tests. */
 export const CLUSTER_TOKEN = 'hearsay:cluster'
@@ -41,8 +42,9 @@ export interface HearsayAsyncOptions {
 export class HearsayModule implements OnApplicationShutdown {
   private readonly cluster: Cluster
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, modules?: ModulesContainer) {
     this.cluster = cluster
+    if (modules !== undefined) modulesByCluster.set(cluster, modules)
   }
 
   /** Takes the options of `joinCluster`. The default logger is Nest's. */
@@ -81,6 +83,7 @@ export class HearsayModule implements OnApplicationShutdown {
 
 // Decorator syntax would need a compiler, and these sources also run without one.
 InjectCluster()(HearsayModule, undefined, 0)
+Inject(ModulesContainer)(HearsayModule, undefined, 1)
 Module({})(HearsayModule)
 
 function nestLogger(): NonNullable<JoinClusterOptions['logger']> {

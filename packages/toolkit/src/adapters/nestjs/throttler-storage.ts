@@ -2,12 +2,10 @@ import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { checkHost } from '../support/check-host.ts'
 import { internalsOf } from '../support/internals.ts'
-import { fitName } from '../support/names.ts'
 import { type AdapterOptions, clusterOf } from '../support/options.ts'
 import type { ThrottlerRecord } from './hit-log.ts'
+import { hitKey, modulesByCluster } from './throttler-access.ts'
 import { Throttling } from './throttling.ts'
-
-const MAX_KEY_BYTES = 128
 
 /**
  * Counts for @nestjs/throttler over all processes, by the rules of its built-in storage.
@@ -39,17 +37,20 @@ export class HearsayThrottlerStorage {
     blockDuration: number,
     throttlerName: string,
   ): Promise<ThrottlerRecord> {
-    const whole = fitName(`${throttlerName}\n${key}`, MAX_KEY_BYTES)
     const rule = [
       finite('ttl', ttl),
       finite('limit', limit),
       finite('blockDuration', blockDuration),
     ] as const
-    return await (this.throttling ?? (await this.open())).hit([whole, ...rule])
+    const throttling = this.throttling ?? (await this.open())
+    throttling.access.add(throttlerName)
+    return await throttling.hit([hitKey(throttlerName, key), ...rule])
   }
 
   private async open(): Promise<Throttling> {
-    this.throttling = internalsOf(await clusterOf(this.options)).node.use(Throttling)
+    const cluster = await clusterOf(this.options)
+    this.throttling = internalsOf(cluster).node.use(Throttling)
+    this.throttling.access.modules = modulesByCluster.get(cluster)
     return this.throttling
   }
 }

@@ -1,11 +1,13 @@
 import { createHash } from 'node:crypto'
 import { HearsayError } from '../../common/errors.ts'
 import { within } from '../../common/timing.ts'
+import { LimitAccess } from '../../diagnostics/limit-access.ts'
 import type { Feature } from '../../node/feature.ts'
 import type { HealthReason } from '../../node/health.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { HANDLES } from '../../node/view.ts'
 import { type Copy, type Hit, HitLog, type ThrottlerRecord } from './hit-log.ts'
+import { ThrottlerAccess } from './throttler-access.ts'
 
 // These names are part of the wire. HIT takes a Hit, FETCH a key, and STORE a list of copies.
 const HIT = 'hearsay:throttler:hit'
@@ -25,6 +27,7 @@ const LASTING_MS = 10_000
  * new ones. Until all have done so, an owner fetches a key that it does not know before it counts.
  */
 export class Throttling implements Feature {
+  readonly access: ThrottlerAccess
   private readonly node: ClusterNode
   private readonly log: HitLog
   /** Hits that were counted here because their owner did not answer. */
@@ -39,6 +42,7 @@ export class Throttling implements Feature {
     this.node = node
     this.log = new HitLog(node.clock)
     this.fallback = new HitLog(node.clock)
+    this.access = new ThrottlerAccess(node.use(LimitAccess), [this.log, this.fallback])
     node.requests.handle(HIT, (hit: unknown) =>
       isRow(hit) && hit.length === 4 ? this.count(hit as Hit) : this.refuse(),
     )
@@ -90,6 +94,7 @@ export class Throttling implements Feature {
 
   private async count(hit: Hit): Promise<ThrottlerRecord> {
     const [key] = hit
+    this.access.addOf(key)
     const fetching = this.fetching.get(key) ?? (this.log.has(key) ? undefined : this.fetch(key))
     if (fetching === undefined) return this.log.add(hit)
     await fetching
@@ -121,7 +126,10 @@ export class Throttling implements Feature {
 
   private store(copies: unknown): void {
     if (!Array.isArray(copies) || !copies.every(isRow)) this.refuse()
-    for (const copy of copies as Copy[]) this.log.merge(copy)
+    for (const copy of copies as Copy[]) {
+      this.access.addOf(copy[0])
+      this.log.merge(copy)
+    }
   }
 
   private rebalance(): Promise<void> {

@@ -1,5 +1,7 @@
 import { HearsayError } from '../../common/errors.ts'
+import { type LimitSource, type LimitState, windowState } from '../../diagnostics/limit-access.ts'
 import type { Counted, Operation } from '../../limiter/counts.ts'
+import type { Limiter } from '../../limiter/limiter.ts'
 import { internalsOf } from '../support/internals.ts'
 import { fitName } from '../support/names.ts'
 import { type AdapterOptions, clusterOf } from '../support/options.ts'
@@ -12,6 +14,17 @@ export interface What extends AdapterOptions {
   readonly name: string
   readonly key: string
   readonly windowMs: number
+  readonly rule: Rule
+}
+
+/** What `hearsay limit` has to know of a host's limiter. */
+export interface Rule {
+  /** The name that the application gave it. */
+  readonly name: string
+  /** It is no number if the host computes it for each request. */
+  readonly limit: unknown
+  /** What the host puts before each key. */
+  readonly keyPrefix?: string
 }
 
 /** The host package decides what is too much, so refused requests count, too. */
@@ -25,7 +38,31 @@ export async function count(what: What, operation: Operation, cost: number): Pro
   }
   const name = `rate-limit:${fitName(what.name, MAX_NAME_BYTES)}`
   const rules = { limit: Number.MAX_SAFE_INTEGER, windowMs: Math.max(1, what.windowMs) }
-  return await internalsOf(await clusterOf(what))
-    .limiter(name, rules)
-    .count(key, operation, amount)
+  const internals = internalsOf(await clusterOf(what))
+  const limiter = internals.limiter(name, rules)
+  internals.limits.add(name + (what.rule.keyPrefix ?? ''), new HostLimit(limiter, what.rule))
+  return await limiter.count(key, operation, amount)
+}
+
+class HostLimit implements LimitSource {
+  readonly name: string
+  private readonly limiter: Limiter
+  private readonly rule: Rule
+
+  constructor(limiter: Limiter, rule: Rule) {
+    this.name = rule.name
+    this.limiter = limiter
+    this.rule = rule
+  }
+
+  async read(key: string): Promise<LimitState> {
+    const { limit, keyPrefix = '' } = this.rule
+    const { count, existed, resetAfterMs } = await this.limiter.count(keyPrefix + key, 'add', 0)
+    const isKnown = typeof limit === 'number' && limit >= 0 && Number.isFinite(limit)
+    return windowState(count, isKnown ? limit : undefined, existed ? resetAfterMs : 0)
+  }
+
+  reset(key: string): Promise<void> {
+    return this.limiter.resetHere((this.rule.keyPrefix ?? '') + key)
+  }
 }

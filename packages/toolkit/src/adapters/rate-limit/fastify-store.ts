@@ -37,6 +37,8 @@ export class FastifyStore {
   private readonly settings: Settings
   private readonly cluster: AdapterOptions['cluster']
   private readonly name: string
+  /** The name for `hearsay limit`: as `name`, without the quotes around one that was given. */
+  private readonly label: string
   /** How many children have each name. */
   private readonly children = new Map<string, number>()
 
@@ -59,6 +61,7 @@ export class FastifyStore {
     this.settings = settings
     this.cluster = options?.cluster
     this.name = options?.name ?? registrationName(ruleOf(settings))
+    this.label = this.name.replace(/^fastify:"([^"\\]*)"/, '$1')
   }
 
   /** Version 9 passes `max` and `ban` where later ones pass `timeWindow` and `max`. */
@@ -108,7 +111,8 @@ export class FastifyStore {
     windowMs: number,
   ): Promise<Hits> {
     const { cluster, name } = this
-    const counted = await count({ cluster, name, key, windowMs }, operation, cost)
+    const rule = { name: this.label, limit: this.settings.max }
+    const counted = await count({ cluster, name, key, windowMs, rule }, operation, cost)
     return { current: counted.count, ttl: counted.existed || cost > 0 ? counted.resetAfterMs : 0 }
   }
 }

@@ -1,5 +1,6 @@
 import { RESERVED } from '../../common/checks.ts'
 import { JobRuns } from '../../diagnostics/job-runs.ts'
+import { LimitAccess } from '../../diagnostics/limit-access.ts'
 import type { Limiter, LimiterOptions } from '../../limiter/limiter.ts'
 import { Limiters } from '../../limiter/limiters.ts'
 import { Maps } from '../../map/maps.ts'
@@ -14,6 +15,7 @@ import { Topics } from '../../topics/topics.ts'
 export interface Internals {
   readonly node: ClusterNode
   readonly jobs: JobRuns
+  readonly limits: LimitAccess
   topic<Data>(name: string): Topic<Data>
   presence(name: string, options: PresenceOptions): Presence
   limiter(name: string, options: LimiterOptions): Limiter
@@ -25,6 +27,7 @@ export function createInternals(node: ClusterNode): Internals {
   return {
     node,
     jobs: node.use(JobRuns),
+    limits: node.use(LimitAccess),
     topic: (name) => node.use(Topics).get(RESERVED + name),
     presence: (name, options) => node.use(Presences).get(RESERVED + name, options),
     limiter: (name, options) => node.use(Limiters).get(RESERVED + name, options),

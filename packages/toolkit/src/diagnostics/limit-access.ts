@@ -1,0 +1,156 @@
+import { RESERVED } from '../common/checks.ts'
+import type { Limiter } from '../limiter/limiter.ts'
+import { Limiters } from '../limiter/limiters.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { askEveryone, checked, hasShape, type Shape } from './survey.ts'
+
+/** How one key stands with one limiter. */
+export interface LimitState {
+  /** Whether the next request would pass. Undefined if the host computes a limit for each request. */
+  readonly allowed: boolean | undefined
+  readonly used: number
+  readonly limit: number | undefined
+  readonly remaining: number | undefined
+  readonly retryAfterMs: number
+  /** 0 if the key has no open window. */
+  readonly resetAfterMs: number
+}
+
+/** An adapter's limiter, under the name that the application gave it. */
+export interface LimitSource {
+  readonly name: string
+  read(key: string): LimitState | Promise<LimitState>
+  /** Every process that has the source is asked to do this. */
+  reset(key: string): unknown
+}
+
+export interface LimitAnswer {
+  /** After a reset, how the key stood before. Undefined if no process has used such a limiter. */
+  readonly state: LimitState | undefined
+  /** In that case, some of the names that they have used. */
+  readonly known: readonly string[]
+  readonly silent: readonly string[]
+}
+
+interface Request {
+  readonly limiter: string
+  readonly key: string
+  readonly reset: boolean
+}
+
+const LIMIT = 'hearsay:limit'
+const MAX_SOURCES = 1_000
+const MAX_KNOWN = 20
+const requestShape: Shape<Request> = { limiter: 'string', key: 'string', reset: 'boolean' }
+const stateShape: Shape<LimitState> = {
+  allowed: 'boolean?',
+  used: 'number',
+  limit: 'number?',
+  remaining: 'number?',
+  retryAfterMs: 'number',
+  resetAfterMs: 'number',
+}
+
+/** Lets an operator read and reset a key. Only the processes that use a limiter know its rule. */
+export class LimitAccess {
+  private readonly node: ClusterNode
+  private readonly sources = new Map<string, LimitSource>()
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    node.requests.handle(LIMIT, (request: unknown) =>
+      this.answer(checked(node, request, requestShape)),
+    )
+  }
+
+  has(id: string): boolean {
+    return this.sources.has(id)
+  }
+
+  /** Adds or replaces the source with this id. If there are too many, the first one goes. */
+  add(id: string, source: LimitSource): void {
+    const { sources } = this
+    if (sources.set(id, source).size <= MAX_SOURCES) return
+    const [first] = sources.keys()
+    sources.delete(first)
+  }
+
+  /** @throws HearsayError ERR_CLOSED */
+  async ask({ limiter, key, reset }: Request, timeoutMs: number): Promise<LimitAnswer> {
+    this.node.checkOpen('it cannot ask the others')
+    const states: LimitState[] = []
+    const known = new Set<string>()
+    const silent = await askEveryone(this.node, {
+      handler: LIMIT,
+      request: { limiter, key, reset },
+      timeoutMs,
+      isAnswer,
+      take: (_member, answer) => {
+        if (answer.state !== undefined) states.push(answer.state)
+        for (const name of answer.known) known.add(name)
+      },
+    })
+    return { state: strictest(states), known: [...known].sort().slice(0, MAX_KNOWN), silent }
+  }
+
+  private async answer({ limiter, key, reset }: Request): Promise<Omit<LimitAnswer, 'silent'>> {
+    const own = limiter.startsWith(RESERVED) ? undefined : this.node.use(Limiters).find(limiter)
+    const sources = [...this.sources.values()].filter(({ name }) => name === limiter)
+    if (own !== undefined) sources.push(sourceOf(own))
+    const states = await Promise.all(sources.map(async (source) => await source.read(key)))
+    if (reset) await Promise.all(sources.map((source) => source.reset(key)))
+    return { state: strictest(states), known: sources.length > 0 ? [] : this.names() }
+  }
+
+  private names(): string[] {
+    const names = new Set<string>()
+    for (const all of [this.sources.values(), this.node.use(Limiters).all]) {
+      for (const { name } of all) {
+        if (names.size === MAX_KNOWN) break
+        if (!name.startsWith(RESERVED)) names.add(name)
+      }
+    }
+    return [...names]
+  }
+}
+
+/** The state of a key whose window ends after `resetAfterMs`, and is refused until then if full. */
+export function windowState(
+  used: number,
+  limit: number | undefined,
+  resetAfterMs: number,
+): LimitState {
+  const allowed = limit === undefined ? undefined : limit > 0 && used + Math.min(1, limit) <= limit
+  return {
+    allowed,
+    used: Math.max(0, used),
+    limit,
+    remaining: limit === undefined ? undefined : Math.max(0, limit - used),
+    retryAfterMs: allowed === false ? resetAfterMs : 0,
+    resetAfterMs,
+  }
+}
+
+/** Several limits may apply to one client. The one that refuses it for longest tells why. */
+export function strictest(states: readonly LimitState[]): LimitState | undefined {
+  return states.toSorted(
+    (one, other) => other.retryAfterMs - one.retryAfterMs || other.used - one.used,
+  )[0]
+}
+
+function sourceOf(limiter: Limiter): LimitSource {
+  return {
+    name: limiter.name,
+    read: async (key) => {
+      const { count, existed, resetAfterMs } = await limiter.count(key, 'add', 0)
+      return windowState(count, limiter.limit, existed ? resetAfterMs : 0)
+    },
+    reset: (key) => limiter.resetHere(key),
+  }
+}
+
+function isAnswer(value: unknown): value is Omit<LimitAnswer, 'silent'> {
+  const { state, known } = Object(value) as LimitAnswer
+  const hasNames = Array.isArray(known) && known.every((name) => typeof name === 'string')
+  return hasNames && (state === undefined || hasShape(state, stateShape))
+}

@@ -1,0 +1,134 @@
+import { checkName } from '../common/checks.ts'
+import { HearsayError } from '../common/errors.ts'
+import { Maps } from '../map/maps.ts'
+import type { ReplicatedMap } from '../map/replicated-map.ts'
+import { encodeStored } from '../map/stored-value.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { compareText, eachInSlices, FirstItems, OneAtATime } from './slices.ts'
+import { askEveryone, checked, hasShape, type Shape } from './survey.ts'
+
+/** The fields are part of the wire. */
+export interface MapRequest {
+  readonly action: 'list' | 'get' | 'set' | 'delete'
+  readonly map: string
+  /** For `list`, the beginning of the keys. */
+  readonly key: string
+  readonly value?: unknown
+  readonly ttlMs?: number | undefined
+  readonly limit?: number | undefined
+}
+
+export interface MapAnswer {
+  /** Sorted by key. For a write, what the key had before. */
+  readonly entries: readonly { readonly key: string; readonly value: unknown }[]
+  readonly isTruncated: boolean
+}
+
+/** Whether a member has the maps, and whether its application uses the one that was named. */
+interface Standing {
+  readonly hasMaps: boolean
+  readonly isOpen: boolean
+}
+
+const MAP = 'hearsay:map-access'
+const STANDING = 'hearsay:map-standing'
+const MAX_ENTRIES = 5_000
+/** A list ends with the value that brings it over this size. */
+const MAX_LIST_BYTES = 1_048_576
+const requestShape: Shape<Omit<MapRequest, 'value'>> = {
+  action: 'string',
+  map: 'string',
+  key: 'string',
+  ttlMs: 'number?',
+  limit: 'number?',
+}
+
+/** Lets an operator read and write the maps through one process, without copying them. */
+export class MapAccess {
+  private readonly node: ClusterNode
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    const turns = new OneAtATime(node.clock)
+    node.requests.handle(STANDING, (name: unknown): Standing => {
+      const isOpen = typeof name === 'string' && node.use(Maps).isOpen(name.toWellFormed())
+      return { hasMaps: node.isStarted && node.phase === 'ready', isOpen }
+    })
+    node.requests.handle(MAP, (given: unknown, asking) => {
+      const request: MapRequest = checked<Omit<MapRequest, 'value'>>(node, given, requestShape)
+      checkName(request.map)
+      const map = node.use(Maps).get(request.map)
+      if (request.action !== 'list') return this.change(map, request)
+      return turns.run(asking, () => this.list(map, request))
+    })
+  }
+
+  /**
+   * Has the first process that answers carry the request out.
+   * @throws HearsayError ERR_NAME; ERR_NO_HANDLER if none does; what `ask` throws
+   */
+  async ask(request: MapRequest, timeoutMs: number): Promise<MapAnswer> {
+    checkName(request.map)
+    const member = await this.find(request.map, timeoutMs, ({ hasMaps }) => hasMaps)
+    if (member === undefined) {
+      const text =
+        'No process of the application answered, so the maps were neither read nor changed. Releases before 0.4 do not know this request.'
+      throw new HearsayError('ERR_NO_HANDLER', text)
+    }
+    const answer = await this.node.requests.ask(member, MAP, request, { timeoutMs })
+    return answer as MapAnswer
+  }
+
+  /** Whether the application uses a map of this name in any process. */
+  async isUsed(map: string, timeoutMs: number): Promise<boolean> {
+    return (await this.find(map, timeoutMs, ({ isOpen }) => isOpen)) !== undefined
+  }
+
+  private find(
+    map: string,
+    timeoutMs: number,
+    fits: (standing: Standing) => boolean,
+  ): Promise<string | undefined> {
+    return new Promise((resolve) => {
+      void askEveryone(this.node, {
+        handler: STANDING,
+        request: map,
+        timeoutMs,
+        isAnswer: (value) => hasShape<Standing>(value, { hasMaps: 'boolean', isOpen: 'boolean' }),
+        take: (member, standing) => fits(standing) && resolve(member),
+      }).then(() => resolve(undefined))
+    })
+  }
+
+  private async change(
+    map: ReplicatedMap,
+    { action, key, value, ttlMs }: MapRequest,
+  ): Promise<MapAnswer> {
+    const entries = map.has(key) ? [{ key, value: map.get(key) }] : []
+    if (action === 'set') await map.set(key, value, ttlMs === undefined ? {} : { ttlMs })
+    else if (action === 'delete' && map.has(key)) await map.delete(key)
+    return { entries, isTruncated: false }
+  }
+
+  private async list(
+    map: ReplicatedMap,
+    { key: prefix, limit = MAX_ENTRIES }: MapRequest,
+  ): Promise<MapAnswer> {
+    const first = new FirstItems(Math.min(limit, MAX_ENTRIES), compareText)
+    await eachInSlices(this.node.clock, this.node.use(Maps).keysOf(map.name), (key) => {
+      if (key.startsWith(prefix)) first.add(key)
+    })
+    const entries: { key: string; value: unknown }[] = []
+    let bytes = 0
+    let isTruncated = first.isTruncated
+    await eachInSlices(this.node.clock, first.items, (key) => {
+      if (bytes > MAX_LIST_BYTES) isTruncated = true
+      else if (map.has(key)) {
+        const value = map.get(key)
+        entries.push({ key, value })
+        bytes += key.length + encodeStored(value).length
+      }
+    })
+    return { entries, isTruncated }
+  }
+}

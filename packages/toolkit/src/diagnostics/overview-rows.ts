@@ -1,0 +1,121 @@
+import { type JobOverview, type JobRun, jobOutcomes } from './job-runs.ts'
+import { compareText } from './slices.ts'
+import { areRows, hasShape } from './survey.ts'
+
+export interface LockOverview {
+  readonly name: string
+  /** Undefined if calls wait and no process that answered holds it. */
+  readonly holder: string | undefined
+  readonly heldMs: number
+  /** The holder's fencing token. */
+  readonly token: bigint | undefined
+  /** The calls that wait for it, in all processes. */
+  readonly waiting: number
+}
+
+export interface SingletonOverview {
+  readonly name: string
+  /** Undefined if no process is known to run it. */
+  readonly holder: string | undefined
+  readonly heldMs: number
+}
+
+export interface ObjectOverview {
+  /** The name that was given to `cluster.objects`. */
+  readonly type: string
+  readonly id: string
+  readonly member: string
+  /** The calls that wait for their turn. */
+  readonly queued: number
+  /** For how long its oldest call, `open` or `close` has been running. 0 if it is idle. */
+  readonly runningMs: number
+  /** Whether that has outlasted `timeoutMs`. */
+  readonly stuck: boolean
+}
+
+export const listNames = ['locks', 'singletons', 'objects', 'jobs'] as const
+export type ListName = (typeof listNames)[number]
+
+/** What the processes hold. The longest held or running come first, and jobs are sorted by name. */
+export interface Overview {
+  readonly locks: readonly LockOverview[]
+  readonly singletons: readonly SingletonOverview[]
+  readonly objects: readonly ObjectOverview[]
+  readonly jobs: readonly JobOverview[]
+  /** The members that did not answer, or are too old to. What they hold is missing. */
+  readonly silent: readonly string[]
+  /** The lists that had more rows than `limit`. */
+  readonly truncated: readonly ListName[]
+}
+
+/** What to list. The fields are part of the wire. */
+export interface Query extends Readonly<Record<ListName, boolean>> {
+  readonly prefix: string
+  /** Only rows that contain this text, in upper or lower case. */
+  readonly search: string
+  readonly limit: number
+  /** Only locks that are held for long, stuck objects, and jobs whose last run went wrong. */
+  readonly troubled: boolean
+}
+
+/** One process's answer. Its locks are those that it holds, and `waiting` has its own waiters. */
+export interface Report extends Omit<Overview, 'silent'> {
+  readonly waiting: readonly Pick<LockOverview, 'name' | 'waiting'>[]
+  /** Whether it has joined, and so has the runs of all jobs. */
+  readonly knowsJobs: boolean
+}
+
+export function longestHeld(one: SingletonOverview, other: SingletonOverview): number {
+  return other.heldMs - one.heldMs || byName(one, other)
+}
+
+export function longestRunning(one: ObjectOverview, other: ObjectOverview): number {
+  return (
+    other.runningMs - one.runningMs ||
+    other.queued - one.queued ||
+    compareText(one.type, other.type) ||
+    compareText(one.id, other.id)
+  )
+}
+
+export function byName(one: { readonly name: string }, other: { readonly name: string }): number {
+  return compareText(one.name, other.name)
+}
+
+export function isReport(value: unknown): value is Report {
+  const { locks, singletons, objects, jobs, waiting, truncated, knowsJobs } = Object(
+    value,
+  ) as Report
+  const held = { name: 'string', holder: 'string?', heldMs: 'number' } as const
+  return (
+    typeof knowsJobs === 'boolean' &&
+    Array.isArray(truncated) &&
+    areRows(waiting, { name: 'string', waiting: 'number' }) &&
+    areRows(locks, { ...held, token: 'bigint' }) &&
+    areRows(singletons, held) &&
+    areRows<ObjectOverview>(objects, {
+      type: 'string',
+      id: 'string',
+      member: 'string',
+      queued: 'number',
+      runningMs: 'number',
+      stuck: 'boolean',
+    }) &&
+    Array.isArray(jobs) &&
+    jobs.every(isJob)
+  )
+}
+
+function isJob(job: unknown): boolean {
+  const { runs } = Object(job) as JobOverview
+  return (
+    hasShape(job, { name: 'string' }) &&
+    areRows<JobRun>(runs, {
+      scheduledAt: 'string',
+      member: 'string',
+      durationMs: 'number?',
+      outcome: 'string',
+    }) &&
+    runs.every((run) => jobOutcomes.includes(run.outcome) && Date.parse(run.scheduledAt) >= 0)
+  )
+}

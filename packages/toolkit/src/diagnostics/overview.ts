@@ -1,0 +1,169 @@
+import { checkIsOptions, checkOptionsOf } from '../common/checks.ts'
+import { HearsayError } from '../common/errors.ts'
+import type { ClusterNode } from '../node/node.ts'
+import {
+  isReport,
+  type ListName,
+  type LockOverview,
+  listNames,
+  longestHeld,
+  longestRunning,
+  type ObjectOverview,
+  type Overview,
+  type Query,
+  type Report,
+  type SingletonOverview,
+} from './overview-rows.ts'
+import { ownReport } from './own-report.ts'
+import { eachInSlices, FirstItems, OneAtATime } from './slices.ts'
+import { askEveryone, askOne, checked, type Shape } from './survey.ts'
+
+export interface OverviewOptions {
+  /** Only names that begin with this text. An object's name is its type, a slash, and its id. */
+  readonly prefix?: string
+  /** The most rows in each list. Default 1,000; at most 5,000. */
+  readonly limit?: number
+  /** How long to wait for a member that does not answer. Default 2,000. */
+  readonly timeoutMs?: number
+}
+
+/** What the agent can ask for beyond the options. */
+export interface OverviewFilter extends Partial<Pick<Query, 'search' | 'troubled'>> {
+  readonly lists?: readonly ListName[]
+}
+
+export const overviewLimits = { rows: 1_000, mostRows: 5_000, timeoutMs: 2_000 } as const
+
+const OVERVIEW = 'hearsay:overview'
+const queryShape: Shape<Query> = {
+  locks: 'boolean',
+  singletons: 'boolean',
+  objects: 'boolean',
+  jobs: 'boolean',
+  prefix: 'string',
+  search: 'string',
+  limit: 'number',
+  troubled: 'boolean',
+}
+
+/** Asks each process what it holds, which works the same with every store. */
+export class Overviews {
+  private readonly node: ClusterNode
+
+  constructor(node: ClusterNode) {
+    this.node = node
+    const turns = new OneAtATime(node.clock)
+    node.requests.handle(OVERVIEW, (request: unknown, asking) => {
+      const query = checked(node, request, queryShape)
+      const limit = Math.min(query.limit, overviewLimits.mostRows)
+      return turns.run(asking, () => ownReport(node, { ...query, limit }))
+    })
+  }
+
+  /** @throws HearsayError ERR_CONFIG, ERR_CLOSED */
+  async read(options: OverviewOptions = {}, filter: OverviewFilter = {}): Promise<Overview> {
+    const { node } = this
+    const query = queryOf(options, filter)
+    const { timeoutMs = overviewLimits.timeoutMs } = options
+    node.checkOpen('it cannot ask the others')
+    const deadline = node.clock.now() + timeoutMs
+    const merged = new Merged(query)
+    const survey = {
+      handler: OVERVIEW,
+      isAnswer: isReport,
+      take: (_member: string, report: Report) => merged.add(report),
+    }
+    // Every process has the runs of all jobs, so they are read from the first that answers.
+    const jobsQuery = { ...query, locks: false, singletons: false, objects: false }
+    let jobs = Promise.resolve(!query.jobs)
+    const withoutJobs: string[] = []
+    const askForJobs = async (member: string): Promise<boolean> => {
+      const leftMs = Math.ceil(deadline - node.clock.now())
+      const again = { ...survey, request: jobsQuery, timeoutMs: leftMs }
+      if (leftMs > 0 && (await askOne(node, member, again))) return true
+      withoutJobs.push(member)
+      return false
+    }
+    const silent = await askEveryone(node, {
+      ...survey,
+      request: { ...query, jobs: false },
+      timeoutMs,
+      take: (member, report) => {
+        merged.add(report)
+        if (report.knowsJobs) jobs = jobs.then((isRead) => isRead || askForJobs(member))
+      },
+    })
+    if (!(await node.keepAlive.during(jobs))) silent.push(...withoutJobs)
+    return { ...(await merged.lists(node)), silent: silent.sort() }
+  }
+}
+
+/** The reports of all processes as one. */
+class Merged {
+  private readonly query: Query
+  private readonly locks: FirstItems<LockOverview>
+  private readonly objects: FirstItems<ObjectOverview>
+  private readonly singletons = new Map<string, SingletonOverview>()
+  private readonly waiting = new Map<string, number>()
+  private readonly truncated = new Set<ListName>()
+  private jobs: Overview['jobs'] = []
+
+  constructor(query: Query) {
+    this.query = query
+    this.locks = new FirstItems<LockOverview>(query.limit, longestHeld)
+    this.objects = new FirstItems(query.limit, longestRunning)
+  }
+
+  add(report: Report): void {
+    for (const lock of report.locks) this.locks.add(lock)
+    for (const object of report.objects) this.objects.add(object)
+    for (const { name, waiting } of report.waiting) {
+      this.waiting.set(name, (this.waiting.get(name) ?? 0) + waiting)
+    }
+    for (const { name, holder, heldMs } of report.singletons) {
+      const known = this.singletons.get(name)
+      const isBetter = known?.holder === undefined || heldMs > known.heldMs
+      if (isBetter) this.singletons.set(name, { name, holder, heldMs })
+    }
+    for (const name of report.truncated) this.truncated.add(name)
+    if (report.jobs.length > 0) this.jobs = report.jobs
+  }
+
+  async lists({ clock }: ClusterNode): Promise<Omit<Overview, 'silent'>> {
+    const { locks, objects, query, truncated, waiting } = this
+    // In a list that is cut, a lock without a row may well have a holder.
+    if (!truncated.has('locks') && !locks.isTruncated && !query.troubled) {
+      const held = new Set(locks.items.map(({ name }) => name))
+      await eachInSlices(clock, waiting.keys(), (name) => {
+        if (held.has(name)) return
+        locks.add({ name, holder: undefined, heldMs: 0, token: undefined, waiting: 0 })
+      })
+    }
+    const singletons = new FirstItems<SingletonOverview>(query.limit, longestHeld)
+    await eachInSlices(clock, this.singletons.values(), (row) => singletons.add(row))
+    const cut = { locks, objects, singletons, jobs: undefined }
+    return {
+      locks: locks.items.map((lock) => ({ ...lock, waiting: waiting.get(lock.name) ?? 0 })),
+      singletons: singletons.items,
+      objects: objects.items,
+      jobs: this.jobs,
+      truncated: listNames.filter((name) => truncated.has(name) || cut[name]?.isTruncated),
+    }
+  }
+}
+
+function queryOf(options: OverviewOptions, filter: OverviewFilter): Query {
+  checkIsOptions('overview', options, "{ prefix: 'orders' }")
+  checkOptionsOf('overview', options, 'prefix', 'limit', 'timeoutMs')
+  const { prefix = '', limit = overviewLimits.rows } = options
+  const { lists = listNames, search = '', troubled = false } = filter
+  if (typeof prefix !== 'string') {
+    throw new HearsayError('ERR_CONFIG', `overview takes prefix as text, not ${typeof prefix}.`)
+  }
+  if (!Number.isInteger(limit) || limit < 1 || limit > overviewLimits.mostRows) {
+    const text = `overview takes a limit from 1 to ${overviewLimits.mostRows}, not: ${limit}`
+    throw new HearsayError('ERR_CONFIG', text)
+  }
+  const [locks, singletons, objects, jobs] = listNames.map((name) => lists.includes(name))
+  return { locks, singletons, objects, jobs, prefix, search, limit, troubled }
+}

@@ -1,0 +1,123 @@
+import { RESERVED } from '../common/checks.ts'
+import type { Holding } from '../leases/holding.ts'
+import { Leases } from '../leases/leases.ts'
+import { Locks } from '../leases/locks.ts'
+import { SINGLETON } from '../leases/singleton.ts'
+import { Singletons } from '../leases/singletons.ts'
+import type { ClusterNode } from '../node/node.ts'
+import { ObjectListing } from '../objects/stats.ts'
+import { type JobOverview, JobRuns } from './job-runs.ts'
+import {
+  byName,
+  type LockOverview,
+  listNames,
+  longestHeld,
+  longestRunning,
+  type ObjectOverview,
+  type Query,
+  type Report,
+  type SingletonOverview,
+} from './overview-rows.ts'
+import { eachInSlices, FirstItems } from './slices.ts'
+
+/** `doctor` names a lock that others wait for once it has been held for this long. */
+const LONG_HELD_MS = 60_000
+
+/** Lists what this process holds. */
+export async function ownReport(node: ClusterNode, query: Query): Promise<Report> {
+  const lists = {
+    locks: new FirstItems<LockOverview>(query.limit, longestHeld),
+    singletons: new FirstItems<SingletonOverview>(query.limit, longestHeld),
+    objects: new FirstItems<ObjectOverview>(query.limit, longestRunning),
+    jobs: new FirstItems<JobOverview>(query.limit, byName),
+  }
+  if (query.locks) await addLocks(node, query, lists.locks)
+  if (query.singletons) await addSingletons(node, query, lists.singletons)
+  if (query.objects) await addObjects(node, query, lists.objects)
+  if (query.jobs) await addJobs(node, query, lists.jobs)
+  return {
+    locks: lists.locks.items,
+    singletons: lists.singletons.items,
+    objects: lists.objects.items,
+    jobs: lists.jobs.items,
+    waiting: query.locks ? await countWaiters(node, query) : [],
+    truncated: listNames.filter((name) => lists[name].isTruncated),
+    knowsJobs: node.isStarted && node.phase !== 'joining',
+  }
+}
+
+function matches({ prefix, search }: Query, name: string): boolean {
+  if (!name.startsWith(prefix)) return false
+  return search === '' || name.toLowerCase().includes(search.toLowerCase())
+}
+
+/** Visits the leases of one kind that this process still holds, each with the application's name. */
+function eachHeld(
+  node: ClusterNode,
+  kind: string,
+  visit: (name: string, heldMs: number, holding: Holding) => void,
+): Promise<void> {
+  const leases = node.use(Leases)
+  const prefix = RESERVED + kind
+  return eachInSlices(node.clock, [...leases.held], (holding) => {
+    const { name } = holding.held
+    if (!name.startsWith(prefix) || holding.lost !== undefined) return
+    visit(name.slice(prefix.length), Math.round(leases.now() - holding.acquiredAt), holding)
+  })
+}
+
+function addLocks(node: ClusterNode, query: Query, rows: FirstItems<LockOverview>): Promise<void> {
+  const holder = node.self.name
+  return eachHeld(node, 'lock:', (name, heldMs, { held: { token } }) => {
+    if (!matches(query, name) || (query.troubled && heldMs < LONG_HELD_MS)) return
+    rows.add({ name, holder, heldMs, token, waiting: 0 })
+  })
+}
+
+/** All names are reported, because only the holders know which of them will be listed. */
+async function countWaiters(node: ClusterNode, query: Query): Promise<Report['waiting']> {
+  const counts = new Map<string, number>()
+  await eachInSlices(node.clock, [...node.use(Locks).waiting], ({ name }) => {
+    if (matches(query, name)) counts.set(name, (counts.get(name) ?? 0) + 1)
+  })
+  return Array.from(counts, ([name, waiting]) => ({ name, waiting }))
+}
+
+/** Those that run elsewhere are listed too, in case their holder is silent or there is none. */
+async function addSingletons(
+  node: ClusterNode,
+  query: Query,
+  rows: FirstItems<SingletonOverview>,
+): Promise<void> {
+  const held = new Map<string, number>()
+  await eachHeld(node, SINGLETON, (name, heldMs) => held.set(name, heldMs))
+  await eachInSlices(node.clock, node.use(Singletons).stats(), ({ name, holder }) => {
+    const heldMs = held.get(name)
+    if (!matches(query, name)) return
+    rows.add({ name, holder: heldMs === undefined ? holder : node.self.name, heldMs: heldMs ?? 0 })
+  })
+}
+
+function addObjects(
+  node: ClusterNode,
+  query: Query,
+  rows: FirstItems<ObjectOverview>,
+): Promise<void> {
+  const member = node.self.name
+  return eachInSlices(node.clock, node.use(ObjectListing).list(), (object) => {
+    const { type, id, queued, runningMs, isStuck: stuck } = object
+    if (!matches(query, `${type}/${id}`) || (query.troubled && !stuck)) return
+    rows.add({ type, id, member, queued, runningMs: Math.round(runningMs), stuck })
+  })
+}
+
+async function addJobs(
+  node: ClusterNode,
+  query: Query,
+  rows: FirstItems<JobOverview>,
+): Promise<void> {
+  for (const job of await node.use(JobRuns).list()) {
+    const { outcome = 'done' } = job.runs.find((run) => run.outcome !== 'running') ?? {}
+    if (matches(query, job.name) && !(query.troubled && outcome === 'done')) rows.add(job)
+  }
+}

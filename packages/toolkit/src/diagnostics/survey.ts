@@ -1,0 +1,82 @@
+import { HearsayError } from '../common/errors.ts'
+import type { ClusterNode } from '../node/node.ts'
+
+/** The type of each field, as `typeof` names it. With `?`, it may also be missing. */
+export type Shape<Row> = Readonly<
+  Record<keyof Row, `${'string' | 'number' | 'bigint' | 'boolean'}${'' | '?'}`>
+>
+
+/** Numbers here are counts and times, so none is negative or infinite. */
+export function hasShape<Row>(value: unknown, shape: Shape<Row>): value is Row {
+  if (typeof value !== 'object' || value === null) return false
+  return Object.entries<string>(shape).every(([name, type]) => {
+    const field = (value as Record<string, unknown>)[name]
+    if (field === undefined) return type.endsWith('?')
+    if (typeof field === 'number' && !(field >= 0 && Number.isFinite(field))) return false
+    return type.startsWith(typeof field)
+  })
+}
+
+export function areRows<Row>(value: unknown, shape: Shape<Row>): value is Row[] {
+  return Array.isArray(value) && value.every((row) => hasShape(row, shape))
+}
+
+/** @throws HearsayError ERR_DATA, after counting the request as malformed */
+export function checked<Request>(
+  node: ClusterNode,
+  request: unknown,
+  shape: Shape<Request>,
+): Request {
+  if (hasShape(request, shape)) return request
+  node.countMalformed()
+  throw new HearsayError('ERR_DATA', 'The request is malformed.')
+}
+
+export interface Survey<Answer> {
+  readonly handler: string
+  readonly request: unknown
+  readonly timeoutMs: number
+  isAnswer(value: unknown): value is Answer
+  /** Gets each answer as it arrives, so that merging them is spread over turns of the event loop. */
+  take(member: string, answer: Answer): void
+}
+
+/**
+ * Asks all members at once, this one included. Resolves with the names of those that did not answer
+ * in time, or are too old to. It never rejects.
+ */
+export async function askEveryone<Answer>(
+  node: ClusterNode,
+  survey: Survey<Answer>,
+): Promise<string[]> {
+  const names = [node.self.name, ...node.membership.peers.map(({ name }) => name)]
+  const left = new Set<string>()
+  const stopWatching = node.membership.absent.add((name, how) => how === 'left' && left.add(name))
+  const asking = Promise.all(names.map((name) => askOne(node, name, survey)))
+  const answered = await node.keepAlive.during(asking)
+  stopWatching()
+  return names.filter((name, index) => !answered[index] && !left.has(name)).sort()
+}
+
+/** Resolves with whether the member has answered, or is known to have nothing to tell. */
+export async function askOne<Answer>(
+  node: ClusterNode,
+  member: string,
+  survey: Survey<Answer>,
+): Promise<boolean> {
+  const { handler, request, timeoutMs } = survey
+  let answer: unknown
+  try {
+    answer = await node.requests.request(member, handler, request, { timeoutMs })
+  } catch (error) {
+    const standing = node.view.standingOf(member)
+    const isAgent = standing !== undefined && standing.rank === undefined
+    return isAgent && (error as HearsayError).code === 'ERR_NO_HANDLER'
+  }
+  if (!survey.isAnswer(answer)) {
+    node.countMalformed()
+    return false
+  }
+  survey.take(member, answer)
+  return true
+}
