@@ -5,10 +5,15 @@ const MIB = 1024 * 1024
 
 let limitBytes: number | undefined
 
+/** What the old generation of this thread's heap may grow to. */
+export function heapLimit(): number {
+  limitBytes ??= Math.min(getHeapStatistics().heap_size_limit, configuredMiB() * MIB)
+  return limitBytes
+}
+
 /** The cap of something that is kept in memory: a share of the heap limit, up to `mostBytes`. */
 export function heapShare(share: number, mostBytes: number): number {
-  limitBytes ??= Math.min(getHeapStatistics().heap_size_limit, configuredMiB() * MIB)
-  return Math.min(mostBytes, Math.floor(limitBytes * share))
+  return Math.min(mostBytes, Math.floor(heapLimit() * share))
 }
 
 /** V8's figure includes the young generation, up to 192 MiB in which nothing can stay. */

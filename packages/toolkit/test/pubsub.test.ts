@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer'
 import { describe, expect, it } from 'vitest'
 import { KeepAlive } from '../src/node/keep-alive.ts'
 import { PubSub } from '../src/node/pubsub.ts'
+import { nodeParts } from './node-parts.ts'
 
 const range = (count) => Array.from({ length: count }, (_, index) => index)
 
@@ -12,7 +13,9 @@ function open() {
   const backlog = {}
   const clock = { now: () => now, defer: (task) => deferred.push(task) }
   const ignore = () => undefined
-  const pubsub = new PubSub(clock, new KeepAlive(ignore), { warn: (text) => warnings.push(text) })
+  const pubsub = new PubSub(nodeParts(clock), new KeepAlive(ignore), {
+    warn: (text) => warnings.push(text),
+  })
   const setBacklog = (name, hasBacklog) => Object.assign(backlog, { [name]: hasBacklog })
   pubsub.attach('self', { subscribe: ignore, unsubscribe: ignore, setBacklog })
   const subscription = {

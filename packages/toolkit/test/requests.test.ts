@@ -3,9 +3,15 @@ import type { RequestResult } from '@hearsay/memberlist/links'
 import { describe, expect, it, vi } from 'vitest'
 import { encodeOne } from '../src/codec/values.ts'
 import { Requests } from '../src/node/requests.ts'
+import { nodeParts } from './node-parts.ts'
 
 const value = { outcome: 'value', ...encodeOne('done') } as const
-const host = { clock: systemClock, self: () => 'self', links: () => undefined, owns: () => true }
+const host = {
+  ...nodeParts(systemClock),
+  self: () => 'self',
+  links: () => undefined,
+  owns: () => true,
+}
 
 /** Asks whoever comes next in the list. Each member has its answer. */
 async function ask(targets: readonly string[], answers: Readonly<Record<string, RequestResult>>) {

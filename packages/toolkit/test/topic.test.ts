@@ -1,13 +1,18 @@
 import { expect, it } from 'vitest'
 import { Topic } from '../src/topics/topic.ts'
+import { fakeClock } from './fake-clock.ts'
+import { nodeParts } from './node-parts.ts'
 
 it('a loop over a topic that falls too far behind is told of each publisher whose messages it misses', async () => {
+  const { slices, memory } = nodeParts(fakeClock)
   const warnings = []
   const topic = new Topic<number>('t', {
     publish: () => Promise.resolve({ receivers: 0 }),
     setListening: () => undefined,
     warn: (text) => warnings.push(text),
     readers: new Set(),
+    slices,
+    share: memory.shares.messages,
     failed: () => undefined,
   })
   const gaps: string[] = []

@@ -1,5 +1,7 @@
 import { detached } from '@hearsay/memberlist/internal'
+import { checkOptionsOf } from './checks.ts'
 import { HearsayError } from './errors.ts'
+import { onAbort } from './shared-signal.ts'
 
 /** @throws HearsayError ERR_CONFIG: there is no such event */
 export function checkEvent(event: string, ...known: readonly string[]): void {
@@ -11,15 +13,26 @@ export function checkEvent(event: string, ...known: readonly string[]): void {
 /** Ends what returned it. Call it, or declare it with `using`. */
 export type Stop = (() => void) & Disposable
 
+export interface ListenerOptions {
+  /** Removes the listener when it aborts. */
+  readonly signal?: AbortSignal
+}
+
 /** @param signal ends it, too */
 export function stopOf(end: () => unknown, signal?: AbortSignal): Stop {
   const stop = (): void => {
-    signal?.removeEventListener('abort', stop)
+    stopWatching?.()
     end()
   }
+  const stopWatching = signal === undefined || signal.aborted ? undefined : onAbort(signal, stop)
   if (signal?.aborted) stop()
-  else signal?.addEventListener('abort', stop)
   return Object.assign(stop, { [Symbol.dispose]: stop })
+}
+
+/** Adds a listener of the application, for a method `on`. @throws HearsayError ERR_CONFIG */
+export function listen(add: () => () => unknown, options: ListenerOptions | undefined): Stop {
+  checkOptionsOf('on', { ...options }, 'signal')
+  return stopOf(add(), options?.signal)
 }
 
 /** @throws HearsayError ERR_CONFIG */
@@ -38,10 +51,15 @@ export class Emitter<Arguments extends readonly unknown[]> {
   /** A copy, since listeners may come and go while they are called. */
   private called: readonly Listener<Arguments>[] | undefined
   private readonly failed: (error: unknown) => void
+  private readonly slices: { countAsync(): void } | undefined
 
-  /** @param failed called when a listener throws or rejects */
-  constructor(failed: (error: unknown) => void) {
+  /**
+   * @param failed called when a listener throws or rejects
+   * @param slices is told of each listener that returns a promise
+   */
+  constructor(failed: (error: unknown) => void, slices?: { countAsync(): void }) {
     this.failed = failed
+    this.slices = slices
   }
 
   get size(): number {
@@ -69,16 +87,12 @@ export class Emitter<Arguments extends readonly unknown[]> {
     for (const listener of this.called) detached(() => this.call(listener, given))
   }
 
-  /** Like `emit`, for a caller that is detached already and may have set a context of its own. */
-  emitInContext(...given: Arguments): void {
-    this.called ??= [...this.listeners]
-    for (const listener of this.called) this.call(listener, given)
-  }
-
   private call({ call }: Listener<Arguments>, given: Arguments): void {
     try {
       const result = call(...given)
-      if (result instanceof Promise) result.catch(this.failed)
+      if (!(result instanceof Promise)) return
+      result.catch(this.failed)
+      this.slices?.countAsync()
     } catch (error) {
       this.failed(error)
     }

@@ -4,6 +4,7 @@ import { type LockStats, Locks } from '../leases/locks.ts'
 import { type SingletonStats, Singletons } from '../leases/singletons.ts'
 import { type LimiterStats, Limiters } from '../limiter/limiters.ts'
 import { type MapStats, Maps } from '../map/maps.ts'
+import type { MemoryStats } from '../node/memory.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { ObjectCounts, type ObjectStats } from '../objects/stats.ts'
 import { Handlers, type RequestStats } from '../requests/handlers.ts'
@@ -25,6 +26,7 @@ export interface ClusterStats extends RequestStats {
   readonly links: readonly LinkState[]
   /** The topics that it published on or subscribed to. */
   readonly topics: readonly TopicStats[]
+  readonly memory: MemoryStats
   readonly maps: MapStats
   readonly limiters: LimiterStats
   readonly claims: ClaimStats
@@ -58,6 +60,7 @@ export class Statistics {
       lagMs: node.lag.ms,
       links: node.linkStates,
       malformed: node.malformed,
+      memory: node.memory.stats(),
       topics,
       claims: node.use(Claims).stats(),
       singletons: node.use(Singletons).stats(),

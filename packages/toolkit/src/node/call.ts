@@ -3,9 +3,11 @@ import type { OutgoingContent, OutgoingRequest, RequestResult } from '@hearsay/m
 import { decodeOne } from '../codec/values.ts'
 import { fitsName } from '../common/checks.ts'
 import type { HearsayError } from '../common/errors.ts'
+import { onAbort } from '../common/shared-signal.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import { abortedError, requestError, unsent } from './request-errors.ts'
 import { NO_HANDLER } from './responses.ts'
+import type { Waits } from './waits.ts'
 
 export interface AskOptions {
   /** Default 5,000. */
@@ -22,12 +24,15 @@ export interface Route {
 
 export interface CallHost {
   readonly clock: Clock
+  readonly waits: Pick<Waits, 'endings'>
   /** Returns a function that cancels the request, and tells whether it was never sent. */
   dispatch(member: string, request: OutgoingRequest): () => boolean
 }
 
 /** How long two members may disagree on the owner of a key before they see the same members. */
 const AGAIN_MS = 50
+/** A member without the handler has removed it, or has restarted, and the view will soon show that. */
+const MISROUTED: readonly RequestResult['outcome'][] = ['not-owner', 'no-handler', 'unsent']
 
 /** One request with a promise for its value. It goes to another member only if nothing has run. */
 export class Call implements OutgoingRequest {
@@ -37,6 +42,7 @@ export class Call implements OutgoingRequest {
   readonly form: number
   readonly data: OutgoingContent['data']
   timeoutMs: number
+  headroom = 1
   /** Called once, before the promise settles. */
   ended: (() => void) | undefined
   private readonly host: CallHost
@@ -46,7 +52,7 @@ export class Call implements OutgoingRequest {
   private member = ''
   private resolve: (value: unknown) => void = ignore
   private cancel: (() => boolean) | undefined
-  private onAbort: (() => void) | undefined
+  private stopWatching: (() => void) | undefined
 
   constructor(
     host: CallHost,
@@ -70,14 +76,15 @@ export class Call implements OutgoingRequest {
     this.deadline = typeof to === 'string' ? 0 : host.clock.now() + this.timeoutMs
   }
 
-  start(): Promise<unknown> {
+  start(headroom: number): Promise<unknown> {
+    this.headroom = headroom
     const promise = new Promise((resolve) => (this.resolve = resolve))
     this.attempt()
     return promise
   }
 
   settle(result: RequestResult): void {
-    if (this.onAbort !== undefined) this.signal?.removeEventListener('abort', this.onAbort)
+    this.stopWatching?.()
     if (result.outcome === 'value') {
       this.ended?.()
       this.resolve(decodeOne(result))
@@ -97,24 +104,24 @@ export class Call implements OutgoingRequest {
       if (signal !== undefined) this.watch(signal)
       this.cancel = this.host.dispatch(member, this)
     } catch (error) {
-      if (this.onAbort !== undefined) signal?.removeEventListener('abort', this.onAbort)
+      this.stopWatching?.()
       this.fail(() => unsent(error as HearsayError))
     }
   }
 
   private watch(signal: AbortSignal): void {
     if (signal.aborted) throw abortedError(this.what, signal, false)
-    this.onAbort = () => {
+    this.stopWatching = onAbort(signal, () => {
+      this.stopWatching?.()
       const wasSent = this.cancel?.() !== true
       this.fail(() => abortedError(this.what, signal, wasSent))
-    }
-    signal.addEventListener('abort', this.onAbort, { once: true })
+    })
   }
 
-  /** Tries again if another member owns the key by now, or takes the place of one that is gone. */
+  /** Tries again if the route was out of date: another member owns the key, or this one is gone. */
   private retries({ outcome }: RequestResult): boolean {
     const { to, host } = this
-    if (typeof to === 'string' || (outcome !== 'not-owner' && outcome !== 'unsent')) return false
+    if (typeof to === 'string' || !MISROUTED.includes(outcome)) return false
     const leftMs = this.deadline - host.clock.now() - AGAIN_MS
     if (leftMs <= 0 || (outcome === 'unsent' && this.picksSame(to))) return false
     this.timeoutMs = leftMs
@@ -136,11 +143,13 @@ export class Call implements OutgoingRequest {
    * its stack trace includes the `await` of the caller.
    */
   private fail(error: () => Error): void {
-    this.ended?.()
     const reject = (): never => {
       throw error()
     }
-    this.resolve(Promise.resolve().then(ignore).then(reject))
+    this.host.waits.endings.run(() => {
+      this.ended?.()
+      this.resolve(Promise.resolve().then(ignore).then(reject))
+    })
   }
 }
 

@@ -1,13 +1,15 @@
 import { Buffer } from 'node:buffer'
-import { detached } from '@hearsay/memberlist'
-import { heapShare } from '@hearsay/memberlist/internal'
 import type { GapReason, Messages } from '@hearsay/memberlist/links'
 import { BYTES, decodeValues } from '../codec/values.ts'
+import { Queue } from '../common/queue.ts'
 import type { Clock } from '../runtime/runtime.ts'
+import type { Share } from './memory.ts'
+import type { Job, Slices } from './slices.ts'
 
-/** Receives the messages of one topic. */
+/** Receives the messages of one topic. It detaches the application's listeners itself. */
 export interface Subscription {
-  deliver(value: unknown, from: string, headers?: string): void
+  /** @param bytes about how large the value was on the wire */
+  deliver(value: unknown, from: string, headers?: string, bytes?: number): void
   gap(from: string, reason: GapReason): void
 }
 
@@ -15,36 +17,38 @@ export interface Subscription {
 export interface Receiver {
   readonly topic: string
   subscription: Subscription | undefined
+  /** What waits, by publisher. Only the inbox uses it. */
+  backlogs: Map<string, Backlog> | undefined
 }
 
 export interface InboxHost {
   readonly clock: Clock
+  readonly slices: Slices
+  readonly share: Share
   setBacklog(publisher: string, hasBacklog: boolean): void
   warn(text: string): void
 }
 
-export const inboxLimits = {
-  /** Listeners get this much of each turn of the event loop. */
-  sliceMs: 10,
-  /** Promises run after so many waiting messages, so that a `for await` loop can keep up. */
-  sliceMessages: 5_000,
+const inboxLimits = {
   /** With more than this waiting, its publisher is asked to slow down. */
-  backlogBytes: 1024 * 1024,
-  /** With more than this waiting in all, the older half of the longest queue gives way to gaps. */
-  bytes: heapShare(1 / 8, 64 * 1024 * 1024),
+  publisherBytes: 1024 * 1024,
+  /** Beyond this, or beyond its allowance, the older half of a backlog gives way to a gap. */
+  backlogBytes: 64 * 1024 * 1024,
   /** A message that has waited for so long causes a warning, at most once in `warnEveryMs`. */
   lateMs: 2_000,
   warnEveryMs: 60_000,
 } as const
 
-/** About what an entry takes in memory beside its data. */
-const ENTRY_BYTES = 256
+/** About what an entry takes in memory beside its data, with its part of a backlog. */
+const ENTRY_BYTES = 512
+/** A decoded buffer takes this much beside its bytes. */
+const BUFFER_BYTES = 128
 
 interface Entry {
-  readonly receiver: Receiver
-  readonly since: number
-  /** Counted when it has to wait. */
+  /** These two are set when it has to wait. */
+  since: number
   bytes: number
+  readonly messageBytes: number
   readonly headers: string | undefined
   readonly done: (() => void) | undefined
   /** It counts only while there are no `values`. */
@@ -52,32 +56,26 @@ interface Entry {
   /** The messages, once they are decoded, and how many of them were delivered. */
   values: unknown[] | undefined
   index: number
-  next: Entry | undefined
 }
 
-/** What waits from one publisher, in order. */
-interface Queue {
-  first: Entry | undefined
-  last: Entry
+/** What waits from one publisher on one topic, in order. */
+export interface Backlog extends Job {
+  readonly receiver: Receiver
+  readonly from: string
+  readonly entries: Queue<Entry>
   bytes: number
-  /** Their messages were dropped. They get a gap before anything else. */
-  readonly dropped: Set<Receiver>
+  /** Messages were dropped, so a gap comes before anything else. */
+  hasDropped: boolean
 }
 
 /**
- * Calls listeners at once, until they have used their share of this turn of the event loop. The rest
+ * Calls listeners at once, until they have used the slice of this turn of the event loop. The rest
  * waits here and not in the socket, so requests and timers never wait behind a slow listener.
  */
 export class Inbox {
   private readonly host: InboxHost
-  /** The publishers take turns, in this order. */
-  private readonly queues = new Map<string, Queue>()
-  private bytes = 0
-  /** Undefined until something is delivered in this turn. */
-  private sliceEndsAt: number | undefined
-  /** The time after the latest listener. */
-  private now = 0
-  private delivered = 0
+  private readonly backlogs = new Set<Backlog>()
+  private readonly bytesByPublisher = new Map<string, number>()
   private warnedAt = Number.NEGATIVE_INFINITY
 
   constructor(host: InboxHost) {
@@ -86,157 +84,157 @@ export class Inbox {
 
   /** @param done called when all of it was delivered or dropped */
   add(receiver: Receiver, from: string, content: Entry['content'], done?: () => void): void {
-    const endsAt = this.sliceEndsAt ?? this.beginSlice()
+    const isGap = typeof content === 'string'
+    const headers = isGap ? undefined : content.headers
+    const messageBytes = isGap ? 0 : Math.ceil(content.data.length / Math.max(1, content.count))
     const entry: Entry = {
-      receiver,
-      since: this.now,
-      bytes: ENTRY_BYTES,
-      headers: typeof content === 'string' ? undefined : content.headers,
+      since: 0,
+      bytes: 0,
+      messageBytes,
+      headers,
       done,
       content,
       values: undefined,
       index: 0,
-      next: undefined,
     }
-    const isFirst = this.queues.size === 0 || !this.queues.has(from)
-    if (isFirst && this.deliver(entry, from, endsAt)) done?.()
-    else this.enqueue(from, entry)
+    if (receiver.backlogs?.has(from) !== true && this.deliver(receiver, from, entry, true)) done?.()
+    else this.enqueue(this.backlogOf(receiver, from), entry)
   }
 
   /** Delivers everything from that publisher, however long it takes. */
   flush(from: string): void {
-    const queue = this.queues.get(from)
-    if (queue !== undefined)
-      this.drain(from, queue, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY)
+    for (const backlog of this.backlogs) {
+      while (backlog.from === from && this.step(backlog, false));
+    }
   }
 
   /** Drops everything that waits. */
   clear(): void {
-    for (const queue of this.queues.values()) {
-      while (queue.first !== undefined) this.remove(queue, queue.first)
-    }
-    this.queues.clear()
-  }
-
-  private beginSlice(): number {
-    const { clock } = this.host
-    clock.defer(this.nextTurn)
-    this.now = clock.now()
-    this.delivered = 0
-    this.sliceEndsAt = this.now + inboxLimits.sliceMs
-    return this.sliceEndsAt
-  }
-
-  private readonly nextTurn = (): void => {
-    this.sliceEndsAt = undefined
-    if (this.queues.size === 0) return
-    const endsAt = this.beginSlice()
-    for (const [from, queue] of this.queues) {
-      if (this.drain(from, queue, endsAt, inboxLimits.sliceMessages)) continue
-      if (this.queues.delete(from)) this.queues.set(from, queue)
-      if (queue.first !== undefined && this.now - queue.first.since >= inboxLimits.lateMs)
-        this.warn(queue.first)
-      return
+    for (const backlog of this.backlogs) {
+      backlog.hasDropped = false
+      while (backlog.entries.size > 0) this.removeFirst(backlog)
     }
   }
 
-  /** Returns whether the queue is empty. */
-  private drain(from: string, queue: Queue, endsAt: number, mostMessages: number): boolean {
-    for (const receiver of queue.dropped) {
-      if (this.now >= endsAt) return false
-      queue.dropped.delete(receiver)
-      this.tellGap(receiver, from, 'missed')
+  /** Delivers from the first entry. Returns whether more waits. */
+  private step(backlog: Backlog, isSliced: boolean): boolean {
+    const { receiver, from, entries } = backlog
+    const entry = entries.first
+    if (backlog.hasDropped) {
+      backlog.hasDropped = false
+      receiver.subscription?.gap(from, 'missed')
+    } else if (entry !== undefined) {
+      const waitedMs = this.host.clock.now() - entry.since
+      if (waitedMs >= inboxLimits.lateMs) this.warn(receiver, waitedMs)
+      // A listener may have flushed the backlog meanwhile.
+      const isDone = this.deliver(receiver, from, entry, isSliced)
+      if (isDone && entries.first === entry) this.removeFirst(backlog)
     }
-    for (let entry = queue.first; entry !== undefined; entry = queue.first) {
-      if (this.delivered >= mostMessages || !this.deliver(entry, from, endsAt)) break
-      this.remove(queue, entry)
-    }
-    this.host.setBacklog(from, queue.bytes > inboxLimits.backlogBytes)
-    return queue.first === undefined && queue.dropped.size === 0 && this.queues.delete(from)
+    if (entries.size > 0 || backlog.hasDropped) return true
+    if (this.backlogs.delete(backlog)) receiver.backlogs?.delete(from)
+    if (receiver.backlogs?.size === 0) receiver.backlogs = undefined
+    return false
   }
 
-  /** Returns false if the time was over before the entry's end. */
-  private deliver(entry: Entry, from: string, endsAt: number): boolean {
-    const { receiver, content } = entry
-    if (this.now >= endsAt) return false
+  /** Returns false if the slice was over before the entry's end. */
+  private deliver(receiver: Receiver, from: string, entry: Entry, isSliced: boolean): boolean {
+    const { slices } = this.host
+    const { content } = entry
+    if (receiver.subscription === undefined) return true
+    if (isSliced && !slices.hasTime) return false
     if (typeof content !== 'string') entry.values ??= decodeValues(content)
     const { values } = entry
     if (values === undefined) {
       // A run that cannot be decoded had the right numbers, so only its own messages are lost.
-      this.tellGap(receiver, from, typeof content === 'string' ? content : 'missed')
+      receiver.subscription.gap(from, typeof content === 'string' ? content : 'missed')
       return true
     }
-    while (entry.index < values.length && receiver.subscription !== undefined) {
-      if (this.now >= endsAt) return false
-      const value = values[entry.index++]
-      detached(() => receiver.subscription?.deliver(value, from, entry.headers))
-      this.delivered++
-      this.now = this.host.clock.now()
+    while (entry.index < values.length) {
+      deliverTo(receiver, values[entry.index++], from, entry)
+      if (entry.index < values.length && isSliced && !slices.hasTime) return false
     }
     return true
   }
 
-  private tellGap({ subscription }: Receiver, from: string, reason: GapReason): void {
-    subscription?.gap(from, reason)
-    this.now = this.host.clock.now()
-  }
-
-  private enqueue(from: string, entry: Entry): void {
-    detach(entry)
-    const queue = this.queues.get(from) ?? {
-      first: undefined,
-      last: entry,
+  private backlogOf(receiver: Receiver, from: string): Backlog {
+    const known = receiver.backlogs?.get(from)
+    if (known !== undefined) return known
+    const backlog: Backlog = {
+      receiver,
+      from,
+      entries: new Queue(),
       bytes: 0,
-      dropped: new Set(),
+      hasDropped: false,
+      isScheduled: false,
+      step: () => this.step(backlog, true),
     }
-    this.queues.set(from, queue)
-    if (queue.first === undefined) queue.first = entry
-    else queue.last.next = entry
-    queue.last = entry
-    queue.bytes += entry.bytes
-    this.bytes += entry.bytes
-    if (queue.bytes > inboxLimits.backlogBytes) this.host.setBacklog(from, true)
-    if (this.bytes > inboxLimits.bytes) this.dropOldest()
+    receiver.backlogs ??= new Map()
+    receiver.backlogs.set(from, backlog)
+    this.backlogs.add(backlog)
+    this.host.slices.schedule(backlog)
+    return backlog
   }
 
-  private dropOldest(): void {
-    const queue = [...this.queues.values()].reduce((one, other) =>
-      other.bytes > one.bytes ? other : one,
-    )
-    const half = queue.bytes / 2
-    for (let entry = queue.first; entry !== undefined && queue.bytes > half; entry = queue.first) {
-      this.warn(entry)
-      queue.dropped.add(entry.receiver)
-      this.remove(queue, entry)
-    }
+  private enqueue(backlog: Backlog, entry: Entry): void {
+    const { share, clock } = this.host
+    keep(entry, clock.now())
+    const isShort = backlog.bytes + entry.bytes <= inboxLimits.backlogBytes
+    const fits = isShort && share.admit(entry.bytes, backlog.bytes)
+    if (!fits) share.add(entry.bytes)
+    backlog.entries.push(entry)
+    this.count(backlog, entry.bytes)
+    if (fits) return
+    this.warn(backlog.receiver, entry.since - (backlog.entries.first ?? entry).since)
+    backlog.hasDropped = true
+    for (const half = backlog.bytes / 2; backlog.bytes > half; ) this.removeFirst(backlog)
   }
 
-  private remove(queue: Queue, entry: Entry): void {
-    // A listener may have flushed the queue meanwhile.
-    if (queue.first !== entry) return
-    queue.first = entry.next
-    queue.bytes -= entry.bytes
-    this.bytes -= entry.bytes
+  private removeFirst(backlog: Backlog): void {
+    const entry = backlog.entries.shift()
+    if (entry === undefined) return
+    this.host.share.release(entry.bytes)
+    this.count(backlog, -entry.bytes)
     entry.done?.()
   }
 
-  private warn({ receiver, since }: Entry): void {
-    if (this.now - this.warnedAt < inboxLimits.warnEveryMs) return
-    this.warnedAt = this.now
+  private count(backlog: Backlog, addedBytes: number): void {
+    const { from } = backlog
+    const before = this.bytesByPublisher.get(from) ?? 0
+    const bytes = before + addedBytes
+    backlog.bytes += addedBytes
+    if (bytes > 0) this.bytesByPublisher.set(from, bytes)
+    else this.bytesByPublisher.delete(from)
+    // It is said again while it lasts, because the publisher's link may be a new one.
+    const isBehind = bytes > inboxLimits.publisherBytes
+    if (isBehind || before > inboxLimits.publisherBytes) this.host.setBacklog(from, isBehind)
+  }
+
+  private warn({ topic }: Receiver, waitedMs: number): void {
+    const now = this.host.clock.now()
+    if (now - this.warnedAt < inboxLimits.warnEveryMs) return
+    this.warnedAt = now
     this.host.warn(
-      `Listeners do not keep up: a message on the topic ${JSON.stringify(receiver.topic)} has waited ` +
-        `for ${Math.round(this.now - since)} ms. Beyond ${inboxLimits.bytes >> 20} MiB, waiting messages ` +
-        'give way to a gap. Make the listeners faster, or publish less.',
+      `Listeners do not keep up: a message on the topic ${JSON.stringify(topic)} has waited for ` +
+        `${Math.round(waitedMs)} ms. When too many wait, they give way to a gap. ` +
+        'Make the listeners faster, or publish less.',
     )
   }
 }
 
+/** An earlier message of the same run may have ended the subscription. */
+function deliverTo(receiver: Receiver, value: unknown, from: string, entry: Entry): void {
+  receiver.subscription?.deliver(value, from, entry.headers, entry.messageBytes)
+}
+
 /** The data is a view of what the socket read, so an entry that waits needs a copy. */
-function detach(entry: Entry): void {
+function keep(entry: Entry, now: number): void {
+  entry.since = now
+  entry.bytes = ENTRY_BYTES
   if (typeof entry.content === 'string') return
   const { form, count, data } = entry.content
   entry.bytes += data.length + (entry.headers?.length ?? 0)
   // Decoding bytes is a copy already. Other values would take more memory than their encoding.
   if (form === BYTES) entry.values ??= decodeValues(entry.content)
+  if (entry.values !== undefined) entry.bytes += count * BUFFER_BYTES
   entry.content = entry.values === undefined ? { form, count, data: Buffer.from(data) } : 'missed'
 }

@@ -19,8 +19,10 @@ import { Lag } from './lag.ts'
 import type { MemberState } from './member-state.ts'
 import { connectMemberState } from './member-state-wire.ts'
 import { type Member, Membership } from './membership.ts'
+import { Memory } from './memory.ts'
 import { PubSub } from './pubsub.ts'
 import { Requests } from './requests.ts'
+import { Slices } from './slices.ts'
 import { View } from './view.ts'
 
 export interface NodeOptions {
@@ -62,6 +64,8 @@ export class ClusterNode {
   readonly instanceId: string
   readonly keepAlive: KeepAlive
   readonly lag: Lag
+  readonly memory: Memory
+  readonly slices: Slices
   readonly membership: Membership
   readonly pubsub: PubSub
   readonly requests: Requests
@@ -104,11 +108,15 @@ export class ClusterNode {
     this.instanceId = Array.from({ length: 16 }, digit).join('')
     this.keepAlive = new KeepAlive((activity) => runtime.setActivity(activity), options.isTest)
     this.lag = new Lag(clock)
+    this.memory = new Memory(runtime.heapBytes, clock, this.logger)
+    this.slices = new Slices(clock)
     this.changed = new Condition(clock)
     this.membership = new Membership(runtime, this.logger, this.failures)
-    this.pubsub = new PubSub(clock, this.keepAlive, this.logger)
+    this.pubsub = new PubSub(this, this.keepAlive, this.logger)
     this.requests = new Requests({
       clock,
+      memory: this.memory,
+      slices: this.slices,
       keepAlive: this.keepAlive,
       self: () => this.self.name,
       links: () => this.links,
@@ -175,7 +183,8 @@ export class ClusterNode {
   }
 
   health(): Health {
-    const reasons = this.isClosed ? [] : this.all.flatMap((each) => each.reasons?.() ?? [])
+    const sources: Feature[] = this.isClosed ? [] : [...this.all, this.memory]
+    const reasons = sources.flatMap((each) => each.reasons?.() ?? [])
     return healthOf(this.phase, reasons)
   }
 

@@ -3,10 +3,10 @@ import { type GapReason, type LinkNode, linkLimits, type Messages } from '@hears
 import { decodeValues } from '../codec/values.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { Logger } from '../config/settings.ts'
-import type { Clock } from '../runtime/runtime.ts'
 import { Inbox, type Receiver, type Subscription } from './inbox.ts'
 import type { KeepAlive } from './keep-alive.ts'
 import { Outbox, type Published } from './outbox.ts'
+import type { WaitParts } from './waits.ts'
 
 /** Publishes to all processes, and routes what arrives to the subscription of its topic. */
 export class PubSub {
@@ -16,9 +16,11 @@ export class PubSub {
   private links: LinkNode | undefined
   private self = ''
 
-  constructor(clock: Clock, keepAlive: KeepAlive, logger: Logger) {
+  constructor({ clock, slices, memory }: WaitParts, keepAlive: KeepAlive, logger: Logger) {
     this.inbox = new Inbox({
       clock,
+      slices,
+      share: memory.shares.messages,
       setBacklog: (publisher, hasBacklog) => this.links?.setBacklog(publisher, hasBacklog),
       warn: (text) => logger.warn(text),
     })
@@ -63,7 +65,7 @@ export class PubSub {
       throw new HearsayError('ERR_TOO_LARGE', text)
     }
     this.links?.subscribe(topic)
-    this.receivers.set(topic, { topic, subscription, isUrgent })
+    this.receivers.set(topic, { topic, subscription, isUrgent, backlogs: undefined })
   }
 
   unsubscribe(topic: string): void {

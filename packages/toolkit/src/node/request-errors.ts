@@ -31,10 +31,7 @@ export function requestError(what: string, answer: RequestResult): HearsayError 
       return unsent(new HearsayError('ERR_NO_HANDLER', `Nothing handles ${what}. Nothing ran.`))
     case 'overload':
       return unsent(
-        new HearsayError(
-          'ERR_OVERLOAD',
-          `Too many requests are in flight to ask ${what}. Nothing ran.`,
-        ),
+        new HearsayError('ERR_OVERLOAD', `Too many requests wait for ${what}. Nothing ran.`),
       )
     case 'late':
       return new HearsayError(

@@ -12,23 +12,14 @@ import { decodeOne } from '../codec/values.ts'
 import { Condition } from '../common/timing.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import { type AskOptions, Call, type Route } from './call.ts'
+import { type Asking, Caller } from './caller.ts'
+import { HandlerQueue, OVERLOAD } from './handler-queue.ts'
 import type { KeepAlive } from './keep-alive.ts'
 import { unsent } from './request-errors.ts'
 import { isThenable, NO_HANDLER, returned, threw } from './responses.ts'
+import { tooManyCalls, type WaitParts, Waits } from './waits.ts'
 
-export type { AskOptions, Route }
-
-/** What a handler gets besides the data. */
-export interface Asking {
-  /** The name of the member that asks. */
-  readonly from: string
-  /** Aborts when the caller no longer waits for the answer. */
-  readonly signal: AbortSignal
-  /** @internal */
-  readonly headers?: string | undefined
-  /** @internal Like `signal.aborted`, without the cost of a signal. */
-  readonly isGone?: boolean
-}
+export type { Asking, AskOptions, Route }
 
 /** Answers what other processes ask. */
 export type Handler<Data = never, Result = unknown> = (
@@ -42,8 +33,7 @@ export type Responder = (
   asking: Asking,
 ) => OutgoingResponse | Promise<OutgoingResponse>
 
-export interface RequestHost {
-  readonly clock: Clock
+export interface RequestHost extends WaitParts {
   readonly keepAlive: Pick<KeepAlive, 'began' | 'finished'>
   self(): string
   /** Undefined until the links are open. */
@@ -52,37 +42,32 @@ export interface RequestHost {
 }
 
 const NOT_OWNER = { ...NO_HANDLER, outcome: 'not-owner' } as const
-const OVERLOAD = { ...NO_HANDLER, outcome: 'overload' } as const
 
-/** The sender of a request. A signal is expensive and rarely used, so it is made on demand. */
-class Caller implements Asking {
-  readonly from: string
-  readonly headers: string | undefined
-  isGone = false
-  private controller: AbortController | undefined
+/** hearsay's own requests may exceed the links' limits by this factor, so a flood cannot stop them. */
+const OWN_HEADROOM = 3
+/** A handler with few requests in flight gets this factor, so that a busy one cannot starve it. */
+const QUIET_HEADROOM = 1.5
+const QUIET_CALLS = 256
 
-  constructor(from: string, headers: string | undefined) {
-    this.from = from
-    this.headers = headers
-  }
+export interface HandlerOptions {
+  /**
+   * It runs the application's code, so its requests are admitted by the memory budget and run in
+   * slices. The handlers without this run at once, and are never refused.
+   */
+  readonly isSliced?: boolean
+}
 
-  get signal(): AbortSignal {
-    this.controller ??= new AbortController()
-    if (this.isGone) this.controller.abort()
-    return this.controller.signal
-  }
-
-  abort(): void {
-    this.isGone = true
-    detached(() => this.controller?.abort())
-  }
+interface Registration {
+  readonly responder: Responder
+  readonly queue: HandlerQueue | undefined
 }
 
 /** The requests that this process sends, and its handlers for those of others. */
 export class Requests {
   readonly clock: Clock
+  readonly waits: Waits
   private readonly host: RequestHost
-  private readonly handlers = new Map<string, Responder>()
+  private readonly handlers = new Map<string, Registration>()
   /** Handlers that others wait for. */
   private running = 0
   private readonly idle: Condition
@@ -90,6 +75,7 @@ export class Requests {
   constructor(host: RequestHost) {
     this.host = host
     this.clock = host.clock
+    this.waits = new Waits(host)
     this.idle = new Condition(host.clock)
   }
 
@@ -97,8 +83,12 @@ export class Requests {
    * A second handler of a name replaces the first. Returns a function that removes it, if it is
    * still there.
    */
-  handle<Data, Result>(name: string, handler: Handler<Data, Result>): () => boolean {
-    return this.respond(name, (request, asking) => {
+  handle<Data, Result>(
+    name: string,
+    handler: Handler<Data, Result>,
+    options?: HandlerOptions,
+  ): () => boolean {
+    const responder: Responder = (request, asking) => {
       try {
         const result = handler(decodeOne(request) as Data, asking)
         if (!isThenable(result)) return returned(result)
@@ -106,13 +96,21 @@ export class Requests {
       } catch (error) {
         return threw(error)
       }
-    })
+    }
+    return this.respond(name, responder, options)
   }
 
   /** As `handle`, for those with an encoding of their own. */
-  respond(name: string, responder: Responder): () => boolean {
-    this.handlers.set(name, responder)
-    return () => this.handlers.get(name) === responder && this.handlers.delete(name)
+  respond(
+    name: string,
+    responder: Responder,
+    { isSliced = false }: HandlerOptions = {},
+  ): () => boolean {
+    const { handlers } = this
+    // The requests that wait for a handler keep their order when it is replaced.
+    const queue = isSliced ? (handlers.get(name)?.queue ?? new HandlerQueue(this.host)) : undefined
+    handlers.set(name, { responder, queue })
+    return () => handlers.get(name)?.responder === responder && handlers.delete(name)
   }
 
   /**
@@ -127,15 +125,15 @@ export class Requests {
     headers?: string,
   ): Promise<unknown> {
     try {
-      return new Call(this, to, handler, encodeContent(value), options, headers).start()
+      return new Call(this, to, handler, encodeContent(value), options, headers).start(OWN_HEADROOM)
     } catch (error) {
       return Promise.reject(unsent(error as Error))
     }
   }
 
   /**
-   * Like `request`, but it keeps the process alive.
-   * @throws HearsayError ERR_DATA, ERR_TOO_LARGE, at once
+   * Like `request`, but for the application: it counts as a waiting call, and keeps the process alive.
+   * @throws HearsayError ERR_DATA, ERR_TOO_LARGE, ERR_OVERLOAD, at once
    */
   ask(
     to: string | Route,
@@ -145,9 +143,15 @@ export class Requests {
     headers?: string,
   ): Promise<unknown> {
     const call = new Call(this, to, handler, encodeContent(value), options, headers)
-    this.host.keepAlive.began()
-    call.ended = this.finished
-    return call.start()
+    const { keepAlive } = this.host
+    const wait = this.waits.begin(handler, call.data.length)
+    if (wait === undefined) throw tooManyCalls(`"${handler}"`)
+    keepAlive.began()
+    call.ended = () => {
+      wait.end()
+      keepAlive.finished()
+    }
+    return call.start(wait.callsOfName <= QUIET_CALLS ? QUIET_HEADROOM : 1)
   }
 
   /**
@@ -159,7 +163,7 @@ export class Requests {
     const content = encodeContent(value)
     if (member !== this.host.self()) this.host.links()?.send(member, handler, content)
     else {
-      const caller = new Caller(member, undefined)
+      const caller = new Caller(member, undefined, Number.POSITIVE_INFINITY)
       void Promise.resolve().then(() => this.run(handler, undefined, asReceived(content), caller))
     }
   }
@@ -170,7 +174,8 @@ export class Requests {
     { handler, key, timeoutMs, headers, form, data }: Omit<OutgoingRequest, 'settle'>,
     settle: (result: RequestResult) => void,
   ): () => boolean {
-    return this.dispatch(member, { handler, key, timeoutMs, headers, form, data, settle })
+    const headroom = OWN_HEADROOM
+    return this.dispatch(member, { handler, key, timeoutMs, headers, headroom, form, data, settle })
   }
 
   /** Returns a function that cancels the request, and tells whether it was never sent. */
@@ -183,7 +188,7 @@ export class Requests {
   }
 
   receive(request: IncomingRequest): void {
-    const caller = new Caller(request.from, request.headers)
+    const caller = new Caller(request.from, request.headers, request.timeoutMs)
     this.running++
     const response = this.run(request.handler, request.key, request, caller)
     if (!(response instanceof Promise)) {
@@ -202,9 +207,8 @@ export class Requests {
     return this.idle.until(() => this.running === 0, timeoutMs)
   }
 
-  private readonly finished = (): void => this.host.keepAlive.finished()
-
   private reply(request: IncomingRequest, caller: Caller, response: OutgoingResponse): void {
+    caller.end()
     this.host.links()?.respond(request, response)
     if (!caller.isGone) this.handlerEnded()
   }
@@ -218,7 +222,7 @@ export class Requests {
   /** The data goes through the same encoding as to any other member. */
   private dispatchLocally(self: string, request: OutgoingRequest): () => boolean {
     const { handler, key, headers, timeoutMs } = request
-    const caller = new Caller(self, headers)
+    const caller = new Caller(self, headers, timeoutMs)
     let isAnswered = false
     const late = (): void => {
       if (isAnswered || caller.isGone) return
@@ -229,10 +233,11 @@ export class Requests {
     const cancelTimer = this.clock.after(timeoutMs, () => this.clock.defer(late))
     // As at any other member, the handler does not run within the call.
     const running = Promise.resolve().then(() =>
-      this.run(handler, key, asReceived(request), caller),
+      caller.isGone ? OVERLOAD : this.run(handler, key, asReceived(request), caller),
     )
     void running.then((response) => {
       isAnswered = true
+      caller.end()
       cancelTimer()
       if (caller.isGone) return
       const { form, data, value } = asReceived(response)
@@ -249,9 +254,21 @@ export class Requests {
     handler: string,
     key: string | undefined,
     content: Content,
+    caller: Caller,
+  ): ReturnType<Responder> {
+    const queue = this.handlers.get(handler)?.queue
+    if (queue === undefined) return this.call(handler, key, content, caller)
+    return queue.respond(content, caller, (kept) => this.call(handler, key, kept, caller))
+  }
+
+  /** The handler or the owner may have changed while the request waited. */
+  private call(
+    handler: string,
+    key: string | undefined,
+    content: Content,
     asking: Asking,
   ): ReturnType<Responder> {
-    const responder = this.handlers.get(handler)
+    const responder = this.handlers.get(handler)?.responder
     if (responder === undefined) return NO_HANDLER
     if (key !== undefined && !this.host.owns(key, handler)) return NOT_OWNER
     return detached(() => responder(content, asking))

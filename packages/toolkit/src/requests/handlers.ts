@@ -33,7 +33,7 @@ export class Handlers implements Feature {
     checkName(name)
     checkFunction(handler, 'A handler')
     node.checkOpen(`"${name}" cannot be handled`)
-    const remove = node.requests.handle<Data, Result>(name, (data, asking) => {
+    const counted: Handler<Data, Result> = (data, asking) => {
       this.handled++
       if (!channels.handle.hasSubscribers) return handler(data, asking)
       const context = {
@@ -43,7 +43,8 @@ export class Handlers implements Feature {
         headers: decodeHeaders(asking.headers),
       }
       return trace(channels.handle, context, () => handler(data, asking))
-    })
+    }
+    const remove = node.requests.handle(name, counted, { isSliced: true })
     names.add(name)
     node.state.set(HANDLES + name, true)
     return node.keepAlive.until(() => {

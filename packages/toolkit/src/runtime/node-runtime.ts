@@ -1,5 +1,5 @@
 import { getRandomValues } from 'node:crypto'
-import { LONGEST_TIMEOUT_MS, realTimers } from '@hearsay/memberlist/internal'
+import { heapLimit, LONGEST_TIMEOUT_MS, realTimers } from '@hearsay/memberlist/internal'
 import { LinkNode } from '@hearsay/memberlist/links'
 import { applicationClock } from './application-clock.ts'
 import type { Runtime } from './runtime.ts'
@@ -12,6 +12,7 @@ export function nodeRuntime(startMember: Runtime['startMember']): Runtime {
   const timer = setInterval(() => undefined, LONGEST_TIMEOUT_MS).unref()
   return {
     clock: applicationClock(),
+    heapBytes: heapLimit(),
     random,
     startMember,
     openLinks: (options) => LinkNode.open(options),

@@ -8,6 +8,8 @@ export type { CancelTimer, Clock } from '@hearsay/memberlist/internal'
 /** Everything that a node takes from its surroundings: from Node.js, or from a virtual network. */
 export interface Runtime {
   readonly clock: Clock
+  /** The heap limit, from which the memory budget follows. */
+  readonly heapBytes: number
   /** Returns a number from 0 up to, but not including, 1. */
   random(): number
   /** Starts the gossip member, which has the gossip sockets and resolves DNS names. */

@@ -1,3 +1,4 @@
+import { heapLimit } from '@hearsay/memberlist/internal'
 import { type ClockError, VirtualMachine } from '@hearsay/virtual'
 import type { Cluster } from '../cluster.ts'
 import { checkOptions } from '../config/options.ts'
@@ -20,6 +21,8 @@ export interface MachineOptions {
   readonly wallOffsetMs?: number
   /** How fast the monotonic clock runs. Default 1. */
   readonly clockRate?: number
+  /** The heap limit that its memory budget assumes. Default: that of the test's process. */
+  readonly heapBytes?: number
 }
 
 /** A real cluster member on a virtual machine of its own, and the faults that can hit it. */
@@ -42,7 +45,12 @@ export class VirtualProcess {
     id: number,
     service: string,
     options: JoinClusterOptions,
-    { host = `10.0.${id >> 8}.${id & 255}`, wallOffsetMs = 0, clockRate = 1 }: MachineOptions,
+    {
+      host = `10.0.${id >> 8}.${id & 255}`,
+      wallOffsetMs = 0,
+      clockRate = 1,
+      heapBytes = heapLimit(),
+    }: MachineOptions,
   ) {
     checkOptions(options)
     const { app = 'test', name = `member-${id}`, join = 'auto', logger = false } = options
@@ -61,7 +69,13 @@ export class VirtualProcess {
     const originMs = -world.now * clockRate
     this.clockError = { rate: clockRate, originMs, epochMs: EPOCH_MS + wallOffsetMs }
     const { machine, clockError } = this
-    this.runtime = new VirtualRuntime(world, { id, machine, clockError, thread: settings.thread })
+    this.runtime = new VirtualRuntime(world, {
+      id,
+      machine,
+      clockError,
+      thread: settings.thread,
+      heapBytes,
+    })
     const { runtime } = this
     const engine = settings.coordinator
     const coordinator: typeof engine =

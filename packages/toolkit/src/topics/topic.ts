@@ -1,8 +1,17 @@
 import type { GapReason } from '@hearsay/memberlist/links'
 import { checkOptionsOf, RESERVED } from '../common/checks.ts'
-import { checkEvent, checkFunction, Emitter, type Stop, stopOf } from '../common/emitter.ts'
+import {
+  checkEvent,
+  checkFunction,
+  Emitter,
+  type ListenerOptions,
+  listen,
+  type Stop,
+  stopOf,
+} from '../common/emitter.ts'
 import { channels, decodeHeaders, encodeHeaders, trace } from '../common/tracing.ts'
 import type { Published } from '../node/outbox.ts'
+import { type ReaderHost, TopicReader } from './topic-reader.ts'
 
 /** Where a message came from. */
 export interface Delivery {
@@ -34,19 +43,13 @@ export interface TopicStats {
 }
 
 /** What a topic needs of its cluster. */
-export interface TopicHost {
+export interface TopicHost extends ReaderHost {
   publish(topic: string, data: unknown, self: boolean, headers?: string): Promise<Published>
   member(): string
   /** Called when the first listener subscribes, and when the last one ends. */
   setListening(topic: Topic<unknown>, isListening: boolean): void
   failed(what: string, error: unknown, topic: string): void
-  warn(text: string): void
-  /** What ends each running `for await` loop. */
-  readonly readers: Set<() => void>
 }
-
-/** How many messages may wait for a slow `for await` loop. */
-const MAX_WAITING = 10_000
 
 /**
  * Tells everyone. Every process that subscribes gets every message of a publisher in order, or a
@@ -57,7 +60,7 @@ export class Topic<Data> {
   private readonly host: TopicHost
   // These are made on demand, since a process may have a topic for each of its users.
   private listeners:
-    | Emitter<[data: Data, delivery: Delivery, headers: string | undefined]>
+    | Emitter<[data: Data, delivery: Delivery, headers: string | undefined, bytes: number]>
     | undefined
   private gaps: Emitter<[gap: Gap]> | undefined
   private published = 0
@@ -121,79 +124,54 @@ export class Topic<Data> {
    */
   subscribe(
     listener: (data: Data, delivery: Delivery) => unknown,
-    options: { readonly signal?: AbortSignal } = {},
+    options: ListenerOptions = {},
   ): Stop {
     checkFunction(listener)
     checkOptionsOf('subscribe', options, 'signal')
-    this.listeners ??= new Emitter((error) =>
-      this.host.failed(`A listener of the topic "${this.name}"`, error, this.name),
+    return this.listen((data, delivery) => listener(data, delivery), options.signal)
+  }
+
+  private listen(
+    listener: (data: Data, delivery: Delivery, bytes: number) => unknown,
+    signal?: AbortSignal,
+  ): Stop {
+    this.listeners ??= new Emitter(
+      (error) => this.host.failed(`A listener of the topic "${this.name}"`, error, this.name),
+      this.host.slices,
     )
     if (this.listeners.size === 0) this.host.setListening(this as Topic<unknown>, true)
-    const end = this.listeners.add((data, delivery, headers) => {
-      if (!this.isTraced(channels.deliver)) return listener(data, delivery)
+    const end = this.listeners.add((data, delivery, headers, bytes) => {
+      if (!this.isTraced(channels.deliver)) return listener(data, delivery, bytes)
       const context = {
         member: this.host.member(),
         name: this.name,
         from: delivery.from,
         headers: decodeHeaders(headers),
       }
-      return trace(channels.deliver, context, () => listener(data, delivery))
+      return trace(channels.deliver, context, () => listener(data, delivery, bytes))
     })
     return stopOf(() => {
       if (end() && this.listeners?.size === 0) this.host.setListening(this as Topic<unknown>, false)
-    }, options.signal)
+    }, signal)
   }
 
   /** `gap` means that messages may have been missed: reload whatever you built from this topic. */
-  on(event: 'gap', listener: (gap: Gap) => unknown): Stop {
+  on(event: 'gap', listener: (gap: Gap) => unknown, options?: ListenerOptions): Stop {
     checkEvent(event, 'gap')
     this.gaps ??= new Emitter((error) =>
       this.host.failed(`A listener for gaps of the topic "${this.name}"`, error, this.name),
     )
-    return stopOf(this.gaps.add(listener))
+    const { gaps } = this
+    return listen(() => gaps.add(listener), options)
   }
 
   /**
    * One message at a time, until this process leaves. If the loop falls more than 10,000 messages
-   * behind, it gets a `gap` and continues.
+   * behind, or more than the memory budget allows, it gets a `gap` and continues.
    */
   [Symbol.asyncIterator](): AsyncIterableIterator<Message<Data>> {
-    const waiting: Message<Data>[] = []
-    let wake: () => void = () => undefined
-    let isOver = false
-    let hasWarned = false
-    const stop = this.subscribe((data, { from }) => {
-      if (waiting.length >= MAX_WAITING) {
-        if (!hasWarned) this.host.warn(slowLoopText(this.name))
-        hasWarned = true
-        const missed = new Set(waiting.splice(0).map((message) => message.from))
-        for (const publisher of missed) this.missed({ from: publisher, reason: 'missed' })
-      }
-      waiting.push({ data, from })
-      wake()
-    })
-    const end = (): void => {
-      isOver = true
-      this.host.readers.delete(end)
-      stop()
-      wake()
-    }
-    this.host.readers.add(end)
-    const take = async (): Promise<IteratorResult<Message<Data>, undefined>> => {
-      while (waiting.length === 0 && !isOver) await new Promise<void>((resolve) => (wake = resolve))
-      const value = waiting.shift()
-      return value === undefined ? { done: true, value: undefined } : { done: false, value }
-    }
-    // Who asks ahead gets the messages in order.
-    let taken: ReturnType<typeof take> | undefined
-    const next = (): ReturnType<typeof take> => (taken = taken?.then(take) ?? take())
-    const finish = (): Promise<IteratorResult<Message<Data>, undefined>> => {
-      waiting.length = 0
-      end()
-      return Promise.resolve({ done: true, value: undefined })
-    }
-    const iterator = { next, return: finish, [Symbol.asyncIterator]: () => iterator }
-    return iterator
+    const reader = new TopicReader<Data>(this.name, this.host, (gap) => this.missed(gap))
+    return reader.start(this.listen((data, { from }, bytes) => reader.add({ data, from }, bytes)))
   }
 
   /** @internal Somebody listens here, or would. */
@@ -208,9 +186,9 @@ export class Topic<Data> {
   }
 
   /** @internal */
-  deliver(data: Data, from: string, headers?: string): void {
+  deliver(data: Data, from: string, headers?: string, bytes = 0): void {
     this.received++
-    this.listeners?.emit(data, { from }, headers)
+    this.listeners?.emit(data, { from }, headers, bytes)
   }
 
   /** @internal */
@@ -218,11 +196,4 @@ export class Topic<Data> {
     this.gapsTold++
     this.gaps?.emit(gap)
   }
-}
-
-function slowLoopText(topic: string): string {
-  return (
-    `A loop over the topic ${JSON.stringify(topic)} is ${MAX_WAITING} messages behind, so these give ` +
-    'way to a gap. Make the loop faster, or publish less.'
-  )
 }

@@ -16,8 +16,8 @@ class TopicSubscription implements Subscription {
     this.isOfAdapter = isOfAdapter
   }
 
-  deliver(value: unknown, from: string, headers?: string): void {
-    this.topic.deliver(this.isOfAdapter ? value : share(value), from, headers)
+  deliver(value: unknown, from: string, headers?: string, bytes?: number): void {
+    this.topic.deliver(this.isOfAdapter ? value : share(value), from, headers, bytes)
   }
 
   gap(from: string, reason: GapReason): void {
@@ -44,6 +44,8 @@ export class Topics implements Feature {
       failed: (what, error, name) => node.failed(what, error, { kind: 'topic', name }),
       warn: (text) => node.logger.warn(text),
       readers: new Set(),
+      slices: node.slices,
+      share: node.memory.shares.messages,
     }
   }
 

@@ -48,7 +48,9 @@ export class Requester {
   add(now: number, body: OutgoingRequest, isOneWay: boolean): number | undefined {
     const { inFlight, limits } = this
     const bytes = inFlight.bytes + body.data.length
-    if (inFlight.size >= limits.inFlightRequests || bytes > limits.inFlightBytes) return undefined
+    const { headroom = 1 } = body
+    if (inFlight.size >= headroom * limits.inFlightRequests) return undefined
+    if (bytes > headroom * limits.inFlightBytes) return undefined
     const deadline = now + wholeTimeout(body.timeoutMs)
     const id = inFlight.nextId()
     const pending = { id, body, deadline, isOneWay, link: undefined, large: undefined }

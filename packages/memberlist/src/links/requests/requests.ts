@@ -9,7 +9,12 @@ import { PendingBatches } from './batch.ts'
 import { wholeTimeout } from './codec.ts'
 import { Requester } from './requester.ts'
 import { type LinkedRequest, Responder, type ResponderEffects } from './responder.ts'
-import type { IncomingRequest, OutgoingRequest, OutgoingResponse } from './types.ts'
+import {
+  type IncomingRequest,
+  MOST_HEADROOM,
+  type OutgoingRequest,
+  type OutgoingResponse,
+} from './types.ts'
 
 export interface RequestEffects extends ResponderEffects {
   /** Call `Requests.flush` when the running code has finished. */
@@ -68,6 +73,7 @@ export class Requests {
       handler,
       key: undefined,
       timeoutMs: limits.oneWayMs,
+      headroom: MOST_HEADROOM,
       form,
       data,
       settle: ignore,

@@ -4,7 +4,13 @@ import type { LinkLimits } from '../limits.ts'
 import type { Link } from '../link.ts'
 import { Batch, type PendingBatches } from './batch.ts'
 import { encodeResponses, type Numbered } from './codec.ts'
-import { type IncomingRequest, ONE_WAY_ID, type OutgoingResponse, type Request } from './types.ts'
+import {
+  type IncomingRequest,
+  MOST_HEADROOM,
+  ONE_WAY_ID,
+  type OutgoingResponse,
+  type Request,
+} from './types.ts'
 
 export interface ResponderEffects {
   /** A peer's request, for `Links.respond`. */
@@ -23,7 +29,7 @@ const TOO_LARGE: OutgoingResponse = {
   data: '{"message":"The answer is too large to be sent.","code":"ERR_TOO_LARGE"}',
 }
 
-/** The requests that came on one link, and our responses. Bound: `limits.inFlightRequests`. */
+/** The requests that came on one link, and our responses. */
 export class Responder {
   readonly link: Link
   /** Those that did not get their response at once. */
@@ -46,7 +52,7 @@ export class Responder {
     { id, handler, key, timeoutMs, headers, form, data, value }: Request,
   ): void {
     const isOpen = id !== ONE_WAY_ID
-    if (isOpen && this.open.size >= this.limits.inFlightRequests) {
+    if (isOpen && this.open.size >= MOST_HEADROOM * this.limits.inFlightRequests) {
       this.enqueue(now, id, OVERLOAD)
       return
     }

@@ -7,6 +7,9 @@ export type ResponseOutcome = (typeof responseOutcomes)[number]
 /** The id of a request that gets no response. */
 export const ONE_WAY_ID = 0
 
+/** The largest `headroom` that a request may have. */
+export const MOST_HEADROOM = 4
+
 export interface RequestHead {
   readonly handler: string
   /** The peer is chosen because it owns this key. Undefined if it is addressed by name. */
@@ -17,6 +20,8 @@ export interface RequestHead {
 }
 
 export interface OutgoingRequest extends RequestHead, OutgoingContent {
+  /** The factor by which it may exceed the limits of requests in flight. Default 1. */
+  readonly headroom?: number
   /** Called once, unless the request is cancelled. */
   settle(result: RequestResult): void
 }

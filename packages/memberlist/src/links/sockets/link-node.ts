@@ -58,11 +58,7 @@ interface Address {
   keyIndex: number
 }
 
-/** A request in flight takes up to this much of the heap. Longer data is kept as bytes, outside it. */
-const REQUEST_HEAP_BYTES = 2_048
-
 function systemEnvironment(): LinkEnvironment {
-  const requestsBytes = heapShare(1 / 16, linkLimits.inFlightRequests * REQUEST_HEAP_BYTES)
   return {
     clock: systemClock,
     // Instance ids must differ even where an application has seeded Math.random.
@@ -71,7 +67,6 @@ function systemEnvironment(): LinkEnvironment {
     limits: {
       ...linkLimits,
       logHeapBytes: heapShare(1 / 16, linkLimits.logHeapBytes),
-      inFlightRequests: Math.floor(requestsBytes / REQUEST_HEAP_BYTES),
     },
   }
 }

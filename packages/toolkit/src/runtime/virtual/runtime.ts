@@ -19,6 +19,7 @@ export interface VirtualRuntimeOptions {
   readonly clockError: ClockError
   /** Whether the member has a thread of its own. */
   readonly thread: boolean
+  readonly heapBytes: number
 }
 
 /** What a process has sent on its links. */
@@ -33,6 +34,7 @@ export interface Traffic {
 export class VirtualRuntime implements Runtime {
   /** The main thread. */
   readonly clock: VirtualThread
+  readonly heapBytes: number
   readonly traffic: Traffic = { bytes: 0, frames: 0, writes: 0 }
   activity: Activity = 'idle'
   /** Is called once, when the node has left or the process has ended. */
@@ -43,9 +45,13 @@ export class VirtualRuntime implements Runtime {
   private readonly draws: Generator
   private releaseTime: (() => void) | undefined
 
-  constructor(world: VirtualWorld, { id, machine, clockError, thread }: VirtualRuntimeOptions) {
+  constructor(
+    world: VirtualWorld,
+    { id, machine, clockError, thread, heapBytes }: VirtualRuntimeOptions,
+  ) {
     this.world = world
     this.machine = machine
+    this.heapBytes = heapBytes
     this.draws = new Generator(world.seed, 'process', id)
     this.clock = new VirtualThread(world, clockError)
     this.memberThread = thread ? new VirtualThread(world, clockError) : this.clock
