@@ -39,7 +39,13 @@ import {
 } from './preparation.ts'
 import type { MemberlistStats } from './statistics.ts'
 import { checkBytes, checkedAddress, nameOf, type Target } from './target.ts'
-import { announce, type TellOptions, tellLeaving, updateOwnMeta } from './telling.ts'
+import {
+  announce,
+  type LeaveTask,
+  type TellOptions,
+  tellLeaving,
+  updateOwnMeta,
+} from './telling.ts'
 import { checkTimeout } from './timeout.ts'
 
 /** How long leaving may take at the most, unless the caller says otherwise. */
@@ -64,6 +70,7 @@ export class Memberlist implements AsyncDisposable {
   readonly messages: Messages
   private readonly node: MemberlistNode
   private readonly joiner: Joiner
+  private readonly leaveTasks = new Set<LeaveTask>()
   private left: Promise<void> | undefined
   private stopped: Promise<void> | undefined
 
@@ -338,6 +345,16 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
+   * Has `leave` run a task first, while the others still listen to this member. Tasks run side by
+   * side and are told their time, three fifths of that for leaving. After it, `leave` goes on.
+   * @returns removes the task
+   */
+  beforeLeave(task: (timeoutMs: number) => Promise<unknown>): () => void {
+    this.leaveTasks.add(task)
+    return () => void this.leaveTasks.delete(task)
+  }
+
+  /**
    * Tells the others that this member leaves, so that none takes it for failed. It runs on until
    * `shutdown`. Idempotent. Go: `Leave`.
    *
@@ -349,7 +366,7 @@ export class Memberlist implements AsyncDisposable {
   async leave({ timeoutMs = GOODBYE_MS, signal }: TellOptions = {}): Promise<void> {
     checkTimeout(timeoutMs)
     if (signal?.aborted) throw abortedError(signal, 'Leaving')
-    this.left ??= tellLeaving(this.node, this.joiner, timeoutMs)
+    this.left ??= tellLeaving(this.node, this.joiner, this.leaveTasks, timeoutMs)
     await untilAborted(this.left, signal, 'Leaving')
   }
 

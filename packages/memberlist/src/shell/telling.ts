@@ -14,6 +14,12 @@ export interface TellOptions {
   readonly signal?: AbortSignal
 }
 
+/** Work that needs this member to be present. It is told how many milliseconds it has. */
+export type LeaveTask = (timeoutMs: number) => Promise<unknown>
+
+/** The share of the time for leaving that the tasks get. */
+const TASKS_SHARE = 0.6
+
 /** How long we wait, at most, for running attempts to join before we leave. */
 const JOIN_GRACE_MS = 1_000
 
@@ -44,13 +50,14 @@ export function announce(node: MemberlistNode, more: Partial<Speaks>): void {
 }
 
 /**
- * Sends the queued broadcasts, in half of the time at most, and then tells the others that this
- * member leaves.
+ * Runs the tasks, sends the queued broadcasts in half of the remaining time at most, and then tells
+ * the others that this member leaves.
  * @throws MemberlistError ERR_TIMEOUT, ERR_CLOSED
  */
 export async function tellLeaving(
   node: MemberlistNode,
   joiner: Joiner,
+  tasks: ReadonlySet<LeaveTask>,
   timeoutMs: number,
 ): Promise<void> {
   node.checkOpen()
@@ -61,7 +68,8 @@ export async function tellLeaving(
   const graceMs = Math.min(timeoutMs, probeTimeoutMs, JOIN_GRACE_MS)
   if (joiner.isUnderWay && !node.engine.hasCompany) await joiner.finish(graceMs)
   joiner.close()
-  const flushedMs = node.flush.isNeeded ? await sendLastBroadcasts(node, timeoutMs / 2) : 0
+  let spentMs = tasks.size > 0 ? await runTasks(node, tasks, timeoutMs * TASKS_SHARE) : 0
+  if (node.flush.isNeeded) spentMs += await sendLastBroadcasts(node, (timeoutMs - spentMs) / 2)
   node.checkOpen()
   const { engine, events, tunnel } = node
   tunnel.leaving()
@@ -75,8 +83,27 @@ export async function tellLeaving(
     events.emitter.on('fail', goneToo)
   })
   const otherwise = `Leaving was not told to all within ${timeoutMs} ms; some may take this member for failed.`
-  await inTime(node, told, timeoutMs, otherwise, flushedMs)
+  await inTime(node, told, timeoutMs, otherwise, spentMs)
   await tunnel.flush()
+}
+
+/** Returns how much of the time they have taken. One that fails or hangs does not stop the leave. */
+async function runTasks(
+  { clock, warnings }: MemberlistNode,
+  tasks: ReadonlySet<LeaveTask>,
+  timeoutMs: number,
+): Promise<number> {
+  const startedAt = clock.now()
+  const running = Array.from(tasks, async (task) => {
+    try {
+      await task(timeoutMs)
+    } catch (error) {
+      const text = `A task of beforeLeave() failed: ${String(error)}`
+      warnings.say({ type: 'warning', code: 'callback-failed', text })
+    }
+  })
+  await within(clock, timeoutMs, Promise.all(running), true)
+  return Math.min(timeoutMs, clock.now() - startedAt)
 }
 
 /** Returns how much of the time it has taken. */
