@@ -2,6 +2,7 @@ import {
   type Member,
   MemberLinks,
   type Memberlist,
+  MemberlistError,
   type MemberlistEvent,
 } from '@hearsay/memberlist'
 import { MAP_QUESTION, type ReplicaDriver } from './replica-driver.ts'
@@ -49,6 +50,16 @@ export async function attach(
   list.announce({ map: true })
   return async () => {
     list.off('event', happened)
+    withdraw(list)
     if (given === undefined) await links[Symbol.asyncDispose]?.()
+  }
+}
+
+/** Tells the others that this member keeps no map any more, so that none of them waits for it. */
+function withdraw(list: Memberlist): void {
+  try {
+    list.announce({ map: false })
+  } catch (error) {
+    if (!(error instanceof MemberlistError && error.code === 'ERR_CLOSED')) throw error
   }
 }

@@ -1,5 +1,6 @@
 import type { Memberlist } from '@hearsay/memberlist'
 import { checkPrefix, checkRange, checkValue } from './checks.ts'
+import { Departure, type Sender } from './departure.ts'
 import { KvError } from './errors.ts'
 import { kvLimits } from './limits.ts'
 import type { Listeners } from './listeners.ts'
@@ -32,6 +33,7 @@ export abstract class BaseStore implements AsyncDisposable {
   private readonly counts = { writes: 0, waitingWrites: 0, watcherResets: 0 }
   private readonly writesRefused: Record<string, number> = {}
   private attaching: Promise<void> | undefined
+  private departure: Departure | undefined
   private closing: Promise<void> | undefined
 
   constructor(listeners: Listeners, saver: Pick<Saver<never>, 'refusal' | 'stored'>) {
@@ -48,7 +50,12 @@ export abstract class BaseStore implements AsyncDisposable {
     if (this.attaching !== undefined) {
       throw new KvError('ERR_KV_OPTION', 'The store is attached to a memberlist already.')
     }
-    this.attaching = this.connect(list, links)
+    this.attaching = this.connect(list, links).then((sender) => {
+      this.departure = new Departure(list, sender, {
+        writes: () => this.counts.writes,
+        warn: (text) => this.listeners.warn('unsent', text),
+      })
+    })
     await this.attaching
   }
 
@@ -108,7 +115,7 @@ export abstract class BaseStore implements AsyncDisposable {
     return this
   }
 
-  /** Stores what waits, then stops. The memberlist continues. */
+  /** Sends and stores what waits, then stops. The memberlist continues. */
   [Symbol.asyncDispose](): Promise<void> {
     this.closing ??= this.end()
     return this.closing
@@ -116,6 +123,7 @@ export abstract class BaseStore implements AsyncDisposable {
 
   private async end(): Promise<void> {
     await this.attaching?.catch(() => undefined)
+    await this.departure?.close()
     await this.close()
     for (const watcher of [...this.watchers]) watcher.close()
   }
@@ -136,7 +144,7 @@ export abstract class BaseStore implements AsyncDisposable {
     return { ...counts, watchers: watchers.size, writesRefused: { ...writesRefused } }
   }
 
-  protected abstract connect(list: Memberlist, links: StoreLinks | undefined): Promise<void>
+  protected abstract connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender>
 
   protected abstract close(): Promise<void>
 

@@ -36,7 +36,6 @@ export class EmbeddedStore {
   private readonly host: StoreHost
   private readonly ackWaiters: AckWaiters
   private readonly warnings: Warnings
-  private readonly handovers = new Map<string, (isComplete: boolean) => void>()
 
   private constructor(driver: ReplicaDriver, host: StoreHost) {
     this.driver = driver
@@ -102,17 +101,9 @@ export class EmbeddedStore {
     this.driver.saver.save()
   }
 
-  /**
-   * Resolves with true when the member has everything that is here now, and with false when the
-   * transfer stalls, the member goes, or another handover to it begins.
-   */
+  /** Resolves with whether the member has got everything that is here now. */
   handOver(member: string): Promise<boolean> {
-    this.flush()
-    return new Promise((resolve) => {
-      this.handovers.get(member)?.(false)
-      this.handovers.set(member, resolve)
-      this.driver.replica.handOver(this.driver.instant(), member)
-    })
+    return this.driver.handOver(member)
   }
 
   stats(): EmbeddedStats {
@@ -123,7 +114,6 @@ export class EmbeddedStore {
   async close(): Promise<void> {
     await this.driver.close()
     this.ackWaiters.close()
-    for (const resolve of this.handovers.values()) resolve(false)
   }
 
   private onEvent(event: ReplicaEvent): void {
@@ -137,10 +127,6 @@ export class EmbeddedStore {
         return
       case 'confirmed':
         this.ackWaiters.confirmed(event.write, event.member)
-        return
-      case 'handover':
-        this.handovers.get(event.member)?.(event.isComplete)
-        this.handovers.delete(event.member)
         return
       case 'warning':
         this.warnings.warn(event.warning.code, event.warning.text)

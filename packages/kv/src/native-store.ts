@@ -5,6 +5,7 @@ import { attach } from './attachment.ts'
 import { BaseStore, type EntryPage } from './base-store.ts'
 import { putOf } from './change-log.ts'
 import { checkCondition, checkKey, checkWriteOptions } from './checks.ts'
+import type { Sender } from './departure.ts'
 import { deprecatedStats } from './deprecated.ts'
 import { KvError } from './errors.ts'
 import { kvLimits } from './limits.ts'
@@ -117,9 +118,14 @@ export class NativeStore extends BaseStore implements KeyValueStore {
     }
   }
 
-  protected async connect(list: Memberlist, links: StoreLinks | undefined): Promise<void> {
+  protected async connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender> {
     this.unreadable = new UnreadableMembers(list, (text) => this.listeners.warn('malformed', text))
     this.detach = await attach(this.driver, list, links)
+    return {
+      isRelayed: true,
+      peers: () => this.replica.peers.speakers.map(({ name }) => name),
+      handOver: (member) => this.driver.handOver(member),
+    }
   }
 
   protected async close(): Promise<void> {

@@ -37,6 +37,7 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
   private readonly storage: Storage | undefined
   private sendTo: Send | undefined
   private readonly timers = new Set<CancelTimer>()
+  private readonly handovers = new Map<string, ((isComplete: boolean) => void)[]>()
   private closing: Promise<void> | undefined
   private listener: Listener | undefined
 
@@ -99,6 +100,20 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
     this.replica.message(this.instant(), member, message)
   }
 
+  /**
+   * Resolves with true when the member has everything that is here now, and with false when the
+   * transfer stalls, the member goes or we close. A further call for the member starts again, and
+   * both resolve together.
+   */
+  handOver(member: string): Promise<boolean> {
+    if (this.isClosed) return Promise.resolve(false)
+    this.saver.save()
+    return new Promise((resolve) => {
+      this.handovers.set(member, [...(this.handovers.get(member) ?? []), resolve])
+      this.replica.handOver(this.instant(), member)
+    })
+  }
+
   /** Stores what waits and closes the storage. May be called twice. */
   close(): Promise<void> {
     this.closing ??= this.stop()
@@ -126,6 +141,7 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
   }
 
   emit(event: ReplicaEvent): void {
+    if (event.type === 'handover') this.endHandover(event.member, event.isComplete)
     this.listener?.happened(event)
   }
 
@@ -149,6 +165,11 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
 
   private get isClosed(): boolean {
     return this.closing !== undefined
+  }
+
+  private endHandover(member: string, isComplete: boolean): void {
+    for (const resolve of this.handovers.get(member) ?? []) resolve(isComplete)
+    this.handovers.delete(member)
   }
 
   private async deliver(
@@ -189,6 +210,7 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
   private async stop(): Promise<void> {
     for (const cancel of this.timers) cancel()
     this.timers.clear()
+    for (const member of this.handovers.keys()) this.endHandover(member, false)
     await this.saver.close()
   }
 }

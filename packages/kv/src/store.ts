@@ -127,6 +127,7 @@ export interface KvWarning {
     | 'damaged'
     | 'forged'
     | 'deleted'
+    | 'unsent'
   /** What happened, and what to do. */
   readonly text: string
 }
@@ -229,7 +230,12 @@ export type KvEventName = keyof KvEventMap
 /** What a store needs of the links of its member. */
 export type StoreLinks = Pick<MemberLinks, 'answer' | 'ask'>
 
-/** A map that all members of a cluster share. Write to it anywhere, and read it everywhere. */
+/**
+ * A map that all members of a cluster share. Write to it anywhere, and read it everywhere.
+ *
+ * When its member leaves or the store is closed, it first brings its writes to the other members. If
+ * that does not finish in time, it emits the warning `unsent`.
+ */
 export interface KeyValueStore extends AsyncDisposable {
   readonly wire: 'native' | 'go-example'
 

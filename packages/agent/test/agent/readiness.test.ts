@@ -143,11 +143,16 @@ describe('Beside a member that announces no map', () => {
     const other = memberOf('old')
     const list = Object.assign(new FakeMemberlist([other]), {
       announce: () => {},
+      beforeLeave: () => () => {},
       off: () => {},
       stats: () => ({ protocol: { refutations } }),
     })
     const store = await openNativeStore()
-    onTestFinished(() => store[Symbol.asyncDispose]())
+    onTestFinished(() => {
+      // Otherwise the store would wait for that member.
+      list.tell({ type: 'leave', member: other })
+      return store[Symbol.asyncDispose]()
+    })
     await store.attach(list, { answer: () => {}, ask: async () => undefined })
     const readiness = new Readiness(list, store)
     readiness.isJoining = true

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer'
 import type { Delegate, Memberlist, MemberlistEvent } from '@hearsay/memberlist'
 import { BaseStore, type EntryPage } from '../base-store.ts'
 import { checkCondition } from '../checks.ts'
+import type { Sender } from '../departure.ts'
 import { deprecatedStats } from '../deprecated.ts'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
@@ -64,6 +65,8 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
   private readonly counters = newCounters()
   private memberlist: Memberlist | undefined
   private spreader: Spreader | undefined
+  /** Resolves when the latest write was stored and given to the spreader, or has failed. */
+  private lastWrite: Promise<void> = Promise.resolve()
 
   constructor(replica: ExampleReplica) {
     super(replica.listeners, replica.saver)
@@ -104,11 +107,19 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
     }
   }
 
-  protected connect(list: Memberlist): Promise<void> {
+  protected connect(list: Memberlist): Promise<Sender> {
+    const spreader = new Spreader(list)
     this.memberlist = list
-    this.spreader = new Spreader(list)
+    this.spreader = spreader
     list.on('message', this.received)
-    return Promise.resolve()
+    return Promise.resolve({
+      isRelayed: false,
+      peers: () => spreader.others().map(({ name }) => name),
+      handOver: async (member) => {
+        await this.lastWrite
+        return await spreader.handOver(member)
+      },
+    })
   }
 
   protected async close(): Promise<void> {
@@ -135,9 +146,12 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
     const value = given && new Uint8Array(given)
     if (value !== undefined && !this.replica.checkRoom(key, value)) throw this.replica.fullError()
     const version = this.replica.write(key, value, this.memberlist?.local.name ?? '')
-    await this.stored()
-    const text = value === undefined ? '' : Buffer.from(value).toString()
-    this.send({ action: value === undefined ? 'del' : 'add', key, value: text })
+    const sent = this.stored().then(() => {
+      const text = value === undefined ? '' : Buffer.from(value).toString()
+      this.send({ action: value === undefined ? 'del' : 'add', key, value: text })
+    })
+    this.lastWrite = sent.catch(() => undefined)
+    await sent
     return { version, existed: current !== undefined, holders: [] }
   }
 

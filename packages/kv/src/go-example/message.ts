@@ -26,6 +26,12 @@ export function encodeUpdate({ action, key, value }: Update): Buffer {
   return Buffer.from(`d${JSON.stringify([{ Action: action, Data: { [key]: value } }])}`)
 }
 
+/** One message with the updates of all these, which `encodeUpdate` has made. */
+export function joinUpdates(messages: Iterable<Uint8Array>): Buffer {
+  const updates = Array.from(messages, (each) => Buffer.from(each.subarray(2, -1)).toString())
+  return Buffer.from(`d[${updates.join(',')}]`)
+}
+
 /** Undefined if it is malformed. Unknown actions are skipped, as in the example. */
 export function decodeUpdates(bytes: Uint8Array): Update[] | undefined {
   const list = parse(Buffer.from(bytes.buffer, bytes.byteOffset + 1, bytes.length - 1))

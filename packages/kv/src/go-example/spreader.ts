@@ -1,5 +1,6 @@
 import type { Member, Memberlist } from '@hearsay/memberlist'
 import { KvError } from '../errors.ts'
+import { joinUpdates } from './message.ts'
 
 /** Updates that are still being gossiped. Further writes are refused. */
 const MAX_GOSSIPED = 2_048
@@ -24,7 +25,9 @@ export class Spreader {
   /** The latest update of each key that goes by stream; `undefined` while it is on its way. */
   private readonly streamed = new Map<string, Uint8Array | undefined>()
   private streamedBytes = 0
-  private gossiped = 0
+  private readonly streams = new Set<Promise<void>>()
+  /** The latest update of each key that is still being gossiped. */
+  private readonly gossiped = new Map<string, Uint8Array>()
 
   constructor(list: Memberlist) {
     this.list = list
@@ -36,12 +39,12 @@ export class Spreader {
 
   /** Call this before you change anything. @throws KvError ERR_KV_OVERLOAD */
   checkLoad(): void {
-    const isBusy = this.gossiped >= MAX_GOSSIPED || this.streamedBytes >= MAX_STREAMED_BYTES
+    const isBusy = this.gossiped.size >= MAX_GOSSIPED || this.streamedBytes >= MAX_STREAMED_BYTES
     if (this.peers === 0 || !isBusy) return
     throw new KvError(
       'ERR_KV_OVERLOAD',
-      `${this.gossiped} updates wait to be gossiped; nothing changed. Try again in a moment.`,
-      { waiting: this.gossiped },
+      `${this.gossiped.size} updates wait to be gossiped; nothing changed. Try again in a moment.`,
+      { waiting: this.gossiped.size },
     )
   }
 
@@ -49,26 +52,49 @@ export class Spreader {
   spread(key: string, update: Uint8Array): void {
     if (this.peers === 0) return
     if (update.length > this.list.packetBudget || this.streamed.has(key)) {
+      // Otherwise, gossip would repeat the older value after this one has arrived.
+      if (this.gossiped.delete(key)) this.gossip(key, joinUpdates([]))
       this.stream(key, update)
       return
     }
-    this.gossiped++
-    const { finished } = this.list.broadcast(update, { name: `go-example/${key}` })
-    void finished.then(() => this.gossiped--)
+    this.gossip(key, update)
+    this.gossiped.set(key, update)
     for (const member of this.others().slice(0, MAX_TOLD)) {
       this.list.send(member, update).catch(() => undefined)
     }
   }
 
-  private others(): Member[] {
+  /**
+   * Sends what is still being gossiped in one stream, since packets of a burst get lost and gossip
+   * may take minutes. Resolves with whether the member has taken it.
+   */
+  async handOver(member: string): Promise<boolean> {
+    if (this.gossiped.size + this.streams.size === 0) return true
+    await Promise.all(this.streams)
+    return await this.list.sendReliable(member, joinUpdates(this.gossiped.values())).then(
+      () => true,
+      () => false,
+    )
+  }
+
+  others(): Member[] {
     return this.list.members.filter(({ local }) => !local)
+  }
+
+  private gossip(key: string, update: Uint8Array): void {
+    const { finished } = this.list.broadcast(update, { name: `go-example/${key}` })
+    void finished.then(() => {
+      if (this.gossiped.get(key) === update) this.gossiped.delete(key)
+    })
   }
 
   private stream(key: string, update: Uint8Array): void {
     const isUnderWay = this.streamed.has(key)
     this.streamedBytes += update.length - (this.streamed.get(key)?.length ?? 0)
     this.streamed.set(key, update)
-    if (!isUnderWay) void this.streamAll(key)
+    if (isUnderWay) return
+    const stream = this.streamAll(key).finally(() => this.streams.delete(stream))
+    this.streams.add(stream)
   }
 
   private async streamAll(key: string): Promise<void> {

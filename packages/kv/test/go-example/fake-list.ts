@@ -49,6 +49,14 @@ export class FakeList {
     return this
   }
 
+  beforeLeave(): () => void {
+    return () => undefined
+  }
+
+  member(): undefined {
+    return undefined
+  }
+
   /** A message as it comes from a member. */
   receive(bytes: Uint8Array | string, from?: FakeList): void {
     const { host, port } = from?.local ?? { host: '10.9.9.9', port: 1 }
@@ -65,9 +73,9 @@ export class FakeList {
     return this.deliver('packet', to, bytes)
   }
 
-  async sendReliable(to: { name: string }, bytes: Uint8Array): Promise<void> {
+  async sendReliable(to: string | { name: string }, bytes: Uint8Array): Promise<void> {
     await this.gate
-    await this.deliver('stream', to, bytes)
+    await this.deliver('stream', typeof to === 'string' ? { name: to } : to, bytes)
   }
 
   private deliver(by: Sent['by'], { name }: { name: string }, bytes: Uint8Array): Promise<void> {

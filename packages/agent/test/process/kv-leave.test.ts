@@ -1,0 +1,36 @@
+import { describe, expect, test } from 'vitest'
+import { agent } from './hearsay.ts'
+
+/** One agent stands still while the other takes 50 large writes. */
+async function writtenAlone() {
+  const patient = ['--set', 'probeIntervalMs=30000']
+  const stays = agent('--name', 'stays', ...patient)
+  const { gossip, http } = await stays.event('ready')
+  const goes = agent('--name', 'goes', '--join', gossip, ...patient)
+  const url = `http://${(await goes.event('ready')).http}/v1/kv`
+  const put = (path, body) => fetch(`${url}/${path}`, { method: 'PUT', body })
+  await goes.event('join', ({ member }) => member.name === 'stays')
+  await put('first?acks=1&timeout=20s', '')
+  stays.signal('SIGSTOP')
+  await Promise.all(Array.from({ length: 50 }, (_, key) => put(key, Buffer.alloc(100_000))))
+  return { stays, goes, http }
+}
+
+describe('An agent that is stopped right after its writes', { timeout: 60_000 }, () => {
+  test('gives them to the other first', async () => {
+    const { stays, goes, http } = await writtenAlone()
+    goes.signal('SIGTERM')
+    await goes.narrated('Leaving')
+    stays.signal('SIGCONT')
+    await stays.event('leave')
+    const { kv } = await (await fetch(`http://${http}/v1/stats`)).json()
+    expect(kv.keys).toBe(51)
+  })
+
+  test('warns and ends if the other does not take them', async () => {
+    const { goes } = await writtenAlone()
+    goes.signal('SIGTERM')
+    expect(await goes.ended).toBe(0)
+    expect(goes.events).toContainEqual(expect.objectContaining({ code: 'kv-unsent' }))
+  })
+})

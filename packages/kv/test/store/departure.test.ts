@@ -1,0 +1,139 @@
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { VirtualCluster } from '../../../memberlist/test/shell/virtual-cluster.ts'
+import { openGoExampleStore, openNativeStore } from '../../src/index.ts'
+
+const members = new Map()
+const cut = new Set()
+let cluster: VirtualCluster
+
+beforeEach(() => {
+  cluster = new VirtualCluster()
+})
+afterEach(async () => {
+  const closing = Array.from(members.values(), ({ store }) => store[Symbol.asyncDispose]())
+  await cluster.finish(Promise.all(closing))
+  members.clear()
+  cut.clear()
+  await cluster[Symbol.asyncDispose]()
+})
+
+/** Links on which each message takes 100 ms, so that a burst is still on its way at the end. */
+function linksOf(name, answers) {
+  return {
+    answer: (question, answer) => answers.set(question, answer),
+    ask: async (to, question, content) => {
+      await new Promise((resolve) => setTimeout(resolve, 100))
+      return cut.has(to) ? undefined : members.get(to)?.answers.get(question)?.(content, name)
+    },
+  }
+}
+
+async function start(open, ...names) {
+  for (const name of names) {
+    const [store, answers, warnings] = [await open(), new Map(), []]
+    const list = await cluster.start(name, { delegate: store.delegate })
+    list.announce({ links: { port: 1, lowest: 1, highest: 1, isStuck: false } })
+    store.on('warning', ({ code, text }) => warnings.push(`${code}: ${text}`))
+    await store.attach(list, linksOf(name, answers))
+    if (members.size > 0) await cluster.join(list, members.get(names[0]).list)
+    members.set(name, { list, store, answers, warnings })
+  }
+  const all = [...members.values()]
+  await cluster.until(() => all.every(({ store }) => store.stats().peers === all.length - 1))
+  return all
+}
+
+function write({ list, store }, count, bytes = 1_000) {
+  const keys = Array.from({ length: count }, (_, index) => `${list.local.name}-${index}`)
+  return Promise.all(keys.map((key) => store.put(key, Buffer.alloc(bytes, 'x'))))
+}
+
+async function end(...parts) {
+  for (const part of parts) await part[Symbol.asyncDispose]()
+}
+
+describe.each([
+  ['native', openNativeStore],
+  ['Go example', openGoExampleStore],
+])('The %s store', (_, open) => {
+  // Gossip of the Go example's wire must not be what saves the writes.
+  const loseUpdates = () => {
+    cluster.network.packetFate = (_from, _to, bytes) => (bytes.length > 100 ? 'lost' : 0)
+  }
+
+  test.each([
+    ['its member leaves first', ({ list, store }) => end(list, store)],
+    ['it is closed first', ({ list, store }) => end(store, list)],
+    ['both happen at once', ({ list, store }) => Promise.all([end(list), end(store)])],
+  ])('brings its writes to the others if %s', async (_, close) => {
+    const [stays, goes] = await start(open, 'stays', 'goes')
+    loseUpdates()
+    await write(goes, 1_500)
+    await cluster.finish(close(goes))
+    expect([stays.store.stats().keys, goes.warnings]).toEqual([1_500, []])
+  })
+
+  test('sends large values, and writes that nobody has awaited', async () => {
+    const [stays, goes] = await start(open, 'stays', 'goes')
+    const written = write(goes, 3, 100_000)
+    await cluster.finish(end(goes.list, goes.store))
+    await written
+    expect([stays.store.stats().keys, goes.warnings]).toEqual([3, []])
+  })
+
+  test('does not rely on a member that leaves too', async () => {
+    const [stays, ...others] = await start(open, 'stays', 'one', 'two')
+    await Promise.all(others.map((each) => write(each, 30, 60_000)))
+    await cluster.finish(Promise.all(others.map(({ list, store }) => end(list, store))))
+    expect(stays.store.stats().keys).toBe(60)
+  })
+
+  test('leaves in time and warns if the other member has crashed', async () => {
+    const [crashed, goes] = await start(open, 'crashed', 'goes')
+    cut.add('crashed')
+    await crashed.list.shutdown()
+    await write(goes, 1)
+    const startedAt = performance.now()
+    await cluster.finish(end(goes.list, goes.store))
+    expect(performance.now() - startedAt).toBeLessThanOrEqual(5_020)
+    expect(goes.warnings).toEqual([expect.stringMatching(/^unsent: .* reached crashed within/)])
+  })
+
+  test('says nothing when all members end together', async () => {
+    const all = await start(open, 'one', 'two')
+    await Promise.all(all.map((each) => write(each, 10)))
+    await cluster.finish(Promise.all(all.map(({ list, store }) => end(list, store))))
+    expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
+  })
+
+  test('warns of writes that were made after its member had left', async () => {
+    const [, goes] = await start(open, 'stays', 'goes')
+    await cluster.finish(goes.list.leave())
+    await write(goes, 2)
+    await cluster.finish(end(goes.store))
+    expect(goes.warnings).toEqual([expect.stringMatching(/^unsent: 2 writes were made/)])
+  })
+})
+
+test('A native store gives up at the deadline on a member that gossips but does not answer', async () => {
+  const [, goes] = await start(openNativeStore, 'deaf', 'goes')
+  cut.add('deaf')
+  await write(goes, 1)
+  await cluster.finish(goes.list.leave({ timeoutMs: 1_000 }))
+  expect(goes.warnings).toEqual([expect.stringMatching(/reached deaf within 600 ms/)])
+})
+
+test('A native store that is closed is no peer any more, though its member stays', async () => {
+  const [stays, closes] = await start(openNativeStore, 'stays', 'closes')
+  await cluster.finish(end(closes.store))
+  await cluster.elapse(200)
+  expect([stays.store.stats().peers, stays.list.members.length]).toEqual([0, 2])
+})
+
+test('Gossip of the Go example does not undo a later value that fits no packet', async () => {
+  const [reader, writer] = await start(openGoExampleStore, 'reader', 'writer')
+  await write(writer, 1, 10)
+  await write(writer, 1, 10_000)
+  await cluster.elapse(500)
+  expect(reader.store.get('writer-0').value.length).toBe(10_000)
+})
