@@ -1,6 +1,6 @@
 // Every runtime that hearsay supports, installed from the packages of its makers.
 import { join } from 'node:path'
-import { installNpm } from '../support/index.ts'
+import { type Environment, type Host, installNpm, Process } from '../support/index.ts'
 
 /** Keeps Bun and Deno from calling their makers. */
 export const QUIET = { DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1', NO_COLOR: '1' }
@@ -40,4 +40,29 @@ export async function commandOf(runtime: Runtime): Promise<string[]> {
   if (name === ownRelease) return [process.execPath, ...args]
   const folder = await installNpm(`runtimes/${name.replace(/\W+/g, '-')}`, name)
   return [join(folder, 'node_modules', program), ...args]
+}
+
+export interface Options {
+  readonly host?: Host
+  readonly env?: Environment
+}
+
+/** A program of `fixtures` that serves commands. */
+export class Fixture extends Process {
+  private lastCall = 0
+
+  static async start(runtime: Runtime, file: string, name: string, { host, env }: Options = {}) {
+    const command = [...(await commandOf(runtime)), join(import.meta.dirname, 'fixtures', file)]
+    const started = new Fixture([...command, name], { name, host, env: { ...QUIET, ...env } })
+    await started.event({ type: 'started' })
+    return started
+  }
+
+  async call(name: string, ...args: unknown[]) {
+    const id = ++this.lastCall
+    this.writeLine(JSON.stringify({ id, name, args }))
+    const { value, error } = await this.event({ id })
+    if (error !== undefined) throw new Error(`${this.name}: ${error}`)
+    return value
+  }
 }

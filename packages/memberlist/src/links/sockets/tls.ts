@@ -16,7 +16,7 @@ import { readFirst } from './read-first.ts'
 // TLS 1.3, with fresh keys for each link. Whichever handshake is used, these must hold:
 //
 // - Each end proves that it has the gossip key and the label that the preamble named.
-// - Nothing else is trusted: no authority of the machine, and no session from before.
+// - Nothing else is trusted: no authority of the machine, and no session that was opened by another key.
 // - The clock plays no part.
 
 const options = {
@@ -102,7 +102,8 @@ function byPreSharedKey({ psk, identity }: Credentials): Handshake {
 /** Both ends show the same certificate. Deno cannot export a name, so the dialler sends one first. */
 function byCertificate({ der, cert, key }: Certificate): Handshake {
   const both = { cert, key, ca: [cert], rejectUnauthorized: true }
-  // A runtime may add the machine's authorities to `ca`, so the certificate itself is compared.
+  // Deno resumes sessions whatever the options say, and a runtime may add authorities to `ca`. So the
+  // certificate itself is compared; in a resumed session it is the one that was first shown.
   const isMember = (socket: TLSSocket): boolean => {
     const shown: unknown = socket.destroyed ? undefined : socket.getPeerCertificate().raw
     return socket.authorized && shown instanceof Uint8Array && der.equals(shown)
