@@ -56,8 +56,10 @@ export const limits = {
   userStreams: 1_024,
   /** Packets on their way over TCP because UDP is blocked; a further one goes as a datagram. */
   tunnelledPackets: 256,
-  /** Addresses that `join` tries at a time; the others wait. */
+  /** Addresses that `join` tries at a time while they answer; the others wait. */
   joinConcurrency: 16,
+  /** Addresses that it tries at a time while they are silent; the others wait for their time-out. */
+  joinAttempts: 512,
   /** Events that an iterator may be behind; the oldest go, and it is told how many. */
   bufferedEvents: 4_096,
   /** Failed members and join addresses that are kept for another attempt; oldest go first. */

@@ -1,6 +1,7 @@
 import type { RejectionReason } from '../wire/rejection.ts'
 import type { AckHandler } from './ack-handlers.ts'
 import type { NodeRecord } from './registry.ts'
+import type { Address } from './source.ts'
 import type { State } from './state.ts'
 import type { Suspicion } from './suspicion.ts'
 
@@ -42,6 +43,11 @@ export type StreamRequest =
     }
   /** A push/pull with one member. The engine does not wait for the outcome. */
   | { readonly kind: 'push-pull'; readonly record: NodeRecord }
+  /**
+   * Sends this ping, which only the member that it names will answer. If it is answered, joins that
+   * address. The engine does not wait for the outcome.
+   */
+  | { readonly kind: 'reconnect'; readonly to: Address; readonly question: Uint8Array }
   /**
    * Joins these addresses again; call `Engine.joinTried` when that has ended. Resolve names anew. Unless
    * `isAlone`, skip the addresses at which a member is known to be alive.

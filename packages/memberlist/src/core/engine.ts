@@ -1,3 +1,4 @@
+import { EMPTY } from '../wire/span.ts'
 import type { StreamMessage } from '../wire/stream.ts'
 import { writeUserPacket } from '../wire/user.ts'
 import { Writer } from '../wire/writer.ts'
@@ -160,6 +161,11 @@ export class Engine {
 
   beginState(join: boolean, userState: Uint8Array): StateEncoder {
     return new StateEncoder(this.core, { join, userState })
+  }
+
+  /** A push/pull that tells the peer nothing, and that it answers with all of its members. */
+  beginEmptyState(): StateEncoder {
+    return new StateEncoder(this.core, { join: false, userState: EMPTY, includes: () => false })
   }
 
   beginPushPull(join: boolean, userState: Uint8Array): PushPull {

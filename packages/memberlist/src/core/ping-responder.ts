@@ -54,6 +54,7 @@ export class PingResponder {
       writeAck(writer, ping.sequence, undefined)
     }
     send(core, to, isTrusted)
+    if (isTrusted && ping.node.length > 0) core.sync.pingedBy(to, ping.sourceNode)
   }
 
   /** The ack for a ping that came by stream, without its type byte. Undefined: do not answer. */

@@ -1,11 +1,15 @@
 import type { Settings } from '../config.ts'
 import { limits } from '../limits.ts'
+import { writePing } from '../wire/ping.ts'
+import type { Span } from '../wire/span.ts'
+import { Writer } from '../wire/writer.ts'
 import type { Effects } from './effects.ts'
 import { pushPullIntervalMs } from './formulas.ts'
 import type { Members } from './members.ts'
 import type { Random } from './random.ts'
 import type { NodeRecord } from './registry.ts'
 import type { Rules } from './rules.ts'
+import type { Address } from './source.ts'
 import { ALIVE } from './state.ts'
 
 interface Cluster {
@@ -57,11 +61,16 @@ const NEVER = Number.POSITIVE_INFINITY
  * - A cluster that was split in two heals by itself. Go leaves that to the application. We remember
  *   failed members even after the member table has forgotten them. We also try join addresses when
  *   nobody has failed: if both halves were restarted, neither misses the other.
+ * - Healing merges no clusters that Go would keep apart. Another cluster may have got the address of
+ *   a failed member, so we first ping the member by name. What follows is a join, which the merge
+ *   delegates of both sides can refuse.
  * - The whole cluster makes about one attempt per interval for each failed member, however large it
  *   is: each member tries with a chance of failed / alive.
  * - Members that start at the same time find each other, even if each found only itself at first. A
  *   member that is alone tries again after 1, 2, 4 and then every 5 s. Each pause varies by half,
  *   so that members that were turned away together do not come back together.
+ * - A member that restarts before anybody misses it finds the others, even if it knows no address
+ *   but its own: while its joins find nobody, it joins whoever probes it.
  * - Forgery does not last. If others say something about a member that only the member itself could
  *   say (an incarnation that is too high, see `isPlausible`, or different contents for the same
  *   incarnation), we ask that member.
@@ -82,6 +91,8 @@ export class Sync {
   private dueAt = NEVER
   /** The last pause between two attempts to join. 0 unless we are alone. */
   private pauseMs = 0
+  /** Until then, no further ping makes us join its sender. */
+  private followPingAt = Number.NEGATIVE_INFINITY
 
   constructor(core: Cluster) {
     this.core = core
@@ -121,6 +132,15 @@ export class Sync {
     const drawnMs = Math.floor(this.pauseMs / 2) + random('stagger', this.pauseMs)
     this.missingAt = now + Math.min(drawnMs, this.reconnectIntervalMs || NEVER)
     this.arm()
+  }
+
+  /** This member has pinged us by name, so it takes us for a member of its cluster. */
+  pingedBy({ host, port }: Address, name: Span): void {
+    const { now } = this.core
+    if (this.pauseMs === 0 || !this.isAlone() || this.reconnectIntervalMs === 0) return
+    if (name.length === 0 || now < this.followPingAt) return
+    this.followPingAt = now + FIRST_PAUSE_MS
+    this.reconnect({ host, port }, name.view())
   }
 
   memberFailed(record: NodeRecord): void {
@@ -170,7 +190,9 @@ export class Sync {
       members.roundTripMs(slot) > 0 && isAliveOther(slot)
     members.pick('push-pull-target', 1, drawn, hasAnswered)
     if (drawn.length === 0) members.pick('push-pull-target', 1, drawn, isAliveOther)
-    for (const slot of drawn) this.ask(members.record(slot))
+    for (const slot of drawn) {
+      this.core.effects.openStream({ kind: 'push-pull', record: members.record(slot) })
+    }
   }
 
   private askMissing(): void {
@@ -179,7 +201,7 @@ export class Sync {
     if (this.core.leaving || (!isAlone && this.reconnectIntervalMs === 0)) return
     for (const [name, record] of this.toVerify) {
       this.toVerify.delete(name)
-      this.ask(record)
+      this.reconnect(record, record.name.bytes)
       break
     }
     if (this.joinAddresses.length > 0 && this.isOurTurn()) {
@@ -207,7 +229,7 @@ export class Sync {
     member.attempts++
     const wait = Math.min(2 ** member.attempts - 1, MAX_BACKOFF)
     member.nextAt = now + wait * this.reconnectIntervalMs * 0.9
-    this.ask(member.record)
+    this.reconnect(member.record, member.record.name.bytes)
   }
 
   private isOurTurn(): boolean {
@@ -227,8 +249,13 @@ export class Sync {
     return this.core.rules.beyondGo ? this.core.settings.reconnectIntervalMs : 0
   }
 
-  private ask(record: NodeRecord): void {
-    this.core.effects.openStream({ kind: 'push-pull', record })
+  private reconnect(to: Address, name: Uint8Array): void {
+    const { members, self, effects } = this.core
+    const own = members.record(self)
+    const question = new Writer(128)
+    // The stream ties the ack to the ping, so any sequence number will do.
+    writePing(question, 0, name, own.address, own.port, own.name.bytes)
+    effects.openStream({ kind: 'reconnect', to, question: question.take() })
   }
 
   private arm(): void {

@@ -1,4 +1,4 @@
-import type { StateEncoder, StreamRequest } from '../core/index.ts'
+import type { PeerEntry, StateEncoder, StreamRequest } from '../core/index.ts'
 import { channels } from '../diagnostics.ts'
 import { MemberlistError, overloaded, tooLargeForStream } from '../errors.ts'
 import { limits } from '../limits.ts'
@@ -118,17 +118,34 @@ export class Exchanges {
     return !isFromSelf
   }
 
+  /**
+   * Asks a peer for its members, without sending ours or taking its own.
+   * @throws MemberlistError as `pushPull`
+   */
+  membersAt(to: Endpoint, signal: AbortSignal): Promise<PeerEntry[]> {
+    return this.traced('push-pull', to, async () => {
+      const { engine } = this.parts
+      const { bytes, start, end } = await this.askForState(to, engine.beginEmptyState(), signal)
+      const merge = engine.beginMerge(bytes, start, end, to.host)
+      await this.stateTransfer.verify(merge, to)
+      return merge.peers()
+    })
+  }
+
+  /** Whether the member that the ping names answers at this address. Never rejects. */
+  ping(to: Endpoint, question: Uint8Array, timeoutMs?: number): Promise<boolean> {
+    const talk = async (limited: LimitedStream): Promise<boolean> => {
+      checkReply(await this.ask(limited, question), ACK, endpointText(to.host, to.port))
+      return true
+    }
+    const asked = this.traced('ping', to, () => this.overStream(to, undefined, talk, timeoutMs))
+    return asked.catch(() => false)
+  }
+
   /** The stream ping of a probe. Passes the outcome to the engine and never rejects. */
   async fallbackPing({ probe, question, timeoutMs }: PingRequest): Promise<void> {
     const { record } = probe
-    const ping = async (limited: LimitedStream): Promise<boolean> => {
-      const answer = await this.ask(limited, question)
-      checkReply(answer, ACK, record.name.text)
-      return true
-    }
-    const answered = await this.traced('ping', record, () =>
-      this.overStream(record, undefined, ping, timeoutMs),
-    ).catch(() => false)
+    const answered = await this.ping(record, question, timeoutMs)
     if (this.parts.isClosed) return
     this.parts.engine.streamPingAnswered(this.parts.clock.now(), probe, answered)
     if (!answered) return

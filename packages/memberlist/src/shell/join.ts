@@ -1,9 +1,12 @@
+import type { CancelTimer, Clock } from '../clock.ts'
 import { badSetting } from '../config.ts'
 import { MemberlistError } from '../errors.ts'
 import { limits } from '../limits.ts'
+import { endpointText } from '../transport/address.ts'
 import { mapBounded, resolveJoinAddress } from '../transport/resolve.ts'
 import type { Resolver } from '../transport/resolver.ts'
 import type { Endpoint } from '../transport/transport.ts'
+import { mapWidening } from './widening.ts'
 
 export interface JoinOptions {
   /** Aborts what is still running. Members that were reached stay joined. */
@@ -46,26 +49,56 @@ export interface Reading {
   readonly requireNodeNames: boolean
 }
 
+/** Resolves with false if there is nobody else to join: this member itself is there. */
+export type Reach = (endpoint: Endpoint) => Promise<boolean>
+
 /**
- * Joins all addresses, and all addresses of each name, `limits.joinConcurrency` at a time. Go joins
- * them one after the other, so that each dead address costs its whole time-out.
- * @param reach resolves with false if this member itself is there
+ * Joins all addresses, and all addresses of each name, in parallel. Go joins them one after the
+ * other, so that each dead address costs its whole time-out.
+ * @param patienceMs how long the result waits for the rest after the last member that was reached.
+ * Attempts that are still running then count as timed out, and go on.
  */
 export async function joinAll(
+  clock: Clock,
   found: readonly JoinOutcome[],
-  reach: (endpoint: Endpoint) => Promise<boolean>,
+  reach: Reach,
+  patienceMs: number,
 ): Promise<JoinResult> {
-  const outcomes = await mapBounded(limits.joinConcurrency, found, async (attempt) => {
-    if (attempt.resolved === undefined) return attempt
-    try {
-      return { ...attempt, local: !(await reach(attempt.resolved)) }
-    } catch (error) {
-      return { ...attempt, error: asMemberlistError(error) }
-    }
+  const ended = new Map<number, JoinOutcome>()
+  let cancelPatience: CancelTimer | undefined
+  await new Promise<unknown>((resolve) => {
+    const attempts = mapWidening(clock, found, async (target, index) => {
+      const outcome = await joinOne(target, reach)
+      ended.set(index, outcome)
+      if (!isJoined(outcome)) return
+      cancelPatience?.()
+      cancelPatience = clock.after(patienceMs, () => resolve(undefined))
+    })
+    void attempts.then(resolve).then(() => cancelPatience?.())
   })
+  const outcomes = found.map((target, index) => ended.get(index) ?? unanswered(target))
   const errors = outcomes.filter(({ error }) => error !== undefined)
-  const joined = outcomes.filter(({ local, error }) => !local && error === undefined).length
-  return { joined, outcomes, errors }
+  return { joined: outcomes.filter(isJoined).length, outcomes, errors }
+}
+
+async function joinOne(target: JoinOutcome, reach: Reach): Promise<JoinOutcome> {
+  if (target.resolved === undefined) return target
+  try {
+    return { ...target, local: !(await reach(target.resolved)) }
+  } catch (error) {
+    return { ...target, error: asMemberlistError(error) }
+  }
+}
+
+function isJoined({ local, error }: JoinOutcome): boolean {
+  return !local && error === undefined
+}
+
+function unanswered(target: JoinOutcome): JoinOutcome {
+  if (target.resolved === undefined) return target
+  const { host, port } = target.resolved
+  const text = `${endpointText(host, port)} has not answered yet, although other addresses have.`
+  return { ...target, error: new MemberlistError('ERR_TIMEOUT', text, { data: { host, port } }) }
 }
 
 /** One outcome for each endpoint, and for each address that does not resolve. */

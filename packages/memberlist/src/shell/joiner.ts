@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { timeoutSignal, within } from '../clock.ts'
+import { type CancelTimer, timeoutSignal, within } from '../clock.ts'
 import { MemberlistError } from '../errors.ts'
 import { abortedError } from '../transport/errors.ts'
 import type { Endpoint } from '../transport/transport.ts'
@@ -9,11 +9,19 @@ import {
   type JoinResult,
   joinAll,
   joinFailed,
+  type Reach,
   type Reading,
   resolveAll,
   summaryOf,
 } from './join.ts'
 import type { MemberlistNode, RejoinRequest } from './node.ts'
+import { Seeds } from './seeds.ts'
+
+/** The least time that a join waits for silent addresses after others have answered. */
+const PATIENCE_MS = 2_000
+/** How often a seed that has gone is tried, and by about how many members of the cluster. */
+const WATCH_INTERVAL_MS = 2_000
+const WATCHERS = 3
 
 /** Joins members, also again when the engine asks for it: while alone, and for missing ones. */
 export class Joiner {
@@ -21,6 +29,8 @@ export class Joiner {
   private readonly reading: Reading
   private readonly closing = new AbortController()
   private readonly underWay = new Set<Promise<unknown>>()
+  private readonly seeds: Seeds
+  private cancelWatch: CancelTimer | undefined
   private isRejoining = false
   /** Summary of the last result that was reported, to report only changes. */
   private lastTold = ''
@@ -28,6 +38,7 @@ export class Joiner {
   constructor(node: MemberlistNode, reading: Reading) {
     this.node = node
     this.reading = reading
+    this.seeds = new Seeds(node, () => this.watchSeeds())
     node.rejoin = (request) => void this.rejoin(request)
   }
 
@@ -41,7 +52,9 @@ export class Joiner {
     if (timeoutMs !== undefined) signals.push(timeoutSignal(this.node.clock, timeoutMs))
     // Combining signals is expensive, and often there is only one.
     const anySignal = signals.length === 1 ? this.closing.signal : AbortSignal.any(signals)
-    const result = await this.attempt(addresses, true, anySignal)
+    const result = await this.attempt(addresses, isRetried, anySignal, (to) =>
+      this.node.exchanges.pushPull(to, true, anySignal),
+    )
     const isClosed = this.closing.signal.aborted
     if (isRetried && !isClosed) {
       this.lastTold = summaryOf(result)
@@ -84,23 +97,27 @@ export class Joiner {
 
   close(): void {
     this.closing.abort()
+    this.cancelWatch?.()
   }
 
-  /** @param isJoin whether to ask for all that a peer knows, and to ask peers that we know */
+  /** @param isRetried whether the addresses are tried again later */
   private async attempt(
     addresses: readonly string[],
-    isJoin: boolean,
+    isRetried: boolean,
     signal: AbortSignal,
+    reach: Reach,
   ): Promise<JoinResult> {
-    const { engine, exchanges } = this.node
-    const reach = async (to: Endpoint): Promise<boolean> => {
+    const { clock, engine, prepared } = this.node
+    const patienceMs = Math.max(PATIENCE_MS, prepared.settings.tcpTimeoutMs / 5)
+    const reachOthers: Reach = async (to) => {
       // Lists of seeds often contain the member itself.
       const { host, port } = engine.self.record
-      if (host === to.host && port === to.port) return false
-      if (!isJoin && engine.isAliveAt(to.host, to.port)) return false
-      return await exchanges.pushPull(to, isJoin, signal)
+      return (host !== to.host || port !== to.port) && (await reach(to))
     }
-    const attempt = this.resolve(addresses, signal).then((found) => joinAll(found, reach))
+    const attempt = this.resolve(addresses, signal).then((found) => {
+      if (isRetried && !this.node.isClosed) this.seeds.add(found)
+      return joinAll(clock, found, reachOthers, patienceMs)
+    })
     this.underWay.add(attempt)
     try {
       return await attempt
@@ -109,15 +126,48 @@ export class Joiner {
     }
   }
 
+  /** A retry is a join like the first: both sides ask their merge delegate. */
+  private retry(
+    addresses: readonly string[],
+    isWanted: (to: Endpoint) => boolean,
+  ): Promise<JoinResult> {
+    const { signal } = this.closing
+    return this.attempt(addresses, true, signal, async (to) => {
+      if (!isWanted(to) || !(await this.seeds.mayJoin(to, signal))) return false
+      return await this.node.exchanges.pushPull(to, true, signal)
+    })
+  }
+
   private async rejoin({ addresses, isAlone }: RejoinRequest): Promise<void> {
     if (this.isRejoining) return
     this.isRejoining = true
-    // Others are known: this only finds members that are missing.
-    const result = await this.attempt(addresses, isAlone, this.closing.signal)
+    const { engine } = this.node
+    // If others are known, this only looks for members that are missing.
+    const result = await this.retry(
+      addresses,
+      (to) => isAlone || !engine.isAliveAt(to.host, to.port),
+    )
     this.isRejoining = false
     if (this.closing.signal.aborted) return
     if (isAlone) this.tell(result)
-    this.node.engine.joinTried(this.node.clock.now())
+    engine.joinTried(this.node.clock.now())
+  }
+
+  /** Keeps trying the seeds that are expected to restart, for as long as there are any. */
+  private watchSeeds(): void {
+    const { clock, prepared } = this.node
+    const intervalMs = Math.min(WATCH_INTERVAL_MS, prepared.settings.reconnectIntervalMs)
+    if (this.cancelWatch !== undefined || intervalMs === 0 || this.closing.signal.aborted) return
+    this.cancelWatch = clock.after(intervalMs, () => void this.tryAwaitedSeeds())
+  }
+
+  private async tryAwaitedSeeds(): Promise<void> {
+    const { node, seeds } = this
+    const addresses = seeds.awaited()
+    const isOurTurn = node.randomInt(Math.max(1, node.engine.statistics().members.alive)) < WATCHERS
+    if (isOurTurn) await this.retry(addresses, (to) => seeds.isAwaited(to))
+    this.cancelWatch = undefined
+    if (seeds.awaited().length > 0) this.watchSeeds()
   }
 
   private tell(result: JoinResult): void {

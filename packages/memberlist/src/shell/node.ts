@@ -54,6 +54,7 @@ export interface NodeOptions {
  */
 export class MemberlistNode implements Effects, Parts {
   readonly clock: Clock
+  readonly randomInt: MemberEnvironment['randomInt']
   readonly engine: Engine
   readonly prepared: Prepared
   readonly transport: Transport
@@ -82,6 +83,7 @@ export class MemberlistNode implements Effects, Parts {
     const { settings } = prepared
     const { clock, randomInt, registry } = options.environment
     this.clock = clock
+    this.randomInt = randomInt
     this.transport = transport
     this.delegate = delegate
     this.prepared = prepared
@@ -147,6 +149,9 @@ export class MemberlistNode implements Effects, Parts {
         return
       case 'push-pull':
         void this.pushPullInBackground(request.record)
+        return
+      case 'reconnect':
+        void this.reconnect(request)
         return
       case 'rejoin':
         this.rejoin(request)
@@ -352,6 +357,14 @@ export class MemberlistNode implements Effects, Parts {
     }
   }
 
+  private async reconnect({ to, question }: ReconnectRequest): Promise<void> {
+    if (!(await this.exchanges.ping(to, question)) || this.isClosed) return
+    await this.exchanges.pushPull(to, true).catch((error: unknown) => {
+      const reason = error instanceof Error ? error.message : String(error)
+      if (!this.isClosed) this.warnings.warn('exchange-failed', reason, to.host, to.port)
+    })
+  }
+
   /** One that has crashed is reported as failed, and needs no warning. */
   private async answers(record: NodeRecord): Promise<boolean> {
     if (this.isClosed) return false
@@ -372,6 +385,8 @@ function nameTakenText(name: string, { host, port }: Endpoint): string {
 }
 
 export type RejoinRequest = Extract<StreamRequest, { readonly kind: 'rejoin' }>
+
+type ReconnectRequest = Extract<StreamRequest, { readonly kind: 'reconnect' }>
 
 const unreached: ReadonlySet<string> = new Set(['ERR_UNREACHABLE', 'ERR_TIMEOUT'])
 

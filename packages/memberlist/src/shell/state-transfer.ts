@@ -39,12 +39,17 @@ export class StateTransfer {
     return state
   }
 
+  /** @throws MemberlistError ERR_PROTOCOL */
+  async verify(merge: StateMerge, from: Endpoint): Promise<void> {
+    while (!merge.verify(SLICE_ENTRIES)) await yieldToLoop(this.parts.clock)
+    if (merge.failure !== undefined) throw this.mergeRefused(merge, from)
+  }
+
   /** @throws MemberlistError ERR_PROTOCOL, ERR_DELEGATE: nothing was applied */
   async take(merge: StateMerge, bytes: number, from: Endpoint, join = merge.join): Promise<void> {
     const { delegate, warnings } = this.parts
     this.counters.lastRemoteStateBytes = bytes
-    while (!merge.verify(SLICE_ENTRIES)) await yieldToLoop(this.parts.clock)
-    if (merge.failure !== undefined) throw this.mergeRefused(merge, from)
+    await this.verify(merge, from)
     await this.askVeto(merge, from, join)
     while (!this.parts.isClosed && !merge.apply(this.parts.clock.now(), SLICE_ENTRIES)) {
       await yieldToLoop(this.parts.clock)

@@ -18,17 +18,17 @@ function bench(options: NodeOptions = {}) {
 
 const attempts = ({ me }: ReturnType<typeof bench>): string[] =>
   me.streams.map(({ at, request }) => {
-    const target = request.kind === 'push-pull' ? ` ${request.record.host}` : ''
+    const target = request.kind === 'reconnect' ? ` ${request.to.host}` : ''
     return `${Math.round(at / INTERVAL)} ${request.kind}${target}`
   })
 
 describe('a failed member', () => {
-  it('is tried again by push/pull at its last address, rarer and rarer, up to 8 intervals', () => {
+  it('is tried again at its last address, rarer and rarer, up to 8 intervals', () => {
     const result = bench()
     result.me.hear([dead('a', 1, 'b')])
     result.world.run(40 * INTERVAL)
     expect(attempts(result)).toEqual(
-      [1, 2, 5, 12, 20, 28, 36].map((round) => `${round} push-pull 10.0.0.11`),
+      [1, 2, 5, 12, 20, 28, 36].map((round) => `${round} reconnect 10.0.0.11`),
     )
   })
 
@@ -40,7 +40,7 @@ describe('a failed member', () => {
     result.me.hear([dead('a', 1, 'b')])
     result.world.run(INTERVAL)
     expect(result.me.state('a')).toBe('unknown')
-    expect(attempts(result)).toEqual(['1 push-pull 10.0.0.11'])
+    expect(attempts(result)).toEqual(['1 reconnect 10.0.0.11'])
   })
 
   it('is given up after the stated time', () => {
@@ -77,7 +77,7 @@ describe('a failed member', () => {
       request.kind === 'push-pull' ? request.record.name.text : request.kind,
     )
     expect(asked.filter((name) => name === 'a')).toHaveLength(20)
-    expect(asked.filter((name) => failed.includes(name))).toHaveLength(20)
+    expect(asked.filter((name) => name === 'reconnect')).toHaveLength(20)
   })
 
   it('begins anew when it fails again', () => {
@@ -86,7 +86,7 @@ describe('a failed member', () => {
     result.world.run(12 * INTERVAL)
     result.me.hear([alive('a', { host: '10.0.0.11', incarnation: 2 }), dead('a', 2, 'b')])
     result.world.run(2 * INTERVAL)
-    expect(attempts(result).slice(-2)).toEqual(['13 push-pull 10.0.0.11', '14 push-pull 10.0.0.11'])
+    expect(attempts(result).slice(-2)).toEqual(['13 reconnect 10.0.0.11', '14 reconnect 10.0.0.11'])
   })
 
   it('is tried by about one member of the cluster in an interval, however many those are', () => {
@@ -113,7 +113,7 @@ describe('a failed member', () => {
     expect(result.me.core.sync.failedCount).toBe(limits.reconnectTargets)
     result.world.run(60 * INTERVAL)
     const ports = result.me.streams.map(({ request }) =>
-      request.kind === 'push-pull' ? request.record.port : 0,
+      request.kind === 'reconnect' ? request.to.port : 0,
     )
     expect(ports.length).toBeGreaterThan(20)
     expect(Math.min(...ports)).toBeGreaterThanOrEqual(1_010)
@@ -133,7 +133,7 @@ describe('the addresses that were joined', () => {
     result.me.join('10.0.0.50:7946')
     result.me.hear([dead('a', 1, 'b')])
     result.world.run(INTERVAL)
-    expect(attempts(result)).toEqual(['1 rejoin', '1 push-pull 10.0.0.11'])
+    expect(attempts(result)).toEqual(['1 rejoin', '1 reconnect 10.0.0.11'])
   })
 
   it('are looked at by about one of the cluster in an interval when nobody has failed', () => {

@@ -163,6 +163,19 @@ export class World implements NodeWorld, NetworkWorld {
       case 'push-pull':
         this.pushPull(from, `${request.record.host}:${request.record.port}`, false)
         return
+      case 'reconnect': {
+        const {
+          to: { host, port },
+          question,
+        } = request
+        this.ask(from, `${host}:${port}`, from.core.settings.tcpTimeoutMs, {
+          serve: (to) =>
+            to.engine.answerStreamPing({ bytes: question, start: 1, end: question.length }, from),
+          answered: () => this.pushPull(from, `${host}:${port}`, true),
+          failed: () => undefined,
+        })
+        return
+      }
       case 'rejoin':
         for (const address of request.addresses) {
           const [host, port] = address.split(':')

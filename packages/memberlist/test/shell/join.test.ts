@@ -85,6 +85,44 @@ describe('joining', () => {
     ])
   })
 
+  it.each([
+    [0, 64],
+    [64, 64],
+    [500, 500],
+  ])('finds a member at place %i among %i silent addresses in seconds', async (place, count) => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a')
+    const silent = Array.from({ length: count }, (_, index) => `10.9.${index >> 8}.${index & 255}`)
+    const resolver = tableResolver({ pods: silent.toSpliced(place, 0, a.local.host) })
+    const b = await cluster.start('b', { resolver })
+    cluster.network.partition(
+      silent.map((host) => ({ host, port: 7946 })),
+      [b.local],
+    )
+    const startedAt = performance.now()
+    const joining = b.join(['pods'], { retry: false })
+    await cluster.until(() => a.members.length === 2, 1_500)
+    const { joined, errors } = await cluster.finish(joining)
+    expect(performance.now() - startedAt).toBeLessThan(4_000)
+    expect(joined).toBe(1)
+    expect(errors.map(({ error }) => error?.code)).toEqual(Array(count).fill('ERR_TIMEOUT'))
+  })
+
+  it('waits for at most 512 silent addresses at a time', async () => {
+    await using cluster = new VirtualCluster()
+    const silent = Array.from({ length: 600 }, (_, index) => `10.9.${index >> 8}.${index & 255}`)
+    const a = await cluster.start('a', { resolver: tableResolver({ pods: silent }) })
+    cluster.network.partition(
+      silent.map((host) => ({ host, port: 7946 })),
+      [a.local],
+    )
+    const joining = failure('ERR_CLOSED', a.join(['pods'], { retry: false }))
+    await cluster.elapse(3_000)
+    expect(a.stats().streams.opened).toBe(512)
+    await a.shutdown()
+    await joining
+  })
+
   it('has at most 16 addresses under way at a time', async () => {
     await using cluster = new VirtualCluster()
     let underWay = 0

@@ -30,8 +30,6 @@ export const PORT = 7_946
 /** The wall clock of the world at virtual time 0. */
 const WALL_CLOCK_MS = Date.UTC(2026, 0, 1)
 
-type PingRequest = Extract<StreamRequest, { readonly kind: 'ping' }>
-
 /** What a member needs from its world. */
 export interface MemberWorld {
   readonly now: number
@@ -41,7 +39,13 @@ export interface MemberWorld {
   readonly security: PacketSecurity
   readonly registry: Registry
   readonly streams: {
-    ping(from: SimulatedMember, request: PingRequest): void
+    ping(
+      from: SimulatedMember,
+      host: string,
+      question: Uint8Array,
+      timeoutMs: number,
+      ended: (ok: boolean) => void,
+    ): void
     pushPull(
       from: SimulatedMember,
       host: string,
@@ -218,10 +222,10 @@ export class SimulatedMember implements Effects {
   /** Tries all addresses. The engine asks for further attempts while nobody else is known. */
   join(addresses: readonly string[]): void {
     this.remember(addresses)
-    this.exchangeWith(addresses, true)
+    this.joinOnce(addresses)
   }
 
-  private exchangeWith(addresses: readonly string[], join: boolean): void {
+  private joinOnce(addresses: readonly string[]): void {
     const others = addresses.filter((address) => address !== this.host)
     let open = others.length
     const ended = (): void => {
@@ -229,7 +233,7 @@ export class SimulatedMember implements Effects {
       if (open <= 0) this.after(0, () => this.running.joinTried(this.now))
     }
     if (open === 0) ended()
-    for (const address of others) this.world.streams.pushPull(this, address, join, ended)
+    for (const address of others) this.world.streams.pushPull(this, address, true, ended)
   }
 
   sendByLink(name: string, bytes: Uint8Array, ended: () => void): void {
@@ -258,18 +262,25 @@ export class SimulatedMember implements Effects {
       this.backlog.addSend(() => this.openStream(request))
       return
     }
+    const { streams } = this.world
     switch (request.kind) {
-      case 'ping':
-        this.world.streams.ping(this, request)
+      case 'ping': {
+        const { probe, question, timeoutMs } = request
+        streams.ping(this, probe.record.host, question, timeoutMs, (ok) => {
+          this.running.streamPingAnswered(this.now, probe, ok)
+        })
+        return
+      }
+      case 'reconnect':
+        streams.ping(this, request.to.host, request.question, this.settings.tcpTimeoutMs, (ok) => {
+          if (ok) streams.pushPull(this, request.to.host, true, undefined)
+        })
         return
       case 'push-pull':
-        this.world.streams.pushPull(this, request.record.host, false, undefined)
+        streams.pushPull(this, request.record.host, false, undefined)
         return
       case 'rejoin':
-        this.exchangeWith(
-          request.addresses.filter((address) => !this.running.isAliveAt(address, PORT)),
-          request.isAlone,
-        )
+        this.joinOnce(request.addresses.filter((address) => !this.running.isAliveAt(address, PORT)))
     }
   }
 

@@ -1,4 +1,4 @@
-import type { PushPull, StateEncoder, StateMerge, StreamRequest } from '@hearsay/memberlist/engine'
+import type { PushPull, StateEncoder, StateMerge } from '@hearsay/memberlist/engine'
 import { linkLimits } from '@hearsay/memberlist/links'
 import { Writer, writeUserStreamHeader } from '@hearsay/memberlist/wire'
 import { type Ending, Exchange, type NetworkWorld } from '@hearsay/virtual'
@@ -10,8 +10,6 @@ import { type Received, type Sealing, StreamLayers } from './stream-layers.ts'
 const ALL = Number.MAX_SAFE_INTEGER
 
 export type StreamKind = 'ping' | 'push-pull' | 'join' | 'user'
-
-type PingRequest = Extract<StreamRequest, { readonly kind: 'ping' }>
 
 /** What a user message is answered with: that it was read. */
 const READ = 'read'
@@ -55,11 +53,14 @@ export class Streams {
     this.layers = new StreamLayers(world)
   }
 
-  ping(from: SimulatedMember, { probe, question, timeoutMs }: PingRequest): void {
-    const answer = (ok: boolean): void => {
-      from.running.streamPingAnswered(from.now, probe, ok)
-    }
-    this.open(from, probe.record.host, {
+  ping(
+    from: SimulatedMember,
+    host: string,
+    question: Uint8Array,
+    timeoutMs: number,
+    ended: (ok: boolean) => void,
+  ): void {
+    this.open(from, host, {
       kind: 'ping',
       timeoutMs,
       question: new PlainContent(question),
@@ -67,7 +68,7 @@ export class Streams {
         const ack = to.running.answerStreamPing(this.layers.open(question, 'request'), from)
         return ack === undefined ? undefined : new PlainContent(ack)
       },
-      ending: { answered: () => answer(true), failed: () => answer(false) },
+      ending: { answered: () => ended(true), failed: () => ended(false) },
     })
   }
 

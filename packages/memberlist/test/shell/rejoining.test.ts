@@ -1,0 +1,149 @@
+import { describe, expect, it } from 'vitest'
+import { type Delegate, lan, type Memberlist } from '../../src/index.ts'
+import { bytes, text } from './bytes.ts'
+import { addressOf, VirtualCluster } from './virtual-cluster.ts'
+
+const names = (list: Memberlist): string[] => list.members.map(({ name }) => name)
+
+/** Retries come often, and the failed are forgotten soon. */
+const hasty = { reconnectIntervalMs: 300, gossipToTheDeadMs: 500 }
+
+function onlyOf(prefix: string): Delegate {
+  return { merge: (members) => members.every(({ name }) => name.startsWith(prefix)) }
+}
+
+/** Sends `own` at every push/pull, and notes the states that it gets. */
+function noting(own: string, taken: string[]): Delegate {
+  return {
+    localState: () => bytes(own),
+    mergeRemoteState: (state, join) => void taken.push(`${text(state)} ${join}`),
+  }
+}
+
+async function crash(cluster: VirtualCluster, gone: Memberlist, others: Memberlist[]) {
+  const { name, host, port } = gone.local
+  await gone.shutdown()
+  await cluster.until(() => others.every((list) => list.member(name) === undefined))
+  await cluster.elapse(500)
+  return { host, port }
+}
+
+describe('a retried join', () => {
+  it('is refused by the merge delegates each time', async () => {
+    await using cluster = new VirtualCluster()
+    const shop = await cluster.startAll(['shop-1', 'shop-2'], {
+      ...hasty,
+      delegate: onlyOf('shop'),
+    })
+    const billing = await cluster.start('billing', { ...hasty, delegate: onlyOf('billing') })
+    const result = await cluster.finish(shop[1].join([addressOf(shop[0]), addressOf(billing)]))
+    expect(result.errors).toMatchObject([{ error: { code: 'ERR_DELEGATE' } }])
+    await cluster.until(() => billing.stats().rejected.vetoed >= 5)
+    expect([names(shop[0]), names(billing)]).toEqual([['shop-1', 'shop-2'], ['billing']])
+  })
+
+  it('brings the state of a join, also to a member that has company', async () => {
+    await using cluster = new VirtualCluster()
+    const [here, there] = [[], []]
+    const a = await cluster.start('a')
+    const b = await cluster.start('b', { ...hasty, delegate: noting('b', here) })
+    await cluster.finish(b.join([addressOf(a), '10.0.0.3']))
+    await cluster.start('late', { delegate: noting('late', there) })
+    await cluster.until(() => here.length > 0 && there.length > 0)
+    expect([here[0], there[0]]).toEqual(['late true', 'b true'])
+  })
+})
+
+describe('the address of a failed member', () => {
+  it.each([
+    ['an ordinary member', 2, ['billing-1']],
+    ['an ordinary member', 2, ['billing-1', 'billing-2']],
+    ['the seed', 0, ['billing-1', 'billing-2']],
+  ])('that was %s (%i) is left to %j', async (_, index, strangers) => {
+    await using cluster = new VirtualCluster()
+    const [here, there] = [[], []]
+    const shop = await cluster.startAll(['shop-1', 'shop-2', 'shop-3'], {
+      ...hasty,
+      delegate: noting('shop', here),
+    })
+    const [gone] = shop.splice(index, 1)
+    const at = await crash(cluster, gone, shop)
+    const options = { ...hasty, pushPullIntervalMs: 0, delegate: noting('billing', there) }
+    const [first] = await cluster.startAll(strangers.slice(1), options)
+    const heir = await cluster.start(strangers[0], { ...options, at })
+    if (first !== undefined) await cluster.join(heir, first)
+    await cluster.until(() => heir.stats().streams.accepted >= 5)
+    expect(names(heir)).toEqual(strangers)
+    expect(shop.map((list) => list.members.length)).toEqual([2, 2])
+    expect([here.join(), there.join()]).toEqual([
+      expect.not.stringContaining('billing'),
+      expect.not.stringContaining('shop'),
+    ])
+  })
+
+  it('that was the seed and went to strangers is warned of, and can be joined on purpose', async () => {
+    await using cluster = new VirtualCluster()
+    const [seed, ...rest] = await cluster.startAll(['seed', 'a', 'b'], hasty)
+    const warnings: string[] = []
+    rest[0].on('warning', (warning) => warnings.push(warning.text))
+    const at = await crash(cluster, seed, rest)
+    const other = await cluster.start('other')
+    const heir = await cluster.start('heir', { at })
+    await cluster.join(heir, other)
+    await cluster.until(() => warnings.length > 0)
+    expect(warnings[0]).toContain("10.0.0.1:7946 was seed's, and now belongs to a cluster")
+    await cluster.join(rest[0], heir)
+    expect(names(rest[0])).toEqual(['a', 'b', 'heir', 'other'])
+  })
+
+  it('is not joined if the member is back there in a cluster that the delegates refuse', async () => {
+    await using cluster = new VirtualCluster()
+    const of = (owner: string) => ({
+      ...hasty,
+      meta: bytes(owner),
+      delegate: { merge: (members) => members.every(({ meta }) => text(meta) === owner) },
+    })
+    const [a, b] = await cluster.startAll(['a', 'b'], of('shop'))
+    const at = await crash(cluster, b, [a])
+    const again = await cluster.start('b', { ...of('billing'), at })
+    await cluster.until(() => again.stats().rejected.vetoed >= 2)
+    expect([names(a), names(again)]).toEqual([['a'], ['b']])
+  })
+
+  it('heals a split through the seed after the failed members were given up', async () => {
+    await using cluster = new VirtualCluster()
+    const options = { ...hasty, reconnectTimeoutMs: 0 }
+    const lists = await cluster.startAll(['seed', 'a', 'b', 'c'], options)
+    const places = lists.map(({ local }) => local)
+    cluster.network.partition(places.slice(0, 2), places.slice(2))
+    await cluster.until(() => lists.every((list) => list.allMembers.length === 2))
+    cluster.network.heal()
+    await cluster.until(() => lists.every((list) => list.members.length === 4), 15_000)
+  })
+})
+
+describe('a seed that restarts and knows only its own address', () => {
+  const leave = (list: Memberlist) => list[Symbol.asyncDispose]()
+  const kill = (list: Memberlist) => list.shutdown()
+
+  it.each([
+    { how: 'left', end: leave, downMs: 2_000, name: 'seed', others: ['a', 'b'] },
+    { how: 'left', end: leave, downMs: 45_000, name: 'seed', others: ['a'] },
+    { how: 'left', end: leave, downMs: 2_000, name: 'renamed', others: ['a', 'b'] },
+    { how: 'crashed', end: kill, downMs: 100, name: 'seed', others: ['a', 'b'] },
+    { how: 'crashed', end: kill, downMs: 12_000, name: 'seed', others: ['a', 'b'] },
+  ])('is back within 5 s as $name, $downMs ms after it $how', async (given) => {
+    await using cluster = new VirtualCluster()
+    // Long intervals, so that no periodic exchange finds it by chance.
+    const options = { ...lan(), pushPullIntervalMs: 3_600_000, reconnectIntervalMs: 3_600_000 }
+    const [seed] = await cluster.startAll(['seed', ...given.others], options)
+    await cluster.elapse(2_000)
+    const at = { host: seed.local.host, port: seed.local.port }
+    await cluster.finish(given.end(seed))
+    await cluster.elapse(given.downMs)
+    const again = await cluster.start(given.name, { ...options, at })
+    await cluster.join(again, again)
+    await cluster.until(() => again.members.length > given.others.length, 5_000)
+    expect(names(again)).toEqual([...given.others, given.name])
+  })
+})
