@@ -2,7 +2,7 @@
 export { Agent, hearsayOf, root, startAgent } from './agent.ts'
 export { defer, temporaryFolder } from './cleanup.ts'
 export type { Host } from './host.ts'
-export { installConda, installDebian, installNpm, runOutside } from './install.ts'
+export { cached, installConda, installDebian, installNpm, runOutside } from './install.ts'
 export { Member, startMember } from './member.ts'
 export { createNetwork, type Network, SERVICE } from './network.ts'
 export { type Environment, Process, run } from './process.ts'

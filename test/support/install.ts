@@ -1,13 +1,13 @@
 // A suite has no route out, so whatever downloads runs outside its namespaces.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
 import { find, missing } from '../../scripts/debian.mjs'
 import { root } from './agent.ts'
 import { OUTSIDE } from './isolation.ts'
-import { run } from './process.ts'
+import { Process, run } from './process.ts'
 
 export interface OutsideRequest {
   readonly command: readonly string[]
@@ -28,7 +28,7 @@ export async function installDebian(program: string): Promise<string> {
   if (find(program) === undefined) {
     const installer = JSON.stringify(pathToFileURL(join(root, 'scripts/debian.mjs')))
     const script = `import(${installer}).then(({ install }) => install(process.argv[1]))`
-    await runOutside([process.execPath, '--eval', script, program])
+    await exclusively('debian', () => runOutside([process.execPath, '--eval', script, program]))
   }
   const path = find(program)
   if (path === undefined) throw new Error(String(missing(program)))
@@ -55,15 +55,34 @@ export function installNpm(name: string, ...packages: string[]): Promise<string>
   })
 }
 
-async function cached(
+/** Fills `.cache/NAME` unless it already has these contents, and returns that folder. */
+export function cached(
   name: string,
-  packages: readonly string[],
-  install: (folder: string) => Promise<unknown>,
+  contents: readonly string[],
+  fill: (folder: string) => Promise<unknown>,
 ): Promise<string> {
   const folder = join(root, '.cache', name)
   const stamp = join(folder, '.installed')
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === packages.join()) return folder
-  await install(folder)
-  writeFileSync(stamp, packages.join())
-  return folder
+  return exclusively(name, async () => {
+    if (existsSync(stamp) && readFileSync(stamp, 'utf8') === contents.join()) return folder
+    await fill(folder)
+    writeFileSync(stamp, contents.join())
+    return folder
+  })
+}
+
+/** Suites run side by side on Linux, and may want the same thing at once. */
+async function exclusively<Result>(name: string, work: () => Promise<Result>): Promise<Result> {
+  if (process.platform !== 'linux') return work()
+  const file = join(root, '.cache', `${name}.lock`)
+  mkdirSync(dirname(file), { recursive: true })
+  // `cat` ends with our process, so a suite that is killed leaves no lock behind.
+  const holder = new Process(['flock', file, 'cat'])
+  holder.writeLine('')
+  await holder.line(() => true)
+  try {
+    return await work()
+  } finally {
+    holder.child.stdin?.end()
+  }
 }

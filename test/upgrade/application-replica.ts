@@ -5,6 +5,8 @@ import { env, Replica } from './replica.ts'
 export interface ApplicationOptions {
   /** The release 0.1 has no locks. */
   readonly locks?: boolean
+  /** Objects and streams came with 0.3. */
+  readonly objects?: boolean
   readonly postgresUrl?: string
 }
 
@@ -42,8 +44,19 @@ export class ApplicationReplica extends Replica {
       ...this.lacks(recent, 'answered', peers),
       ...this.lacks(recent, 'present', peers),
       ...(this.options.locks ? this.lacks(recent, 'locked') : []),
+      ...(this.options.objects ? this.missingObjectWork(recent, peers) : []),
       ...(only(recent, 'claimed').length < 5 ? ['jobs are not claimed'] : []),
       ...(only(recent, 'singleton').length === 0 ? ['the singleton does not run'] : []),
+    ]
+  }
+
+  private missingObjectWork(recent: Event[], peers: string[]) {
+    // Finished streams move on in a deploy, so those of replaced processes can still be read.
+    const everyone = only(this.history, 'started').map(({ by }) => by)
+    return [
+      ...this.lacks(recent, 'called'),
+      ...this.lacks(recent, 'streamed', peers),
+      ...this.lacks(recent, 'kept', everyone),
     ]
   }
 }

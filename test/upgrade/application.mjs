@@ -2,8 +2,9 @@
 import { channel } from 'node:diagnostics_channel'
 import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { useObjects, useStreams } from './objects-and-streams.mjs'
 
-const { checkout, name, join, locks, postgresUrl } = JSON.parse(process.argv[2])
+const { checkout, name, join, locks, objects, postgresUrl } = JSON.parse(process.argv[2])
 const load = createRequire(`${checkout}/packages/toolkit/package.json`)
 const { joinCluster } = load('hearsay')
 const report = (type, fields) => console.log(JSON.stringify({ type, ...fields }))
@@ -77,7 +78,10 @@ function tolerate(error) {
   console.error(error.message)
 }
 
+const application = { cluster, report, nowMs, repeat, tolerate }
 void Promise.all([
+  objects && useObjects(application),
+  objects && useStreams(application),
   repeat(0, async () => {
     // All processes wake together, as with cron.
     await sleep(JOB_MS - (Date.now() % JOB_MS))
@@ -103,6 +107,9 @@ void Promise.all([
     report('deleted', { key })
   }),
   repeat(200, async () => {
+    for (const { code, message } of cluster.health?.().reasons ?? []) {
+      if (code === 'coordinator-differs') throw new Error(message)
+    }
     for (const { key } of room.list()) report('present', { from: key })
     for (const member of cluster.members) {
       // A request to a process that is just starting or stopping may fail.

@@ -11,6 +11,7 @@ import {
   overlaps,
   silentHoles,
   staleTokens,
+  wrongCalls,
   wrongKeys,
 } from './history.ts'
 import { buildRelease, RELEASES } from './release.ts'
@@ -77,11 +78,14 @@ export async function deploy(create: Create, from: Version, rollouts: Rollout[])
   }
   // The winner of the latest job may not have reported yet.
   await untilNone(() => lostJobs(history))
+  await untilNone(() => wrongCalls(history))
   expect([
     ...doubledClaims(history),
     ...overlaps(history, 'singleton'),
     ...overlaps(history, 'locked'),
-    ...staleTokens(history),
+    ...overlaps(history, 'hosted'),
+    ...staleTokens(history, 'locked'),
+    ...staleTokens(history, 'hosted'),
   ]).toEqual([])
 }
 

@@ -2,11 +2,12 @@
 import { it } from 'vitest'
 import { agents, applications, deploy, inEveryOrder, thereAndBack } from './deploy.ts'
 
-it.concurrent('deploys an application, also with three versions at once', () =>
+it.concurrent('deploys an application, also with three releases at once', () =>
   deploy(applications(), '0.1', [
     ...inEveryOrder('0.1'),
     { to: '0.2', slots: 'a' },
-    { to: 'head', slots: 'bca' },
+    { to: '0.3', slots: 'b' },
+    { to: 'head', slots: 'cab' },
   ]))
 
 it.concurrent.each([true, false])('deploys agents (with disks: %s)', (hasDisks) =>

@@ -1,16 +1,21 @@
-// Rolling deploys from the last release to this checkout and back.
-import { it } from 'vitest'
+// Rolling deploys from the releases since 0.2 to this checkout and back.
+import { describe, it } from 'vitest'
 import { startPostgres } from '../support/index.ts'
 import { agents, applications, deploy, inEveryOrder, thereAndBack } from './deploy.ts'
 
-it.concurrent('deploys an application whose peers decide', () =>
-  deploy(applications({ locks: true }), '0.2', inEveryOrder('0.2')))
+describe.concurrent.each([
+  ['0.3', { locks: true, objects: true }],
+  ['0.2', { locks: true }],
+] as const)('From %s, it', (release, features) => {
+  it('deploys an application whose peers decide', () =>
+    deploy(applications(features), release, inEveryOrder(release)))
 
-it.concurrent('deploys an application whose coordinator decides', async () => {
-  const { url } = await startPostgres()
-  await deploy(applications({ locks: true, postgresUrl: url }), '0.2', thereAndBack('0.2'))
+  it('deploys an application whose coordinator decides', async () => {
+    const { url } = await startPostgres()
+    await deploy(applications({ ...features, postgresUrl: url }), release, thereAndBack(release))
+  })
+
+  it.each([true, false])('deploys agents (with disks: %s)', (hasDisks) =>
+    deploy(agents({ hasDisks }), release, thereAndBack(release)),
+  )
 })
-
-it.concurrent.each([true, false])('deploys agents (with disks: %s)', (hasDisks) =>
-  deploy(agents({ hasDisks }), '0.2', thereAndBack('0.2')),
-)

@@ -5,6 +5,7 @@ import {
   overlaps,
   silentHoles,
   staleTokens,
+  wrongCalls,
   wrongKeys,
 } from './history.ts'
 import { buildRelease } from './release.ts'
@@ -30,8 +31,15 @@ describe('the rolling deploy check', () => {
 
   it('finds a fencing token that does not grow', () => {
     const run = (sinceMs, token) => ({ type: 'locked', by: 'a', sinceMs, token })
-    expect(staleTokens([run(2, '10'), run(1, '9')])).toEqual([])
-    expect(staleTokens([run(1, '9'), run(2, '9'), run(3, '8')])).toHaveLength(2)
+    expect(staleTokens([run(2, '10'), run(1, '9')], 'locked')).toEqual([])
+    expect(staleTokens([run(1, '9'), run(2, '9'), run(3, '8')], 'locked')).toHaveLength(2)
+  })
+
+  it('finds a call that ran twice, or was answered without running', () => {
+    const events = (...types) => types.map((type) => ({ type, key: 'x' }))
+    expect(wrongCalls(events('ran', 'called'))).toEqual([])
+    expect(wrongCalls(events('ran', 'ran'))).toEqual(['the call x ran 2 times'])
+    expect(wrongCalls(events('called'))).toEqual(['the call x ran 0 times'])
   })
 
   it('finds keys that are lost or came back', () => {

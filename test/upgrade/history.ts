@@ -5,11 +5,12 @@ export type Event = { by: string } & Report
 export type Report =
   | { type: 'started' | 'subscribed' | 'stopping' | 'stopped' }
   | { type: 'claimed' | 'refused' | 'stored' | 'deleting' | 'deleted'; key: string }
+  | { type: 'called' | 'ran'; key: string }
   | { type: 'published'; number: number }
   | { type: 'heard'; from: string; number: number }
-  | { type: 'gap' | 'answered' | 'present'; from: string }
+  | { type: 'gap' | 'answered' | 'present' | 'streamed' | 'kept'; from: string }
   | { type: 'singleton'; sinceMs: number; untilMs: number }
-  | { type: 'locked'; sinceMs: number; untilMs: number; token: string }
+  | { type: 'locked' | 'hosted'; sinceMs: number; untilMs: number; token: string }
 
 export const nameOf = (id: string) => id.split('/')[0]
 
@@ -37,10 +38,25 @@ export function lostJobs(history: Event[]): string[] {
   })
 }
 
-/** All processes are on one machine, so their monotonic clocks can be compared. */
-export function overlaps(history: Event[], type: 'singleton' | 'locked'): string[] {
+/** A call of an object runs at most once, and has run if it was answered. */
+export function wrongCalls(history: Event[]): string[] {
+  const runs = new Map<string, number>()
+  for (const { key } of only(history, 'ran')) runs.set(key, (runs.get(key) ?? 0) + 1)
+  const keys = new Set([...runs.keys(), ...only(history, 'called').map(({ key }) => key)])
+  return [...keys]
+    .filter((key) => runs.get(key) !== 1)
+    .map((key) => `the call ${key} ran ${runs.get(key) ?? 0} times`)
+}
+
+/** The last report of each time that a lease was held, in order. */
+function runsOf<Type extends 'singleton' | 'locked' | 'hosted'>(history: Event[], type: Type) {
   const latest = new Map(only(history, type).map((run) => [run.by + run.sinceMs, run]))
-  const runs = [...latest.values()].sort((a, b) => a.sinceMs - b.sinceMs)
+  return [...latest.values()].sort((a, b) => a.sinceMs - b.sinceMs)
+}
+
+/** All processes are on one machine, so their monotonic clocks can be compared. */
+export function overlaps(history: Event[], type: 'singleton' | 'locked' | 'hosted'): string[] {
+  const runs = runsOf(history, type)
   return runs.flatMap((run, index) =>
     runs
       .slice(index + 1)
@@ -49,9 +65,9 @@ export function overlaps(history: Event[], type: 'singleton' | 'locked'): string
   )
 }
 
-/** Each holder of the lock must have a larger fencing token than the one before. */
-export function staleTokens(history: Event[]): string[] {
-  const runs = only(history, 'locked').sort((a, b) => a.sinceMs - b.sinceMs)
+/** Each holder must have a larger fencing token than the one before. */
+export function staleTokens(history: Event[], type: 'locked' | 'hosted'): string[] {
+  const runs = runsOf(history, type)
   return runs.slice(1).flatMap(({ by, token }, index) => {
     const before = runs[index]
     if (BigInt(token) > BigInt(before.token)) return []

@@ -9,7 +9,7 @@ export abstract class Replica {
   readonly id: string
   gossip = ''
   protected abstract readonly process: Process
-  private readonly history: Event[]
+  protected readonly history: Event[]
 
   constructor(id: string, history: Event[]) {
     this.id = id

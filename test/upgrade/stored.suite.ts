@@ -12,10 +12,12 @@ import {
   startPostgres,
   temporaryFolder,
 } from '../support/index.ts'
-import { CLAIMS, KEYS, LEASES_PATH, startHolder } from './stored.ts'
+import { buildRelease, RELEASES } from './release.ts'
+import { type Access, CLAIMS, KEYS, LEASES_PATH, readRecord, startHolder } from './stored.ts'
 
-describe.concurrent.each(['0.2.0'])('Of the release %s,', (release) => {
-  const fixture = (name: string) => join(import.meta.dirname, 'fixtures', release, name)
+// The releases take turns, since the fixtures and the servers have fixed ports.
+describe.each(['0.2', '0.3'])('Of the release %s,', (release) => {
+  const fixture = (name: string) => join(import.meta.dirname, 'fixtures', `${release}.0`, name)
   const read = (name: string) => readFileSync(fixture(name), 'utf8')
 
   /** An export has every key, byte and expiry time. */
@@ -27,7 +29,15 @@ describe.concurrent.each(['0.2.0'])('Of the release %s,', (release) => {
     expect(entriesOf(exported)).toEqual(entriesOf(read('keys.ndjson')))
   }
 
-  it('a data directory keeps its values, its gossip key and its peers', async () => {
+  /** A record that was not found would be created anew, and would not be established. */
+  async function expectRecord(coordinator: Access) {
+    if (release === '0.2') return
+    const record = await readRecord(coordinator)
+    const { id } = await readRecord(coordinator, await buildRelease(RELEASES[release]))
+    expect(record).toMatchObject({ id, isEstablished: true })
+  }
+
+  it.concurrent('a data directory keeps its values, its gossip key and its peers', async () => {
     const folder = temporaryFolder()
     cpSync(fixture('agent'), folder, { recursive: true })
     const keyring = ['--keyring-file', join(temporaryFolder(), 'keyring.json')]
@@ -38,20 +48,21 @@ describe.concurrent.each(['0.2.0'])('Of the release %s,', (release) => {
     await expectKeys(agent)
   })
 
-  it('an export file is imported', async () => {
+  it.concurrent('an export file is imported', async () => {
     const agent = await startAgent()
     await run([...hearsayOf(), 'kv', 'import', fixture('keys.ndjson'), '--http', agent.http])
     await expectKeys(agent)
   })
 
-  it("PostgreSQL's tables keep their claims, leases and tokens", async () => {
+  it.concurrent("PostgreSQL's tables keep their claims, leases, tokens and identity", async () => {
     const { url } = await startPostgres()
     await sql(url, read('postgres.sql'))
     // The leases become as young as they were, and the tokens larger than the clock would make them.
     await sql(
       url,
       `UPDATE hearsay_leases SET token = 2 * token,
-      expires_at = now() + CASE WHEN holder IS NULL THEN interval '0' ELSE interval '1 hour' END`,
+      expires_at = now() + CASE WHEN holder IS NULL THEN interval '0' ELSE interval '1 hour' END
+      WHERE isfinite(expires_at)`,
     )
     const [{ token }] = await sql(url, 'SELECT token FROM hearsay_leases WHERE holder IS NULL')
     // This role may neither create nor alter tables.
@@ -60,24 +71,31 @@ describe.concurrent.each(['0.2.0'])('Of the release %s,', (release) => {
       `CREATE ROLE app LOGIN; REVOKE CREATE ON SCHEMA public FROM PUBLIC;
       GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO app`,
     )
-    const holder = await expectLeases({ postgres: url.replace('postgres@', 'app@') })
+    const coordinator = { postgres: url.replace('postgres@', 'app@') }
+    await expectRecord(coordinator)
+    const holder = await expectLeases(coordinator)
     expect(await holder.call('tryLock', 'released')).toBeGreaterThan(BigInt(token as string))
   })
 
-  it('Lease objects keep their claims and leases', async () => {
+  it.concurrent('Lease objects keep their claims, leases and identity', async () => {
     const { access, admin } = await startKubernetes('127.0.0.1')
-    for (const { metadata, spec } of JSON.parse(read('leases.json'))) {
-      // The leases become as young as they were.
-      const ageSeconds = Math.floor((Date.now() - Date.parse(spec.renewTime)) / 1_000)
-      const expires = String(Number(metadata.labels['hearsay/expires']) + ageSeconds)
-      await admin('POST', LEASES_PATH, {
-        metadata: { ...metadata, labels: { ...metadata.labels, 'hearsay/expires': expires } },
-        spec: { ...spec, renewTime: new Date().toISOString().replace('Z', '000Z') },
-      })
+    for (const lease of JSON.parse(read('leases.json'))) {
+      await admin('POST', LEASES_PATH, asYoungAsItWas(lease))
     }
+    await expectRecord({ kubernetes: access })
     await expectLeases({ kubernetes: access })
   })
 })
+
+function asYoungAsItWas({ metadata, spec }) {
+  if (spec.renewTime === undefined) return { metadata, spec }
+  const ageSeconds = Math.floor((Date.now() - Date.parse(spec.renewTime)) / 1_000)
+  const expires = String(Number(metadata.labels['hearsay/expires']) + ageSeconds)
+  return {
+    metadata: { ...metadata, labels: { ...metadata.labels, 'hearsay/expires': expires } },
+    spec: { ...spec, renewTime: new Date().toISOString().replace('Z', '000Z') },
+  }
+}
 
 function entriesOf(exported: string) {
   const lines = exported.trim().split('\n').slice(1, -1)
@@ -87,7 +105,7 @@ function entriesOf(exported: string) {
 }
 
 /** Each refusal stands beside a new name that is granted, so a coordinator that is away fails. */
-async function expectLeases(coordinator: object) {
+async function expectLeases(coordinator: Access) {
   const holder = await startHolder(coordinator)
   expect(await holder.call('claim', 'new')).toBe(true)
   for (const key of CLAIMS) expect(await holder.call('claim', key)).toBe(false)

@@ -7,8 +7,8 @@ import { join, resolve } from 'node:path'
 import { findPostgres } from '../../scripts/local-postgres.ts'
 import { startKubernetes } from '../coordinators/local-kubernetes.ts'
 import { withCleanup } from '../support/cleanup.ts'
-import { hearsayOf, run, startAgent, startPostgres } from '../support/index.ts'
-import { CLAIMS, KEYS, LEASES_PATH, startHolder } from './stored.ts'
+import { hearsayOf, run, startAgent, startPostgres, until } from '../support/index.ts'
+import { type Access, CLAIMS, KEYS, LEASES_PATH, readRecord, startHolder } from './stored.ts'
 
 const [checkout, target] = process.argv.slice(2).map((path) => resolve(path))
 const NINETY_YEARS_MS = 90 * 365 * 86_400_000
@@ -34,13 +34,15 @@ async function writeAgent() {
 }
 
 /** The process is killed, so its leases stay in the coordinator. */
-async function fill(coordinator: object) {
+async function fill(coordinator: Access) {
   const holder = await startHolder(coordinator, checkout)
   for (const key of CLAIMS) assert(await holder.call('claim', key, NINETY_YEARS_MS))
   await holder.call('tryLock', 'released')
   await holder.call('holdLock', 'held')
   await holder.call('singleton', 'outbox')
   await holder.event({ type: 'running' })
+  const isEstablished = async () => (await readRecord(coordinator, checkout)).isEstablished
+  await until('the store is established', isEstablished)
   await holder.kill()
 }
 
