@@ -22,6 +22,7 @@ const PACKAGES = {
   'redis-server': 'redis-server',
   serf: 'serf',
   setpriv: 'util-linux',
+  'systemd-analyze': 'systemd',
   unshare: 'util-linux',
   wine: 'wine',
 }

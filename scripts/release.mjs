@@ -123,7 +123,7 @@ if (!isDryRun) {
 }
 
 if (!(isDryRun && values.built)) runScript('scripts/build.mjs')
-runScript('scripts/packages.mjs', '--short')
+runScript('scripts/test-tarballs.mjs', '--short')
 if (isDryRun) console.log(`Dry run: ${tag} could be released. Nothing was changed.`)
 else {
   runScript('--import', './scripts/typescript.mjs', 'scripts/surface/main.ts', '--write')

@@ -1,7 +1,7 @@
 // Writes the types of the libraries: one file for each door, of what an application may use.
 //   node scripts/types.mjs
 // It reads the declarations that `tsc -b` left in dist/types. What is written is understood by every
-// TypeScript from 5.0 on, which scripts/packages.mjs tries.
+// TypeScript from 5.0 on, which scripts/test-tarballs.mjs tries.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { basename, join } from 'node:path'

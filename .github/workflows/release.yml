@@ -16,7 +16,7 @@ jobs:
         with:
           node-version: 24
           registry-url: https://registry.npmjs.org
-      - run: npm run packages -- --short
+      - run: npm run test:tarballs -- --short
       - run: for tarball in ./dist/*.tgz; do npm publish "$tarball"; done
         env:
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}

@@ -11,7 +11,7 @@ import { evidenceMarkdown, withEvidence } from './page.ts'
 //   npm run evidence                  all of them, three hours of processor time
 //   npm run evidence -- NAME …        some
 //   npm run evidence -- --full        as many runs as published: many hours
-//   npm run evidence -- --short       what CI runs: the fewest; writes nothing without --keep
+//   npm run evidence -- --short       as every night: the fewest; writes nothing without --keep
 // It fails where a claim that is required does not hold.
 
 const { values, positionals } = parseArgs({

@@ -26,7 +26,11 @@ export function run(command, args, options = {}) {
       console.log(line)
     })
     child.on('error', (error) => reject(new Error(`${command} cannot be run: ${error.message}`)))
-    child.on('close', (code) => resolve({ code: code ?? 1, lines }))
+    child.on('close', (code, signal) => {
+      const cause = child.killed ? 'ran out of time' : `was ended by ${signal}`
+      if (signal !== null) console.error(`${[command, ...args].join(' ')} ${cause}.`)
+      resolve({ code: code ?? 1, lines })
+    })
   })
 }
 
@@ -50,12 +54,14 @@ export function outcome(isGood) {
 
 /** What could not be looked at, and why. */
 export function skip(why) {
-  console.log(`skipped: ${why}`)
-  return { passed: 0, failed: 0, skipped: 1 }
+  return { passed: 0, failed: 0, skipped: 1, obstacles: [why] }
 }
 
 export function add(...results) {
   const sum = (column) => results.reduce((total, result) => total + result[column], 0)
-  const failures = results.flatMap((result) => result.failures ?? [])
-  return { passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped'), failures }
+  const all = (list) => results.flatMap((result) => result[list] ?? [])
+  return {
+    ...{ passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped') },
+    ...{ failures: all('failures'), obstacles: all('obstacles'), skips: all('skips') },
+  }
 }

@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { install } from '../debian.mjs'
 import { add, outcome, root, run, skip } from './commands.mjs'
-import { hasGo } from './interop.mjs'
+import { hasGo } from './go.mjs'
 
 const scratch = join(root, '.cache/check/deploy')
 const has = (command, flag = '--version') => spawnSync(command, [flag]).status === 0

@@ -8,8 +8,12 @@ export interface Counts {
   readonly passed: number
   readonly failed: number
   readonly skipped: number
-  /** The names of failed tests, where they are known. */
+  /** Each failed test and the start of its message, where they are known. */
   readonly failures?: readonly string[]
+  /** What this machine lacks to run the check, or a part of it. Each counts as skipped. */
+  readonly obstacles?: readonly string[]
+  /** The names of tests that skipped themselves, such as those for another system. */
+  readonly skips?: readonly string[]
 }
 
 export interface Result extends Counts {
@@ -19,9 +23,10 @@ export interface Result extends Counts {
 
 const root = join(import.meta.dirname, '../..')
 const LOGS = '.cache/check'
-const SHOWN_LINES = 300
+const SHOWN_LINES = 1_500
 const PROGRESS_MS = 60_000
 const BROKEN: Counts = { passed: 0, failed: 1, skipped: 0 }
+const IS_CI = !['', '0', 'false'].includes(process.env.CI ?? '')
 
 export const logOf = (name: string): string => `${LOGS}/${name}.log`
 
@@ -54,7 +59,8 @@ export class Runner {
     const output = this.total === 1 ? 'inherit' : log
     const child = spawn(process.execPath, [...process.execArgv, process.argv[1], `--run=${name}`], {
       cwd: root,
-      env: { ...process.env, NO_COLOR: '1' },
+      // With CI set, Vitest refuses a forgotten `.only`.
+      env: { ...process.env, CI: 'true', NO_COLOR: '1' },
       stdio: ['ignore', output, output, 'ipc'],
     })
     closeSync(log)
@@ -68,17 +74,21 @@ export class Runner {
       counts = message
     })
     await once(child, 'close')
-    return counts.passed + counts.failed + counts.skipped === 0 ? BROKEN : counts
+    if (counts.passed + counts.failed + counts.skipped === 0) return BROKEN
+    const missed = IS_CI ? (counts.obstacles?.length ?? 0) : 0
+    return { ...counts, failed: counts.failed + missed, skipped: counts.skipped - missed }
   }
 
   private finish(result: Result): void {
-    const { name, failed, seconds } = result
+    const { name, failed, obstacles = [], seconds } = result
     const done = this.results.push(result)
-    this.print(`${failed > 0 ? 'FAILED' : 'ok    '}  ${name}, ${seconds} s (${done}/${this.total})`)
-    const lines = readFileSync(join(root, logOf(name)), 'utf8').split('\n')
-    const shown =
-      failed > 0 ? lines.slice(-SHOWN_LINES) : lines.filter((line) => line.startsWith('skipped: '))
-    for (const line of shown) console.log(`  ${name} | ${line}`)
+    const verdict = failed > 0 ? 'FAILED' : obstacles.length > 0 ? 'SKIPPED' : 'ok'
+    this.print(`${verdict.padEnd(7)} ${name}, ${seconds} s (${done}/${this.total})`)
+    if (failed === 0) return
+    // Hundreds of passed tests would push out what the failed one printed.
+    const lines = readFileSync(join(root, logOf(name)), 'utf8').match(/^(?! *✓ ).+/gm) ?? []
+    if (lines.length > SHOWN_LINES) console.log(`  ${name} | (the start is in ${logOf(name)})`)
+    for (const line of lines.slice(-SHOWN_LINES)) console.log(`  ${name} | ${line}`)
   }
 
   private print(text: string): void {
@@ -87,14 +97,19 @@ export class Runner {
   }
 }
 
-/** Prints the durations, what failed, and the totals as the last line. */
+/** Prints the durations, what was skipped, what failed, and the totals as the last line. */
 export function summarize(results: readonly Result[]): void {
   const byDuration = results.toSorted((one, other) => other.seconds - one.seconds)
   console.table(byDuration, ['name', 'seconds', 'passed', 'failed', 'skipped'])
+  for (const { name, failed, obstacles = [], skips = [] } of results) {
+    const reasons = failed > 0 ? skips : [...obstacles, ...skips]
+    for (const reason of reasons) console.log(`SKIPPED ${name}: ${reason}`)
+  }
   const broken = results.filter(({ failed }) => failed > 0)
-  for (const { name, failures = [] } of broken) {
+  for (const { name, failures = [], obstacles = [] } of broken) {
     console.log(`FAILED ${name}: see ${logOf(name)}`)
-    for (const failure of failures) console.log(`  ${failure}`)
+    for (const failure of failures) console.log(failure.replace(/^/gm, '  '))
+    for (const obstacle of obstacles) console.log(`  Could not run: ${obstacle}`)
   }
   if (broken.length > 0) {
     console.log(`Run again: npm run check -- ${broken.map(({ name }) => name).join(' ')}`)

@@ -1,5 +1,4 @@
 // All checks, by when they run. A Vitest suite under test/ needs no entry here.
-import { interopNames } from '../../interop/run.mjs'
 import { findSuites } from '../../test/support/runner/suites.ts'
 import { install } from '../debian.mjs'
 import { builtPackages } from './built-packages.mjs'
@@ -8,17 +7,17 @@ import { crash } from './crash.mjs'
 import { deployment } from './deploy.mjs'
 import { documents } from './documents.mjs'
 import { runExamples } from './examples.mjs'
+import { migration } from './go.mjs'
 import { image } from './image.mjs'
-import { interop, migration } from './interop.mjs'
 import { next } from './next.mjs'
-import { nodeReleases } from './node-release.mjs'
-import { windows } from './packages.mjs'
+import { NODE_RELEASES } from './node-release.mjs'
 import { evidence, simulatorOutputs } from './simulator.mjs'
 import { swarm } from './swarm.mjs'
-import { inBrowser, longUnitTests, site, suite, unitTests } from './vitest.mjs'
+import { inBrowser, longUnitTests, site, suite, unitTests, unitTestsOn } from './vitest.mjs'
+import { windows } from './windows.mjs'
 
 const check = (name, run) => ({ name, run })
-/** Slow, and about what rarely changes: only with --all, which a release runs. */
+/** Slow, and about what rarely changes: only with --all, which runs every night and for a release. */
 const slow = (name, run) => ({ name, run, isSlow: true })
 
 const isSlowFile = (file) => file.endsWith('.slow.suite.ts')
@@ -30,10 +29,12 @@ const suites = findSuites().flatMap(({ name, files }) => {
   ]
 })
 /** These suites look for false alarms, which a busy machine would cause. */
-const isSensitive = ({ name }) => /^(chaos|runbook)\b/.test(name)
+const isSensitive = ({ name }) => /^(chaos|interop|runbook)\b/.test(name)
 
-/** Large Go programs that a fresh machine must first build or fetch. */
-const products = ['consul', 'dskit', 'serf-layer']
+const slowInBrowser = ['connection', 'everyone', 'foreign', 'now', 'thousand'].map(
+  (name) => `${name}.test.ts`,
+)
+const fuzz = (...flags) => typeScriptTool('scripts/fuzz.mjs', ...flags)
 
 /** Stages that all else waits for, one after the other. */
 export const prelude = [
@@ -58,19 +59,20 @@ export const lint = [
 export const sensitive = [
   check('unit-long', longUnitTests),
   check('built-packages', builtPackages),
-  check('node-releases', nodeReleases),
   check('add-key', () => typeScriptTool('scripts/check/add-key.ts')),
   check('documents', () => documents()),
   check('examples', runExamples),
-  check('packages', () => tool('scripts/release.mjs', 'minor', '--dry-run', '--built')),
+  check('tarballs', () => tool('scripts/release.mjs', 'minor', '--dry-run', '--built')),
   check('next', () => next(['16'])),
   check('kv-crash', crash),
-  slow('interop-products', () => interop(...products)),
+  check('installing', () => typeScriptTool('test/install/main.ts', '--short')),
+  slow('tarballs-slow', () => tool('scripts/test-tarballs.mjs')),
   slow('next-older', () => next(['14', '15'])),
   slow('host-versions', () => typeScriptTool('scripts/check/host-versions.ts')),
-  slow('installing', () => typeScriptTool('test/install/main.ts')),
+  slow('installing-slow', () => typeScriptTool('test/install/main.ts')),
   slow('windows', windows),
   slow('image', image),
+  ...NODE_RELEASES.map((major) => slow(`node-${major}`, () => unitTestsOn(major))),
 ]
 
 /** Beside those. They wait for as long as a busy machine needs. */
@@ -81,23 +83,27 @@ export const untimed = [
   check('deployments', () => typeScriptTool('test/deployments/main.ts')),
   check('simulator-outputs', simulatorOutputs),
   check('swarm', () => swarm(1, 50)),
+  check('fuzz', () => fuzz('--seconds=10', '--seed=1')),
+  slow('fuzz-slow', () => fuzz('--seconds=300')),
   slow('swarm-slow', () => swarm(51, 950)),
   slow('evidence', evidence),
 ]
 
 /** Last, with the machine to themselves: a busy one fails browsers and causes false alarms. */
 export const alone = [
-  check('interop', () => interop(...interopNames.filter((name) => !products.includes(name)))),
-  slow('dashboard', () => inBrowser('dashboard')),
+  check('dashboard', () =>
+    inBrowser('dashboard', ...slowInBrowser.map((file) => `--exclude=${file}`)),
+  ),
+  slow('dashboard-slow', () => inBrowser('dashboard', ...slowInBrowser)),
+  check('simulator-report', () => inBrowser('simulator')),
   check('site', site),
   ...suites.filter(isSensitive),
-  slow('simulator-report', () => inBrowser('simulator')),
 ]
 
 /** All at once, since checks that run side by side would wait for each other's apt-get. */
 async function installPrograms() {
   const servers = ['pg_createcluster', 'pgbouncer', 'redis-server', 'prometheus-alertmanager']
-  const tools = ['ip', 'nft', 'ping', 'openssl', 'promtool', 'serf', 'chromium']
+  const tools = ['ip', 'nft', 'ping', 'openssl', 'promtool', 'serf', 'chromium', 'systemd-analyze']
   // Each check says for itself what it lacks.
   console.log((await install(...servers, ...tools)) ?? 'All programs are installed.')
   return outcome(true)

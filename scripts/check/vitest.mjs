@@ -3,11 +3,20 @@ import { join, relative } from 'node:path'
 import { ensureChromium, howToGetChromium } from '../../packages/dashboard/browser/chromium.mjs'
 import { obstacle } from '../../test/support/isolation.ts'
 import { add, npmScript, root, run, skip } from './commands.mjs'
+import { nodeOf } from './node-release.mjs'
 
+const MESSAGE_LINES = 8
 const runVitest = [process.execPath, 'node_modules/vitest/vitest.mjs', 'run']
 
 export const unitTests = () => vitest('unit', ['npm', 'test', '--'])
 export const longUnitTests = () => vitest('unit-long', [...runVitest, '--project=long'])
+
+/** All unit tests on another release of Node. */
+export async function unitTestsOn(major) {
+  const node = await nodeOf(major)
+  if (node === undefined) return skip(`Node ${major} cannot be installed on this machine.`)
+  return vitest(`node-${major}`, [node, ...runVitest.slice(1)])
+}
 
 /** Files of a suite on real processes. */
 export async function suite(name, files) {
@@ -18,9 +27,9 @@ export async function suite(name, files) {
 }
 
 /** The page of that package, in a real browser. */
-export async function inBrowser(name) {
+export async function inBrowser(name, ...options) {
   if ((await ensureChromium()) === undefined) return skip(howToGetChromium)
-  return vitest(name, [process.execPath, `packages/${name}/browser/run.mjs`])
+  return vitest(name, [process.execPath, `packages/${name}/browser/run.mjs`, ...options])
 }
 
 /** Builds the web site, follows its links, runs the programs on it, and looks at it in a browser. */
@@ -50,13 +59,27 @@ async function vitest(name, [command, ...args], reporter = 'default') {
     failed: failed + broken + (isUnexplained ? 1 : 0),
     skipped: report.numPendingTests + report.numTodoTests,
     failures: report.testResults.filter(hasFailed).flatMap(failuresIn),
+    skips: report.testResults.flatMap(skipsIn),
   }
 }
 
 const hasFailed = ({ status }) => status === 'failed'
 
-function failuresIn({ name, assertionResults }) {
+function failuresIn({ name, message, assertionResults }) {
   const file = relative(root, name)
-  const tests = assertionResults.filter(hasFailed).map(({ fullName }) => `${file}: ${fullName}`)
-  return tests.length > 0 ? tests : [file]
+  const tests = assertionResults
+    .filter(hasFailed)
+    .map(({ fullName, failureMessages }) => `${file}: ${fullName}${startOf(failureMessages[0])}`)
+  return tests.length > 0 ? tests : [file + startOf(message)]
+}
+
+function startOf(message = '') {
+  const lines = message.split('\n').slice(0, MESSAGE_LINES)
+  return lines.map((line) => `\n  ${line.slice(0, 300)}`).join('')
+}
+
+function skipsIn({ name, assertionResults }) {
+  return assertionResults
+    .filter(({ status }) => status !== 'passed' && status !== 'failed')
+    .map(({ fullName }) => `${relative(root, name)}: ${fullName}`)
 }

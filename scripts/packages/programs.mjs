@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { complaint, emptyProject, npmInstall } from './project.mjs'
+import { complaint, emptyProject } from './project.mjs'
 
 const WITHIN_MS = 90_000
 
@@ -59,25 +59,6 @@ export async function nodeWorks(folder, node) {
     (await complaint(folder, node, ['copies.cjs'])) ||
     (await threeForget(folder, node, ['cache.cjs']))
   )
-}
-
-/** What runs Node's programs and is not Node. */
-export function otherRuntimes(folder) {
-  npmInstall(folder, ['bun', 'deno'])
-  const runtimes = [
-    ['Bun', 'bun/bin/bun.exe'],
-    ['Deno', 'deno/deno', 'run', '--allow-all'],
-  ]
-  return runtimes.flatMap(([name, path, ...args]) => {
-    const program = join(folder, 'node_modules', path)
-    return [
-      [`${name}: three processes`, () => threeForget(folder, program, [...args, 'cache.cjs'])],
-      [
-        `${name}: with a gossip key it says that it cannot`,
-        () => complaint(folder, program, [...args, 'no-key.cjs']),
-      ],
-    ]
-  })
 }
 
 /** Starts a program three times; each must forget its price, and end when it is told to. */

@@ -1,5 +1,6 @@
 // Installs every built package by the steps in its README, and the last commit from a git URL.
-//   npm run check -- build installing
+//   npm run check -- build installing        the git URL, and only the toolkit with pnpm
+//   npm run check -- build installing-slow   the other packages, and npm
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
@@ -15,6 +16,7 @@ import { emptyProject, npmInstall } from '../../scripts/packages/project.mjs'
 import { pack, root } from '../../scripts/packages/tarballs.mjs'
 import { agentKeepsKeys, readmeProgramWorks } from './processes.ts'
 
+const isShort = process.argv.includes('--short')
 const node = process.execPath
 const run = (cwd: string, [program, ...args]: string[]) =>
   promisify(execFile)(program, args, { cwd, timeout: 900_000 })
@@ -48,6 +50,7 @@ function tarballsInReadme(folder: string): string[] {
 for (const [installer, install] of Object.entries(installers)) {
   for (const folder of published) {
     const { name, bin } = manifest(folder)
+    if (isShort !== (name === 'hearsay' && installer === 'pnpm')) continue
     await test(`${name} installs with ${installer}`, async (context) => {
       const project = newProject()
       await run(project, [...install, ...tarballsInReadme(folder)])
@@ -81,7 +84,9 @@ await test('hearsay installs beside old hosts of adapters that are not used', as
   }
 })
 
-await test('a git URL gives the toolkit, its subpaths and types, and the command', async (context) => {
+await test('a git URL gives the toolkit, its subpaths and types, and the command', {
+  skip: !isShort,
+}, async (context) => {
   const project = newProject()
   await run(project, [...installers.npm, `git+${pathToFileURL(root).href}`, '@types/node@20'])
   const { resolve } = createRequire(join(project, 'package.json'))

@@ -1,24 +1,24 @@
 // The packages as a stranger has them: packed, then installed and used in empty projects.
-//   npm run packages -- [--short]
+//   npm run test:tarballs -- [--short]
 // The tarballs are in dist/.
 import { parseArgs } from 'node:util'
-import { nodeOf } from './check/node-release.mjs'
+import { NODE_RELEASES, nodeOf } from './check/node-release.mjs'
 import { publintFinds, wrongTypes } from './packages/linters.mjs'
-import { nodeWorks, otherRuntimes, programs } from './packages/programs.mjs'
+import { nodeWorks, programs } from './packages/programs.mjs'
 import { install } from './packages/project.mjs'
 import { pack, problemsOf } from './packages/tarballs.mjs'
 import { compilers, typesHold } from './packages/typescript.mjs'
 
 const { values } = parseArgs({ options: { short: { type: 'boolean', default: false } } })
-const counts = { passed: 0, failed: 0, skipped: 0 }
+const counts = { passed: 0, failed: 0 }
 
-/** @param check gives what is wrong, in text; an empty one is good, and undefined: could not be tried */
+/** @param check gives what is wrong, in text; an empty one is good */
 async function expect(what, check) {
   const startedAt = performance.now()
   const problem = await Promise.resolve()
     .then(check)
     .catch((error) => error.message)
-  const verdict = problem === undefined ? 'skipped' : problem === '' ? 'passed' : 'failed'
+  const verdict = problem === '' ? 'passed' : 'failed'
   counts[verdict]++
   console.log(`${verdict}: ${what} (${Math.round((performance.now() - startedAt) / 100) / 10} s)`)
   if (verdict === 'failed') console.log(problem)
@@ -45,15 +45,14 @@ for (const [version, resolutions] of Object.entries(compilersOf)) {
 for (const [what, program] of programs(project)) await expect(what, program)
 
 if (!values.short) {
-  for (const major of [20, 22, 24, 26]) {
+  for (const major of NODE_RELEASES) {
     await expect(`Node ${major}`, async () => {
       const node = await nodeOf(major)
-      return node === undefined ? undefined : await nodeWorks(project, node)
+      return node === undefined ? 'It cannot be installed.' : await nodeWorks(project, node)
     })
   }
-  for (const [what, program] of otherRuntimes(project)) await expect(what, program)
 }
 
-const { passed, failed, skipped } = counts
-console.log(`${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`)
+const { passed, failed } = counts
+console.log(`${passed} passed, ${failed} failed`)
 process.exitCode = failed === 0 ? 0 : 1

@@ -1,0 +1,24 @@
+name: Nightly
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  all:
+    uses: ./.github/workflows/check.yml
+    with:
+      flags: --all
+      minutes: 240
+  # Every pair of faults in the lease protocol. The unit tests try each fault alone.
+  leases:
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - run: npm run setup
+      - run: npm run leases -- --depth 2
