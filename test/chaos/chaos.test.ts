@@ -4,6 +4,7 @@ import type { Evidence } from './evidence.ts'
 import { faultNames } from './faults/all.ts'
 import { type Deed, Ledger, type Line } from './ledger.ts'
 import { drawPlan } from './plan.ts'
+import { describeKeys, Timeline } from './report.ts'
 
 const NOW = Date.now()
 const MEMBERS = ['n1', 'n2']
@@ -153,5 +154,26 @@ describe('The plan of a round', () => {
         expect(who.filter((name) => one.who.includes(name))).toEqual([])
       }
     }
+  })
+})
+
+describe('the report of a failed round', () => {
+  it('shows the writes of a key that a complaint names, and who holds it', () => {
+    const lost = evidence(told({ key: 'once/1' }, { key: 'once/2' }), [1, 2], [1])
+    const report = describeKeys(checkers['nothing lost'](lost), lost, new Timeline())
+    expect(report).toEqual([
+      'once/2: n1 {"version":"2","line":2}, n2 undefined',
+      expect.stringContaining('"outcome":"written","version":"2","holders":["n1"]'),
+    ])
+  })
+
+  it('keeps a rare event amid a flood of others', () => {
+    const timeline = new Timeline()
+    for (let count = 0; count < 1_000; count++) {
+      timeline.addEvent('n1', { event: 'warning', code: 'undecryptable' })
+    }
+    timeline.addEvent('n1', { event: 'fail', member: { name: 'n2' }, from: 'n3' })
+    expect(timeline.lines).toHaveLength(9)
+    expect(timeline.lines.at(-1)).toContain('n1 fail n2 {"from":"n3"}')
   })
 })

@@ -5,12 +5,13 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Generator } from '@hearsay/virtual'
 import { expect, it } from 'vitest'
-import { createNetwork, root } from '../support/index.ts'
+import { createNetwork, defer, root } from '../support/index.ts'
 import { checkers } from './checkers/all.ts'
 import { useMember } from './client.ts'
 import type { Disturbance, Evidence, Failure } from './evidence.ts'
 import { faultNames, faults } from './faults/all.ts'
 import { describeStep, drawPlan, type Step } from './plan.ts'
+import { describeKeys, Timeline } from './report.ts'
 import { readReplicas, settle, writeLast } from './settle.ts'
 import { SUBNET, World } from './world/world.ts'
 
@@ -28,7 +29,9 @@ it.for(seeds)('keeps its promises with SEED=%i', async (seed) => {
   rmSync(logs, { recursive: true, force: true })
   const plan = drawPlan(seed, NAMES, chosenFaults)
   console.log(plan.map(describeStep).join('\n'))
-  const evidence = await play(seed, plan, logs)
+  const timeline = new Timeline()
+  defer((hasFailed) => hasFailed && console.log(timeline.lines.join('\n')))
+  const evidence = await play(seed, plan, logs, timeline)
   const written = evidence.lines.filter(({ outcome }) => outcome === 'written')
   const excused = written.filter(({ holders }) => holders.size === 0)
   const megabytes = Math.round(Math.max(...evidence.peaks.values()) / 1_024 / 1_024)
@@ -41,7 +44,9 @@ it.for(seeds)('keeps its promises with SEED=%i', async (seed) => {
       .slice(0, SHOWN)
       .map((complaint) => `NOT ${name}: ${complaint}`),
   )
-  expect(complaints, `The agents' logs are in ${logs}`).toEqual([])
+  if (complaints.length > 0) console.log(describeKeys(complaints, evidence, timeline).join('\n'))
+  const again = `Repeat it with SEED=${seed} ROUNDS=1 npm run chaos. The logs are in ${logs}`
+  expect(complaints, [again, ...complaints].join('\n')).toEqual([])
   rmSync(logs, { recursive: true, force: true })
 })
 
@@ -51,7 +56,12 @@ function seedOfCommit(): number {
   return Number.parseInt(stdout?.slice(0, 5), 16) || 1
 }
 
-async function play(seed: number, plan: readonly Step[], logs: string): Promise<Evidence> {
+async function play(
+  seed: number,
+  plan: readonly Step[],
+  logs: string,
+  timeline: Timeline,
+): Promise<Evidence> {
   const failures: Failure[] = []
   const disturbances: Disturbance[] = []
   const seen: string[] = []
@@ -60,6 +70,7 @@ async function play(seed: number, plan: readonly Step[], logs: string): Promise<
     names: NAMES,
     logs,
     onEvent: (observer, event) => {
+      timeline.addEvent(observer, event)
       if (event.event !== 'fail') return
       failures.push({ at: Date.now(), observer, subject: event.member.name })
     },
@@ -88,12 +99,18 @@ async function play(seed: number, plan: readonly Step[], logs: string): Promise<
       return at + forMs < step.at && who.some((name) => step.who.includes(name))
     })
     const isFree = Promise.all(before.map(({ done }) => done))
-    under.push({ step, done: isFree.then(() => strike(world, step, disturbances, seen)) })
+    const done = isFree.then(async () => {
+      timeline.add(`FAULT BEGINS ${describeStep(step)}`)
+      await strike(world, step, disturbances, seen)
+      timeline.add(`FAULT ENDS   ${describeStep(step)}`)
+    })
+    under.push({ step, done })
   }
   await Promise.all(under.map(({ done }) => done))
   await sleep(1_000)
   stopped.abort()
   await Promise.all(clients)
+  timeline.add('The clients have stopped.')
 
   seen.push(...(await writeLast(world)), ...(await settle(world)))
   const from = Date.now()
