@@ -1,11 +1,11 @@
 // Records packages/memberlist/test/fixtures/capture.pcap: three members of the real memberlist on
-// loopback, as the kernel sees them. `node interop/capture.mjs`; needs Go, tcpdump, and the right to
-// capture (root, as a rule).
+// loopback, as the kernel sees them. It needs Go, tcpdump, and the right to capture (root, as a rule).
+//   node --import ./scripts/typescript.mjs interop/capture.mjs
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { statSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { Peer } from './peer.mjs'
+import { Peer } from '../test/interop/support/peer.ts'
 
 const path = fileURLToPath(
   new URL('../packages/memberlist/test/fixtures/capture.pcap', import.meta.url),
@@ -40,15 +40,15 @@ try {
   for (const member of ['b', 'c']) {
     await peer.call('join', { member, addresses: [`127.0.0.1:${ports.a}`] })
   }
-  await peer.waitFor((e) => e.event === 'join' && e.member === 'b' && e.node.name === 'c')
+  await peer.event((e) => e.event === 'join' && e.member === 'b' && e.node.name === 'c')
   await peer.call('broadcast', { member: 'a', bytes: base64('to all') })
   await peer.call('send', { member: 'b', to: 'a', bytes: base64('best effort') })
   await peer.call('send', { member: 'c', to: 'a', bytes: { length: 9_000 }, reliable: true })
-  await peer.waitFor((e) => e.member === 'c' && e.bytes === base64('to all'))
+  await peer.event((e) => e.member === 'c' && e.bytes === base64('to all'))
   await peer.call('shutdown', { member: 'c' })
-  await peer.waitFor((e) => e.event === 'leave' && e.member === 'a' && e.node.name === 'c')
+  await peer.event((e) => e.event === 'leave' && e.member === 'a' && e.node.name === 'c')
   await peer.call('leave', { member: 'b' })
-  await peer.waitFor((e) => e.event === 'leave' && e.member === 'a' && e.node.name === 'b')
+  await peer.event((e) => e.event === 'leave' && e.member === 'a' && e.node.name === 'b')
 } finally {
   await peer.stop()
   capture.kill('SIGINT')

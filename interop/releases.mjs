@@ -6,5 +6,5 @@ export function modfileArguments(release) {
   if (!RELEASES.includes(release)) {
     throw new Error(`no module file for memberlist ${release}: there are ${RELEASES.join(', ')}`)
   }
-  return release === RELEASES[0] ? [] : [`-modfile=versions/${release}.mod`]
+  return release === RELEASES[0] ? [] : [`-modfile=${import.meta.dirname}/versions/${release}.mod`]
 }

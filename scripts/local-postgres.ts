@@ -2,11 +2,11 @@
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { freePort } from './free-port.mjs'
 
 const run = promisify(execFile)
 const DEBIAN = '/usr/lib/postgresql'
@@ -17,14 +17,6 @@ export function findPostgres(): string | undefined {
   const path = (process.env['PATH'] ?? '').split(delimiter)
   const folders = [...versions.map((version) => join(DEBIAN, version, 'bin')), ...path]
   return folders.find((folder) => existsSync(join(folder, 'initdb')))
-}
-
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  await once(server.close(), 'close')
-  return port
 }
 
 export class LocalPostgres {

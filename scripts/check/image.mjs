@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { freePort } from '../../interop/suite/harness/program.mjs'
+import { freePort } from '../free-port.mjs'
 import { add, outcome, root, run } from './commands.mjs'
 
 const scratch = join(root, '.cache/check/image')

@@ -31,3 +31,22 @@ export async function untilNone(problems: () => string[] | Promise<string[]>): P
   }
   await until(() => found.slice(0, 10).join('\n'), isNone)
 }
+
+/** Waits until `check` no longer throws, and returns its result. */
+export async function eventually<Result>(
+  what: string,
+  check: () => Result | Promise<Result>,
+  limitMs = 10_000,
+): Promise<Result> {
+  let last: unknown
+  const attempt = async (): Promise<[Result] | undefined> => {
+    try {
+      return [await check()]
+    } catch (error) {
+      last = error
+      return undefined
+    }
+  }
+  const [result] = await until(() => `${what}: ${String(last)}`, attempt, limitMs)
+  return result
+}
