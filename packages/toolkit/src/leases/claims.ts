@@ -5,7 +5,7 @@ import { Condition } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import { Joining } from '../node/joining.ts'
 import type { ClusterNode } from '../node/node.ts'
-import type { CancelTimer } from '../runtime/runtime.ts'
+import { type Wait, Waits } from '../node/waits.ts'
 import { ATTEMPT_MS } from './attempt.ts'
 import { Backend } from './backend.ts'
 import { ClaimCalls } from './claim-calls.ts'
@@ -49,6 +49,11 @@ const SHORTEST_WAIT_MS = 1_000
 const LONGEST_WAIT_MS = CLAIM_RETENTION_MS - 10_000
 /** A burst of claims must not delay the renewal of leases, or time itself out. */
 const MAX_IN_FLIGHT = 256
+/** The calls of a key beyond this many wait behind those of other keys. */
+const QUIET_CALLS = 4
+/** What a waiting claim takes beyond an ordinary call. */
+const CLAIM_BYTES = 1_024
+const TOO_MANY = 'Too many earlier claims wait.'
 const SHORTEST_ATTEMPT_MS = 250
 const FIRST_RETRY_MS = 10
 const LONGEST_RETRY_MS = 500
@@ -62,14 +67,16 @@ export class Claims implements Feature {
   private readonly backend: Backend
   private readonly calls: ClaimCalls
   private readonly inFlight = new Semaphore(MAX_IN_FLIGHT)
+  private readonly waits: Waits
   private readonly settled: Condition
-  private readonly counts = { won: 0, lost: 0, undecided: 0, waiting: 0 }
+  private readonly counts = { won: 0, lost: 0, undecided: 0 }
   private warnedAt = Number.NEGATIVE_INFINITY
 
   constructor(node: ClusterNode) {
     this.node = node
     this.backend = node.use(Backend)
     this.calls = node.use(ClaimCalls)
+    this.waits = new Waits(node)
     this.settled = new Condition(node.clock)
   }
 
@@ -77,10 +84,11 @@ export class Claims implements Feature {
     const { node, counts } = this
     checkName(key)
     const call = this.callOf(key, checked({ ...options }))
-    counts.waiting++
+    const wait = this.waits.begin(key, CLAIM_BYTES)
     try {
+      if (wait === undefined) throw new Error(this.backend.obstacle ?? TOO_MANY)
       const isWon = await node.keepAlive.during(
-        node.phase === 'leaving' ? this.leaveToOthers(call) : this.decide(call),
+        node.phase === 'leaving' ? this.leaveToOthers(call) : this.decide(call, wait),
       )
       counts[isWon ? 'won' : 'lost']++
       return isWon
@@ -90,21 +98,21 @@ export class Claims implements Feature {
       this.warn(key, error)
       return false
     } finally {
-      counts.waiting--
+      wait?.end()
       this.settled.notify()
     }
   }
 
   stats(): ClaimStats {
-    return { ...this.counts }
+    return { ...this.counts, waiting: this.waits.size }
   }
 
   drain(graceMs: number): Promise<unknown> {
-    return this.settled.until(() => this.counts.waiting === 0, graceMs)
+    return this.settled.until(() => this.waits.size === 0, graceMs)
   }
 
   flush(): void {
-    const { waiting } = this.counts
+    const waiting = this.waits.size
     if (waiting === 0) return
     this.node.logger.warn(
       `This process exits with ${waiting} undecided claim${waiting === 1 ? '' : 's'}, so those jobs may not run anywhere.`,
@@ -134,25 +142,30 @@ export class Claims implements Feature {
    * Rejects with the reason if there is no decision in time. A call keeps its place through its
    * retries, so that a backlog costs nothing while the store cannot decide.
    */
-  private async decide(call: Call): Promise<boolean> {
-    const { clock } = this.node
+  private async decide(call: Call, wait: Wait): Promise<boolean> {
+    const { inFlight } = this
     this.calls.add(call.name, call.ttlMs)
-    let cancel: CancelTimer | undefined
-    const timedOut = new Promise<void>((resolve) => {
-      const wait = (): void => {
-        if (call.leftMs() <= 0) resolve()
-        else cancel = clock.after(Math.ceil(call.leftMs()), wait)
-      }
-      if (this.inFlight.inUse === MAX_IN_FLIGHT) wait()
-    })
-    const isAdmitted = await this.inFlight.enter(timedOut)
-    cancel?.()
-    if (!isAdmitted) throw new Error(this.backend.obstacle ?? 'Too many earlier claims wait.')
+    if (!inFlight.tryEnter() && !(await this.queue(call, wait))) {
+      throw new Error(this.backend.obstacle ?? TOO_MANY)
+    }
     try {
       return await this.retry(call)
     } finally {
-      this.inFlight.leave()
+      inFlight.leave()
     }
+  }
+
+  /** Resolves with whether the call has got its turn in time. */
+  private queue({ leftMs }: Call, wait: Wait): Promise<boolean> {
+    return new Promise((resolve) => {
+      const withdraw = this.inFlight.queue(() => resolve(true), wait.callsOfName <= QUIET_CALLS)
+      // The deadline moves while the process is joining.
+      const check = (): void => {
+        if (leftMs() > 0) wait.limit(Math.ceil(leftMs()), check)
+        else if (withdraw()) resolve(false)
+      }
+      check()
+    })
   }
 
   private async retry({ name, ttlMs, calledAt, leftMs }: Call): Promise<boolean> {

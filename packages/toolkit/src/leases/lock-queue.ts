@@ -1,17 +1,17 @@
 import { Condition } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { Semaphore } from './semaphore.ts'
 
 /** The prefix of the entries of the member state that hold tickets. */
 export const TICKET = 'lock:'
 
 /**
- * The order in which callers get one lock. Calls of this process go one at a time. Processes that
+ * The order in which processes get one lock. Those that
  * compete draw tickets, as in Lamport's bakery, and giving a ticket up wakes the next. This makes the
  * lock fair and quick; only the store makes it exclusive. A lock without contention needs no ticket.
  */
 export class LockQueue {
-  readonly local = new Semaphore(1)
+  /** Whether this process holds the lock or asks for it. */
+  isWanted = false
   /** Is notified when it may be this process's turn. */
   readonly turn: Condition
   isHeld = false
@@ -28,7 +28,7 @@ export class LockQueue {
   }
 
   get isUnused(): boolean {
-    return this.local.inUse + this.tickets.size === 0
+    return !this.isWanted && this.tickets.size === 0
   }
 
   /** A process that cannot answer keeps its ticket, but holds nobody up. */
@@ -58,10 +58,9 @@ export class LockQueue {
     this.dropTicket()
   }
 
-  /** Ends the turn of the call that `local` has admitted. */
   leave(): void {
     this.stepAside()
-    this.local.leave()
+    this.isWanted = false
   }
 
   update(member: string, ticket: unknown): void {

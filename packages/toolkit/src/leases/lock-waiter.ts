@@ -1,34 +1,37 @@
-import type { HearsayError } from '../common/errors.ts'
 import type { Holding } from './holding.ts'
 import type { LeaseRequest } from './lease-store.ts'
 
-/** One call of `lock` until it has the lease. */
+/** A process's request for a lock, until it has the lease. There is one at a time for each lock. */
 export class Waiter {
   readonly name: string
   readonly request: LeaseRequest
   readonly ifAvailable: boolean
-  /** Why it no longer waits. */
-  error: HearsayError | undefined
+  /** When the call was made that it stands for. */
+  readonly calledAt: number
+  isCancelled = false
   /** Why the last attempt was not decided. */
   problem: string | undefined
   /** Interrupts what it is waiting for at the moment. */
   interrupt: (() => void) | undefined
 
-  constructor(name: string, request: LeaseRequest, ifAvailable: boolean) {
+  constructor(name: string, request: LeaseRequest, ifAvailable: boolean, calledAt: number) {
     this.name = name
     this.request = request
     this.ifAvailable = ifAvailable
+    this.calledAt = calledAt
   }
 
-  end(error: HearsayError): void {
-    this.error ??= error
+  cancel(): void {
+    this.isCancelled = true
     this.interrupt?.()
   }
 }
 
-/** The order in which callers get a lock. Only the store makes it exclusive. */
+/** The order in which processes get a lock. Only the store makes it exclusive. */
 export interface LockOrder {
-  /** Resolves with undefined as soon as the waiter ends, or if the lock is not available. */
+  /** Whether a process can ask for its next turn while it holds the lock. */
+  readonly asksAhead: boolean
+  /** Resolves with undefined if the waiter is cancelled in time, or the lock is not available. */
   acquire(waiter: Waiter): Promise<Holding | undefined>
   /** The lease is lost, but the work goes on. Other processes should not wait for it. */
   stepAside?(name: string): void

@@ -1,14 +1,15 @@
-import { checkName, checkOptionsOf, RESERVED } from '../common/checks.ts'
+import { checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
 import { Condition } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { tooManyCalls, Waits } from '../node/waits.ts'
 import { Backend } from './backend.ts'
 import type { Holding } from './holding.ts'
 import type { Lease } from './lease-store.ts'
 import { checkRoom, Leases } from './leases.ts'
-import { type LockOrder, Waiter } from './lock-waiter.ts'
+import { LockCalls, type LockHost } from './lock-calls.ts'
 import { PolledLocks } from './polled-locks.ts'
 import { QueuedLocks } from './queued-locks.ts'
 
@@ -29,65 +30,65 @@ export interface LockStats {
   readonly lost: number
 }
 
+/** What the request of a lock's first call takes, here and in the store's client. */
+const REQUEST_BYTES = 4_096
+
 /** The application's locks. */
 export class Locks implements Feature {
   private readonly node: ClusterNode
   private readonly backend: Backend
-  private readonly leases: Leases
-  private readonly queued: QueuedLocks
-  private readonly polled: PolledLocks
-  /** For each name, how many calls of this process hold it or wait for it. */
-  private readonly wanted = new Map<string, number>()
-  private readonly waiters = new Set<Waiter>()
+  private readonly waits: Waits
+  private readonly host: LockHost
+  /** The locks that calls of this process hold or wait for. */
+  private readonly byName = new Map<string, LockCalls>()
+  private readonly waiters = new Set<{ readonly name: string; reject(error: Error): void }>()
   private readonly released: Condition
   private readonly counts = { held: 0, acquired: 0, lost: 0 }
   private hasStopped = false
 
   constructor(node: ClusterNode) {
+    const [backend, leases] = [node.use(Backend), node.use(Leases)]
+    const [queued, polled] = [node.use(QueuedLocks), node.use(PolledLocks)]
     this.node = node
-    this.backend = node.use(Backend)
-    this.leases = node.use(Leases)
-    this.queued = node.use(QueuedLocks)
-    this.polled = node.use(PolledLocks)
+    this.backend = backend
+    this.waits = new Waits(node)
     this.released = new Condition(node.clock)
+    this.host = {
+      clock: node.clock,
+      get order() {
+        return backend.queue === undefined ? polled : queued
+      },
+      newHolder: () => backend.newHolder(),
+      release: (holding) => leases.release(holding),
+      unused: (name) => this.byName.delete(name),
+    }
   }
 
   async lock<Result>(
     name: string,
     work: (lease: Lease) => Result,
-    options: LockOptions = {},
+    given: LockOptions = {},
   ): Promise<Awaited<Result> | undefined> {
-    const { node, counts, wanted } = this
-    const order: LockOrder = this.backend.queue === undefined ? this.polled : this.queued
+    const { node, counts, byName } = this
+    const options = { ...given }
     checkFunction(work, 'The work of a lock')
-    const waiter = this.newWaiter(name, { ...options })
-    wanted.set(name, (wanted.get(name) ?? 0) + 1)
+    this.check(name, options)
+    const calls = byName.get(name) ?? new LockCalls(name, this.host)
+    if (options.ifAvailable === true && calls.isTaken) return undefined
+    const holding = await this.acquire(calls, options)
+    if (holding === undefined) return undefined
+    holding.onLost = ({ message }) => {
+      node.logger.warn(`The work of the lock "${name}" is aborted. ${message}`)
+      this.host.order.stepAside?.(name)
+    }
+    counts.acquired++
+    counts.held++
     try {
-      const stopWaiting = this.startWaiting(waiter, { ...options })
-      const holding = await order.acquire(waiter)
-      stopWaiting()
-      if (holding === undefined && waiter.error !== undefined) throw waiter.error
-      if (holding === undefined) return undefined
-      holding.onLost = ({ message }) => {
-        node.logger.warn(`The work of the lock "${name}" is aborted. ${message}`)
-        order.stepAside?.(name)
-      }
-      counts.acquired++
-      counts.held++
-      try {
-        return await this.run(name, work, holding)
-      } finally {
-        node.keepAlive.began()
-        await this.leases.release(holding)
-        node.keepAlive.finished()
-        order.leave(name)
-        counts.held--
-        this.released.notify()
-      }
+      return await this.run(name, work, holding)
     } finally {
-      const others = (wanted.get(name) ?? 1) - 1
-      if (others > 0) wanted.set(name, others)
-      else wanted.delete(name)
+      await node.keepAlive.during(calls.release(holding))
+      counts.held--
+      this.released.notify()
     }
   }
 
@@ -108,7 +109,7 @@ export class Locks implements Feature {
   /** A waiter may have got its lock while other features were handing over. */
   completeWork(deadline: number): Promise<unknown> {
     this.hasStopped = true
-    for (const waiter of this.waiters) waiter.end(closed())
+    for (const waiter of this.waiters) waiter.reject(closed())
     return this.handOver(0, deadline)
   }
 
@@ -120,7 +121,7 @@ export class Locks implements Feature {
     let result: Awaited<Result>
     this.node.keepAlive.hold()
     try {
-      result = await work(holding.toLease(name))
+      result = await this.node.slices.call(() => work(holding.toLease(name)))
     } catch (error) {
       this.checkHeld(name, holding, error)
       throw error
@@ -138,43 +139,57 @@ export class Locks implements Feature {
     throw new HearsayError('ERR_LEASE_LOST', text, cause)
   }
 
-  private newWaiter(name: string, options: LockOptions): Waiter {
+  private check(name: string, options: LockOptions): void {
     checkName(name)
     checkOptionsOf('lock', options, 'signal', 'timeoutMs', 'ifAvailable')
     if (this.hasStopped) throw closed()
     if (options.signal?.aborted) throw aborted(name, options.signal)
-    if (!this.wanted.has(name)) checkRoom(this.wanted.size, 'different locks')
-    const request = { name: `${RESERVED}lock:${name}`, holder: this.backend.newHolder() }
-    return new Waiter(name, request, options.ifAvailable === true)
+    if (!this.byName.has(name)) checkRoom(this.byName.size, 'different locks')
   }
 
-  /** Returns the function that ends the waiting. */
-  private startWaiting(waiter: Waiter, { signal, timeoutMs }: LockOptions): () => void {
+  /** @throws HearsayError ERR_OVERLOAD, at once */
+  private acquire(calls: LockCalls, options: LockOptions): Promise<Holding | undefined> {
     const { clock, keepAlive } = this.node
-    const { name } = waiter
-    const abort = (): void => waiter.end(aborted(name, signal))
-    const timeOut = (): void => {
-      const problem =
-        waiter.problem ?? this.backend.queue?.obstacle?.message ?? 'Another call holds it.'
-      const text = `The lock "${name}" was not acquired within ${timeoutMs} ms. ${problem}`
-      waiter.end(new HearsayError('ERR_TIMEOUT', text))
-    }
-    const cancelTimer = timeoutMs === undefined ? undefined : clock.after(timeoutMs, timeOut)
-    signal?.addEventListener('abort', abort)
-    this.waiters.add(waiter)
+    const { name } = calls
+    const { signal, timeoutMs } = options
+    const wait = this.waits.begin(name, calls.isTaken ? 0 : REQUEST_BYTES)
+    if (wait === undefined) throw tooManyCalls(`the lock "${name}"`)
+    this.byName.set(name, calls)
     keepAlive.began()
-    return () => {
-      this.waiters.delete(waiter)
-      signal?.removeEventListener('abort', abort)
-      cancelTimer?.()
-      keepAlive.finished()
-    }
+    return new Promise((resolve, reject) => {
+      const end = (): void => {
+        wait.end()
+        this.waiters.delete(waiter)
+        keepAlive.finished()
+      }
+      const settle = (holding: Holding | undefined): void => {
+        end()
+        resolve(holding)
+      }
+      const giveUp = (error: Error): void => {
+        withdraw()
+        end()
+        reject(error)
+      }
+      const waiter = { name, reject: giveUp }
+      const ifAvailable = options.ifAvailable === true
+      const withdraw = calls.add({ ifAvailable, calledAt: clock.now(), settle })
+      this.waiters.add(waiter)
+      if (signal !== undefined) wait.watch(signal, () => giveUp(aborted(name, signal)))
+      if (timeoutMs !== undefined) wait.limit(timeoutMs, () => giveUp(this.late(calls, timeoutMs)))
+    })
+  }
+
+  private late({ name, problem }: LockCalls, timeoutMs: number): HearsayError {
+    const why = problem ?? this.backend.queue?.obstacle?.message ?? 'Another call holds it.'
+    const text = `The lock "${name}" was not acquired within ${timeoutMs} ms. ${why}`
+    return new HearsayError('ERR_TIMEOUT', text)
   }
 }
 
-function aborted(name: string, signal: AbortSignal | undefined): HearsayError {
+function aborted(name: string, signal: AbortSignal): HearsayError {
   const text = `Waiting for the lock "${name}" was aborted.`
-  return new HearsayError('ERR_ABORTED', text, signal?.reason)
+  return new HearsayError('ERR_ABORTED', text, signal.reason)
 }
 
 function closed(): HearsayError {

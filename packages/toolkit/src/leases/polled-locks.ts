@@ -16,6 +16,7 @@ const TICKET_LAG_MS = 20
 
 /** Locks on a coordinator, which has no queue. The processes agree on an order among themselves. */
 export class PolledLocks implements LockOrder {
+  readonly asksAhead = false
   private readonly node: ClusterNode
   private readonly backend: Backend
   private readonly leases: Leases
@@ -33,20 +34,6 @@ export class PolledLocks implements LockOrder {
     })
   }
 
-  async acquire(waiter: Waiter): Promise<Holding | undefined> {
-    const { name } = waiter
-    const ended = new Promise<undefined>((resolve) => {
-      waiter.interrupt = () => resolve(undefined)
-    })
-    const polling = this.poll(waiter, ended)
-    const holding = await Promise.race([ended, polling])
-    if (holding !== undefined || waiter.error === undefined) return holding
-    this.queues.get(name)?.turn.notify()
-    // An attempt that is in flight may still succeed.
-    void polling.then((late) => late && this.leases.release(late).then(() => this.leave(name)))
-    return undefined
-  }
-
   stepAside(name: string): void {
     this.queues.get(name)?.stepAside()
   }
@@ -57,12 +44,12 @@ export class PolledLocks implements LockOrder {
     if (queue.isUnused) this.queues.delete(name)
   }
 
-  private async poll(waiter: Waiter, ended: Promise<unknown>): Promise<Holding | undefined> {
+  async acquire(waiter: Waiter): Promise<Holding | undefined> {
     const { name, request, ifAvailable } = waiter
-    const isOver = (): boolean => waiter.error !== undefined
+    const isOver = (): boolean => waiter.isCancelled
     const queue = this.queueOf(name)
-    if (ifAvailable && queue.local.inUse > 0) return undefined
-    if (!(await queue.local.enter(ended))) return undefined
+    queue.isWanted = true
+    waiter.interrupt = () => queue.turn.notify()
     let pollMs = FIRST_POLL_MS
     const yields = ifAvailable && !(await queue.turn.until(() => queue.isFirst, TICKET_LAG_MS))
     const isBehind = (): boolean => !ifAvailable && !queue.isFirst && !this.backend.isFailing

@@ -1,6 +1,7 @@
 import { messageOf } from '../common/errors.ts'
 import { Condition } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
+import type { Clock } from '../runtime/runtime.ts'
 import { Backend } from './backend.ts'
 import type { Holding } from './holding.ts'
 import { Leases } from './leases.ts'
@@ -10,8 +11,10 @@ import { PeerStore } from './peers/peer-store.ts'
 const FIRST_RETRY_MS = 10
 const LONGEST_RETRY_MS = 500
 
-/** Locks on the peers. Every call joins the queue at the leader, so all are served in order. */
+/** Locks on the peers. The leader's queue is in the order of the calls, wherever they waited. */
 export class QueuedLocks implements LockOrder {
+  readonly asksAhead = true
+  private readonly clock: Clock
   private readonly backend: Backend
   private readonly leases: Leases
   private readonly peers: PeerStore
@@ -20,6 +23,7 @@ export class QueuedLocks implements LockOrder {
   private readonly running = new Set<string>()
 
   constructor(node: ClusterNode) {
+    this.clock = node.clock
     this.backend = node.use(Backend)
     this.leases = node.use(Leases)
     this.peers = node.use(PeerStore)
@@ -30,14 +34,18 @@ export class QueuedLocks implements LockOrder {
   async acquire(waiter: Waiter): Promise<Holding | undefined> {
     const { backend, leases, peers, running } = this
     const { name, request, ifAvailable } = waiter
+    const isOver = (): boolean => waiter.isCancelled
     for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, LONGEST_RETRY_MS)) {
-      if (waiter.error !== undefined || (ifAvailable && running.has(name))) return undefined
+      if (isOver()) return undefined
+      // A request that has failed goes to the back of the queue.
+      const waitedMs = retryMs === FIRST_RETRY_MS ? this.clock.now() - waiter.calledAt : 0
       waiter.problem = backend.obstacle
       try {
-        const asking = waiter.problem === undefined ? peers.ask(request, !ifAvailable) : undefined
+        const asking =
+          waiter.problem === undefined ? peers.ask(request, !ifAvailable, waitedMs) : undefined
         waiter.interrupt = asking?.cancel
         const grant = await asking?.granted
-        if (grant !== undefined && !running.has(name) && waiter.error === undefined) {
+        if (grant !== undefined && !running.has(name)) {
           leases.checkInTime(grant.since)
           running.add(name)
           return leases.hold({ token: grant.token, ...request }, grant.since)
@@ -50,7 +58,7 @@ export class QueuedLocks implements LockOrder {
         await peers.release(request)
       }
       waiter.interrupt = () => this.pause.notify()
-      if (waiter.error === undefined) await this.pause.wait(retryMs)
+      if (!isOver()) await this.pause.wait(retryMs)
     }
   }
 

@@ -1,49 +1,35 @@
-interface Waiter {
-  /** It is undefined once the waiter has given up. */
-  admit: (() => void) | undefined
-  next: Waiter | undefined
-}
+import { Queue } from '../common/queue.ts'
 
-/** Admits a limited number of callers at a time, in the order in which they came. */
+/** Admits a limited number of callers at a time: the urgent ones first, and each kind in order. */
 export class Semaphore {
-  /** The number of callers that are admitted. */
-  inUse = 0
-  private readonly size: number
-  private first: Waiter | undefined
-  private last: Waiter | undefined
+  private free: number
+  private readonly urgent = new Queue<() => void>()
+  private readonly others = new Queue<() => void>()
 
   constructor(size: number) {
-    this.size = size
+    this.free = size
   }
 
-  /** Resolves with false if `givenUp` resolves first. After true, the caller has to `leave`. */
-  async enter(givenUp?: Promise<unknown>): Promise<boolean> {
-    if (this.inUse < this.size) {
-      this.inUse++
-      return true
-    }
-    return await new Promise((resolve) => {
-      const waiter: Waiter = { admit: () => resolve(true), next: undefined }
-      if (this.first === undefined || this.last === undefined) this.first = waiter
-      else this.last.next = waiter
-      this.last = waiter
-      void givenUp?.then(() => {
-        waiter.admit = undefined
-        resolve(false)
-        this.skipGivenUp()
-      })
-    })
+  /** After true, the caller has to `leave`. */
+  tryEnter(): boolean {
+    if (this.free === 0) return false
+    this.free--
+    return true
+  }
+
+  /**
+   * Calls `admit` when it is this caller's turn, after which it has to `leave`. Returns a function
+   * that gives up the place, unless the caller was admitted.
+   */
+  queue(admit: () => void, isUrgent: boolean): () => boolean {
+    const queue = isUrgent ? this.urgent : this.others
+    const place = queue.push(admit)
+    return () => queue.remove(place)
   }
 
   leave(): void {
-    const { first } = this
-    this.first = first?.next
-    this.skipGivenUp()
-    if (first === undefined) this.inUse--
-    else first.admit?.()
-  }
-
-  private skipGivenUp(): void {
-    while (this.first !== undefined && this.first.admit === undefined) this.first = this.first.next
+    const admit = this.urgent.shift() ?? this.others.shift()
+    if (admit === undefined) this.free++
+    else admit()
   }
 }

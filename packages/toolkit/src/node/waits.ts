@@ -32,6 +32,7 @@ export class Waits {
   readonly endings: TaskQueue
   private readonly share: Share
   private readonly accounts = new Map<string, Account>()
+  private bytes = 0
   /** It stays without calls, so that one call after another does not change the map. */
   private latest: Account | undefined
 
@@ -48,7 +49,9 @@ export class Waits {
   begin(name: string, dataBytes = 0): Wait | undefined {
     const account = this.accountOf(name)
     const bytes = CALL_BYTES + dataBytes
-    if (!this.share.admit(bytes, account.bytes)) return undefined
+    // A feature with ever new names gets three quarters of the share, and leaves the rest to others.
+    if (!this.share.admit(bytes, Math.max(account.bytes, this.bytes / 3))) return undefined
+    this.bytes += bytes
     account.calls++
     account.bytes += bytes
     this.size++
@@ -58,6 +61,7 @@ export class Waits {
   /** Only `Wait` calls this. */
   release(account: Account, bytes: number): void {
     this.size--
+    this.bytes -= bytes
     this.share.release(bytes)
     account.bytes -= bytes
     if (--account.calls === 0 && account !== this.latest) this.accounts.delete(account.name)
@@ -101,7 +105,7 @@ export class Wait {
 
   /** Calls `giveUp` when the signal aborts, unless the wait has ended. It must not be aborted yet. */
   watch(signal: AbortSignal, giveUp: () => void): void {
-    this.stopWatching = onAbort(signal, giveUp)
+    this.stopWatching = onAbort(signal, () => this.unlessOver(giveUp))
   }
 
   /** Frees its memory, timer and listener. A second call does nothing. */
