@@ -51,6 +51,7 @@ export type { Health, HealthReason, HealthStatus } from './node/health.ts'
 export type { Member, MemberEvent, MemberListener } from './node/membership.ts'
 export type { ReadyOptions } from './node/ready.ts'
 export type { Asking, AskOptions, Handler } from './node/requests.ts'
+export type { ObjectLife } from './objects/instance.ts'
 export type {
   ObjectDefinition,
   ObjectLocation,

@@ -327,7 +327,7 @@ describe('what reaches an object', () => {
   it('is only its methods', async () => {
     const { open } = await setUp(2)
     const room = (await open()).remote.get('r')
-    const names = ['constructor', '__proto__', 'toString', '__defineGetter__', 'trap', 'moves', '']
+    const names = ['constructor', '__proto__', '__defineGetter__', 'trap', 'moves', '']
     for (const name of [...names, 'x'.repeat(100_000)]) {
       const error = await errorOf(room[name]())
       expect(error).toMatchObject(notRun('ERR_NO_HANDLER'))
@@ -340,6 +340,18 @@ describe('what reaches an object', () => {
       mayHaveRun: true,
       cause: { code: 'ILLEGAL', message: 'illegal move' },
     })
+  })
+
+  it('is nothing that loggers and helpers call on any value', async () => {
+    const { world, rooms, events } = await setUp(1)
+    const room = rooms[0].get('r')
+    expect([room.toString(), [room].toLocaleString()]).toEqual(['[room r]', '[room r]'])
+    expect(room.valueOf() === room).toBe(true)
+    for (const name of ['hasOwnProperty', 'isPrototypeOf', 'propertyIsEnumerable']) {
+      expect(room[name]('move')).toBe(false)
+    }
+    await world.advance(100)
+    expect(events).toEqual([])
   })
 
   it('is a copy of the arguments as they were at the call', async () => {

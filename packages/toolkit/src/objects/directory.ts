@@ -2,12 +2,13 @@ import { detached } from '@hearsay/memberlist/internal'
 import { Emitter } from '../common/emitter.ts'
 import { sharedController } from '../common/shared-signal.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { OBJECT } from './protocol.ts'
+import { FINISHING, OBJECT, OPENING } from './protocol.ts'
 
 /** One instance of an object, as its process lists it. */
 export class Entry {
   readonly member: string
   readonly handler: string
+  readonly stage: 'opening' | 'open' | 'finishing'
   /** The instance has refused a call, or is no longer listed. */
   isOver = false
   private controller: AbortController | undefined
@@ -15,6 +16,8 @@ export class Entry {
   constructor(member: string, handler: string) {
     this.member = member
     this.handler = handler
+    if (handler === OPENING) this.stage = 'opening'
+    else this.stage = handler.endsWith(FINISHING) ? 'finishing' : 'open'
   }
 
   get signal(): AbortSignal {

@@ -1,9 +1,11 @@
 import { keyOf } from '../common/ids.ts'
 import { Condition, oncePerTurn } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
+import type { HealthReason } from '../node/health.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { HANDLES } from '../node/view.ts'
 import { type Definition, Instance } from './instance.ts'
+import { OpenFailures } from './open-failures.ts'
 import {
   DEFINES,
   LEAVING,
@@ -12,21 +14,26 @@ import {
   type OpenResult,
   objectLimits,
 } from './protocol.ts'
-import { ObjectCounts } from './stats.ts'
+import { type ListedObject, ObjectCounts, ObjectListing } from './stats.ts'
+import { Tasks } from './tasks.ts'
 
 /** How long a process that leaves waits for a caller whose thread is blocked. */
 const CALLERS_MS = 5_000
+/** The part of the drain time for which a concurrent object waits for calls. `close` gets the rest. */
+const CALLS_SHARE = 0.8
 
 /** The objects that live in this process. */
 export class ObjectHost implements Feature {
   readonly instances = new Map<string, Instance>()
   private readonly node: ClusterNode
+  private readonly stuck = new Set<Instance>()
   private readonly counts: ObjectCounts
   private readonly definitions = new Map<string, Definition>()
   private readonly emptied: Condition
   private readonly warnSoon: () => void
   /** Why leases were lost in this turn. They usually go all at once. */
   private causes: string[] = []
+  private isPastDeadline = false
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -37,7 +44,8 @@ export class ObjectHost implements Feature {
       this.causes = []
       node.logger.warn(`${causes.length} objects were dropped without \`close\`. ${causes[0]}`)
     })
-    node.requests.handle(OPEN, (request: OpenRequest) => this.open(request))
+    node.requests.handle(OPEN, (request: OpenRequest, { from }) => this.open(request, from))
+    node.use(ObjectListing).list = () => this.list()
     node.keepAlive.hold()
   }
 
@@ -45,26 +53,38 @@ export class ObjectHost implements Feature {
   define(definition: Definition): void {
     const { node } = this
     this.definitions.set(definition.name, definition)
+    if (definition.isConcurrent) node.use(Tasks).isTracking = true
     if (node.phase !== 'leaving') node.state.set(HANDLES + DEFINES + definition.name, true)
   }
 
+  /** Whether this process can still open such objects for its own calls, although it is leaving. */
+  canReopen(name: string): boolean {
+    return this.definitions.has(name) && !this.isPastDeadline
+  }
+
+  reasons(): HealthReason[] {
+    const { stuck } = this
+    for (const instance of stuck) if (instance.stuckTask === undefined) stuck.delete(instance)
+    const first = stuck.values().next().value?.stuckTask
+    if (first === undefined) return []
+    const others = stuck.size > 1 ? `, and ${stuck.size - 1} more objects are stuck` : ''
+    const message = `${first} has outlasted \`timeoutMs\`${others}. Give what it waits for a timeout, or set \`stuckMs\`.`
+    return [{ code: 'object-stuck', message }]
+  }
+
   /** Most objects close here, while `close` can still use the other features. */
-  drain(graceMs: number): Promise<unknown> {
-    const { state } = this.node
+  drain(graceMs: number, deadline: number): Promise<unknown> {
+    const { state, clock } = this.node
+    const cutAt = clock.now() + CALLS_SHARE * (deadline - clock.now())
+    this.node.use(Tasks).isTracking = true
     for (const name of this.definitions.keys()) state.set(HANDLES + DEFINES + name, undefined)
-    for (const instance of this.instances.values()) instance.close()
+    for (const instance of this.instances.values()) instance.close(cutAt)
     return this.untilEmpty(graceMs)
   }
 
   async handOver(_graceMs: number, deadline: number): Promise<void> {
-    const { node, instances } = this
-    if (!(await this.untilEmpty(deadline - node.clock.now()))) {
-      node.logger.warn(
-        `${instances.size} objects were dropped, because a call, \`open\` or \`close\` outlasted \`drainTimeoutMs\`.`,
-      )
-      this.counts.lost += instances.size
-      this.stop()
-    }
+    const { node } = this
+    await this.completeWork(deadline)
     if (this.counts.opened === 0) return
     const callers = node.view.joined.filter(({ name }) => !node.isLost(name))
     const options = { timeoutMs: CALLERS_MS }
@@ -73,31 +93,63 @@ export class ObjectHost implements Feature {
     )
   }
 
+  /** A call that was on its way may have opened an object again during the handover. */
+  async completeWork(deadline: number): Promise<void> {
+    const { node, instances } = this
+    if (await this.untilEmpty(deadline - node.clock.now())) return
+    node.logger.warn(
+      `${instances.size} objects were dropped, because a call, \`open\` or \`close\` outlasted \`drainTimeoutMs\`.`,
+    )
+    this.counts.lost += instances.size
+    this.stop()
+  }
+
   losses(): string[] {
     const { size } = this.instances
     return size > 0 ? [`${size} objects that were not closed`] : []
   }
 
   stop(): void {
-    for (const instance of this.instances.values()) instance.abandon()
+    this.isPastDeadline = true
+    for (const instance of this.instances.values()) instance.abandon('this process leaves')
+  }
+
+  private *list(): Generator<ListedObject> {
+    for (const instance of this.instances.values()) yield instance.status
   }
 
   private untilEmpty(timeoutMs: number): Promise<boolean> {
     return this.emptied.until(() => this.instances.size === 0, timeoutMs)
   }
 
-  private open({ name, id }: OpenRequest): OpenResult | Promise<OpenResult> {
-    const { node, instances, counts } = this
+  private open(request: OpenRequest, from: string): OpenResult | Promise<OpenResult> {
+    const { node, instances } = this
+    const { name, id, mayDecline } = request
     const definition = this.definitions.get(name)
-    if (definition === undefined || node.phase !== 'ready') {
+    const isReopening = node.phase === 'leaving' && from === node.self.name && this.canReopen(name)
+    if (definition === undefined || (node.phase !== 'ready' && !isReopening)) {
       return { outcome: 'unable', problem: `${node.self.name} takes no such objects.` }
     }
     const key = keyOf(name, id)
     const known = instances.get(key)
+    // Each request that waited for an `open` that never ends would stay in memory.
+    if (known?.stuckTask !== undefined) {
+      return { outcome: 'unable', problem: `${known.stuckTask} is stuck at ${node.self.name}.` }
+    }
     if (known !== undefined) return known.opened
     if (instances.size >= objectLimits.objects) return { outcome: 'full' }
+    const failures = node.use(OpenFailures)
+    if (mayDecline === true && failures.declines(name, key)) {
+      return { outcome: 'declined', failures: failures.countOf(name) }
+    }
+    return this.create(definition, id, key).opened
+  }
+
+  private create(definition: Definition, id: string, key: string): Instance {
+    const { node, instances, counts } = this
     const removed = (): void => {
       instances.delete(key)
+      this.stuck.delete(instance)
       counts.open = instances.size
       if (instances.size === 0) this.emptied.notify()
     }
@@ -106,9 +158,10 @@ export class ObjectHost implements Feature {
       this.causes.push(reason)
       this.warnSoon()
     }
-    const instance = new Instance(node, definition, { id, key }, { removed, lost })
+    const stuck = (): unknown => this.stuck.add(instance)
+    const instance: Instance = new Instance(node, definition, { id, key }, { removed, lost, stuck })
     instances.set(key, instance)
     counts.open = instances.size
-    return instance.opened
+    return instance
   }
 }

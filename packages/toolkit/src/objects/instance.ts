@@ -1,6 +1,7 @@
 import { inspect } from 'node:util'
 import { detached } from '@hearsay/memberlist/internal'
 import { RESERVED } from '../common/checks.ts'
+import { type Stop, stopOf } from '../common/emitter.ts'
 import { labelOf } from '../common/ids.ts'
 import { sharedController } from '../common/shared-signal.ts'
 import type { Holding } from '../leases/holding.ts'
@@ -8,16 +9,31 @@ import type { Lease } from '../leases/lease-store.ts'
 import { watchedSignal } from '../leases/signal.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
-import { CallQueue } from './call-queue.ts'
+import { Activity } from './activity.ts'
+import { CallQueue, LEASE_LOST } from './call-queue.ts'
 import { ObjectLeases } from './object-leases.ts'
-import { OBJECT, OPENING, type OpenResult } from './protocol.ts'
-import { ObjectCounts } from './stats.ts'
+import { OpenFailures } from './open-failures.ts'
+import { FINISHING, OBJECT, OPENING, type OpenResult } from './protocol.ts'
+import { type ListedObject, ObjectCounts } from './stats.ts'
+import type { Task } from './tasks.ts'
+
+/** An object's control over its own life. `open` gets it as its third argument. */
+export interface ObjectLife {
+  /** Aborts when closing begins, or the lease is lost. End timers and long polls with it. */
+  readonly signal: AbortSignal
+  /** Keeps the object from idling until the result is called or disposed of. A deploy still closes it. */
+  keepOpen(): Stop
+  /** Closes the object after the running calls. The next call opens it anew. */
+  close(): void
+}
 
 export interface Definition {
   readonly name: string
   readonly idleMs: number
+  readonly timeoutMs: number
+  readonly stuckMs: number
   readonly isConcurrent: boolean
-  open(id: string, lease: Lease): unknown
+  open(id: string, lease: Lease, life: ObjectLife): unknown
   close(object: object, lease: Lease): unknown
 }
 
@@ -25,12 +41,14 @@ export interface InstanceEvents {
   /** The instance is no longer listed, and this process may open the object again. */
   removed(): void
   lost(reason: string): void
+  stuck(): void
 }
 
 /** However short `idleMs` is, the call for which an object was opened has this long to arrive. */
 const FIRST_CALL_MS = 1_000
 const SHORTEST_CHECK_MS = 10
 const LONGEST_CHECK_MS = 3_600_000
+const TAKEN: OpenResult = { outcome: 'taken' }
 
 /** The life of one object in this process: lease, `open`, calls, `close`, release. */
 export class Instance {
@@ -44,16 +62,18 @@ export class Instance {
   private readonly id: string
   private readonly key: string
   private readonly events: InstanceEvents
+  private readonly activity: Activity
   private holding: Holding | undefined
   private calls: CallQueue | undefined
-  /** Aborts when no more calls are taken. Most objects are never located, and need none. */
+  /** Aborts when no more calls are taken. Many objects never look at it, and need none. */
   private controller: AbortController | undefined
   private isClosing = false
+  /** `life.close()` came during `open`. Without serving a call first, it would open for ever. */
+  private closesAfterCall = false
   private isRemoved = false
   private pins = 0
   private idleAt = 0
   private cancelTimer: CancelTimer | undefined
-  private drained: (() => void) | undefined
 
   constructor(
     node: ClusterNode,
@@ -66,112 +86,206 @@ export class Instance {
     this.id = id
     this.key = key
     this.events = events
+    this.activity = new Activity(node, {
+      timeoutMs: definition.timeoutMs,
+      stuckMs: definition.stuckMs,
+      stuck: (task) => this.reportStuck(task),
+      giveUp: (task) => this.giveUp(task),
+    })
     this.opened = this.open()
   }
 
-  /** Aborts before `close` is called, and when the lease is lost. */
+  /** Aborts when closing begins, and when the lease is lost. */
   get signal(): AbortSignal {
     if (this.controller === undefined) {
       this.controller = sharedController()
       watchedSignal(this.controller, () => this.hasLease())
+      if (this.isClosing) this.controller.abort()
     }
     return this.controller.signal
   }
 
-  /** Keeps the object from idling until the returned function is called, which must happen once. */
-  pin(): () => void {
-    this.pins++
-    return () => {
-      this.pins--
-      this.used()
+  get status(): ListedObject {
+    const { oldest } = this.activity
+    return {
+      type: this.definition.name,
+      id: this.id,
+      queued: this.calls?.queued ?? 0,
+      runningMs: oldest === undefined ? 0 : Math.round(this.node.clock.now() - oldest.startedAt),
+      isStuck: oldest?.isStuck === true,
     }
   }
 
-  /** Lets running calls finish, and then closes the object and releases its lease. */
-  close(): void {
+  /** Names the task that has outlasted `timeoutMs`, if there is one. */
+  get stuckTask(): string | undefined {
+    const { oldest } = this.activity
+    return oldest?.isStuck === true ? this.labelOf(oldest) : undefined
+  }
+
+  /** Keeps the object from idling until the returned function is called. */
+  pin(): () => void {
+    let isPinned = true
+    this.pins++
+    return () => {
+      if (isPinned) this.pins--
+      isPinned = false
+      this.idleAt = this.node.clock.now() + this.idleMs
+    }
+  }
+
+  /**
+   * Lets running calls finish, and then closes the object and releases its lease.
+   * @param cutAt when a concurrent object stops waiting for them
+   */
+  close(cutAt = this.node.clock.now() + this.definition.timeoutMs): void {
+    this.calls?.close(cutAt)
     if (this.isClosing) return
     this.isClosing = true
     this.handler = undefined
     this.cancelTimer?.()
-    this.calls?.close()
     detached(() => this.controller?.abort())
-    this.used()
   }
 
   /** Gives the lease up although work is still running. */
-  abandon(): void {
-    const { holding } = this
+  abandon(why: string): void {
     this.remove()
-    if (holding === undefined) return
-    detached(() => holding.abort())
-    void this.node.use(ObjectLeases).release(holding)
+    this.holding?.lose(why)
+    void this.release()
+  }
+
+  /** A process that leaves opens an object only for work that is finishing, and closes it at once. */
+  private get idleMs(): number {
+    return this.node.phase === 'leaving' ? 0 : this.definition.idleMs
   }
 
   private async open(): Promise<OpenResult> {
-    const { node, definition } = this
-    const holding = await node.use(ObjectLeases).acquire(this.key)
+    const { node, definition, id, key } = this
+    const holding = await node.use(ObjectLeases).acquire(key)
     if (typeof holding !== 'object') {
       this.remove()
-      return holding === undefined ? { outcome: 'taken' } : { outcome: 'unable', problem: holding }
+      return holding === undefined ? TAKEN : { outcome: 'unable', problem: holding }
     }
     this.holding = holding
-    if (this.isClosing) return await this.release(holding)
-    const lease = holding.toLease(`${definition.name}/${this.id}`)
-    lease.signal.addEventListener('abort', () => {
-      if (!this.isRemoved) this.events.lost(holding.lost?.message ?? '')
-      this.remove()
-    })
-    node.state.set(OBJECT + this.key, OPENING)
+    if (this.isClosing || !this.hasLease()) return await this.release()
+    holding.onLost = ({ message }) => this.lose(holding, message)
+    const lease = holding.toLease(`${definition.name}/${id}`)
+    node.state.set(OBJECT + key, OPENING)
     try {
-      const object = await detached(() => definition.open(this.id, lease))
+      const object = await this.activity.run('open', () => definition.open(id, lease, this.life()))
       if (typeof object !== 'object' || object === null) {
         throw new TypeError(`\`open\` must return an object, not: ${inspect(object).slice(0, 50)}`)
       }
       node.use(ObjectCounts).opened++
+      node.use(OpenFailures).succeeded(definition.name, key)
       void this.serve(object, holding, lease)
       return { outcome: 'open' }
     } catch (error) {
-      const isLost = !this.hasLease()
-      const result = await this.release(holding)
       // Aborted work throws, but that is no fault of `open`, and the next attempt may succeed.
-      if (isLost) return result
+      if (!this.hasLease() || this.isClosing) return await this.release()
+      node.use(OpenFailures).failed(definition.name, key)
+      await this.release()
       throw error
+    }
+  }
+
+  private life(): ObjectLife {
+    const signalOf = (): AbortSignal => this.signal
+    return {
+      get signal() {
+        return signalOf()
+      },
+      keepOpen: () => stopOf(this.pin()),
+      close: () => {
+        if (this.calls === undefined) this.closesAfterCall = true
+        else this.close()
+      },
     }
   }
 
   private async serve(object: object, holding: Holding, lease: Lease): Promise<void> {
     const { node, definition } = this
     if (this.hasLease() && !this.isClosing) await this.takeCalls(object, holding)
+    if (!this.hasLease()) return
     try {
-      if (this.hasLease()) await detached(() => definition.close(object, lease))
+      await this.activity.run('close', () => definition.close(object, lease))
     } catch (error) {
       const { name } = definition
       node.failed(`Closing ${labelOf(name, this.id)}`, error, { kind: 'object', name })
     }
-    await this.release(holding)
+    await this.release()
   }
 
-  /** Resolves when the instance takes no more calls, and the last one has ended. */
+  /** Resolves when the instance takes no more calls, and the last one has ended or been cut off. */
   private async takeCalls(object: object, holding: Holding): Promise<void> {
-    const { node } = this
-    const { name, isConcurrent, idleMs } = this.definition
-    const hasLease = (): boolean => this.hasLease()
-    const used = (): void => this.used()
-    this.calls = new CallQueue(node, { name, object, isConcurrent, hasLease, used })
+    const { node, activity } = this
+    const { name, isConcurrent } = this.definition
+    const handler = RESERVED + holding.held.holder
+    const calls = new CallQueue(node, {
+      name,
+      object,
+      isConcurrent,
+      activity,
+      hasLease: () => this.hasLease(),
+      used: () => this.used(),
+      finishing: () => node.state.set(OBJECT + this.key, handler + FINISHING),
+    })
+    this.calls = calls
     this.object = object
-    this.handler = RESERVED + holding.held.holder
-    const stop = node.requests.respond(this.handler, this.calls.respond)
-    node.state.set(OBJECT + this.key, this.handler)
-    this.idleAt = node.clock.now() + Math.max(idleMs, FIRST_CALL_MS)
+    this.handler = handler
+    const stops = [node.requests.respond(handler, calls.respond)]
+    if (isConcurrent) stops.push(node.requests.respond(handler + FINISHING, calls.hold))
+    node.state.set(OBJECT + this.key, handler)
+    this.idleAt = node.clock.now() + Math.max(this.idleMs, FIRST_CALL_MS)
     this.checkIdle()
-    await new Promise<void>((resolve) => (this.drained = resolve))
-    stop()
+    await calls.ended
+    for (const stop of stops) stop()
   }
 
-  private async release(holding: Holding): Promise<OpenResult> {
-    await this.node.use(ObjectLeases).release(holding)
+  /** The signals abort first, so that no timer of this instance runs beside the next one. */
+  private async release(): Promise<OpenResult> {
+    const { holding } = this
+    this.close()
+    if (holding !== undefined) {
+      holding.onLost = undefined
+      holding.abort()
+      await this.node.use(ObjectLeases).release(holding)
+    }
     this.remove()
-    return { outcome: 'taken' }
+    return TAKEN
+  }
+
+  /** Work that still runs gets what is left of the lease at the store to notice its signal. */
+  private lose(holding: Holding, reason: string): void {
+    if (this.isRemoved) return
+    const isBusy = this.activity.running.size > 0
+    this.events.lost(reason)
+    this.remove()
+    if (isBusy) this.node.use(ObjectLeases).expire(holding)
+    else void this.release()
+  }
+
+  private reportStuck(task: Task): void {
+    const { node, definition } = this
+    const { name, timeoutMs, stuckMs } = definition
+    const outlook = Number.isFinite(stuckMs)
+      ? `The object is given up after ${stuckMs} ms.`
+      : 'Give what it waits for a timeout, or set `stuckMs`.'
+    node.logger.warn(`${this.labelOf(task)} has not ended within ${timeoutMs} ms. ${outlook}`)
+    if (this.calls === undefined) node.use(OpenFailures).failed(name, this.key)
+    this.events.stuck()
+  }
+
+  private giveUp(task: Task): void {
+    const { node, definition } = this
+    const why = `${this.labelOf(task)} has not ended within \`stuckMs\``
+    node.logger.warn(`An object is given up, because ${why}. What it has not saved is lost.`)
+    node.use(ObjectCounts).lost++
+    if (this.calls === undefined) node.use(OpenFailures).failed(definition.name, this.key)
+    this.abandon(why)
+  }
+
+  private labelOf({ name }: Task): string {
+    return `${JSON.stringify(name)} of ${labelOf(this.definition.name, this.id)}`
   }
 
   private hasLease(): boolean {
@@ -179,24 +293,26 @@ export class Instance {
   }
 
   private used(): void {
-    this.idleAt = this.node.clock.now() + this.definition.idleMs
-    if (this.isClosing && this.calls?.running === 0) this.drained?.()
+    this.idleAt = this.node.clock.now() + this.idleMs
+    if (this.closesAfterCall) this.close()
   }
 
   private checkIdle(): void {
-    const { clock } = this.node
-    const { idleMs } = this.definition
-    const isBusy = this.pins > 0 || this.calls?.running !== 0
-    const leftMs = isBusy ? idleMs : this.idleAt - clock.now()
+    const { node, idleMs } = this
+    const isPinned = this.pins > 0 && node.phase !== 'leaving'
+    const isBusy = isPinned || this.calls?.isIdle === false
+    const leftMs = isBusy ? idleMs : this.idleAt - node.clock.now()
     const delayMs = Math.max(SHORTEST_CHECK_MS, Math.min(leftMs, idleMs, LONGEST_CHECK_MS))
     if (leftMs <= 0 && !isBusy) this.close()
-    else this.cancelTimer = clock.after(delayMs, () => this.checkIdle())
+    else this.cancelTimer = node.clock.after(delayMs, () => this.checkIdle())
   }
 
   private remove(): void {
     if (this.isRemoved) return
     this.isRemoved = true
     this.node.state.set(OBJECT + this.key, undefined)
+    this.calls?.cut(LEASE_LOST)
+    this.activity.clear()
     this.events.removed()
     this.close()
   }

@@ -80,4 +80,9 @@ export class ObjectLeases {
   release(holding: Holding): Promise<void> {
     return this.releasing.add(holding)
   }
+
+  /** Forgets a lost lease once the store has let it expire. */
+  expire(holding: Holding): void {
+    this.node.clock.after(this.backend.leaseMs, () => void this.release(holding))
+  }
 }

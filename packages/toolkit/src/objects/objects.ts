@@ -9,6 +9,7 @@ import type { Member } from '../node/membership.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { Entry } from './directory.ts'
 import { ObjectHost } from './host.ts'
+import type { ObjectLife } from './instance.ts'
 import type { ObjectId } from './placement.ts'
 import { type CallRequest, DEFINES } from './protocol.ts'
 import { Router } from './router.ts'
@@ -20,14 +21,19 @@ export interface ObjectsOptions {
 
 /** Lets objects of a name live in this process. */
 export interface ObjectDefinition<Live extends object> extends ObjectsOptions {
-  /** Creates or loads the object on its first use. The lease's signal aborts if it is lost. */
-  readonly open: (id: string, lease: Lease) => Live | PromiseLike<Live>
+  /** Creates or loads the object on its first use. The lease's signal aborts when the lease ends. */
+  readonly open: (id: string, lease: Lease, life: ObjectLife) => Live | PromiseLike<Live>
   /** Runs when the object is idle, or before this process leaves. Never after the lease was lost. */
   readonly close?: (object: Live, lease: Lease) => unknown
   /** How long an object stays open without a call. Default 30,000. */
   readonly idleMs?: number
   /** Lets a call begin while earlier ones are waiting for something. Default false. */
   readonly concurrent?: boolean
+  /**
+   * Gives an object up, as if its lease were lost, when an `open`, call or `close` has run for this
+   * long. By default it is only reported, after `timeoutMs`.
+   */
+  readonly stuckMs?: number
 }
 
 /** The methods of an object, each of which returns a promise. */
@@ -66,6 +72,10 @@ export interface Objects<Live> {
 /** A location that is dropped without being disposed of must not keep its object open for good. */
 const dropped = new FinalizationRegistry<() => void>((unpin) => unpin())
 
+/** Loggers and helpers call these on any value, so a stub answers them itself. */
+const INSPECTIONS = new Set(['valueOf', 'hasOwnProperty', 'isPrototypeOf', 'propertyIsEnumerable'])
+const CONVERSIONS = new Set([Symbol.toPrimitive, 'toString', 'toLocaleString'])
+
 export class NamedObjects<Live extends object> implements Objects<Live> {
   private readonly node: ClusterNode
   private readonly name: string
@@ -74,9 +84,10 @@ export class NamedObjects<Live extends object> implements Objects<Live> {
   private readonly router: Router
   private readonly stubs: ProxyHandler<ObjectId> = {
     get: (object, method) => {
-      if (method === Symbol.toPrimitive) return () => `[${object.name} ${object.id}]`
+      if (CONVERSIONS.has(method)) return () => `[${object.name} ${object.id}]`
       // `await` and `JSON.stringify` look for these, and must not start a call.
       if (typeof method === 'symbol' || method === 'then' || method === 'toJSON') return undefined
+      if (INSPECTIONS.has(method)) return Reflect.get(object, method) as unknown
       return (...given: unknown[]) => this.call(object, method, given)
     },
   }
@@ -85,7 +96,8 @@ export class NamedObjects<Live extends object> implements Objects<Live> {
     checkName(name)
     checkIsOptions('objects', options, '{ open }')
     const { timeoutMs = 30_000, ...definition } = { ...options }
-    checkOptionsOf('objects', { ...options }, 'open', 'close', 'idleMs', 'concurrent', 'timeoutMs')
+    const known = ['open', 'close', 'idleMs', 'concurrent', 'stuckMs', 'timeoutMs']
+    checkOptionsOf('objects', { ...options }, ...known)
     this.node = node
     this.name = name
     this.defines = DEFINES + name
@@ -113,14 +125,21 @@ export class NamedObjects<Live extends object> implements Objects<Live> {
 
   private define(definition: ObjectDefinition<Live>): void {
     const { open, close = () => undefined, idleMs = 30_000, concurrent = false } = definition
-    const { node, name } = this
+    const { stuckMs = Number.POSITIVE_INFINITY } = definition
+    const { node, name, timeoutMs } = this
     checkFunction(open, '`open`')
     checkFunction(close, '`close`')
     if (typeof concurrent !== 'boolean') {
       throw new HearsayError('ERR_CONFIG', 'objects takes true or false as `concurrent`.')
     }
+    if (stuckMs === 0) {
+      const text = 'objects takes a `stuckMs` above 0. Leave it out to never give an object up.'
+      throw new HearsayError('ERR_CONFIG', text)
+    }
     node.checkOpen(`it cannot hold the objects "${name}"`)
-    node.use(ObjectHost).define({ name, open, close, idleMs, isConcurrent: concurrent })
+    node
+      .use(ObjectHost)
+      .define({ name, open, close, idleMs, timeoutMs, stuckMs, isConcurrent: concurrent })
   }
 
   private identify(id: string): ObjectId {

@@ -3,7 +3,7 @@ import { labelOf } from '../common/ids.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { ownerOf } from '../node/rendezvous.ts'
 import { Directory, type Entry } from './directory.ts'
-import { OPEN, OPENING, type OpenResult, objectLimits } from './protocol.ts'
+import { OPEN, type OpenRequest, type OpenResult, objectLimits } from './protocol.ts'
 
 /** One object, as a caller names it. */
 export interface ObjectId {
@@ -20,6 +20,8 @@ export class Attempts {
   problem: string | undefined
   /** The processes that could not open it, and whether they were full. The others go first. */
   readonly refusals = new Map<string, boolean>()
+  /** The processes at which `open` has failed of late, and how often. They come last. */
+  readonly declines = new Map<string, number>()
 }
 
 /** A slow `open` is waited for in several requests, so that a process that freezes is noticed. */
@@ -40,77 +42,97 @@ export class Placement {
   /** The instance that takes calls, if there is one. */
   find(object: ObjectId): Entry | undefined {
     for (const entry of this.directory.entriesOf(object.key)) {
-      if (entry.handler !== OPENING && this.isUsable(object, entry)) return entry
+      if (this.isUsable(object, entry)) return entry
     }
     return undefined
   }
 
+  /** The instance that takes only nested calls, because it is closing. */
+  findFinishing({ key }: ObjectId): Entry | undefined {
+    return this.directory
+      .entriesOf(key)
+      .find(({ stage, isOver, member }) => stage === 'finishing' && !isOver && this.isHeard(member))
+  }
+
+  /** Whether this process is leaving, and no other can open the object. */
+  isLast(object: ObjectId): boolean {
+    return this.node.phase === 'leaving' && this.hostsOf(object).length === 0
+  }
+
   /** A call to a silent process would end with `mayHaveRun`, so it had better wait here. */
-  isUsable({ defines }: ObjectId, { member, isOver }: Entry): boolean {
-    return (
-      !isOver && this.node.view.candidates(defines).includes(member) && this.node.canReach(member)
-    )
+  isUsable({ defines }: ObjectId, { member, stage, isOver }: Entry): boolean {
+    const { node } = this
+    if (isOver || stage !== 'open') return false
+    if (node.phase === 'leaving' && member === node.self.name) return true
+    return node.view.candidates(defines).includes(member) && node.canReach(member)
   }
 
   /**
    * Makes one attempt to have the object opened, and says whether to go on without a pause.
-   * @throws HearsayError ERR_HANDLER, ERR_OVERLOAD, ERR_CLOSED: the waiting calls fail
+   * @throws HearsayError ERR_HANDLER, ERR_OVERLOAD: the waiting calls fail
    */
   async open(object: ObjectId, attempts: Attempts): Promise<boolean> {
-    const { node } = this
-    const { name, id, key, defines } = object
-    const isHeard = (member: string): boolean =>
-      node.canReach(member) && !node.membership.isStuck(member)
-    const hosts = node.view.candidates(defines).filter(isHeard)
-    if (hosts.length === 0 && node.phase === 'leaving') {
-      const text = `This process is leaving, and no other can open ${labelOf(name, id)}. Nothing ran.`
-      throw new HearsayError('ERR_CLOSED', text, undefined, false)
-    }
-    const entries = this.directory.entriesOf(key)
-    const holder = entries.find(({ member }) => isHeard(member))
+    const hosts = this.isLast(object) ? [this.node.self.name] : this.hostsOf(object)
+    const entries = this.directory.entriesOf(object.key)
+    const holder = entries.find(({ member }) => this.isHeard(member))
     if (holder !== undefined) {
-      const isOpening = holder.handler === OPENING && hosts.includes(holder.member)
+      const isOpening = holder.stage === 'opening' && hosts.includes(holder.member)
       attempts.problem = `It is still ${isOpening ? 'opening' : 'closing'} at ${holder.member}.`
-      return isOpening && (await this.ask(holder.member, object, attempts))
+      return isOpening && (await this.ask(holder.member, object, attempts, false))
     }
     if (entries.length > 0)
       attempts.problem = `It is at ${entries[0].member}, which does not answer.`
-    const member = this.choose(object, hosts, attempts)
+    const able = this.ableOf(object, hosts, attempts)
+    const member = this.choose(object, able, attempts)
     if (member === undefined) return false
     attempts.problem ??= `It is still opening at ${member}.`
+    const mayDecline = able.length > 1 && !attempts.declines.has(member)
     this.count(member, 1)
-    return await this.ask(member, object, attempts).finally(() => this.count(member, -1))
+    return await this.ask(member, object, attempts, mayDecline).finally(() =>
+      this.count(member, -1),
+    )
   }
 
-  /** Among equals the key decides, so that simultaneous callers ask the same process. */
-  private choose(object: ObjectId, hosts: string[], { refusals }: Attempts): string | undefined {
+  private hostsOf({ defines }: ObjectId): string[] {
+    return this.node.view.candidates(defines).filter((member) => this.isHeard(member))
+  }
+
+  private isHeard(member: string): boolean {
+    return this.node.canReach(member) && !this.node.membership.isStuck(member)
+  }
+
+  private ableOf({ name, id }: ObjectId, hosts: string[], { refusals }: Attempts): string[] {
     if (hosts.length > 0 && hosts.every((member) => refusals.get(member) === true)) {
-      const text = `Every process that could open ${labelOf(object.name, object.id)} has ${objectLimits.objects} objects. Nothing ran.`
+      const text = `Every process that could open ${labelOf(name, id)} has ${objectLimits.objects} objects. Nothing ran.`
       throw new HearsayError('ERR_OVERLOAD', text, undefined, false)
     }
     if (hosts.every((member) => refusals.has(member))) refusals.clear()
-    const willing = hosts.filter((member) => !refusals.has(member))
+    return hosts.filter((member) => !refusals.has(member))
+  }
+
+  /** Among equals the key decides, so that simultaneous callers ask the same process. */
+  private choose({ key }: ObjectId, able: string[], { declines }: Attempts): string | undefined {
+    const soundest = leastBy(able, (member) => declines.get(member) ?? -1)
     const loadOf = (member: string): number =>
       this.directory.loadOf(member) + (this.asked.get(member) ?? 0)
-    const least = Math.min(...willing.map(loadOf))
-    return ownerOf(
-      object.key,
-      willing.filter((member) => loadOf(member) === least),
-    )
+    return ownerOf(key, leastBy(soundest, loadOf))
   }
 
   private async ask(
     member: string,
     { name, id, key }: ObjectId,
     attempts: Attempts,
+    mayDecline: boolean,
   ): Promise<boolean> {
+    const request: OpenRequest = { name, id, mayDecline }
     let result: OpenResult | undefined
     try {
-      const asking = this.node.requests.request(member, OPEN, { name, id }, { timeoutMs: OPEN_MS })
+      const asking = this.node.requests.request(member, OPEN, request, { timeoutMs: OPEN_MS })
       result = (await asking) as OpenResult | undefined
     } catch (error) {
       const { code, cause } = error as HearsayError
       if (code === 'ERR_HANDLER') {
+        attempts.declines.clear()
         const text = `Opening ${labelOf(name, id)} at ${member} failed: ${(cause as Error).message}`
         throw new HearsayError('ERR_HANDLER', text, cause, false)
       }
@@ -118,6 +140,10 @@ export class Placement {
       // Between two requests, a failure of `open` would go unnoticed.
       if (code === 'ERR_TIMEOUT' && isListed) return true
       result = { outcome: 'unable', problem: `${member} does not answer.` }
+    }
+    if (result?.outcome === 'declined' && mayDecline) {
+      attempts.declines.set(member, Number(result.failures) || 0)
+      return true
     }
     if (result?.outcome === 'unable') attempts.problem = result.problem
     if (result?.outcome === 'taken') attempts.problem = 'Another process still has its lease.'
@@ -131,4 +157,9 @@ export class Placement {
     if (count > 0) this.asked.set(member, count)
     else this.asked.delete(member)
   }
+}
+
+function leastBy(members: string[], measure: (member: string) => number): string[] {
+  const least = Math.min(...members.map(measure))
+  return members.filter((member) => measure(member) === least)
 }

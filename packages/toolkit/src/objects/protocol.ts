@@ -10,6 +10,9 @@
  * - At most once. A call is sent again only if it was refused or never left.
  * - Order. An instance that has refused a call refuses all later ones, and the caller sends them
  *   again in their first order.
+ * - No deadlock in closing. A running call of a concurrent object may wait, through other objects, for
+ *   a call of this one. So an instance that closes lists a second handler when that seems to be so,
+ *   and callers bring it the calls that objects have made. Only those overtake others.
  * - No error in a deploy. A call that meets a closing connection may have run, so a process leaves
  *   only after its callers have confirmed that none is on its way.
  */
@@ -28,6 +31,8 @@ export const DEFINES = 'hearsay:objects:'
 /** With a key, it is the entry of an object. The value is its handler, or `OPENING`. */
 export const OBJECT = 'object:'
 export const OPENING = ''
+/** Ends the name of the handler that takes nested calls while an instance closes. */
+export const FINISHING = ':finishing'
 
 export const objectLimits = {
   objects: 10_000,
@@ -40,6 +45,8 @@ export const objectLimits = {
 export interface OpenRequest {
   readonly name: string
   readonly id: string
+  /** Another process could open it instead. */
+  readonly mayDecline?: boolean
 }
 
 /** If `open` throws, the request fails instead. */
@@ -47,6 +54,8 @@ export type OpenResult =
   | { readonly outcome: 'open' | 'taken' | 'full' }
   /** This process cannot open it now, but another one may. */
   | { readonly outcome: 'unable'; readonly problem: string }
+  /** `open` has failed here of late, for this object or for `failures` others in a row. */
+  | { readonly outcome: 'declined'; readonly failures: number }
 
 /**
  * A method, its arguments, and the positions of those that are undefined, which JSON lacks. An empty

@@ -1,19 +1,20 @@
 import { detached } from '@hearsay/memberlist/internal'
-import type { RequestResult } from '@hearsay/memberlist/links'
 import { encodeContent } from '../codec/content.ts'
 import { decodeOne } from '../codec/values.ts'
-import { errorCodes, HearsayError } from '../common/errors.ts'
-import { labelOf } from '../common/ids.ts'
+import { HearsayError } from '../common/errors.ts'
 import { Condition, sleep } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { requestError, unsent } from '../node/request-errors.ts'
+import { unsent } from '../node/request-errors.ts'
 import type { Asking } from '../node/requests.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
+import { callError, closed, notOpened, shutOut } from './call-errors.ts'
 import { Directory, type Entry } from './directory.ts'
+import { ObjectHost } from './host.ts'
 import { Attempts, type ObjectId, Placement } from './placement.ts'
-import { type CallFailure, type CallRequest, LEAVING, objectLimits } from './protocol.ts'
+import { type CallRequest, LEAVING, objectLimits } from './protocol.ts'
 import { ObjectCounts } from './stats.ts'
+import { type Task, Tasks } from './tasks.ts'
 
 interface Call {
   readonly number: number
@@ -23,6 +24,9 @@ interface Call {
   readonly data: Uint8Array | string
   readonly headers: string | undefined
   readonly deadline: number
+  /** It was made by an `open`, call or `close` of an object, or may have been. */
+  readonly isNested: boolean
+  readonly task: Task | undefined
   resolve(result: unknown): void
   reject(error: unknown): void
 }
@@ -59,6 +63,7 @@ export class Router implements Feature {
   private readonly node: ClusterNode
   private readonly placement: Placement
   private readonly counts: ObjectCounts
+  private readonly tasks: Tasks
   private readonly routes = new Map<string, Route>()
   private readonly idle: Condition
   private lastNumber = 0
@@ -68,6 +73,7 @@ export class Router implements Feature {
     this.node = node
     this.placement = node.use(Placement)
     this.counts = node.use(ObjectCounts)
+    this.tasks = node.use(Tasks)
     this.idle = new Condition(node.clock)
     node.use(Directory).changes.add((key) => {
       const route = this.routes.get(key)
@@ -90,7 +96,9 @@ export class Router implements Feature {
     return new Promise((resolve, reject) => {
       const { node, counts, routes } = this
       const { form, data } = this.encode(request)
-      const deadline = node.clock.now() + timeoutMs
+      const { isNested, current: task } = this.tasks
+      if (this.isShutOut(object, isNested)) throw shutOut(object)
+      const now = node.clock.now()
       const [method] = request
       const call = {
         number: ++this.lastNumber,
@@ -98,10 +106,13 @@ export class Router implements Feature {
         form,
         data,
         headers,
-        deadline,
+        deadline: now + timeoutMs,
+        isNested,
+        task,
         resolve,
         reject,
       }
+      task?.countCall(1, now)
       if (method !== undefined) counts.calls++
       if (counts.waiting++ === 0) node.keepAlive.began()
       let route = routes.get(object.key)
@@ -109,7 +120,7 @@ export class Router implements Feature {
         route = new Route(object)
         routes.set(object.key, route)
       }
-      const entry = this.entryFor(route)
+      const entry = this.entryFor(route) ?? this.finishingFor(route, call)
       if (entry === undefined) this.wait(route, call)
       else this.send(route, entry, call, timeoutMs)
     })
@@ -143,6 +154,16 @@ export class Router implements Feature {
     return this.placement.isUsable(object, entry) ? entry : undefined
   }
 
+  private finishingFor({ object }: Route, { isNested, method }: Call): Entry | undefined {
+    return isNested && method !== undefined ? this.placement.findFinishing(object) : undefined
+  }
+
+  /** The last process opens objects again only for work that has begun, so that it comes to an end. */
+  private isShutOut(object: ObjectId, isNested: boolean): boolean {
+    if (!this.placement.isLast(object)) return false
+    return !isNested || !this.node.use(ObjectHost).canReopen(object.name)
+  }
+
   private send(route: Route, entry: Entry, call: Call, timeoutMs: number): void {
     const { form, data, headers } = call
     route.entry = entry
@@ -157,9 +178,9 @@ export class Router implements Feature {
       if (outcome === 'no-handler' || outcome === 'unsent' || isRepeatable) {
         return this.wait(route, call)
       }
-      if (outcome !== 'value') call.reject(callError(route.object, call, entry, answer))
+      if (outcome !== 'value') call.reject(callError(route.object, call.method, entry, answer))
       else call.resolve(call.method === undefined ? entry : decodeOne(answer))
-      this.ended(route)
+      this.ended(route, call)
     })
   }
 
@@ -168,11 +189,7 @@ export class Router implements Feature {
     const isNew = route.search === undefined
     route.search ??= { waiting: new Map(), attempts: new Attempts(), changed: new Condition(clock) }
     const { search } = route
-    const timeOut = (): void => {
-      search.waiting.delete(call)
-      call.reject(notOpened(route.object, search.attempts))
-      this.ended(route)
-    }
+    const timeOut = (): void => this.reject(route, call, notOpened(route.object, search.attempts))
     search.waiting.set(call, clock.after(Math.max(0, call.deadline - clock.now()), timeOut))
     if (this.hasStopped) this.rejectWaiting(route, closed())
     // The search serves all waiting calls, so it runs in the context of none.
@@ -194,6 +211,8 @@ export class Router implements Feature {
         entry = placement.find(object)
         if (entry !== undefined) break
       }
+      this.sortOut(route, search)
+      if (waiting.size === 0) break
       const isUrgent = await placement.open(object, attempts).catch((error: unknown) => {
         this.rejectWaiting(route, error)
         return true
@@ -204,23 +223,39 @@ export class Router implements Feature {
     }
     route.search = undefined
     if (entry === undefined || waiting.size === 0) return this.forgetIfUnused(route)
-    const now = node.clock.now()
-    for (const [call, cancel] of [...waiting].sort(([one], [other]) => one.number - other.number)) {
-      cancel()
-      this.send(route, entry, call, Math.max(1, call.deadline - now))
+    for (const call of inOrder(search)) this.resume(route, search, entry, call)
+  }
+
+  /** Deals with the calls that are not to wait for the next instance. */
+  private sortOut(route: Route, search: Search): void {
+    const { object } = route
+    if (this.placement.findFinishing(object) === undefined && !this.placement.isLast(object)) return
+    for (const call of inOrder(search)) {
+      const entry = this.finishingFor(route, call)
+      if (entry !== undefined) this.resume(route, search, entry, call)
+      else if (this.isShutOut(object, call.isNested)) this.reject(route, call, shutOut(object))
     }
+  }
+
+  private resume(route: Route, { waiting }: Search, entry: Entry, call: Call): void {
+    waiting.get(call)?.()
+    waiting.delete(call)
+    this.send(route, entry, call, Math.max(1, call.deadline - this.node.clock.now()))
+  }
+
+  private reject(route: Route, call: Call, error: unknown): void {
+    route.search?.waiting.get(call)?.()
+    route.search?.waiting.delete(call)
+    call.reject(error)
+    this.ended(route, call)
   }
 
   private rejectWaiting(route: Route, error: unknown): void {
-    for (const [call, cancel] of route.search?.waiting ?? []) {
-      route.search?.waiting.delete(call)
-      cancel()
-      call.reject(error)
-      this.ended(route)
-    }
+    for (const call of route.search?.waiting.keys() ?? []) this.reject(route, call, error)
   }
 
-  private ended(route: Route): void {
+  private ended(route: Route, call: Call): void {
+    call.task?.countCall(-1, this.node.clock.now())
     this.forgetIfUnused(route)
     if (--this.counts.waiting > 0) return
     this.node.keepAlive.finished()
@@ -246,33 +281,6 @@ export class Router implements Feature {
   }
 }
 
-function callError(
-  { name, id }: ObjectId,
-  call: Call,
-  entry: Entry,
-  answer: RequestResult,
-): HearsayError {
-  const method = JSON.stringify(call.method?.slice(0, 100) ?? 'locate')
-  const what = `${method} of ${labelOf(name, id)} at ${entry.member}`
-  const thrown = answer.outcome === 'threw' ? decodeOne(answer) : undefined
-  const { code, reason, mayHaveRun } = (thrown ?? {}) as Partial<CallFailure>
-  if (reason === undefined || code === undefined || !errorCodes.includes(code)) {
-    return requestError(what, answer)
-  }
-  const text = `${what} failed: ${reason}. ${mayHaveRun ? 'It may have run.' : 'Nothing ran.'}`
-  return new HearsayError(code, text, undefined, mayHaveRun === true)
-}
-
-function notOpened({ name, id }: ObjectId, { problem }: Attempts): HearsayError {
-  if (problem === undefined) {
-    const text = `No process that can be reached defines the objects "${name}". Nothing ran.`
-    return new HearsayError('ERR_NO_HANDLER', text, undefined, false)
-  }
-  const text = `${labelOf(name, id)} was not open in time. ${problem} Nothing ran.`
-  return new HearsayError('ERR_TIMEOUT', text, undefined, false)
-}
-
-function closed(): HearsayError {
-  const text = 'This process has left the cluster, so it calls no object. Nothing ran.'
-  return new HearsayError('ERR_CLOSED', text, undefined, false)
+function inOrder({ waiting }: Search): Call[] {
+  return [...waiting.keys()].sort((one, other) => one.number - other.number)
 }

@@ -2,7 +2,7 @@ export interface ObjectStats {
   /** The objects that live in this process, including those that are opening or closing. */
   readonly open: number
   readonly opened: number
-  /** How many ended without `close`, because their lease was lost. */
+  /** How many ended without `close`, because their lease was lost or they were given up. */
   readonly lost: number
   /** The calls that this process has made, and those of them that have no answer yet. */
   readonly calls: number
