@@ -29,7 +29,10 @@ export interface CoordinatorConnection {
 
 /** What a store keeps about one application. It never expires. */
 export interface StoreRecord {
-  /** The same for all who share the store, and different for any other store. */
+  /**
+   * The same for all who share the store, and different for any other store. A copy may keep it,
+   * since processes also check that they see each other's claims.
+   */
   readonly id: string
   /** Tells an operator which store it is, such as "the namespace shop". It holds no secret. */
   readonly location: string
@@ -41,4 +44,9 @@ export interface StoreRegistry {
   /** Creates the record if there is none. */
   read(signal: AbortSignal): Promise<StoreRecord>
   setEstablished(isEstablished: boolean, signal: AbortSignal): Promise<void>
+  /**
+   * @internal When the listing of an address expires, or 0. It shows whether the store gets the writes
+   * of a process of version 0.3.
+   */
+  listedUntil?: ((address: string, signal: AbortSignal) => Promise<number>) | undefined
 }

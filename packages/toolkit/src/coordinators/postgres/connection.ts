@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 import { systemClock } from '@hearsay/memberlist/internal'
 import type { Client, QueryConfig } from 'pg'
+import type { PooledConnection } from '../database/pool.ts'
 import { withDeadline } from '../deadline.ts'
 
 // Without a timeout, statements of a process that has died would wait for as long as a table is locked.
@@ -28,12 +29,9 @@ interface Internals {
   unref(): void
 }
 
-/** One of hearsay's connections. It never keeps the process alive. */
-export class Connection {
-  /** When the server last answered, on the monotonic clock. */
+export class Connection implements PooledConnection {
   answeredAt = Number.NEGATIVE_INFINITY
-  /** Whether a commit was cancelled while it waited for a synchronous standby. */
-  hasAwaitedStandby = false
+  obstacle: string | undefined
   isClosed = false
   private readonly createClient: () => Client
   private readonly client: Client & Internals
@@ -44,7 +42,7 @@ export class Connection {
     this.client = createClient() as Client & Internals
     this.client.on('error', () => lost(this))
     this.client.on('notice', ({ routine }) => {
-      if (routine === 'SyncRepWaitForLSN') this.hasAwaitedStandby = true
+      if (routine === 'SyncRepWaitForLSN') this.obstacle = 'commits wait for a synchronous standby'
     })
   }
 
@@ -54,6 +52,10 @@ export class Connection {
     client.unref()
     const rows = await this.query({ text: CONFIGURE_OWN_SESSION, values: [client.processID] })
     this.isDirect = rows.length > 0
+  }
+
+  ping(): Promise<unknown> {
+    return this.query({ text: 'SELECT' })
   }
 
   /** On an idle connection the statement is on its way when this returns, as an exit needs it. */

@@ -2,15 +2,16 @@ import { endpointText } from '@hearsay/memberlist/internal'
 import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { Coordinator } from '../../leases/coordinator.ts'
-import { startEngine } from '../engine.ts'
-import { checkLeaseMs } from '../records.ts'
-import { Database } from './database.ts'
-import { PostgresDiscovery } from './discovery.ts'
+import { DEFAULT_LEASE_MS, startDatabase } from '../database/start.ts'
+import { parametersOf } from '../database/url.ts'
+import { checkLeaseMs, storedName } from '../records.ts'
+import { createDatabase } from './database.ts'
 import { createClient, loadDriver } from './driver.ts'
 import { PostgresLeases } from './leases.ts'
-import { PostgresRegistry } from './registry.ts'
+import { PostgresMembers } from './members.ts'
+import { PostgresRecord } from './record.ts'
 import { sweep } from './sweep.ts'
-import { driverOptions, parametersOf } from './url.ts'
+import { driverOptions } from './url.ts'
 
 export interface PostgresOptions {
   /** How long a crashed holder keeps a lock or singleton: 1,000 to 3,600,000. Default 8,000. */
@@ -28,7 +29,7 @@ export function postgresCoordinator(
   importDriver?: () => Promise<unknown>,
 ): Coordinator {
   checkOptionsOf('postgres()', options, 'leaseMs', 'schema')
-  const { leaseMs = 8_000 } = options
+  const { leaseMs = DEFAULT_LEASE_MS } = options
   checkLeaseMs(leaseMs)
   // This stays in the closure, so that logging the coordinator does not show the password.
   const config = driverOptions(connection)
@@ -43,12 +44,14 @@ export function postgresCoordinator(
       const driver = await loadDriver(importDriver)
       const { host, port } = createClient(driver, config)
       const warn = (text: string): void => context.warn(text)
-      const database = new Database(() => createClient(driver, config), choice, warn)
-      return startEngine(
+      const database = createDatabase(() => createClient(driver, config), choice, warn)
+      const app = storedName(context.app)
+      return startDatabase(
         {
-          leases: new PostgresLeases(database, context.app, leaseMs),
-          discovery: new PostgresDiscovery(database, context),
-          registry: new PostgresRegistry(database, context.app, endpointText(host, port)),
+          name: 'PostgreSQL',
+          leases: new PostgresLeases(database, app, leaseMs),
+          members: new PostgresMembers(database, app),
+          record: new PostgresRecord(database, app, endpointText(host, port)),
           verify: (signal) => database.query(() => ({ text: 'SELECT' }), signal),
           sweep: (signal) => sweep(database, signal),
           close: () => database.close(),

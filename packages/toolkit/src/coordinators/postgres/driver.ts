@@ -1,37 +1,23 @@
-import { realpathSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
-import { resolve } from 'node:path'
 import { checkServerIdentity } from '@hearsay/memberlist/internal'
 import type { Client, ClientConfig } from 'pg'
-import { failureOf, SetupError } from '../engine.ts'
+import { findDriver } from '../database/driver.ts'
+import { wrongSettings } from '../database/errors.ts'
+import { SetupError } from '../engine.ts'
 import { ONE_HOST } from './url.ts'
 
 export interface Driver {
   readonly Client: typeof Client
 }
 
-/** Finds the application's own pg, in a way that bundlers do not follow. */
-export async function loadDriver(importDriver?: () => Promise<unknown>): Promise<Driver> {
-  const requireFrom = (file: string): unknown =>
-    process.getBuiltinModule('node:module').createRequire(file)('pg')
-  const ways = [
-    () => importDriver?.(),
-    () => requireFrom(realpathSync(process.argv[1])),
-    () => requireFrom(resolve('package.json')),
-  ]
-  for (const load of ways) {
-    try {
-      const driver = (await load()) as Driver
-      // Older releases cannot let a process with an idle connection exit.
-      if ('unref' in driver.Client.prototype) return driver
-    } catch {
-      // The next way may find it.
-    }
-  }
-  // 8.7 and 8.8 work too, but end the process if the password is missing.
-  throw new SetupError(
-    'PostgreSQL as a coordinator needs the package pg, 8.9 or later: npm install pg',
-  )
+export function loadDriver(importDriver?: () => Promise<unknown>): Promise<Driver> {
+  return findDriver<Driver>(importDriver, {
+    name: 'pg',
+    // Older releases cannot let a process with an idle connection exit.
+    isUsable: ({ Client }) => 'unref' in Client.prototype,
+    // 8.7 and 8.8 work too, but end the process if the password is missing.
+    needed: 'PostgreSQL as a coordinator needs the package pg, 8.9 or later',
+  })
 }
 
 /**
@@ -50,7 +36,7 @@ export function createClient(driver: Driver, config: ClientConfig): Client {
       types: { getTypeParser: () => String },
     })
   } catch (error) {
-    throw new SetupError(`PostgreSQL cannot be used with these settings: ${failureOf(error).text}.`)
+    throw wrongSettings('PostgreSQL', error)
   }
   if (/^[^/].*,/.test(client.host)) throw new SetupError(ONE_HOST)
   if (isIPv6(client.host)) matchIPv6(client)

@@ -1,6 +1,6 @@
 import { checkOptionsOf } from '../../common/checks.ts'
-import { HearsayError } from '../../common/errors.ts'
 import type { Grant } from '../../leases/lease-store.ts'
+import { fenceNeeds, leaseLost, Resources } from '../database/fence.ts'
 import { failureOf } from '../engine.ts'
 
 /** A connection with an open transaction, such as a `pg.Client` after BEGIN. */
@@ -23,7 +23,6 @@ interface LeaseRow {
   readonly leaseMs: number
 }
 
-const PREFIX = 'postgres:'
 const IDENTIFIER = /^(?:[\w$]+|"(?:[^"]|"")+")$/
 const SERIALIZATION_FAILURE = '40001'
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1
@@ -35,9 +34,10 @@ const needs: Readonly<Record<string, string | undefined>> = {
   '42501': 'a role with SELECT and UPDATE on hearsay_leases',
 }
 
-export function resourceOf(row: LeaseRow): string {
-  return PREFIX + JSON.stringify(row)
-}
+// A lease can be passed on in a message, and its schema becomes part of a statement.
+export const resources = new Resources<LeaseRow>('postgres:', 'PostgreSQL', ({ schema }) =>
+  IDENTIFIER.test(schema),
+)
 
 /**
  * Makes sure that nobody else gets the lease until the transaction ends. Call it right after BEGIN,
@@ -50,7 +50,7 @@ export async function fence(
   options: FenceOptions = {},
 ): Promise<void> {
   checkOptionsOf('fence()', options, 'idleTimeoutMs')
-  const { schema, app, name, leaseMs } = rowOf(lease)
+  const { schema, app, name, leaseMs } = resources.rowOf(lease)
   const idleMs = Math.min(Math.ceil(options.idleTimeoutMs ?? leaseMs), LONGEST_TIMEOUT_MS)
   try {
     // This fails outside a transaction, where the row lock would protect nothing.
@@ -68,24 +68,9 @@ export async function fence(
   } catch (error) {
     const { code } = failureOf(error)
     const need = needs[code]
-    if (need !== undefined) throw new HearsayError('ERR_CONFIG', `fence() needs ${need}.`, error)
+    if (need !== undefined) throw fenceNeeds(need, error)
     // Under REPEATABLE READ, this is how a change of holder shows.
     if (code !== SERIALIZATION_FAILURE) throw error
   }
-  throw new HearsayError(
-    'ERR_LEASE_LOST',
-    `The lease "${name}" is over, and another process may have it. Roll the transaction back.`,
-  )
-}
-
-function rowOf(lease: Grant | undefined): LeaseRow {
-  if (lease?.resource?.startsWith(PREFIX)) {
-    const row = JSON.parse(lease.resource.slice(PREFIX.length)) as LeaseRow
-    // A lease can be passed on in a message, and its schema becomes part of a statement.
-    if (IDENTIFIER.test(row.schema)) return row
-  }
-  throw new HearsayError(
-    'ERR_CONFIG',
-    'fence() needs the lease of a lock or singleton, from a cluster whose coordinator is PostgreSQL.',
-  )
+  throw leaseLost(name)
 }

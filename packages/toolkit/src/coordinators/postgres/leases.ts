@@ -6,9 +6,8 @@ import type {
   LeaseRequest,
   LeaseStore,
 } from '../../leases/lease-store.ts'
-import { LONGEST_CLAIM_MS, storedName } from '../records.ts'
 import type { Database, Statement } from './database.ts'
-import { resourceOf } from './fence.ts'
+import { resources } from './fence.ts'
 import { TOKEN_FLOOR } from './sweep.ts'
 
 const claimSql = (schema: string): string => `
@@ -63,17 +62,17 @@ export class PostgresLeases implements LeaseStore {
 
   constructor(database: Database, app: string, leaseMs: number) {
     this.database = database
-    this.app = storedName(app)
+    this.app = app
     this.leaseMs = leaseMs
   }
 
   async claim({ name, holder, ttlMs, ageMs }: ClaimRequest, signal: AbortSignal): Promise<boolean> {
     const calledAt = systemClock.now() - ageMs
-    const key = [this.app, storedName(name), storedName(holder)]
+    const key = [this.app, name, holder]
     const statement: Statement = (schema) => ({
       name: 'hearsay_claim',
       text: claimSql(schema),
-      values: [...key, Math.min(ttlMs, LONGEST_CLAIM_MS), systemClock.now() - calledAt],
+      values: [...key, ttlMs, systemClock.now() - calledAt],
     })
     return (await this.database.query(statement, signal)).length > 0
   }
@@ -95,7 +94,7 @@ export class PostgresLeases implements LeaseStore {
     return names.map((name) => {
       const token = tokens.get(name)
       if (token === undefined) return undefined
-      return { token, resource: resourceOf({ schema, app, name, leaseMs }) }
+      return { token, resource: resources.of({ schema, app, name, leaseMs }) }
     })
   }
 
@@ -113,7 +112,7 @@ export class PostgresLeases implements LeaseStore {
   }
 
   async release({ name, holder, token }: HeldLease, signal: AbortSignal): Promise<void> {
-    const values = [this.app, storedName(name), storedName(holder), String(token)]
+    const values = [this.app, name, holder, String(token)]
     await this.database.query(
       (schema) => ({ name: 'hearsay_release', text: releaseSql(schema), values }),
       signal,
@@ -122,8 +121,5 @@ export class PostgresLeases implements LeaseStore {
 }
 
 function columnsOf(requests: readonly LeaseRequest[]): [names: string[], holders: string[]] {
-  return [
-    requests.map(({ name }) => storedName(name)),
-    requests.map(({ holder }) => storedName(holder)),
-  ]
+  return [requests.map(({ name }) => name), requests.map(({ holder }) => holder)]
 }

@@ -1,4 +1,5 @@
 import type { QueryConfig } from 'pg'
+import type { Prepared, Send } from '../database/sql-database.ts'
 import { failureOf, SetupError } from '../engine.ts'
 
 const tablesSql = (prefix: string): string => `CREATE TABLE IF NOT EXISTS ${prefix}hearsay_leases (
@@ -48,9 +49,9 @@ const CHOOSE = 'Choose one with hearsay_schema=NAME in the URL, or with the opti
 
 /** Finds the tables or creates them, and returns their schema, quoted. */
 export async function prepareTables(
-  send: <Row>(query: QueryConfig<unknown[]>) => Promise<Row[]>,
+  send: Send<QueryConfig<unknown[]>>,
   choice: SchemaChoice,
-): Promise<{ schema: string; warnings: string[] }> {
+): Promise<Prepared> {
   const inspect = async (): Promise<Inspection> =>
     (await send<Inspection>({ text: INSPECT, values: [choice.schema ?? null] }))[0]
   let found = await inspect()

@@ -1,5 +1,6 @@
 import type { ClientConfig } from 'pg'
 import { HearsayError } from '../../common/errors.ts'
+import { authorityOf, checkNoClient, malformedUrl, parametersOf } from '../database/url.ts'
 
 export const ONE_HOST =
   'PostgreSQL as a coordinator takes one host, not several hosts: use a name or a proxy that leads to the primary.'
@@ -10,30 +11,18 @@ export function driverOptions(connection: unknown): ClientConfig {
     return { connectionString: withSystemRoots(checkedUrl(connection.trim())) }
   }
   if (connection instanceof URL) return driverOptions(connection.href)
-  if (typeof connection !== 'object' || connection === null || 'query' in connection) {
-    const given = connection === undefined ? ', but got undefined' : ', not a pool or client'
-    throw new HearsayError('ERR_CONFIG', `postgres() takes a URL or the options of pg${given}.`)
-  }
+  checkNoClient(connection, 'postgres() takes a URL or the options of pg')
   // The options of an existing pool hide their password from spreading.
   const { connectionString, password } = connection as ClientConfig
   return { ...connection, password, ...(connectionString && driverOptions(connectionString)) }
 }
 
-export function parametersOf(url = ''): URLSearchParams {
-  return new URLSearchParams(/\?.*/s.exec(url)?.[0])
-}
-
 function checkedUrl(url: string): string {
-  const [, authority, afterHost] = /^postgres(?:ql)?:\/\/([^/?#]*)(.*)$/i.exec(url) ?? []
-  // An unescaped / ? or # would turn part of the password into a host or database name.
-  const isCut = afterHost === undefined || /^[^?]*@|^[^=]*@|#/.test(afterHost)
-  if (!isCut && /,[^@]*$/.test(authority)) throw new HearsayError('ERR_CONFIG', ONE_HOST)
+  const authority = authorityOf(url, /^postgres(?:ql)?$/i)
+  if (/,[^@]*$/.test(authority ?? '')) throw new HearsayError('ERR_CONFIG', ONE_HOST)
   // pg allows a user without a host, for Unix sockets.
-  if (!isCut && URL.canParse(url.replace('@/', '@localhost/'))) return url
-  throw new HearsayError(
-    'ERR_CONFIG',
-    'The URL of PostgreSQL must look like postgres://user:password@host:5432/database, with special characters in the password percent-encoded.',
-  )
+  if (authority !== undefined && URL.canParse(url.replace('@/', '@localhost/'))) return url
+  throw malformedUrl('PostgreSQL', 'postgres://user:password@host:5432/database')
 }
 
 /** For libpq, `sslrootcert=system` means a full check against the usual roots. pg takes it for a file. */

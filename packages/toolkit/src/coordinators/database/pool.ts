@@ -1,11 +1,9 @@
 import { systemClock } from '@hearsay/memberlist/internal'
-import type { Client } from 'pg'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { NoAnswerError, withDeadline } from '../deadline.ts'
 import { failureOf } from '../engine.ts'
-import { Connection } from './connection.ts'
 
-const MAX_CONNECTIONS = 4
+export const MAX_CONNECTIONS = 4
 const IDLE_MS = 30_000
 /** A database that has refused a connection is left alone for this long, if we have another one. */
 const REFUSED_MS = 5_000
@@ -15,13 +13,31 @@ const FIRST_PATIENCE_MS = 2_000
 const LONGEST_PATIENCE_MS = 64_000
 const CLOSE_MS = 500
 
-/**
- * A cancellation, a lock timeout, conflicts, a missing table and a missing privilege. After any other
- * failure the connection may be broken, or lead to a server that has become a standby.
- */
-const HARMLESS = ['57014', '55P03', '40001', '40P01', '42P01', '42501']
+/** One of hearsay's connections. Once it is open, it does not keep the process alive. */
+export interface PooledConnection {
+  /** When the server last answered, on the monotonic clock. */
+  readonly answeredAt: number
+  readonly isClosed: boolean
+  /** What a cancelled statement was waiting for, if the server has said so. */
+  obstacle?: string | undefined
+  open(): Promise<void>
+  ping(): Promise<unknown>
+  /** Asks the server to end the running statement. After false, a later one may be hit instead. */
+  cancel(signal: AbortSignal): Promise<boolean>
+  close(): void
+}
 
-interface Job {
+export interface ConnectionSource<Connection> {
+  /** Creates a connection that is not open yet. It calls `lost` if it breaks. */
+  createConnection(lost: (connection: Connection) => void): Connection
+  /**
+   * The codes of errors that concern only one statement. After any other failure the connection may
+   * be broken, or lead to a server that has become a standby.
+   */
+  readonly harmless: readonly string[]
+}
+
+interface Job<Connection> {
   readonly isUrgent: boolean
   readonly signal: AbortSignal
   work(connection: Connection): Promise<void>
@@ -33,20 +49,20 @@ interface Job {
  * place until its statement has ended there. Urgent work goes first and has one place to itself, and
  * all work shares the connections that exist when the database refuses more.
  */
-export class Pool {
+export class Pool<Connection extends PooledConnection> {
   /** Why the database last refused a connection, until it accepts one. */
   refusal: { readonly error: unknown; readonly at: number } | undefined
-  /** Whether commits were waiting for a synchronous standby when last seen. */
-  awaitsStandby = false
-  private readonly createClient: () => Client
+  /** What statements were waiting for when one was last cancelled, until one succeeds. */
+  obstacle: string | undefined
+  private readonly source: ConnectionSource<Connection>
   private readonly closing = new AbortController()
   private readonly all = new Set<Connection>()
   /** The one that was used last is at the end. */
   private readonly idle: Connection[] = []
-  private readonly running = new Map<Connection, Job>()
+  private readonly running = new Map<Connection, Job<Connection>>()
   private readonly cancellations = new Set<Promise<void>>()
-  private readonly urgent = new Set<Job>()
-  private readonly ordinary = new Set<Job>()
+  private readonly urgent = new Set<Job<Connection>>()
+  private readonly ordinary = new Set<Job<Connection>>()
   private opening = 0
   /** The logins that waiting work counts on. One that has outlasted a caller may never finish. */
   private readonly awaited = new Set<symbol>()
@@ -54,8 +70,8 @@ export class Pool {
   private patienceMs = FIRST_PATIENCE_MS
   private cancelTrim: CancelTimer | undefined
 
-  constructor(createClient: () => Client) {
-    this.createClient = createClient
+  constructor(source: ConnectionSource<Connection>) {
+    this.source = source
   }
 
   /** Starts the work before it returns, if a connection is idle. */
@@ -67,7 +83,12 @@ export class Pool {
     return new Promise((resolve, fail) => {
       this.closing.signal.throwIfAborted()
       const queue = isUrgent ? this.urgent : this.ordinary
-      const job: Job = { isUrgent, signal, fail, work: (each) => work(each).then(resolve) }
+      const job: Job<Connection> = {
+        isUrgent,
+        signal,
+        fail,
+        work: (each) => work(each).then(resolve),
+      }
       signal.addEventListener('abort', () => queue.delete(job) && this.awaited.clear())
       queue.add(job)
       this.dispatch()
@@ -127,7 +148,7 @@ export class Pool {
     this.awaited.add(login)
     try {
       await withDeadline(this.closing.signal, async () => {
-        connection = new Connection(this.createClient, (lost) => this.remove(lost))
+        connection = this.source.createConnection((lost) => this.remove(lost))
         this.all.add(connection)
         await connection.open()
       })
@@ -144,18 +165,19 @@ export class Pool {
     }
   }
 
-  private async start(job: Job, connection: Connection): Promise<void> {
+  private async start(job: Job<Connection>, connection: Connection): Promise<void> {
     const startedAt = systemClock.now()
     this.running.set(connection, job)
     const ended = job.work(connection).then(
       () => {
         if (job.signal.aborted) return
         this.patienceMs = FIRST_PATIENCE_MS
-        this.awaitsStandby = false
+        this.obstacle = undefined
       },
       (error: unknown) => {
         const isSkipped = job.signal.aborted && error === job.signal.reason
-        if (!isSkipped && !HARMLESS.includes(failureOf(error).code)) this.remove(connection)
+        const isHarmless = this.source.harmless.includes(failureOf(error).code)
+        if (!isSkipped && !isHarmless) this.remove(connection)
         job.fail(error)
       },
     )
@@ -189,15 +211,15 @@ export class Pool {
         () => false,
       )
     }
-    this.awaitsStandby ||= connection.hasAwaitedStandby
-    connection.hasAwaitedStandby = false
+    this.obstacle ??= connection.obstacle
+    connection.obstacle = undefined
     if (!hasEnded) this.patienceMs = Math.min(2 * patienceMs, LONGEST_PATIENCE_MS)
     if (!hasEnded || !isReusable) this.remove(connection)
   }
 
   private async probe(connection: Connection): Promise<void> {
     this.idle.splice(this.idle.indexOf(connection), 1)
-    const ask = (): Promise<unknown> => connection.query({ text: 'SELECT' })
+    const ask = (): Promise<unknown> => connection.ping()
     await withDeadline(this.closing.signal, ask, PROBE_MS).catch(() => this.remove(connection))
     this.release(connection)
   }
@@ -222,7 +244,7 @@ export class Pool {
     if (this.idle.includes(connection)) this.idle.splice(this.idle.indexOf(connection), 1)
   }
 
-  private takeWaiting(): Job[] {
+  private takeWaiting(): Job<Connection>[] {
     const jobs = [...this.urgent, ...this.ordinary]
     this.urgent.clear()
     this.ordinary.clear()

@@ -4,24 +4,33 @@ import type { Discovery, DiscoveryContext } from '../../discovery/discovery.ts'
 import { isLoopback } from '../../discovery/loopback.ts'
 import type { CoordinatorContext } from '../../leases/coordinator.ts'
 import { withDeadline } from '../deadline.ts'
-import { storedName } from '../records.ts'
-import type { Database, Statement } from './database.ts'
 
+/** How long a process stays listed after a lookup. */
+export const LISTED_MS = 20_000
 const WITHDRAW_TIMEOUT_MS = 1_000
 
-const lookupSql = (schema: string): string => `
-  WITH registered AS (
-    INSERT INTO ${schema}.hearsay_members (app, instance, address, expires_at)
-    VALUES ($1, $2, $3, now() + interval '20 s')
-    ON CONFLICT (app, instance) DO UPDATE SET address = $3, expires_at = excluded.expires_at)
-  SELECT address, extract(epoch FROM max(expires_at)) AS expiry FROM ${schema}.hearsay_members
-  WHERE app = $1 AND instance <> $2 AND expires_at > now() GROUP BY address`
+export interface Listed {
+  readonly address: string
+  /** When the row expires, as a number that grows with the database's clock. */
+  readonly expiry: number
+}
+
+/** The processes of one application. */
+export interface MemberTable {
+  /**
+   * Writes this instance's row, and returns the live rows of the others. They must be read after the
+   * instance's first row was committed, or two new processes could each seem alone.
+   */
+  register(instance: string, address: string, signal: AbortSignal): Promise<Listed[]>
+  /** If the driver can, it sends the statement before it returns, as an exit needs it. */
+  remove(instance: string, signal: AbortSignal): Promise<unknown>
+}
 
 /** Each process keeps one row with its address, which expires after four missed lookups. */
-export class PostgresDiscovery implements Discovery {
-  readonly description = 'PostgreSQL'
-  private readonly database: Database
-  private readonly key: readonly [app: string, instance: string]
+export class DatabaseDiscovery implements Discovery {
+  readonly description: string
+  private readonly table: MemberTable
+  private readonly instance = randomUUID()
   private readonly context: CoordinatorContext
   private isRegistered = false
   /** The running lookup, which may write the row again after it was deleted. */
@@ -30,10 +39,10 @@ export class PostgresDiscovery implements Discovery {
   private twinExpiry = Number.NaN
   private hasWarned = false
 
-  constructor(database: Database, context: CoordinatorContext) {
-    this.database = database
+  constructor(description: string, table: MemberTable, context: CoordinatorContext) {
+    this.description = description
+    this.table = table
     this.context = context
-    this.key = [storedName(context.app), randomUUID()]
   }
 
   lookup({ host, port }: DiscoveryContext): Promise<string[]> {
@@ -47,16 +56,11 @@ export class PostgresDiscovery implements Discovery {
     return listing
   }
 
-  /** The statement is sent before this returns, so that it also works while the process exits. */
   async withdraw(): Promise<void> {
-    const { isRegistered, pending } = this
-    const statement: Statement = (schema) => ({
-      text: `DELETE FROM ${schema}.hearsay_members WHERE app = $1 AND instance = $2`,
-      values: [...this.key],
-    })
+    const { table, instance, isRegistered, pending } = this
     const remove = async (signal: AbortSignal): Promise<void> => {
-      if (isRegistered) await this.database.query(statement, signal, true)
-      if (pending) await pending.then(() => this.database.query(statement, signal, true))
+      if (isRegistered) await table.remove(instance, signal)
+      if (pending) await pending.then(() => table.remove(instance, signal))
       this.isRegistered = false
     }
     // If the database is away, the row expires.
@@ -66,13 +70,10 @@ export class PostgresDiscovery implements Discovery {
   }
 
   private async list(own: string, signal: AbortSignal): Promise<string[]> {
-    const values = [...this.key, own]
-    const statement: Statement = (schema) => ({ text: lookupSql(schema), values })
-    // The first row is committed before reading, or two new processes could each seem alone.
-    if (!this.isRegistered) await this.database.query(statement, signal)
+    const rows = await this.table.register(this.instance, own, signal)
     this.isRegistered = true
-    const rows = await this.database.query<'address' | 'expiry'>(statement, signal)
-    this.watchTwin(own, Number(rows.find(({ address }) => address === own)?.expiry))
+    const twins = rows.filter(({ address }) => address === own).map(({ expiry }) => expiry)
+    this.watchTwin(own, twins.length > 0 ? Math.max(...twins) : Number.NaN)
     return [...new Set([own, ...rows.map(({ address }) => address)])]
   }
 

@@ -1,7 +1,5 @@
-import { createHash, randomUUID } from 'node:crypto'
-import type { StoreRecord, StoreRegistry } from '../../leases/coordinator.ts'
-import { storedName } from '../records.ts'
-import type { Database } from './database.ts'
+import type { RecordRow, RecordTable } from '../database/registry.ts'
+import type { Database, Statement } from './database.ts'
 
 /** No stored name has a lone backslash. */
 const NAME = "chr(92) || 'store'"
@@ -21,35 +19,46 @@ const establishSql = (schema: string): string => `
  * The record is a row among the leases, so that it needs no change of the tables. Its holder is random,
  * and its token is 1 if the store is established.
  */
-export class PostgresRegistry implements StoreRegistry {
+export class PostgresRecord implements RecordTable {
   private readonly database: Database
   private readonly app: string
   private readonly server: string
 
   constructor(database: Database, app: string, server: string) {
     this.database = database
-    this.app = storedName(app)
+    this.app = app
     this.server = server
   }
 
-  async read(signal: AbortSignal): Promise<StoreRecord> {
+  async find(signal: AbortSignal): Promise<RecordRow | undefined> {
     const { database, app, server } = this
     let schema = ''
     const [row] = await database.query<'holder' | 'token' | 'tableoid' | 'database'>((found) => {
       schema = found
       return { text: readSql(schema), values: [app] }
     }, signal)
-    if (row === undefined) {
-      await database.query(() => ({ text: createSql(schema), values: [app, randomUUID()] }), signal)
-      return await this.read(signal)
-    }
-    // A copy of the database or of the table has the same row, and is another store.
-    const hash = createHash('sha256').update([row.holder, row.tableoid, row.database].join())
+    if (row === undefined) return undefined
     return {
-      id: hash.digest('hex').slice(0, 12),
+      // A copy of the database or of the table has the same row, and is another store.
+      identity: [row.holder, row.tableoid, row.database],
       location: `the schema ${schema} of the database ${row.database} at ${server}`,
       isEstablished: row.token === '1',
     }
+  }
+
+  create(random: string, signal: AbortSignal): Promise<unknown> {
+    const values = [this.app, random]
+    return this.database.query((schema) => ({ text: createSql(schema), values }), signal)
+  }
+
+  async listedUntil(address: string, signal: AbortSignal): Promise<number> {
+    const statement: Statement = (schema) => ({
+      text: `SELECT extract(epoch FROM max(expires_at)) AS expiry FROM ${schema}.hearsay_members
+        WHERE app = $1 AND address = $2`,
+      values: [this.app, address],
+    })
+    const [{ expiry }] = await this.database.query<'expiry'>(statement, signal)
+    return Number(expiry)
   }
 
   async setEstablished(isEstablished: boolean, signal: AbortSignal): Promise<void> {

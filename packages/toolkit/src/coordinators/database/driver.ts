@@ -1,0 +1,36 @@
+import { realpathSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { SetupError } from '../engine.ts'
+
+interface DriverPackage<Driver> {
+  readonly name: string
+  readonly isUsable: (driver: Driver) => boolean
+  /** Says which releases will do. */
+  readonly needed: string
+}
+
+/**
+ * Finds the application's own driver, in a way that bundlers do not follow.
+ * @param importDriver Only an engine's entry point passes it, so that bundlers include the driver.
+ */
+export async function findDriver<Driver>(
+  importDriver: (() => Promise<unknown>) | undefined,
+  { name, isUsable, needed }: DriverPackage<Driver>,
+): Promise<Driver> {
+  const requireFrom = (file: string): unknown =>
+    process.getBuiltinModule('node:module').createRequire(file)(name)
+  const ways = [
+    () => importDriver?.(),
+    () => requireFrom(realpathSync(process.argv[1])),
+    () => requireFrom(resolve('package.json')),
+  ]
+  for (const load of ways) {
+    try {
+      const driver = (await load()) as Driver
+      if (isUsable(driver)) return driver
+    } catch {
+      // The next way may find it.
+    }
+  }
+  throw new SetupError(`${needed}: npm install ${name}`)
+}

@@ -1,0 +1,34 @@
+import { HearsayError } from '../../common/errors.ts'
+import { failureOf, isCertificateError, SetupError } from '../engine.ts'
+
+/** A bad port, and a key or certificate that cannot be read. */
+const BAD_ARGUMENT = /^ERR_(?:SOCKET_BAD_PORT|OSSL_|INVALID_ARG)/
+
+export interface Explainer {
+  /** Names the engine in messages. */
+  readonly name: string
+  /** Whether waiting cannot fix the failure, as with a refused login. */
+  isWrongSetup(code: string, text: string): boolean
+}
+
+/** The driver's error is not kept as the cause, because it can hold the URL. */
+export function explained(engine: Explainer, error: unknown): HearsayError {
+  if (error instanceof HearsayError) return error
+  const { code, text } = failureOf(error)
+  return engine.isWrongSetup(code, text) || BAD_ARGUMENT.test(code) || isCertificateError(code)
+    ? wrongSettings(engine.name, error)
+    : new HearsayError('ERR_COORDINATOR', `${engine.name} is unavailable: ${text}.`)
+}
+
+export function wrongSettings(engine: string, error: unknown): SetupError {
+  return new SetupError(`${engine} cannot be used with these settings: ${failureOf(error).text}.`)
+}
+
+/** Makes a function that gives each warning once. */
+export function onceEach(warn: (text: string) => void): (text: string) => void {
+  const given = new Set<string>()
+  return (text) => {
+    if (!given.has(text)) warn(text)
+    given.add(text)
+  }
+}

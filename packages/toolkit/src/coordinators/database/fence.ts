@@ -1,0 +1,41 @@
+import { HearsayError } from '../../common/errors.ts'
+import type { Grant } from '../../leases/lease-store.ts'
+
+/** Writes into a lease's `resource` what an engine's `fence` needs to find its row. */
+export class Resources<Row> {
+  private readonly prefix: string
+  private readonly engine: string
+  private readonly isValid: (row: Row) => boolean
+
+  constructor(prefix: string, engine: string, isValid: (row: Row) => boolean) {
+    this.prefix = prefix
+    this.engine = engine
+    this.isValid = isValid
+  }
+
+  of(row: Row): string {
+    return this.prefix + JSON.stringify(row)
+  }
+
+  /** @throws HearsayError ERR_CONFIG */
+  rowOf(lease: Grant | undefined): Row {
+    if (lease?.resource?.startsWith(this.prefix)) {
+      const row = JSON.parse(lease.resource.slice(this.prefix.length)) as Row
+      if (this.isValid(row)) return row
+    }
+    throw fenceNeeds(
+      `the lease of a lock or singleton, from a cluster whose coordinator is ${this.engine}`,
+    )
+  }
+}
+
+export function fenceNeeds(what: string, cause?: unknown): HearsayError {
+  return new HearsayError('ERR_CONFIG', `fence() needs ${what}.`, cause)
+}
+
+export function leaseLost(name: string): HearsayError {
+  return new HearsayError(
+    'ERR_LEASE_LOST',
+    `The lease "${name}" is over, and another process may have it. Roll the transaction back.`,
+  )
+}

@@ -1,0 +1,31 @@
+import { createHash, randomUUID } from 'node:crypto'
+import type { StoreRegistry } from '../../leases/coordinator.ts'
+
+export interface RecordRow {
+  /** The random text of the record, and whatever else tells it from a copy on the same server. */
+  readonly identity: readonly string[]
+  readonly location: string
+  readonly isEstablished: boolean
+}
+
+/** The one record of an application. */
+export interface RecordTable extends Omit<StoreRegistry, 'read'> {
+  find(signal: AbortSignal): Promise<RecordRow | undefined>
+  /** Does nothing if there is a record. */
+  create(random: string, signal: AbortSignal): Promise<unknown>
+}
+
+export function registryOf(table: RecordTable): StoreRegistry {
+  const read: StoreRegistry['read'] = async (signal) => {
+    const row = await table.find(signal)
+    if (row === undefined) return await table.create(randomUUID(), signal).then(() => read(signal))
+    const { identity, location, isEstablished } = row
+    const id = createHash('sha256').update(identity.join()).digest('hex').slice(0, 12)
+    return { id, location, isEstablished }
+  }
+  return {
+    read,
+    setEstablished: (isEstablished, signal) => table.setEstablished(isEstablished, signal),
+    listedUntil: table.listedUntil?.bind(table),
+  }
+}

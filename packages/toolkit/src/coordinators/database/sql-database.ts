@@ -1,0 +1,119 @@
+import { NoAnswerError, withDeadline } from '../deadline.ts'
+import { failureOf } from '../engine.ts'
+import { type Explainer, explained, onceEach } from './errors.ts'
+import { type ConnectionSource, Pool, type PooledConnection } from './pool.ts'
+
+export interface SqlConnection<Query> extends PooledConnection {
+  query<Row>(query: Query): Promise<Row[]>
+}
+
+export type Send<Query> = <Row>(query: Query) => Promise<Row[]>
+
+/** All values are text, whatever the application has told its driver about types. */
+export type Row<Column extends string> = Readonly<Record<Column, string>>
+
+export interface Prepared {
+  /** The quoted schema or database that has the tables. */
+  readonly schema: string
+  readonly warnings: readonly string[]
+}
+
+/** What differs between the SQL engines, apart from their statements. */
+export interface Dialect<Query> extends Explainer, ConnectionSource<SqlConnection<Query>> {
+  /** The codes after which a statement had no effect, and can be sent again. */
+  readonly conflicts: readonly string[]
+  readonly missingTable: string
+  /** Finds the tables, or creates them. */
+  prepare(send: Send<Query>): Promise<Prepared>
+}
+
+const MAX_ATTEMPTS = 5
+
+/**
+ * hearsay's own connections. Each statement is a transaction, as poolers need it, and so a frozen
+ * process holds no lock.
+ */
+export class SqlDatabase<Query> {
+  readonly warnOnce: (text: string) => void
+  /** A closure hides it from `inspect` and error reporters: a client holds the password. */
+  private readonly pool: () => Pool<SqlConnection<Query>>
+  private readonly dialect: Dialect<Query>
+  private schema: string | undefined
+
+  constructor(dialect: Dialect<Query>, warn: (text: string) => void) {
+    const pool = new Pool(dialect)
+    this.pool = () => pool
+    this.dialect = dialect
+    this.warnOnce = onceEach(warn)
+  }
+
+  /**
+   * @param statement builds the query at the moment when it is sent
+   * @param isUrgent renewals must not wait behind a burst of claims
+   */
+  async query<Column extends string>(
+    statement: (schema: string) => Query,
+    signal: AbortSignal,
+    isUrgent = false,
+  ): Promise<Row<Column>[]> {
+    try {
+      return await withDeadline(signal, (limited) =>
+        this.pool().run(
+          (connection) => this.send(connection, statement, limited),
+          limited,
+          isUrgent,
+        ),
+      )
+    } catch (error) {
+      if (failureOf(error).code === this.dialect.missingTable) this.schema = undefined
+      throw explained(this.dialect, error instanceof NoAnswerError ? this.silence(error) : error)
+    }
+  }
+
+  /** Gets ready for the renewals that follow. */
+  expectRenewals(): void {
+    this.pool().keepSpare()
+  }
+
+  close(): Promise<void> {
+    return this.pool().close()
+  }
+
+  private async send(
+    connection: SqlConnection<Query>,
+    statement: (schema: string) => Query,
+    signal: AbortSignal,
+  ): Promise<Row<string>[]> {
+    const { dialect } = this
+    const send: Send<Query> = (query) => {
+      signal.throwIfAborted()
+      return connection.query(query)
+    }
+    if (this.schema === undefined) {
+      const { schema, warnings } = await dialect.prepare(send)
+      this.schema = schema
+      for (const text of warnings) this.warnOnce(text)
+    }
+    const { schema } = this
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await send(statement(schema))
+      } catch (error) {
+        const isConflict = dialect.conflicts.includes(failureOf(error).code)
+        if (attempt === MAX_ATTEMPTS || !isConflict) throw error
+      } finally {
+        const { obstacle } = connection
+        if (obstacle !== undefined) this.warnOnce(`${dialect.name} is unavailable: ${obstacle}.`)
+      }
+    }
+  }
+
+  private silence({ message }: NoAnswerError): Error {
+    const { obstacle, refusal } = this.pool()
+    if (obstacle !== undefined) return new Error(`${message}, because ${obstacle}`)
+    if (refusal !== undefined && !(refusal.error instanceof NoAnswerError)) {
+      return new Error(`${message}, and no further connection: ${failureOf(refusal.error).text}`)
+    }
+    return new Error(`${message}; check the network, locks on hearsay's tables, and any standby`)
+  }
+}

@@ -1,0 +1,41 @@
+import type { CoordinatorConnection, CoordinatorContext } from '../../leases/coordinator.ts'
+import type { LeaseRequest, LeaseStore } from '../../leases/lease-store.ts'
+import { type Engine, startEngine } from '../engine.ts'
+import { LONGEST_CLAIM_MS, storedName } from '../records.ts'
+import { DatabaseDiscovery, type MemberTable } from './discovery.ts'
+import { type RecordTable, registryOf } from './registry.ts'
+
+export const DEFAULT_LEASE_MS = 8_000
+
+/** The statements of one database engine. */
+export interface Tables extends Pick<Engine, 'verify' | 'sweep' | 'close'> {
+  readonly name: string
+  /** Its names and holders are printable ASCII, and its times fit every date type. */
+  readonly leases: LeaseStore
+  readonly members: MemberTable
+  readonly record: RecordTable
+}
+
+export function startDatabase(
+  { name, leases, members, record, ...engine }: Tables,
+  context: CoordinatorContext,
+): Promise<CoordinatorConnection> {
+  const discovery = new DatabaseDiscovery(name, members, context)
+  const registry = registryOf(record)
+  return startEngine({ ...engine, leases: withStoredNames(leases), discovery, registry }, context)
+}
+
+function withStoredNames(store: LeaseStore): LeaseStore {
+  return {
+    leaseMs: store.leaseMs,
+    claim: (request, signal) =>
+      store.claim({ ...stored(request), ttlMs: Math.min(request.ttlMs, LONGEST_CLAIM_MS) }, signal),
+    acquire: (requests, signal) => store.acquire(requests.map(stored), signal),
+    renew: (leases, signal) => store.renew(leases.map(stored), signal),
+    release: (lease, signal) => store.release(stored(lease), signal),
+  }
+}
+
+function stored<Request extends LeaseRequest>(request: Request): Request {
+  return { ...request, name: storedName(request.name), holder: storedName(request.holder) }
+}

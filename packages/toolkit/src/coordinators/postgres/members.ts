@@ -1,0 +1,40 @@
+import { LISTED_MS, type Listed, type MemberTable } from '../database/discovery.ts'
+import type { Database, Statement } from './database.ts'
+
+const lookupSql = (schema: string): string => `
+  WITH registered AS (
+    INSERT INTO ${schema}.hearsay_members (app, instance, address, expires_at)
+    VALUES ($1, $2, $3, now() + interval '${LISTED_MS} ms')
+    ON CONFLICT (app, instance) DO UPDATE SET address = $3, expires_at = excluded.expires_at)
+  SELECT address, extract(epoch FROM expires_at) AS expiry FROM ${schema}.hearsay_members
+  WHERE app = $1 AND instance <> $2 AND expires_at > now()`
+
+export class PostgresMembers implements MemberTable {
+  private readonly database: Database
+  private readonly app: string
+  private isRegistered = false
+
+  constructor(database: Database, app: string) {
+    this.database = database
+    this.app = app
+  }
+
+  async register(instance: string, own: string, signal: AbortSignal): Promise<Listed[]> {
+    const values = [this.app, instance, own]
+    const statement: Statement = (schema) => ({ text: lookupSql(schema), values })
+    // One statement reads before it commits.
+    if (!this.isRegistered) await this.database.query(statement, signal)
+    this.isRegistered = true
+    const rows = await this.database.query<'address' | 'expiry'>(statement, signal)
+    return rows.map(({ address, expiry }) => ({ address, expiry: Number(expiry) }))
+  }
+
+  remove(instance: string, signal: AbortSignal): Promise<unknown> {
+    this.isRegistered = false
+    const statement: Statement = (schema) => ({
+      text: `DELETE FROM ${schema}.hearsay_members WHERE app = $1 AND instance = $2`,
+      values: [this.app, instance],
+    })
+    return this.database.query(statement, signal, true)
+  }
+}
