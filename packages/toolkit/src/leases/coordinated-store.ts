@@ -37,7 +37,7 @@ export class CoordinatedStore implements LeaseStore {
   constructor(node: ClusterNode, { leases, registry }: CoordinatorConnection) {
     this.node = node
     this.store = leases
-    this.agreement = registry && new StoreAgreement(node, registry)
+    this.agreement = registry && new StoreAgreement(node, registry, leases)
     this.peers = node.use(PeerStore)
     node.view.changes.add(() => this.update())
     this.cancelTicks = every(node.clock, TICK_MS, () => this.update())
@@ -68,7 +68,7 @@ export class CoordinatedStore implements LeaseStore {
   }
 
   async claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean> {
-    await this.agreement?.identify()
+    await this.agreement?.verify()
     this.agreement?.check(request.ageMs)
     const wasSwitching = this.isSwitching
     if (!(await this.store.claim(request, signal))) return false
@@ -80,7 +80,7 @@ export class CoordinatedStore implements LeaseStore {
     requests: readonly LeaseRequest[],
     signal: AbortSignal,
   ): Promise<(Grant | undefined)[]> {
-    await this.agreement?.identify()
+    await this.agreement?.verify()
     // A process with another store that has vanished may still hold its lease.
     this.agreement?.check(this.store.leaseMs)
     if (!this.isSwitching) return await this.store.acquire(requests, signal)

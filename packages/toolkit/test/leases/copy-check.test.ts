@@ -1,0 +1,128 @@
+import { describe, expect, it } from 'vitest'
+import type { Coordinator } from '../../src/index.ts'
+import type { VirtualCoordinator } from '../../src/testing/virtual-coordinator.ts'
+import { codesOf, deploy, Runs, winners } from './support.ts'
+
+/** A store in use, and a way to make stores that have its record but none of its later writes. */
+async function inUse() {
+  const { world } = await deploy(0)
+  const original = world.coordinator()
+  const record = { id: 'shop', location: 'the database', isEstablished: true }
+  const copy = () => {
+    const made = world.coordinator()
+    made.records.set('test', record)
+    return made
+  }
+  original.records.set('test', record)
+  return { world, original, copy }
+}
+
+/** A name that leads to one server after another. `afterClaim` can move it between two calls. */
+function nameOf(first: VirtualCoordinator) {
+  const name = { server: first, afterClaim: () => {} }
+  const connect: Coordinator['connect'] = async (context) => {
+    const connection = await first.connect(context)
+    const claim: typeof connection.leases.claim = async (request, signal) => {
+      const isWon = await (await name.server.connect(context)).leases.claim(request, signal)
+      name.afterClaim()
+      return isWon
+    }
+    return { ...connection, leases: { ...connection.leases, claim } }
+  }
+  return Object.assign(name, { coordinator: { name: 'the name', connect } })
+}
+
+describe('a copy of a store', () => {
+  it('wins nothing beside its original, from the first claim on, and takes over afterwards', async () => {
+    const { world, original, copy } = await inUse()
+    const runs = new Runs()
+    const old = await world.join({ coordinator: original })
+    runs.add(old)
+    const restored = copy()
+    const join = [old.machine.host]
+    const first = await world.join({ coordinator: restored, join })
+    runs.add(first)
+    expect(await winners([old, first], 'at once')).toBe(1)
+    const second = await world.join({ coordinator: restored, join })
+    runs.add(second)
+    await world.advance(60_000)
+    const all = [old, first, second]
+    expect([await winners(all, 'later'), runs.running]).toEqual([1, [old.name]])
+    for (const each of all) {
+      expect(codesOf(each)).toEqual(['coordinator-differs'])
+      expect(each.warnings[0]).toContain("do not see each other's writes")
+    }
+    await old.stop()
+    await world.advance(15_000)
+    expect([...codesOf(first), ...codesOf(second), await winners([second], 'moved')]).toEqual([1])
+    expect([runs.running.length, runs.overlaps]).toEqual([1, 0])
+  })
+
+  it('is told from another copy once the original has gone', async () => {
+    const { world, original, copy } = await inUse()
+    const old = await world.join({ coordinator: original })
+    const join = [old.machine.host]
+    const both = [await world.join({ coordinator: copy(), join })]
+    both.push(await world.join({ coordinator: copy(), join }))
+    await old.stop()
+    await world.advance(2_000)
+    expect(await winners(both, 'report')).toBe(1)
+  })
+
+  it('is noticed after a common start', async () => {
+    const { world, original, copy } = await inUse()
+    const stores = [original, copy()]
+    const all = [0, 1, 0, 1].map((index) => world.start({ coordinator: stores[index] }))
+    await world.during(Promise.all(all.map(({ started }) => started)))
+    await world.advance(2_000)
+    expect(await winners(all, 'report')).toBe(1)
+  })
+
+  it('is noticed when a running process is led to it, and forgotten when it is led back', async () => {
+    const { world, original, copy } = await inUse()
+    const name = nameOf(original)
+    const both = [await world.join({ coordinator: original })]
+    both.push(await world.join({ coordinator: name.coordinator }))
+    await world.advance(1_000)
+    name.server = copy()
+    await world.advance(21_000)
+    expect([await winners(both, 'a'), codesOf(both[1])]).toEqual([1, ['coordinator-differs']])
+    name.server = original
+    await world.advance(6_000)
+    expect([await winners([both[1]], 'b'), ...both.flatMap(codesOf)]).toEqual([1])
+  })
+
+  it('is noticed although the oldest process cannot reach the original', async () => {
+    const { world, original, copy } = await inUse()
+    const oldest = await world.join({ coordinator: original })
+    const web = await world.join({ coordinator: original })
+    original.cut([oldest.runtime])
+    const moved = await world.join({ coordinator: copy(), join: [web.machine.host] })
+    expect(await winners([web, moved], 'report')).toBe(1)
+  })
+})
+
+describe('one store', () => {
+  it('stays one through a failover that loses the claim of a trial', async () => {
+    const { world, original, copy } = await inUse()
+    const name = nameOf(original)
+    const both = [await world.join({ coordinator: name.coordinator })]
+    both.push(await world.join({ coordinator: name.coordinator }))
+    await world.advance(1_000)
+    const standby = copy()
+    name.afterClaim = () => (name.server = standby)
+    await world.advance(60_000)
+    expect([name.server === standby, await winners([both[1]], 'report')]).toEqual([true, 1])
+    expect(both.flatMap(({ warnings }) => warnings)).toEqual([])
+  })
+
+  it('decides for a newcomer while the oldest process cannot reach it', async () => {
+    const { world, original } = await inUse()
+    const oldest = await world.join({ coordinator: original })
+    original.cut([oldest.runtime])
+    const next = await world.join({ coordinator: original })
+    const startedAt = world.now
+    expect(await winners([next], 'report')).toBe(1)
+    expect(world.now - startedAt).toBeLessThan(2_000)
+  })
+})
