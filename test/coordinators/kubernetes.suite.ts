@@ -143,6 +143,28 @@ it('keeps a lease that a controller labels, and then renews it with one request'
   expect(await objectOf()).toBeUndefined()
 })
 
+it('keeps the owner and the finalizer of a lease, and still frees it at once', async () => {
+  const app = unique()
+  const { leases } = await connect(coordinator(), app)
+  const lease = { ...lock('one')[0], token: 0n, ...(await leases.acquire(lock('one'), never()))[0] }
+  const objectOf = async () =>
+    JSON.parse(await server.admin('GET', LEASES)).items.find(
+      ({ metadata }) => metadata.annotations?.['hearsay/app'] === app,
+    )
+  const object = await objectOf()
+  const path = `${LEASES}/${object.metadata.name}`
+  const added = {
+    ownerReferences: [{ apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'web' }],
+    finalizers: ['example.com/audit'],
+  }
+  await server.admin('PUT', path, { ...object, metadata: { ...object.metadata, ...added } })
+  expect(await leases.renew([lease], never())).toEqual([true])
+  await leases.release(lease, never())
+  const [next] = await leases.acquire(lock('two'), never())
+  expect(next?.token).toBeGreaterThan(lease.token)
+  expect((await objectOf()).metadata).toMatchObject(added)
+})
+
 it('keeps one record for each namespace', async () => {
   await server.admin('POST', '/api/v1/namespaces', { metadata: { name: 'staging' } })
   const staging = { namespace: 'staging', tokenFile: server.write('admin', 'admin') }

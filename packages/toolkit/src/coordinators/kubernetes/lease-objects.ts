@@ -18,6 +18,8 @@ export interface LeaseRecord {
   /** What controllers have added is written back, or they would add it again after each renewal. */
   readonly labels: Texts
   readonly annotations: Texts
+  readonly ownerReferences: readonly object[]
+  readonly finalizers: readonly string[]
   /** As `storedName` gives it. */
   readonly holder: string | undefined
   readonly token: bigint
@@ -33,7 +35,8 @@ interface Write extends LeaseRequest {
 }
 
 interface LeaseObject {
-  readonly metadata: LeaseRecord['version'] & { labels?: Texts; annotations?: Texts }
+  readonly metadata: LeaseRecord['version'] &
+    Partial<Pick<LeaseRecord, 'labels' | 'annotations' | 'ownerReferences' | 'finalizers'>>
   readonly spec: { readonly holderIdentity?: string; readonly renewTime?: string }
 }
 
@@ -118,6 +121,8 @@ export class LeaseObjects {
     const metadata = {
       // Without the uid, a late PUT would create a deleted Lease again.
       ...(previous?.version ?? { name: this.objectName(name) }),
+      ownerReferences: previous?.ownerReferences,
+      finalizers: previous?.finalizers,
       labels: { ...previous?.labels, ...labels },
       annotations: {
         ...previous?.annotations,
@@ -156,6 +161,8 @@ function recordOf({ metadata, spec }: LeaseObject): LeaseRecord {
     writeId: annotations[WRITE] ?? resourceVersion,
     labels,
     annotations,
+    ownerReferences: metadata.ownerReferences ?? [],
+    finalizers: metadata.finalizers ?? [],
     holder: spec.holderIdentity,
     token: BigInt(annotations[TOKEN] ?? resourceVersion),
     durationMs,

@@ -72,7 +72,12 @@ export class KubernetesLeases implements LeaseStore {
   }
 
   async release(lease: HeldLease, signal: AbortSignal): Promise<void> {
-    const remove = (record: LeaseRecord): Promise<boolean> => this.objects.delete(record, signal)
+    const remove = async (record: LeaseRecord): Promise<boolean> => {
+      if (record.finalizers.length === 0) return await this.objects.delete(record, signal)
+      // A finalizer would keep the deleted Lease, and its holder.
+      const ended = { name: lease.name, holder: '', durationMs: 0 }
+      return (await this.objects.write(record, ended, { signal })) !== undefined
+    }
     if (await this.ifHeld(lease, { signal }, remove)) this.seen.delete(lease.name)
   }
 
