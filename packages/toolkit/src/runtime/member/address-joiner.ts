@@ -1,9 +1,9 @@
-import { type JoinOutcome, limits, type Memberlist, MemberlistError } from '@hearsay/memberlist'
+import { type JoinOutcome, type Memberlist, MemberlistError } from '@hearsay/memberlist'
 import {
   type Clock,
   DEFAULT_PORT,
   endpointText,
-  mapBounded,
+  mapWidening,
   within,
 } from '@hearsay/memberlist/internal'
 import { isLoopback } from '../../discovery/loopback.ts'
@@ -48,7 +48,7 @@ export class AddressJoiner {
     const others = this.isFirstRound ? [] : list.members.filter(({ local }) => !local)
     this.isFirstRound = false
     const known = new Set(others.map(({ host, port }) => endpointText(host, port)))
-    const outcomes = await mapBounded(limits.joinConcurrency, targets, (target) =>
+    const outcomes = await mapWidening(this.clock, targets, (target) =>
       this.joinTarget(target, known),
     )
     return {
