@@ -8,6 +8,7 @@ import { serfConvergence } from './serf-convergence.ts'
 import { swimDetection } from './swim-detection.ts'
 import { swimFalse } from './swim-false.ts'
 import { swimMembers } from './swim-members.ts'
+import { zones } from './zones.ts'
 
 export const experiments: readonly Experiment[] = [
   swimDetection,
@@ -19,4 +20,5 @@ export const experiments: readonly Experiment[] = [
   rapidBootstrap,
   rapidBytes,
   rapidStability,
+  zones,
 ]

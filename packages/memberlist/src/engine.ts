@@ -3,9 +3,11 @@
 export {
   ALIVE,
   type CoreEvent,
+  chooseByZone,
   type Effects,
   Engine,
   goRules,
+  type Hooks,
   initialIncarnation,
   isGone,
   isOutdated,

@@ -25,7 +25,14 @@ export {
   type MemberLinksOptions,
 } from './shell/member-links.ts'
 export { Memberlist } from './shell/memberlist.ts'
-export type { BindOptions, Delegate, Logger, MemberlistOptions } from './shell/options.ts'
+export type {
+  BindOptions,
+  Delegate,
+  Logger,
+  MemberlistOptions,
+  PartnerChoice,
+} from './shell/options.ts'
+export { preferOwnZone } from './shell/partners.ts'
 export type { MemberlistStats, StreamCounters } from './shell/statistics.ts'
 export type { Target } from './shell/target.ts'
 export type { TransportCounters } from './transport/counters.ts'

@@ -93,7 +93,7 @@ function text(span: Span): string {
   return textFromBytes(span.bytes, span.start, span.end)
 }
 
-const inTheClear: PacketSecurity = {
+export const inTheClear: PacketSecurity = {
   label: EMPTY,
   skipInboundLabelCheck: false,
   keyring: undefined,

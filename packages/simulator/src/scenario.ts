@@ -178,6 +178,8 @@ export interface Scenario {
   readonly checkers: 'all' | readonly CheckerName[]
   /** Whether members have a key/value replica, which gets random writes. Default: false. */
   readonly keyValue?: boolean
+  /** Member i is in zone i mod `zones`, and all use `preferOwnZone`. Default: no zones. */
+  readonly zones?: number
 }
 
 /** If anybody publishes, all members have links and subscribe. */

@@ -9,6 +9,7 @@ import { AckHandlers } from './ack-handlers.ts'
 import type { Effects, KnownMember } from './effects.ts'
 import { retransmitLimit } from './formulas.ts'
 import { Members } from './members.ts'
+import type { ChoosePartners } from './partners.ts'
 import { type BroadcastOutcome, TransmitLimitedQueue } from './queue.ts'
 import type { Random } from './random.ts'
 import type { Name, NodeRecord, Registry } from './registry.ts'
@@ -32,6 +33,7 @@ export interface Hooks {
     incarnation: number,
     source: Source,
   ) => 'accept' | 'refuse' | 'later' | 'overload'
+  choosePartners?: ChoosePartners<KnownMember>
   /** Go `PingDelegate.AckPayload`. */
   ackPayload?: () => Uint8Array | undefined
   /** Go `Config.DisableTcpPingsForNode`. */

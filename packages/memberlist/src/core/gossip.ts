@@ -1,5 +1,6 @@
 import { isCongested } from './congestion.ts'
 import type { Core } from './core.ts'
+import { askForPartners } from './partners.ts'
 import { sendGossip } from './sender.ts'
 import { DEAD, LEFT } from './state.ts'
 
@@ -49,11 +50,10 @@ export class Gossip {
     core.counters.gossipRounds++
     const congested = isCongested(core)
     if (congested) core.sync.hurry()
-    const gossipNodes = congested ? 1 : core.settings.gossipNodes
-    const targets = core.userMessages.length > 0 ? core.settings.gossipNodes : gossipNodes
-    core.members.pick('gossip-target', targets, this.targets, this.isTarget)
+    const isReduced = congested && core.userMessages.length === 0
+    this.pick(isReduced ? 1 : core.settings.gossipNodes, this.isTarget)
     for (let index = 0; index < this.targets.length; index++) {
-      sendGossip(core, core.members.record(this.targets[index]), index < gossipNodes)
+      sendGossip(core, core.members.record(this.targets[index]), index === 0 || !congested)
     }
   }
 
@@ -62,10 +62,16 @@ export class Gossip {
     const { core, targets } = this
     const gossipNodes = Math.max(1, core.settings.gossipNodes)
     for (let left = packets; left > 0 && core.userMessages.length > 0; left -= targets.length) {
-      core.members.pick('gossip-target', Math.min(gossipNodes, left), targets, this.isPresent)
+      this.pick(Math.min(gossipNodes, left), this.isPresent)
       if (targets.length === 0) return
       for (const slot of targets) sendGossip(core, core.members.record(slot), false)
     }
+  }
+
+  private pick(count: number, fits: (slot: number) => boolean): void {
+    const { core, targets } = this
+    if (askForPartners(core, 'gossip', count, targets, fits)) return
+    core.members.pick('gossip-target', count, targets, fits)
   }
 
   private readonly isPresent = (slot: number): boolean =>

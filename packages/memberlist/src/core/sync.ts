@@ -3,23 +3,21 @@ import { limits } from '../limits.ts'
 import { writePing } from '../wire/ping.ts'
 import type { Span } from '../wire/span.ts'
 import { Writer } from '../wire/writer.ts'
-import type { Effects } from './effects.ts'
+import type { Effects, KnownMember } from './effects.ts'
 import { pushPullIntervalMs } from './formulas.ts'
 import type { Members } from './members.ts'
-import type { Random } from './random.ts'
+import { askForPartners, type Choosing } from './partners.ts'
 import type { NodeRecord } from './registry.ts'
 import type { Rules } from './rules.ts'
 import type { Address } from './source.ts'
 import { ALIVE } from './state.ts'
 
-interface Cluster {
+interface Cluster extends Choosing<KnownMember> {
   readonly settings: Settings
   readonly rules: Rules
-  readonly random: Random
   readonly effects: Effects
   readonly members: Members
   readonly now: number
-  readonly self: number
   readonly leaving: boolean
   readonly hasCompany: boolean
   readonly clusterSize: number
@@ -188,8 +186,10 @@ export class Sync {
     const isAliveOther = (slot: number): boolean => slot !== self && members.state(slot) === ALIVE
     const hasAnswered = (slot: number): boolean =>
       members.roundTripMs(slot) > 0 && isAliveOther(slot)
-    members.pick('push-pull-target', 1, drawn, hasAnswered)
-    if (drawn.length === 0) members.pick('push-pull-target', 1, drawn, isAliveOther)
+    if (!askForPartners(this.core, 'push-pull', 1, drawn, isAliveOther)) {
+      members.pick('push-pull-target', 1, drawn, hasAnswered)
+      if (drawn.length === 0) members.pick('push-pull-target', 1, drawn, isAliveOther)
+    }
     for (const slot of drawn) {
       this.core.effects.openStream({ kind: 'push-pull', record: members.record(slot) })
     }

@@ -1,6 +1,7 @@
 import { ALIVE, type CoreOptions } from '../core/index.ts'
 import { MemberlistError } from '../errors.ts'
 import { messageBudget } from '../wire/packet-security.ts'
+import { partnerHook } from './partners.ts'
 import type { Parts } from './parts.ts'
 
 const ACK_BYTES = 32
@@ -32,6 +33,7 @@ export function engineHooks(parts: Parts): Hooks {
   return {
     allowsAddress,
     ...(delegate.alive && { judgeAlive }),
+    ...(delegate.choosePartners && { choosePartners: partnerHook(parts) }),
     // If it is too large, the ack goes out without it: one that fits into no packet would make the
     // others declare us dead.
     ackPayload: () =>

@@ -1,11 +1,14 @@
 import type { Settings } from '../config.ts'
+import type { PartnerChoice as Choice } from '../core/index.ts'
 import type { Resolver } from '../transport/resolver.ts'
 import type { Transport } from '../transport/transport.ts'
 import type { Keyring } from '../wire/keyring.ts'
 import type { Member } from './member.ts'
 
+export type PartnerChoice = Choice<Member>
+
 /**
- * Hooks of the application. Each corresponds to one of Go's delegates and may be left out. Where
+ * Hooks of the application. Most correspond to one of Go's delegates, and each may be left out. Where
  * Go's may block, these may return a promise. A hook that throws or rejects counts as a refusal, if
  * it can refuse something. It is reported as a `callback-failed` warning and never stops the
  * engine.
@@ -33,6 +36,12 @@ export interface Delegate {
   nodeMeta?(limit: number): Uint8Array | Promise<Uint8Array>
   /** Go `Config.DisableTcpPingsForNode`: true for members never to ping by stream. */
   disableTcpPingsFor?(name: string): boolean
+  /**
+   * Chooses the partners for one round of gossip or for the periodic push/pull, and cannot wait.
+   * Return any number of the candidates, or undefined to have them drawn at random. See
+   * `preferOwnZone`.
+   */
+  choosePartners?(choice: PartnerChoice): readonly Member[] | undefined
 }
 
 /** The part of pino, console and others that we use. */

@@ -88,6 +88,9 @@ export const fileSchema = z.strictObject({
     .optional()
     .describe('What is looked after. Default: all.'),
   keyValue: flag.optional().describe('Whether members keep a key/value replica, too.'),
+  zones: whole(1, 100)
+    .optional()
+    .describe('Members are dealt into this many zones, and gossip mostly within their own.'),
 })
 
 export type ScenarioFile = z.infer<typeof fileSchema>

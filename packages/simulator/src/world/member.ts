@@ -24,6 +24,7 @@ import { Backlog } from './backlog.ts'
 import type { MemberApplication } from './member-application.ts'
 import type { StateMessage } from './state-message.ts'
 import { type PacketEvent, TimerEvent, type WorldEvent } from './world-event.ts'
+import { zoneHooks } from './zones.ts'
 
 export const PORT = 7_946
 
@@ -185,7 +186,7 @@ export class SimulatedMember implements Effects {
       effects: this,
       random: (_draw, below) => this.draws.below(below),
       registry: world.registry,
-      hooks: {},
+      hooks: zoneHooks(world.scenario.zones),
       rules: world.rules,
     })
     const address = bytesFromHost(this.host)

@@ -1,0 +1,42 @@
+import type { PartnerChoice } from './partners.ts'
+
+const RESOLUTION = 2 ** 30
+
+/**
+ * Chooses partners mostly in our own zone. Its live members together send each other zone as much as
+ * one member sends in all, so news crosses equally often whatever the zone's size. No member has a
+ * special role, and a zone stays connected for as long as any of its members is alive.
+ *
+ * Members without a zone count as members of ours, so that everybody keeps talking to them.
+ */
+export function chooseByZone<Member>(
+  { local, candidates, count, randomInt }: PartnerChoice<Member>,
+  zoneOf: (member: Member) => string | undefined,
+  isAlive: (member: Member) => boolean,
+): Member[] | undefined {
+  const own = zoneOf(local)
+  if (own === undefined) return undefined
+  const near: Member[] = []
+  const byZone = new Map<string, Member[]>()
+  let senders = 1
+  for (const member of candidates) {
+    const zone = zoneOf(member)
+    if (zone === own && isAlive(member)) senders++
+    if (zone === own || zone === undefined) near.push(member)
+    else if (byZone.has(zone)) byZone.get(zone)?.push(member)
+    else byZone.set(zone, [member])
+  }
+  const usualChance = 1 - near.length / candidates.length
+  const chance = Math.min(usualChance, byZone.size / senders)
+  let far = [...byZone.values()]
+  const chosen: Member[] = []
+  while (chosen.length < Math.min(count, candidates.length)) {
+    const isFar =
+      far.length > 0 && (near.length === 0 || randomInt(RESOLUTION) < chance * RESOLUTION)
+    // The zone is drawn first, so that a small one hears as much as a large one.
+    const group = isFar ? far[randomInt(far.length)] : near
+    chosen.push(...group.splice(randomInt(group.length), 1))
+    if (isFar) far = far.filter((members) => members.length > 0)
+  }
+  return chosen
+}
