@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { isGoExampleMessage, type KeyValueStore } from '@hearsay/kv'
 import { type JoinOptions, type JoinResult, MemberlistError } from '@hearsay/memberlist'
 import { isSerfMessage, type Serf } from '@hearsay/serf'
+import type { Inspector } from 'hearsay/internal'
 import { Diagnosis } from '../diagnosis/diagnosis.ts'
 import { FailureTracker } from '../diagnosis/failure-tracker.ts'
 import type { DismissedJson, JoinedJson, MemberJson } from '../http/schemas.ts'
@@ -30,7 +31,10 @@ export interface AgentParts {
   readonly data: DataDirectory | undefined
   readonly cluster: AgentCluster | undefined
   readonly node: AgentNode | undefined
+  readonly inspector?: Inspector | undefined
   readonly peers: Peers
+  /** It has just joined, so it learns of recent failures from the application's processes. */
+  readonly isVisitor?: boolean
   readonly serf?: Serf | undefined
   /** Only with `--serf`: an agent that is configured as for earlier releases keeps their output. */
   readonly hidesSerfMessages?: boolean
@@ -49,6 +53,7 @@ export class Agent implements Disposable {
   readonly keys: Keys
   readonly log: Log
   readonly cluster: AgentCluster | undefined
+  readonly inspector: Inspector | undefined
   readonly readiness: Readiness
   readonly failures: FailureTracker
   readonly diagnosis: Diagnosis
@@ -82,6 +87,7 @@ export class Agent implements Disposable {
     this.keys = parts.keys
     this.log = parts.log
     this.cluster = parts.cluster
+    this.inspector = parts.inspector
     this.leaveAsked = parts.onLeaveAsked
     this.failures = new FailureTracker({
       list: parts.list,
@@ -113,6 +119,8 @@ export class Agent implements Disposable {
       failures: this.failures,
       store: parts.store,
       peers: parts.peers,
+      overviews: parts.inspector?.overviews,
+      isVisitor: parts.isVisitor === true,
       dataDir: parts.data?.path,
       isDataGone: () => this.readiness.isDataGone,
       http: () => this.http,

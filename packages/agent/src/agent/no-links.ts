@@ -1,5 +1,5 @@
 import { HttpProblem } from '../http/problem.ts'
-import type { AgentCluster, Peers } from './links.ts'
+import type { Peers } from './links.ts'
 
 /** With `--no-links` there is nobody to ask, and no request arrives. */
 export const noPeers: Peers = {
@@ -9,8 +9,8 @@ export const noPeers: Peers = {
 }
 
 /** @throws HttpProblem if the agent runs with `--no-links` */
-export function requireLinks(cluster: AgentCluster | undefined): AgentCluster {
-  if (cluster !== undefined) return cluster
+export function requireLinks<Part>(part: Part | undefined): Part {
+  if (part !== undefined) return part
   throw new HttpProblem('ERR_CONFIG', 'This agent has no topics or requests (--no-links).', {
     status: 409,
     hint: 'Use an agent that runs without --no-links.',

@@ -1,4 +1,5 @@
 import { type KeyValueStore, openGoExampleStore, openNativeStore, openStorage } from '@hearsay/kv'
+import { Inspector } from 'hearsay/internal'
 import { addressText } from '../configuration/address.ts'
 import type { AgentConfiguration } from '../configuration/agent-configuration.ts'
 import { App } from '../http/app.ts'
@@ -61,7 +62,12 @@ export async function withAgent(
     const peers = node === undefined ? noPeers : peersOf(list, node)
     if (kv !== 'none') await store.attach(list, storeLinks(peers))
     const opened = { list, serf, store, keys, data, cluster, node, peers, forgetFailedMs }
-    const agent = new Agent({ ...parts, ...opened, hidesSerfMessages: configuration.serf })
+    const agent = new Agent({
+      ...parts,
+      ...opened,
+      inspector: node?.use(Inspector),
+      hidesSerfMessages: configuration.serf,
+    })
     closes.push(() => agent[Symbol.dispose]())
     const search = await CoordinatorSearch.open(configuration, log)
     closes.push(() => search?.close())

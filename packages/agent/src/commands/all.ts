@@ -3,6 +3,9 @@ import type { AnyCommand, NamedCommand } from './command.ts'
 type File = () => Promise<Readonly<Record<string, AnyCommand>>>
 
 const topics: File = () => import('./topics.ts')
+const work: File = () => import('./work.ts')
+const limit: File = () => import('./limit.ts')
+const map: File = () => import('./map.ts')
 const kv: File = () => import('./kv.ts')
 const messages: File = () => import('./messages.ts')
 const membership: File = () => import('./membership.ts')
@@ -26,6 +29,16 @@ const all: Readonly<Record<string, readonly [summary: string, file: File]>> = {
     () => import('./doctor.ts'),
   ],
   top: ['watch the cluster live: what is wrong, and who sees whom', () => import('./top.ts')],
+  locks: ['list who holds each lock, since when, and how many wait', work],
+  jobs: ['list the last runs of jobs, and where singletons run', work],
+  objects: ['list where objects live, and which are stuck', work],
+  'limit get': ['show how much a client has used of a rate limit', limit],
+  'limit reset': ['give a client its whole rate limit back', limit],
+  'map list': ['list the keys and values of a map', map],
+  'map get': ['print one value of a map', map],
+  'map set': ['set a key of a map', map],
+  'map del': ['delete a key of a map', map],
+  topics: ['list the busiest topics, with their messages a second', work],
   pub: ['publish a message on a topic', topics],
   sub: ['subscribe to a topic and print its messages', topics],
   ask: ['ask a process and print its answer', topics],
@@ -80,6 +93,20 @@ interface Group {
 }
 
 export const groups: Readonly<Record<string, Group>> = {
+  limit: {
+    summary: "the application's rate limits: get, reset",
+    examples: [
+      ['hearsay limit get logins 203.0.113.7', 'why this client is refused'],
+      ['hearsay limit reset logins 203.0.113.7', 'let it in again'],
+    ],
+  },
+  map: {
+    summary: "the application's maps: list, get, set, del",
+    examples: [
+      ['hearsay map list flags', 'the keys and values of cluster.map("flags")'],
+      ['hearsay map set flags checkout false', 'change one in every process'],
+    ],
+  },
   kv: {
     summary: 'the keys that all agents share: get, put, del, list, watch, export, import',
     examples: [

@@ -1,22 +1,26 @@
+import type { ApiClient } from '../client/api-client.ts'
 import { timeoutFlag } from '../configuration/common-flags.ts'
-import { viewSchema } from '../diagnosis/schemas.ts'
+import { type ViewJson, viewSchema } from '../diagnosis/schemas.ts'
 import { noVerdictLine, verdictLines } from '../diagnosis/verdict-lines.ts'
 import { exitCodes } from '../failure.ts'
 import { type OwnersJson, ownersSchema } from '../http/schemas/topics.ts'
+import { overviewSchema } from '../http/schemas/work.ts'
 import { printable } from '../output/printable.ts'
-import { clientCommand } from './command.ts'
+import { clusterCommand } from './cluster-command.ts'
 
-export const doctor = clientCommand({
+export const doctor = clusterCommand({
   description:
-    'Asks all agents whom they see, tries to connect to members that are lost, and explains each problem with what to do next. Also lists where each singleton runs. Exits with 0 if nothing is wrong, 1 if something is, 3 if no agent answers.',
+    'Asks all members whom they see and what is stuck, tries to connect to those that are lost, and explains each problem with what to do next. Also lists where each singleton runs. Exits with 0 if nothing is wrong, 1 if something is, 3 if nobody answers.',
   // An agent that hangs is what one looks for: no long wait.
   flags: { timeout: timeoutFlag('8s') },
   examples: [
     ['hearsay doctor', 'what the agent at 127.0.0.1:4001 finds out'],
     ['hearsay doctor -o ndjson | jq -r .text', 'the verdicts alone, one a line'],
   ],
-  run: async ({ client, output }) => {
-    const view = await client.call({ path: '/v1/view' }, viewSchema.loose())
+  run: async ({ client, output, visitor }) => {
+    await visitor?.connected()
+    const whole = await client.call({ path: '/v1/view' }, viewSchema.loose())
+    const view = visitor === undefined ? whole : withoutVisitor(whole, visitor.name)
     if (output.format !== 'table') output.list(view.verdicts, [], () => [])
     else if (view.verdicts.length === 0) output.line(noVerdictLine(view))
     else {
@@ -26,16 +30,39 @@ export const doctor = clientCommand({
     }
     if (output.format === 'table') {
       // The verdicts stand without this, and early agents do not have the route.
-      const owners = await client
-        .call({ path: '/v1/owners' }, ownersSchema.loose())
-        .catch(() => undefined)
-      output.lines((owners?.singletons ?? []).map(singletonLine))
+      const singletons = await singletonsOf(client, visitor !== undefined).catch(() => [])
+      output.lines(singletons.map(singletonLine))
     }
     return view.verdicts.length === 0 ? exitCodes.done : exitCodes.failed
   },
 })
 
-function singletonLine({ name, runsAt }: OwnersJson['singletons'][number]): string {
+/** The visitor is gone in a moment, so it is neither counted nor judged, and takes no advice. */
+function withoutVisitor(view: ViewJson, visitor: string): ViewJson {
+  const needsAgent = ({ command = '' }) => /^hearsay (forget|join|events|keys) /.test(command)
+  const verdicts = view.verdicts
+    .filter(({ members }) => members.length === 0 || members.some((name) => name !== visitor))
+    .map((verdict) => ({ ...verdict, steps: verdict.steps.filter((step) => !needsAgent(step)) }))
+  return {
+    ...view,
+    members: view.members.filter((name) => name !== visitor),
+    sees: Object.fromEntries(Object.entries(view.sees).filter(([name]) => name !== visitor)),
+    verdicts,
+  }
+}
+
+type Singleton = Pick<OwnersJson['singletons'][number], 'name' | 'runsAt'>
+
+/** An agent has them in the state of the members, which a visitor does not copy. */
+async function singletonsOf(client: ApiClient, isVisitor: boolean): Promise<Singleton[]> {
+  if (!isVisitor)
+    return (await client.call({ path: '/v1/owners' }, ownersSchema.loose())).singletons
+  const path = '/v1/overview?lists=singletons&timeout=1s'
+  const { singletons } = await client.call({ path }, overviewSchema.loose())
+  return singletons.map(({ name, holder }) => ({ name, runsAt: holder === null ? [] : [holder] }))
+}
+
+function singletonLine({ name, runsAt }: Singleton): string {
   const where = runsAt.length === 0 ? 'is not running' : `runs at ${runsAt.join(', ')}`
   return printable(`The singleton "${name}" ${where}.`)
 }

@@ -162,6 +162,31 @@ export const steps = {
       commandFor('restart', info),
     ),
   ],
+  lockHeld: (lock: string, info: MemberInfo): Step[] => [
+    step('See whether it is still held, and how many wait.', `hearsay locks ${operand(lock)}`),
+    step("Read the holder's log: its work may wait for something that never answers."),
+    step(
+      'If the work hangs, restart that process. That frees the lock.',
+      commandFor('restart', info),
+    ),
+  ],
+  objectStuck: (type: string, info: MemberInfo): Step[] => [
+    step('See which objects of this type are stuck.', `hearsay objects ${operand(type)}`),
+    step("Read that process's log: it names the method that has not returned."),
+    step(
+      'Restart that process to free the object. With `stuckMs`, hearsay gives such an object up by itself.',
+      commandFor('restart', info),
+    ),
+  ],
+  job: (job: string, _info: MemberInfo): Step[] => [
+    step('See whether earlier runs went wrong too.', `hearsay jobs ${operand(job)}`),
+    step("Read that process's log from the time at which the run was due."),
+    step('Run the job by hand if it cannot wait. This finding ends with the next good run.'),
+  ],
+  memory: (): Step[] => [
+    step('Find what fills it: `cluster.stats().memory` shows the use of each share.'),
+    step('Keep less there, or give the process a larger heap with --max-old-space-size.'),
+  ],
   storeVersion: (): Step[] => [
     step(
       'Stop writing, and save the keys of an old agent.',

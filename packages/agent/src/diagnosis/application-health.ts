@@ -1,6 +1,7 @@
 import { namesText } from './advice.ts'
 import type { VerdictJson } from './schemas.ts'
 import { type Snapshot, verdict } from './snapshot.ts'
+import { ownReasons } from './work.ts'
 
 const consequences = {
   degraded:
@@ -13,12 +14,16 @@ const MAX_STEPS = 5
 /** Turns what the application's processes report in `health()` into one verdict for each status. */
 export function applicationHealth(snapshot: Snapshot): VerdictJson[] {
   return (['degraded', 'joining'] as const).flatMap((code) => {
-    const affected = [...snapshot.reports].filter(([, { health }]) => health?.status === code)
+    const affected = [...snapshot.reports].flatMap(([name, { health }]) => {
+      const reasons = health?.reasons.filter((reason) => !ownReasons.has(reason.code)) ?? []
+      const isCovered = code === 'degraded' && reasons.length === 0
+      return health?.status === code && !isCovered ? [[name, reasons] as const] : []
+    })
     if (affected.length === 0) return []
     const members = affected.map(([name]) => name).sort()
     const namesByMessage = new Map<string, string[]>()
-    for (const [name, { health }] of affected) {
-      for (const { message } of health?.reasons ?? [])
+    for (const [name, reasons] of affected) {
+      for (const { message } of reasons)
         namesByMessage.set(message, [...(namesByMessage.get(message) ?? []), name])
     }
     const steps = [...namesByMessage]

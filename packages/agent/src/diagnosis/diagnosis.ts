@@ -1,5 +1,8 @@
+import type { Overview } from 'hearsay'
+import type { Inspector } from 'hearsay/internal'
 import type { Peers } from '../agent/links.ts'
 import { addressText } from '../configuration/address.ts'
+import type { MemberJson } from '../http/schemas.ts'
 import { reportedChangesSchema } from './change-log.ts'
 import { PortProbe, type Reachability } from './port-probe.ts'
 import { type Report, reportSchema } from './report.ts'
@@ -27,8 +30,22 @@ const maxAskedAtOnce = 8
 const perMemberMs = 100
 const maxObservers = 64
 
+const versions = { min: 0, max: 0, current: 0 }
+/** Of a failed member, a process of the application reports only the name and the address. */
+const unknownMember: Omit<MemberJson, 'name' | 'host' | 'port'> = {
+  state: 'failed',
+  incarnation: 0,
+  meta: { text: '' },
+  protocol: versions,
+  delegate: versions,
+  local: false,
+}
+
 export interface DiagnosisParts extends ReporterParts {
   readonly peers: Peers
+  readonly overviews?: Inspector['overviews'] | undefined
+  /** Whether to take over the failures that the application's processes report. */
+  readonly isVisitor?: boolean
   /** Receives whether this member is probably cut off from all others. */
   readonly onCutOff?: (isCutOff: boolean) => void
 }
@@ -190,8 +207,10 @@ export class Diagnosis implements Disposable {
       ({ isSuspectOrFailed, name }) =>
         !received.has(name) && (isSuspectOrFailed || (isSilence && names.includes(name))),
     )
-    const [reach] = await Promise.all([
+    const hasProcesses = [...received.values()].some(({ report }) => report.health !== undefined)
+    const [reach, work] = await Promise.all([
       this.portProbe.probe(targets),
+      hasProcesses ? this.troubledWork() : undefined,
       this.reporter.nameConflicts.probe(),
     ])
     const report = this.reporter.report()
@@ -213,8 +232,15 @@ export class Diagnosis implements Disposable {
       ),
       reports: new Map(all.map(([name, { report }]) => [name, report])),
       reach,
+      work,
       clocks: new Map(all.map(([name, { clock }]) => [name, clock])),
     }
+  }
+
+  private async troubledWork(): Promise<Overview | undefined> {
+    const filter = { lists: ['locks', 'objects', 'jobs'], troubled: true } as const
+    // It rejects only while this agent leaves.
+    return await this.parts.overviews?.read({ timeoutMs: answerMs }, filter).catch(() => undefined)
   }
 
   private async requestReport(name: string): Promise<ReceivedReport | undefined> {
@@ -243,6 +269,16 @@ export class Diagnosis implements Disposable {
       const lastSeen =
         heardMs === undefined ? undefined : { by: member.lastSeenBy ?? name, at: now - heardMs }
       this.parts.failures.adopt(member, now - sinceMs, lastSeen)
+    }
+    // Processes never forget a failure, so a lasting agent would show those that were dismissed.
+    if (this.parts.isVisitor !== true) return
+    for (const { name: failed, at, sinceMs } of sees) {
+      if (at === undefined) continue
+      const since = now - sinceMs
+      this.parts.failures.adopt({ ...unknownMember, name: failed, ...at }, since, {
+        by: name,
+        at: since,
+      })
     }
   }
 }

@@ -31,6 +31,8 @@ export const reportSchema = z.object({
         sinceMs: age,
         by: z.array(name).max(64).optional(),
         heardMs: age.optional(),
+        /** Where a failed member was, if a process of the application reports it. */
+        at: z.object({ host: z.string().max(256), port: z.int().min(0).max(65_535) }).optional(),
       }),
     )
     .max(4_096),
@@ -67,7 +69,9 @@ export const reportSchema = z.object({
   health: z
     .object({
       status: z.string(),
-      reasons: z.array(z.object({ message: z.string().max(4_096) })).max(64),
+      reasons: z
+        .array(z.object({ code: z.string().optional(), message: z.string().max(4_096) }))
+        .max(64),
     })
     .optional()
     .catch(undefined),

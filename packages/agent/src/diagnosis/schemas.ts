@@ -21,12 +21,18 @@ export const verdictCodes = [
   'data-gone',
   'degraded',
   'joining',
+  'memory-pressure',
+  'lock-held',
+  'object-stuck',
+  'job-failed',
+  'job-lost',
 ] as const
 
 export const verdictSchema = z.strictObject({
   code: z.enum(verdictCodes).describe('For programs'),
   text: text.describe('What is wrong, in a sentence'),
   members: z.array(text).describe('Whom it is about'),
+  subject: text.optional().describe('The lock, object or job that it is about'),
   since: instant.optional(),
   why: text.describe('How it is known, and what it means'),
   agree: count.describe('Members that see it so'),

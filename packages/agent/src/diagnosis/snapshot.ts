@@ -1,3 +1,4 @@
+import type { Overview } from 'hearsay'
 import { memberJson } from '../agent/member-json.ts'
 import type { AgentMemberlist } from '../agent/memberlist-port.ts'
 import type { BytesJson } from '../http/schemas.ts'
@@ -39,6 +40,8 @@ export interface Snapshot {
   readonly reports: ReadonlyMap<string, Report>
   /** The results of probing the ports of suspect and failed members. */
   readonly reach: ReadonlyMap<string, Reachability>
+  /** The locks, objects and jobs of the application that may be in trouble. */
+  readonly work?: Overview | undefined
   /** Each observer's clock offset, and the error of that measurement. */
   readonly clocks: ReadonlyMap<string, { readonly aheadMs: number; readonly errorMs: number }>
 }

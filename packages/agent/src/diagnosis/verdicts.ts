@@ -6,6 +6,7 @@ import { overload, overloadedMembers } from './overload.ts'
 import type { VerdictJson } from './schemas.ts'
 import { flapping, selfReports, unreadableMembers } from './self-reports.ts'
 import { infoOf, type MemberInfo, type Snapshot, verdict } from './snapshot.ts'
+import { workVerdicts } from './work.ts'
 
 /** What is wrong, worst first. A suspect member gets no verdict: most suspicions are refuted. */
 export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
@@ -40,6 +41,7 @@ export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
     ...disagreements(snapshot).filter((each) => !isExplained(each)),
     ...selfReports(snapshot),
     ...applicationHealth(snapshot),
+    ...workVerdicts(snapshot),
     ...flapping(snapshot).filter((each) => !isExplained(each)),
   ]
 }

@@ -21,6 +21,7 @@ import { type Found, Router } from './router.ts'
 import type { ConfigJson } from './schemas.ts'
 import { topicRoutes } from './topic-routes.ts'
 import { Turns } from './turns.ts'
+import { workRoutes } from './work-routes.ts'
 
 interface AppParts {
   readonly agent: Agent
@@ -49,6 +50,7 @@ export class App {
       ...memberRoutes(agent),
       ...clusterRoutes(agent),
       ...topicRoutes(agent),
+      ...workRoutes(agent),
       ...(hasStore ? storeRoutes : withoutStore(storeRoutes)),
       ...viewRoutes(agent),
       ...operatorRoutes(agent, report, hasToken),

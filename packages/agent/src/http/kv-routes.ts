@@ -3,6 +3,7 @@ import type { Agent } from '../agent/agent.ts'
 import { free } from './body.ts'
 import { EventStreams } from './event-streams.ts'
 import { readAnswer, unknownKey, watchStream, writeConditions } from './kv-read.ts'
+import { checkMapWrite } from './map-guard.ts'
 import { HttpProblem } from './problem.ts'
 import { entityTag, jsonReply, type Reply, type StreamReply } from './reply.ts'
 import { type Route, type RouteInput, route } from './route.ts'
@@ -68,9 +69,15 @@ export function kvRoutes(agent: Agent): Route[] {
       query: kvPutQuery,
       body: { maxBytes: kvLimits.valueBytes },
       answer: writeAnswer,
-      problems: { 413: `The value is over ${kvLimits.valueBytes} bytes`, ...writeProblems },
+      problems: {
+        409: "It would miss or erase a value of one of the application's maps; nothing was changed",
+        413: `The value is over ${kvLimits.valueBytes} bytes`,
+        ...writeProblems,
+      },
       handle: async (input) => {
         const key = keyOf(input)
+        const checking = checkMapWrite(agent, key, input.bytes)
+        if (checking !== undefined) await checking
         const { ttl: ttlMs, expires } = input.query
         const options = {
           ...writeOptions(agent, key, input),

@@ -8,3 +8,8 @@ export function ageText(milliseconds: number): string {
   if (hours < 48) return minutes % 60 === 0 ? `${hours} h` : `${hours} h ${minutes % 60} min`
   return `${Math.floor(hours / 24)} d`
 }
+
+/** Like `ageText`, but in milliseconds below a second. */
+export function spanText(milliseconds: number): string {
+  return milliseconds < 1_000 ? `${Math.round(milliseconds)} ms` : ageText(milliseconds)
+}

@@ -9,6 +9,7 @@ import { HttpServer } from '../../src/http/server.ts'
 import { plain } from '../../src/output/color.ts'
 import { ask } from './ask.ts'
 import { FakeCluster } from './fake-cluster.ts'
+import { FakeInspector } from './fake-inspector.ts'
 import { FakeMemberlist } from './fake-memberlist.ts'
 import { FakeStore } from './fake-store.ts'
 import { FakeSink } from './fake-surroundings.ts'
@@ -42,6 +43,7 @@ export async function description(): Promise<unknown> {
 function openApi(options: ApiOptions = {}) {
   const { list = new FakeMemberlist(), store = new FakeStore() } = options
   const cluster = new FakeCluster()
+  const inspector = new FakeInspector()
   const { token } = options
   const stderr = new FakeSink()
   const log = createLog(stderr, { logLevel: 'info', logFormat: 'text' }, plain)
@@ -60,6 +62,7 @@ function openApi(options: ApiOptions = {}) {
     data: undefined,
     cluster,
     node: cluster.node,
+    inspector,
     peers: cluster.peers,
     forgetFailedMs: Number.POSITIVE_INFINITY,
     narratesEvents: true,
@@ -95,6 +98,7 @@ function openApi(options: ApiOptions = {}) {
     cluster,
     events,
     history: agent.history,
+    inspector,
     list,
     state,
     stderr,

@@ -19,6 +19,7 @@ interface Sample {
 
 const key = 'AQEBAQEBAQEBAQEBAQEBAQ=='
 const written = (api: Api) => api.call('PUT', '/v1/kv/a', { body: 'value' })
+const flagged = (api: Api) => api.call('PUT', '/v1/kv/flags/mode', { body: '"fast"' })
 const refusing = (code: KvErrorCode) => (api: Api) => {
   api.store.failure = new KvError(code, 'One clear sentence.', { holders: ['b'], version: 'v1' })
 }
@@ -92,6 +93,33 @@ const samples: Readonly<Record<string, readonly Sample[]>> = {
     { path: '/v1/topics/room/1', body: '{"id":', status: 400 },
   ],
   'get /v1/topics/{name}': [{ path: '/v1/topics/room/1', status: 200 }],
+  'get /v1/overview': [
+    { path: '/v1/overview?lists=locks,jobs&limit=5', status: 200 },
+    { path: '/v1/overview?lists=claims', status: 400 },
+  ],
+  'get /v1/topic-rates': [{ path: '/v1/topic-rates', status: 200 }],
+  'get /v1/limits/{limiter}/{key}': [
+    { path: '/v1/limits/logins/ada', status: 200 },
+    { path: '/v1/limits/login/ada', status: 404 },
+  ],
+  'delete /v1/limits/{limiter}/{key}': [
+    { path: '/v1/limits/logins/?key=..', status: 200 },
+    { path: '/v1/limits/logins/', status: 400 },
+    { path: '/v1/limits/login/ada', status: 404 },
+  ],
+  'get /v1/maps/{map}': [{ path: '/v1/maps/flags', status: 200 }],
+  'get /v1/maps/{map}/{key}': [
+    { path: '/v1/maps/flags/mode', status: 200 },
+    { path: '/v1/maps/flags/other', status: 404 },
+  ],
+  'put /v1/maps/{map}/{key}': [
+    { path: '/v1/maps/flags/mode?ttl=1h', body: '"slow"', status: 200 },
+    { path: '/v1/maps/flags/mode', body: 'slow', status: 400 },
+  ],
+  'delete /v1/maps/{map}/{key}': [
+    { path: '/v1/maps/flags/mode', status: 200 },
+    { path: '/v1/maps/flags/other', status: 404 },
+  ],
   'get /v1/links': [{ path: '/v1/links', status: 200 }],
   'get /v1/owners': [{ path: '/v1/owners', status: 200 }],
   'get /v1/owners/{key}': [{ path: '/v1/owners/doc/1', status: 200 }],
@@ -149,6 +177,7 @@ const samples: Readonly<Record<string, readonly Sample[]>> = {
   ],
   'put /v1/kv/{key}': [
     { path: '/v1/kv/a/b', body: 'x', status: 200 },
+    { path: '/v1/kv/flags/mode', body: 'slow', status: 409, before: flagged },
     { path: '/v1/kv/a', body: 'x', status: 413, headers: { 'content-length': '99999999' } },
     { path: '/v1/kv/a', status: 412, before: written, headers: { 'if-none-match': '*' } },
     { path: '/v1/kv/a', body: 'x', status: 503, before: refusing('ERR_KV_OVERLOAD') },

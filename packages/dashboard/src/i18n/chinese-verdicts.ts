@@ -42,6 +42,26 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
     '降级的进程仍在处理请求，但它在集群中的部分工作可能需要等待。',
   ],
   joining: ['{names} 正在加入集群。', '加入完成前进程尚未就绪：不拥有任何键，认领和锁都会等待。'],
+  'memory-pressure': [
+    '{names} 分给 hearsay 的内存即将用尽。',
+    '用尽后，它会淘汰可以丢弃的数据，并拒绝新的调用。',
+  ],
+  'lock-held': [
+    '有调用在等待锁“{subject}”，持有者是 {names}。',
+    '这把锁已被持有超过一分钟。持有者仍在续租，因此任务不返回，锁就不会释放。',
+  ],
+  'object-stuck': [
+    '对象“{subject}”卡在 {names} 上。',
+    '它的某次调用、`open` 或 `close` 超过了 `timeoutMs`，排在后面的调用都会超时。',
+  ],
+  'job-failed': [
+    '任务“{subject}”最近一次在 {names} 上运行失败。',
+    '任务抛出了错误，这次运行不会重试。',
+  ],
+  'job-lost': [
+    '任务“{subject}”最近一次运行没有完成（{names}）。',
+    '进程在运行结束前退出或失联，或者集群没能及时裁定由谁运行。这次运行不会重试。',
+  ],
   'data-gone': ['{names} 的数据目录已被删除。', '它仍在运行，但结束时会丢失全部键值。'],
   'store-version': [
     '{names} 运行的是第一个发行版，新版成员无法读取其键值。',
@@ -53,6 +73,25 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
 /** The next steps, by the agent's English sentence. */
 export const chineseSteps: Readonly<Record<string, string>> = {
   'Stop writing, and save the keys of an old agent.': '停止写入，并从旧节点导出键值。',
+  'See whether it is still held, and how many wait.': '查看锁是否仍被持有，以及有多少调用在等待。',
+  "Read the holder's log: its work may wait for something that never answers.":
+    '查看持有者的日志：任务可能在等待一个永远不会到来的应答。',
+  'If the work hangs, restart that process. That frees the lock.':
+    '如果任务已挂起，重启该进程即可释放锁。',
+  'See which objects of this type are stuck.': '查看这一类型中哪些对象卡住了。',
+  "Read that process's log: it names the method that has not returned.":
+    '查看该进程的日志，其中写明了哪个方法没有返回。',
+  'Restart that process to free the object. With `stuckMs`, hearsay gives such an object up by itself.':
+    '重启该进程以释放对象。设置 `stuckMs` 后，hearsay 会自动放弃这样的对象。',
+  'See whether earlier runs went wrong too.': '查看之前的运行是否也出了问题。',
+  "Read that process's log from the time at which the run was due.":
+    '查看该进程在计划运行时间之后的日志。',
+  'Run the job by hand if it cannot wait. This finding ends with the next good run.':
+    '如果不能等，请手动运行。下一次运行成功后，这条诊断会自动消失。',
+  'Find what fills it: `cluster.stats().memory` shows the use of each share.':
+    '用 `cluster.stats().memory` 查看各部分的用量，找出占用来源。',
+  'Keep less there, or give the process a larger heap with --max-old-space-size.':
+    '减少这部分数据，或用 --max-old-space-size 给进程更大的堆。',
   'Load them into a new agent.': '将键值导入新节点。',
   'Upgrade all remaining agents. The new ones are ready when the last old one is gone.':
     '升级其余所有节点。最后一个旧节点退出后，新节点即就绪。',

@@ -8,7 +8,7 @@ import { TopicTraffic } from './topic-traffic.ts'
 export class Inspector {
   readonly overviews: Pick<Overviews, 'read'>
   readonly limits: Pick<LimitAccess, 'ask'>
-  readonly maps: Pick<MapAccess, 'ask' | 'isUsed'>
+  readonly maps: Pick<MapAccess, 'ask' | 'hasProcesses' | 'isUsed'>
   readonly topics: Pick<TopicTraffic, 'rates'>
 
   constructor(node: ClusterNode) {

@@ -4,7 +4,7 @@ import { Claims } from '../leases/claims.ts'
 import { Maps } from '../map/maps.ts'
 import type { ReplicatedMap } from '../map/replicated-map.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { eachInSlices } from './slices.ts'
+import { eachInSlices } from './listing.ts'
 
 /**
  * - `undecided`: no process learned in time whether the run was its own, so probably none ran it.
@@ -105,7 +105,7 @@ export class JobRuns {
 
   async list(): Promise<JobOverview[]> {
     const byJob = new Map<string, Map<number, Stored>>()
-    await eachInSlices(this.node.clock, this.map, ([, record]) => {
+    await eachInSlices(this.node, this.map, ([, record]) => {
       if (!isStored(record)) return
       const runs = byJob.get(record.job) ?? new Map<number, Stored>()
       byJob.set(record.job, runs)
@@ -118,7 +118,7 @@ export class JobRuns {
       const newest = [...runs.values()].sort((one, other) => other.scheduledAt - one.scheduledAt)
       jobs.push({ name, runs: newest.slice(0, jobLimits.runs).map((run) => this.runOf(run)) })
     }
-    await eachInSlices(this.node.clock, byJob, add, jobLimits.runs)
+    await eachInSlices(this.node, byJob, add)
     return jobs
   }
 

@@ -1,10 +1,10 @@
 import { checkName } from '../common/checks.ts'
-import { HearsayError } from '../common/errors.ts'
+import { errorCodes, HearsayError } from '../common/errors.ts'
 import { Maps } from '../map/maps.ts'
 import type { ReplicatedMap } from '../map/replicated-map.ts'
 import { encodeStored } from '../map/stored-value.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { compareText, eachInSlices, FirstItems, OneAtATime } from './slices.ts'
+import { compareText, eachInSlices, FirstItems, OneAtATime } from './listing.ts'
 import { askEveryone, checked, hasShape, type Shape } from './survey.ts'
 
 /** The fields are part of the wire. */
@@ -75,8 +75,14 @@ export class MapAccess {
         'No process of the application answered, so the maps were neither read nor changed. Releases before 0.4 do not know this request.'
       throw new HearsayError('ERR_NO_HANDLER', text)
     }
-    const answer = await this.node.requests.ask(member, MAP, request, { timeoutMs })
-    return answer as MapAnswer
+    // A write waits up to a second for another process to confirm it.
+    const asking = this.node.requests.ask(member, MAP, request, { timeoutMs: timeoutMs + 1_000 })
+    return (await asking.catch(rethrowCause)) as MapAnswer
+  }
+
+  /** Without processes of an application, the store has no maps. */
+  get hasProcesses(): boolean {
+    return this.node.view.joined.length > 0
   }
 
   /** Whether the application uses a map of this name in any process. */
@@ -115,13 +121,13 @@ export class MapAccess {
     { key: prefix, limit = MAX_ENTRIES }: MapRequest,
   ): Promise<MapAnswer> {
     const first = new FirstItems(Math.min(limit, MAX_ENTRIES), compareText)
-    await eachInSlices(this.node.clock, this.node.use(Maps).keysOf(map.name), (key) => {
+    await eachInSlices(this.node, this.node.use(Maps).keysOf(map.name), (key) => {
       if (key.startsWith(prefix)) first.add(key)
     })
     const entries: { key: string; value: unknown }[] = []
     let bytes = 0
     let isTruncated = first.isTruncated
-    await eachInSlices(this.node.clock, first.items, (key) => {
+    await eachInSlices(this.node, first.items, (key) => {
       if (bytes > MAX_LIST_BYTES) isTruncated = true
       else if (map.has(key)) {
         const value = map.get(key)
@@ -131,4 +137,11 @@ export class MapAccess {
     })
     return { entries, isTruncated }
   }
+}
+
+/** What the map has refused is the caller's mistake, and no failure of the handler. */
+function rethrowCause(error: HearsayError): never {
+  const { code, message = '' } = Object(error.cause) as Partial<HearsayError>
+  const isRefusal = error.code === 'ERR_HANDLER' && code !== undefined && errorCodes.includes(code)
+  throw isRefusal ? new HearsayError(code, message) : error
 }

@@ -1,5 +1,5 @@
 import { type JobOverview, type JobRun, jobOutcomes } from './job-runs.ts'
-import { compareText } from './slices.ts'
+import { compareText } from './listing.ts'
 import { areRows, hasShape } from './survey.ts'
 
 export interface LockOverview {

@@ -1,6 +1,7 @@
 import { checkIsOptions, checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { eachInSlices, FirstItems, OneAtATime } from './listing.ts'
 import {
   isReport,
   type ListName,
@@ -15,7 +16,6 @@ import {
   type SingletonOverview,
 } from './overview-rows.ts'
 import { ownReport } from './own-report.ts'
-import { eachInSlices, FirstItems, OneAtATime } from './slices.ts'
 import { askEveryone, askOne, checked, type Shape } from './survey.ts'
 
 export interface OverviewOptions {
@@ -129,18 +129,18 @@ class Merged {
     if (report.jobs.length > 0) this.jobs = report.jobs
   }
 
-  async lists({ clock }: ClusterNode): Promise<Omit<Overview, 'silent'>> {
+  async lists(node: ClusterNode): Promise<Omit<Overview, 'silent'>> {
     const { locks, objects, query, truncated, waiting } = this
     // In a list that is cut, a lock without a row may well have a holder.
     if (!truncated.has('locks') && !locks.isTruncated && !query.troubled) {
       const held = new Set(locks.items.map(({ name }) => name))
-      await eachInSlices(clock, waiting.keys(), (name) => {
+      await eachInSlices(node, waiting.keys(), (name) => {
         if (held.has(name)) return
         locks.add({ name, holder: undefined, heldMs: 0, token: undefined, waiting: 0 })
       })
     }
     const singletons = new FirstItems<SingletonOverview>(query.limit, longestHeld)
-    await eachInSlices(clock, this.singletons.values(), (row) => singletons.add(row))
+    await eachInSlices(node, this.singletons.values(), (row) => singletons.add(row))
     const cut = { locks, objects, singletons, jobs: undefined }
     return {
       locks: locks.items.map((lock) => ({ ...lock, waiting: waiting.get(lock.name) ?? 0 })),

@@ -7,6 +7,7 @@ import { Singletons } from '../leases/singletons.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { ObjectListing } from '../objects/stats.ts'
 import { type JobOverview, JobRuns } from './job-runs.ts'
+import { eachInSlices, FirstItems } from './listing.ts'
 import {
   byName,
   type LockOverview,
@@ -18,7 +19,6 @@ import {
   type Report,
   type SingletonOverview,
 } from './overview-rows.ts'
-import { eachInSlices, FirstItems } from './slices.ts'
 
 /** `doctor` names a lock that others wait for once it has been held for this long. */
 const LONG_HELD_MS = 60_000
@@ -59,7 +59,7 @@ function eachHeld(
 ): Promise<void> {
   const leases = node.use(Leases)
   const prefix = RESERVED + kind
-  return eachInSlices(node.clock, [...leases.held], (holding) => {
+  return eachInSlices(node, [...leases.held], (holding) => {
     const { name } = holding.held
     if (!name.startsWith(prefix) || holding.lost !== undefined) return
     visit(name.slice(prefix.length), Math.round(leases.now() - holding.acquiredAt), holding)
@@ -77,7 +77,7 @@ function addLocks(node: ClusterNode, query: Query, rows: FirstItems<LockOverview
 /** All names are reported, because only the holders know which of them will be listed. */
 async function countWaiters(node: ClusterNode, query: Query): Promise<Report['waiting']> {
   const counts = new Map<string, number>()
-  await eachInSlices(node.clock, [...node.use(Locks).waiting], ({ name }) => {
+  await eachInSlices(node, [...node.use(Locks).waiting], ({ name }) => {
     if (matches(query, name)) counts.set(name, (counts.get(name) ?? 0) + 1)
   })
   return Array.from(counts, ([name, waiting]) => ({ name, waiting }))
@@ -91,7 +91,7 @@ async function addSingletons(
 ): Promise<void> {
   const held = new Map<string, number>()
   await eachHeld(node, SINGLETON, (name, heldMs) => held.set(name, heldMs))
-  await eachInSlices(node.clock, node.use(Singletons).stats(), ({ name, holder }) => {
+  await eachInSlices(node, node.use(Singletons).stats(), ({ name, holder }) => {
     const heldMs = held.get(name)
     if (!matches(query, name)) return
     rows.add({ name, holder: heldMs === undefined ? holder : node.self.name, heldMs: heldMs ?? 0 })
@@ -104,7 +104,7 @@ function addObjects(
   rows: FirstItems<ObjectOverview>,
 ): Promise<void> {
   const member = node.self.name
-  return eachInSlices(node.clock, node.use(ObjectListing).list(), (object) => {
+  return eachInSlices(node, node.use(ObjectListing).list(), (object) => {
     const { type, id, queued, runningMs, isStuck: stuck } = object
     if (!matches(query, `${type}/${id}`) || (query.troubled && !stuck)) return
     rows.add({ type, id, member, queued, runningMs: Math.round(runningMs), stuck })

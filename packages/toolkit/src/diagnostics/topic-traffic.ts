@@ -2,7 +2,7 @@ import { sleep } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { TopicStats } from '../topics/topic.ts'
 import { Topics } from '../topics/topics.ts'
-import { compareText, eachInSlices, FirstItems } from './slices.ts'
+import { compareText, eachInSlices, FirstItems } from './listing.ts'
 import { areRows, askEveryone } from './survey.ts'
 
 const TOPIC_RATES = 'hearsay:topic-rates'
@@ -87,7 +87,7 @@ export class TopicTraffic {
       },
     })
     const busiest = new FirstItems(MAX_RATES, byRate)
-    await eachInSlices(this.node.clock, sums.values(), (topic) => busiest.add(topic))
+    await eachInSlices(this.node, sums.values(), (topic) => busiest.add(topic))
     return { topics: busiest.items, isTruncated: isTruncated || busiest.isTruncated, silent }
   }
 
@@ -111,7 +111,7 @@ export class TopicTraffic {
   /** Compares each topic with the sample, and then updates the sample. */
   private async changes(sample: Sample, limit: number): Promise<FirstItems<Change>> {
     const busiest = new FirstItems(limit, byTraffic)
-    await eachInSlices(this.node.clock, this.node.use(Topics).all, (topic) => {
+    await eachInSlices(this.node, this.node.use(Topics).all, (topic) => {
       const stats = topic.stats()
       if (stats.listeners + stats.published + stats.received === 0) return
       const { published = 0, received = 0 } = sample.get(topic) ?? {}

@@ -10,19 +10,19 @@ const MAX_KNOWN = 256
 /** Tells agents which members this process hears, which it lost, and its health, for `hearsay doctor`. */
 export function reportVisibility(node: ClusterNode): void {
   const { clock, membership, requests } = node
-  /** When each lost member failed. */
-  const lost = new Map<string, number>()
+  /** When each lost member failed, and where it was. */
+  const lost = new Map<string, { readonly since: number; readonly at: object }>()
   membership.on('fail', ({ member }) => {
     lost.delete(member.name)
-    lost.set(member.name, clock.now())
+    lost.set(member.name, { since: clock.now(), at: { host: member.host, port: member.port } })
     const [first] = lost.keys()
     if (lost.size > MAX_LOST && first !== undefined) lost.delete(first)
   })
   membership.on('join', ({ member }) => lost.delete(member.name))
   requests.handle(SEES, () => {
     const now = clock.now()
-    const sees = [...lost].map(([name, since]) => {
-      return { name, state: 'failed', sinceMs: now - since }
+    const sees = [...lost].map(([name, { since, at }]) => {
+      return { name, state: 'failed', sinceMs: now - since, at }
     })
     const knows = [...membership.members.map(({ name }) => name), ...lost.keys()]
     const health = node.isStarted ? node.health() : undefined

@@ -1,30 +1,41 @@
 import { HearsayError } from '../common/errors.ts'
 import { nextTurn } from '../common/timing.ts'
+import type { ClusterNode } from '../node/node.ts'
 import type { Asking } from '../node/requests.ts'
 import type { Clock } from '../runtime/runtime.ts'
 
-/** So many items take a few milliseconds, even if each has to be decoded. */
-const SLICE = 1_000
+/** Reading the clock costs as much as visiting an item, so it is done after this many. */
+const STEP = 16
+/** So many items are sorted in about a millisecond. */
+const SORTED_AT_ONCE = 1_000
 const MAX_WAITING = 64
 
-/**
- * Visits every item, and lets the event loop run after each slice of them.
- * @param weight how many ordinary items one of these is worth
- */
-export async function eachInSlices<Item>(
-  clock: Clock,
+/** Visits every item in the node's slices, in turn with the application's own work. */
+export function eachInSlices<Item>(
+  { slices }: Pick<ClusterNode, 'slices'>,
   items: Iterable<Item>,
   visit: (item: Item) => void,
-  weight = 1,
 ): Promise<void> {
-  let count = 0
-  for (const item of items) {
-    visit(item)
-    count += weight
-    if (count < SLICE) continue
-    count = 0
-    await nextTurn(clock)
-  }
+  const iterator = items[Symbol.iterator]()
+  return new Promise((resolve, reject: (error: Error) => void) => {
+    const step = (): boolean => {
+      try {
+        for (let count = 0; count < STEP; count++) {
+          const next = iterator.next()
+          if (next.done === true) {
+            resolve()
+            return false
+          }
+          visit(next.value)
+        }
+        return true
+      } catch (error) {
+        reject(error as Error)
+        return false
+      }
+    }
+    slices.schedule({ isScheduled: false, step })
+  })
 }
 
 /** Answers expensive requests one after the other, so that many of them stall no more than one. */
@@ -76,7 +87,7 @@ export class FirstItems<Item> {
 
   add(item: Item): void {
     this.seen++
-    if (this.kept.push(item) >= this.limit + SLICE) this.trim()
+    if (this.kept.push(item) >= this.limit + SORTED_AT_ONCE) this.trim()
   }
 
   private trim(): void {

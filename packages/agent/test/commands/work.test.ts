@@ -1,0 +1,110 @@
+import { expect, test } from 'vitest'
+import { listening } from './listening.ts'
+
+const cellsOf = (stdout: string) =>
+  stdout
+    .trimEnd()
+    .split('\n')
+    .map((line) => line.split(/ {2,}/))
+
+test('the lists are tables for a person, in which a name cannot steer the terminal', async () => {
+  const { askOnTerminal } = await listening()
+  const table = async (...words: string[]) => cellsOf((await askOnTerminal(words)).stdout).slice(1)
+  expect(await table('locks')).toEqual([
+    [expect.stringMatching(/^invoice:\\.*\[2J7$/), 'web-1', '3 min', '2', String(2n ** 60n)],
+    ['import', 'unknown', '1'],
+  ])
+  expect(await table('objects', 'chat')).toEqual([
+    ['chat', 'room-7', 'web-1', '✗ stuck', '42 s', '3'],
+  ])
+  expect(await table('jobs')).toEqual([
+    ['report', '2030-01-01 03:00:00', '✗ failed', '250 ms', 'web-1', '!'],
+    [''],
+    ['SINGLETON', 'RUNS AT', 'FOR'],
+    ['outbox', 'web-2', '2 h'],
+  ])
+  expect((await table('jobs', 'report'))[1]).toEqual([
+    'report',
+    '2029-12-31 03:00:00',
+    '! lost',
+    'web-3',
+  ])
+  expect(await table('topics')).toEqual([['orders', '100', '5000', '3']])
+  expect((await askOnTerminal(['objects', 'cha'])).stdout).toBe('No such object is open.\n')
+})
+
+test('a script gets every field of every row, and what is missing is said on stderr', async () => {
+  const { ask, inspector } = await listening()
+  Object.assign(inspector.overview, { silent: ['web-3'], truncated: ['locks'] })
+  const { exitCode, stdout, stderr } = await ask(['locks', 'i', '--limit', '2', '-o', 'ndjson'])
+  expect(inspector.asked).toEqual([
+    [
+      { prefix: 'i', limit: 2, timeoutMs: 3_000 },
+      { lists: ['locks'], search: '' },
+    ],
+  ])
+  expect(exitCode).toBe(0)
+  expect(JSON.parse(stdout.split('\n')[1])).toEqual({
+    name: 'import',
+    holder: null,
+    heldMs: 0,
+    token: null,
+    waiting: 1,
+  })
+  expect(stderr).toMatch(/^No answer from web-3 .*\nThere are more locks than these 2\./)
+})
+
+test('limit says why a key is refused, and which limiters there are', async () => {
+  const { askOnTerminal, inspector } = await listening()
+  expect((await askOnTerminal(['limit', 'get', 'logins', '::1'])).stdout).toBe(
+    '"::1" has used 5 of 5 in "logins". It is refused for another 30 s.\n',
+  )
+  await askOnTerminal(['limit', 'reset', 'logins', '../a b'])
+  expect(inspector.asked.at(-1)).toEqual({ limiter: 'logins', key: '../a b', reset: true })
+  expect(await askOnTerminal(['limit', 'get', 'fastify GET /a', 'x'])).toMatchObject({
+    exitCode: 1,
+    failure: {
+      message: expect.stringContaining('"fastify GET /a"'),
+      hint: 'These are in use: "logins".',
+    },
+  })
+})
+
+test('map takes names as the program writes them, and only JSON', async () => {
+  const { ask, askOnTerminal, inspector } = await listening()
+  for (const value of ['slow', '', '{"a":', "'x'"]) {
+    expect(await ask(['map', 'set', 'flags', 'mode', value])).toMatchObject({ exitCode: 2 })
+  }
+  expect(inspector.asked).toEqual([])
+  const { stdout } = await askOnTerminal([
+    'map',
+    'set',
+    'shop:flags/eu 100%',
+    'mode',
+    'null',
+    '--ttl',
+    '1h',
+  ])
+  expect(stdout).toBe('"mode" is set. It was "fast".\n')
+  await ask(['map', 'set', 'flags', '', '-'], '{"a":[1]}\n')
+  expect(inspector.asked).toEqual([
+    { action: 'set', map: 'shop:flags/eu 100%', key: 'mode', value: null, ttlMs: 3_600_000 },
+    { action: 'set', map: 'flags', key: '', value: { a: [1] } },
+  ])
+  expect((await ask(['map', 'get', 'flags', 'mode'])).stdout).toBe('"fast"\n')
+})
+
+test('resetting and setting need the token, and no foreign page may do it', async () => {
+  const { call, inspector } = await listening({ token: 'secret' })
+  const foreign = { authorization: 'Bearer secret', 'sec-fetch-site': 'cross-site' }
+  for (const [method, path] of [
+    ['DELETE', '/v1/limits/logins/ada'],
+    ['PUT', '/v1/maps/flags/mode'],
+    ['DELETE', '/v1/maps/flags/mode'],
+  ]) {
+    expect((await call(method, path)).status).toBe(401)
+    expect((await call(method, path, { headers: foreign })).status).toBe(403)
+  }
+  expect((await call('GET', '/v1/overview')).status).toBe(401)
+  expect(inspector.asked).toEqual([])
+})

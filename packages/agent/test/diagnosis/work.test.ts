@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest'
+import { reportSchema } from '../../src/diagnosis/report.ts'
+import { verdictsOf } from '../../src/diagnosis/verdicts.ts'
+import { FakeInspector } from '../fakes/fake-inspector.ts'
+
+const dueAt = Date.parse('2030-01-01T03:00:00.000Z')
+
+function verdicts(work: object, reasons: object[] = [], now = dueAt + 3_600_000) {
+  const health = { status: reasons.length > 0 ? 'degraded' : 'healthy', reasons }
+  const reports = new Map([['web-1', reportSchema.parse({ now, sees: [], health })]])
+  const launch = { by: 'kubernetes', name: 'web-1', pid: 1 }
+  const members = new Map([
+    ['web-1', { host: '10.0.0.1', port: 1, sinceMs: 0, hasLinks: true, launch }],
+  ])
+  return verdictsOf({
+    now,
+    self: 'web-1',
+    members,
+    reports,
+    reach: new Map(),
+    clocks: new Map(),
+    work,
+  })
+}
+
+test('a lock with waiters, a stuck object and a failed job each get a verdict with steps', () => {
+  const found = verdicts(new FakeInspector().overview, [
+    { code: 'object-stuck', message: 'Stuck.' },
+  ])
+  expect(found.map(({ code, text }) => [code, text])).toEqual([
+    ['lock-held', '2 calls wait for the lock "invoice:\u001b[2J7", which web-1 holds.'],
+    ['object-stuck', 'The object "chat/room-7" is stuck at web-1.'],
+    ['job-failed', 'The last run of the job "report" failed at web-1.'],
+  ])
+  expect(found[0].steps.map(({ command }) => command)).toEqual([
+    "hearsay locks 'invoice:\u001b[2J7'",
+    undefined,
+    'kubectl delete pod web-1',
+  ])
+})
+
+test('a lock that nobody waits for, and the failure of a job that no longer runs, are no finding', () => {
+  const { locks, jobs } = new FakeInspector().overview
+  expect(
+    verdicts({ locks: [{ ...locks[0], waiting: 0 }], jobs }, [], dueAt + 8 * 86_400_000),
+  ).toEqual([])
+})
+
+test.each([
+  [['running', 'lost'], ['job-lost']],
+  [['undecided', 'done'], ['job-lost']],
+  [['running', 'done', 'failed'], []],
+])('a job with the runs %j gets %j', (outcomes, codes) => {
+  const runs = outcomes.map((outcome) => ({
+    scheduledAt: new Date(dueAt).toISOString(),
+    member: 'web-1',
+    outcome,
+  }))
+  expect(verdicts({ jobs: [{ name: 'report', runs }] }).map(({ code }) => code)).toEqual(codes)
+})
+
+test('memory pressure has its own verdict, and other reasons keep theirs', () => {
+  const pressure = { code: 'memory-pressure', message: 'The maps take 90 %.' }
+  expect(verdicts({}, [pressure])).toMatchObject([
+    { code: 'memory-pressure', why: 'web-1: The maps take 90 %.' },
+  ])
+  expect(verdicts({}, [pressure, { code: 'no-quorum', message: 'No quorum.' }])).toMatchObject([
+    { code: 'degraded', steps: [{ text: 'web-1: No quorum.' }] },
+    { code: 'memory-pressure' },
+  ])
+})
