@@ -24,7 +24,7 @@ afterAll(async () => {
   await cluster.stop()
 })
 
-const views = ['now', 'members', 'keys', 'topics', 'events', 'actions'] as const
+const views = ['now', 'members', 'keys', 'topics', 'events', 'actions', 'work'] as const
 
 describe.each(['light', 'dark'] as const)('in the %s theme', (colorScheme) => {
   it('axe finds no violation in any view', async () => {
@@ -78,9 +78,9 @@ describe('the language', () => {
     await page.keyboard.press('?')
     await page.getByRole('button', { name: 'EN', exact: true }).click()
     await page.keyboard.press('Escape')
-    await page.getByRole('heading', { name: 'Actions' }).waitFor()
+    await page.getByRole('heading', { name: 'Work' }).waitFor()
     await page.reload()
-    await page.getByRole('heading', { name: 'Actions' }).waitFor()
+    await page.getByRole('heading', { name: 'Work' }).waitFor()
   })
 })
 

@@ -3,6 +3,7 @@ import { steps } from '../../agent/src/diagnosis/advice.ts'
 import { type ChangesJson, type ViewJson, verdictCodes } from '../../agent/src/diagnosis/schemas.ts'
 import type { KvChangeJson, KvEntryJson, KvListJson } from '../../agent/src/http/schemas/kv.ts'
 import type { LinksJson, OwnersJson, TopicsJson } from '../../agent/src/http/schemas/topics.ts'
+import type { OverviewJson } from '../../agent/src/http/schemas/work.ts'
 import type { MemberJson, AgentEvent as Told } from '../../agent/src/http/schemas.ts'
 import type { HistoryJson, SpreadJson } from '../../agent/src/live/schemas.ts'
 import type {
@@ -14,6 +15,7 @@ import type {
   KeyPage,
   Links,
   Member,
+  Overview,
   Owners,
   Spread,
   Topics,
@@ -32,6 +34,7 @@ describe('what the page reads', () => {
     expectTypeOf<TopicsJson>().toExtend<Topics>()
     expectTypeOf<LinksJson>().toExtend<Links>()
     expectTypeOf<OwnersJson>().toExtend<Owners>()
+    expectTypeOf<OverviewJson>().toExtend<Overview>()
     expectTypeOf<KvEntryJson>().toExtend<KeyEntry>()
     expectTypeOf<KvListJson>().toExtend<KeyPage>()
     expectTypeOf<KvChangeJson>().toExtend<KeyChange>()

@@ -106,6 +106,8 @@ export interface Verdict {
   readonly code: string
   readonly text: string
   readonly members: readonly string[]
+  /** The lock, object or job that it is about. */
+  readonly subject?: string | undefined
   readonly since?: string | undefined
   readonly why: string
   readonly agree: number
@@ -172,4 +174,34 @@ export interface Owners {
     readonly runsAt: readonly string[]
     readonly waitsAt: readonly string[]
   }[]
+}
+
+export interface JobRun {
+  readonly scheduledAt: string
+  readonly member: string
+  readonly durationMs: number | null
+  readonly outcome: 'running' | 'done' | 'failed' | 'undecided' | 'lost'
+}
+
+interface Held {
+  readonly name: string
+  readonly holder: string | null
+  readonly heldMs: number
+}
+
+/** What the application's processes hold, the longest held first, and the last runs of its jobs. */
+export interface Overview {
+  readonly locks: readonly (Held & { readonly token: string | null; readonly waiting: number })[]
+  readonly singletons: readonly Held[]
+  readonly jobs: readonly { readonly name: string; readonly runs: readonly JobRun[] }[]
+  readonly objects: readonly {
+    readonly type: string
+    readonly id: string
+    readonly member: string
+    readonly queued: number
+    readonly runningMs: number
+    readonly stuck: boolean
+  }[]
+  readonly silent: readonly string[]
+  readonly truncated: readonly ('locks' | 'singletons' | 'jobs' | 'objects')[]
 }

@@ -8,6 +8,7 @@ import { membersTexts } from './members-texts.ts'
 import { nowTexts } from './now-texts.ts'
 import { shellTexts } from './shell-texts.ts'
 import { topicsTexts } from './topics-texts.ts'
+import { workTexts } from './work-texts.ts'
 
 /** All texts of the page. Names in braces are replaced by values. */
 const texts = {
@@ -18,6 +19,7 @@ const texts = {
   ...topicsTexts,
   ...keysTexts,
   ...actionsTexts,
+  ...workTexts,
 }
 
 export type TextKey = keyof typeof texts

@@ -11,6 +11,7 @@ export const topicsTexts = {
   topicsNone: ['Nobody publishes or subscribes yet.', '还没有发布者或订阅者。'],
   topicsIncomplete: ['Incomplete data from: {names}', '以下成员的信息不完整：{names}'],
   topic: ['Topic', '主题'],
+  perSecond: ['Per second', '每秒'],
   publishedBy: ['Published by', '发布者'],
   subscribers: ['Subscribers', '订阅者'],
   gaps: ['Gaps', '缺口'],

@@ -1,6 +1,6 @@
 import { computed, signal } from '@preact/signals'
 
-export const views = ['now', 'members', 'keys', 'topics', 'events', 'actions'] as const
+export const views = ['now', 'members', 'keys', 'topics', 'events', 'actions', 'work'] as const
 export type View = (typeof views)[number]
 
 export interface Route {

@@ -1,11 +1,15 @@
 import { signal } from '@preact/signals'
 import type { Links, Owners, Topics } from '../api/types.ts'
+import { topicRates } from '../logic/topic-rates.ts'
 import { client } from './session.ts'
 
 export interface TopicsRead {
   readonly topics: Topics
   readonly links: Links
   readonly owners: Owners
+  /** Messages a second since the previous read, by topic. */
+  readonly rates: ReadonlyMap<string, number>
+  readonly at: number
 }
 
 /**
@@ -20,5 +24,8 @@ export async function pollTopics(signal: AbortSignal): Promise<void> {
     client.json<Links>('v1/links', options),
     client.json<Owners>('v1/owners', options),
   ])
-  topicsRead.value = { topics, links, owners }
+  const at = Date.now()
+  const before = topicsRead.value ?? { topics, at }
+  const rates = topicRates(before.topics, topics, at - before.at)
+  topicsRead.value = { topics, links, owners, rates, at }
 }

@@ -8,10 +8,11 @@ import { membersTexts } from '../../src/i18n/members-texts.ts'
 import { nowTexts } from '../../src/i18n/now-texts.ts'
 import { shellTexts } from '../../src/i18n/shell-texts.ts'
 import { topicsTexts } from '../../src/i18n/topics-texts.ts'
+import { workTexts } from '../../src/i18n/work-texts.ts'
 
 const tables = [
   ...[shellTexts, nowTexts, membersTexts, keysTexts],
-  ...[topicsTexts, eventsTexts, actionsTexts],
+  ...[topicsTexts, eventsTexts, actionsTexts, workTexts],
 ]
 const texts = tables.flatMap((table) => Object.entries<readonly string[]>(table))
 

@@ -17,6 +17,7 @@ import { StoreFull } from '../keys/store-full.tsx'
 import { MembersView } from '../members/members-view.tsx'
 import { NowView } from '../now/now-view.tsx'
 import { TopicsView } from '../topics/topics-view.tsx'
+import { WorkView } from '../work/work-view.tsx'
 import { Disconnected } from './disconnected.tsx'
 import { Header } from './header.tsx'
 import { LiveRegions } from './live-regions.tsx'
@@ -31,6 +32,7 @@ const pages: Readonly<Record<View, () => JSX.Element>> = {
   topics: TopicsView,
   events: EventsView,
   actions: ActionsView,
+  work: WorkView,
 }
 
 export function App() {

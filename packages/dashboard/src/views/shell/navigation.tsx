@@ -8,6 +8,7 @@ export const viewTitles = {
   topics: 'viewTopics',
   events: 'viewEvents',
   actions: 'viewActions',
+  work: 'viewWork',
 } as const
 
 export function Navigation() {

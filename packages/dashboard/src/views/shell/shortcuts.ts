@@ -16,7 +16,7 @@ export function listenToKeys(): void {
 function pressed(key: string): boolean {
   if (key === '?') openDialog.value = 'help'
   else if (key === '/') document.querySelector<HTMLElement>('[data-search]')?.focus()
-  else if (/^[1-6]$/.test(key)) {
+  else if (/^[1-7]$/.test(key)) {
     closeDialog()
     const view = views[Number(key) - 1]
     if (view !== undefined) go(view)

@@ -1,43 +1,19 @@
-import { useSignal, useSignalEffect } from '@preact/signals'
-import type { ComponentChildren } from 'preact'
 import { ApiProblem } from '../../api/problem.ts'
-import type { Links, Owners, Topics } from '../../api/types.ts'
+import type { Links, Owners } from '../../api/types.ts'
 import { t } from '../../i18n/index.ts'
 import { spanText } from '../../i18n/span.ts'
-import { formatBytes } from '../../logic/format.ts'
+import { formatBytes, threeDigits } from '../../logic/format.ts'
 import { Empty, Loading, Problem } from '../../parts/notice.tsx'
-import { isLive } from '../../state/connection.ts'
-import { repeat } from '../../state/repeat.ts'
-import { pollTopics, topicsRead } from '../../state/topics.ts'
+import { namesText, PlainTable } from '../../parts/plain-table.tsx'
+import { usePolling } from '../../state/polling.ts'
+import { pollTopics, type TopicsRead, topicsRead } from '../../state/topics.ts'
 
-const pollMs = 2_000
-/** Rows of a table. If there are more, we give their number. */
-const maxRows = 50
 /** Ignore small amounts: our own request for this table is on the link, too. */
 const worthTelling = 1_000
-/** Names in a cell. If there are more, we give their number. */
-const maxNames = 3
 
 /** Topics with their publishers and subscribers, who does what, and the connections in between. */
 export function TopicsView() {
-  const problem = useSignal<unknown>(undefined)
-  useSignalEffect(() => {
-    if (!isLive.value) return undefined
-    const looking = new AbortController()
-    const read = async (signal: AbortSignal): Promise<void> => {
-      await pollTopics(signal)
-      problem.value = undefined
-    }
-    repeat(
-      read,
-      () => pollMs,
-      looking.signal,
-      (error) => {
-        problem.value = error
-      },
-    )
-    return () => looking.abort()
-  })
+  const problem = usePolling(pollTopics)
   if (problem.value instanceof ApiProblem && problem.value.status === 404) {
     return <Empty title={t('topicsMissing')} />
   }
@@ -57,7 +33,7 @@ export function TopicsView() {
               {t('topicsIncomplete', { names: namesText(read.topics.incomplete) })}
             </p>
           )}
-          <TopicTable {...read.topics} />
+          <TopicTable {...read} />
           <OwnerTable {...read.owners} />
           <LinkTable {...read.links} />
         </>
@@ -66,16 +42,28 @@ export function TopicsView() {
   )
 }
 
-function TopicTable({ topics }: Topics) {
+function TopicTable({ topics: { topics }, rates }: TopicsRead) {
+  const rateOf = ({ name }: { readonly name: string }): number => rates.get(name) ?? 0
+  const sorted = topics.toSorted(
+    (a, b) => rateOf(b) - rateOf(a) || b.subscribers.length - a.subscribers.length,
+  )
   return (
-    <Table
+    <PlainTable
       title={t('topicsTitle')}
       none={t('topicsNone')}
-      headings={[t('topic'), t('messages'), t('publishedBy'), t('subscribers'), t('gaps')]}
-      rows={topics.map(({ gaps, name, publishers, subscribers }) => {
+      headings={[
+        t('topic'),
+        t('perSecond'),
+        t('messages'),
+        t('publishedBy'),
+        t('subscribers'),
+        t('gaps'),
+      ]}
+      rows={sorted.map(({ gaps, name, publishers, subscribers }) => {
         const busiest = publishers.toSorted((a, b) => b.messages - a.messages)
         return [
           name,
+          rateOf({ name }) === 0 ? '' : threeDigits(rateOf({ name })),
           busiest.reduce((sum, { messages }) => sum + messages, 0).toLocaleString('en'),
           namesText(busiest.map(({ member }) => member)),
           namesText(subscribers),
@@ -98,7 +86,7 @@ function OwnerTable({ handlers, singletons }: Owners) {
   })
   const answers = handlers.map(({ members, name }) => [name, t('jobAnswers'), namesText(members)])
   return (
-    <Table
+    <PlainTable
       title={t('ownersTitle')}
       none={t('ownersNone')}
       headings={[t('job'), t('kind'), t('jobWhere')]}
@@ -123,7 +111,7 @@ function LinkTable({ links }: Links) {
       a.openMs - b.openMs,
   )
   return (
-    <Table
+    <PlainTable
       title={t('linksTitle')}
       none={t('linksNone')}
       headings={[t('linkBetween'), t('linkOpen'), t('linkWaiting')]}
@@ -134,56 +122,4 @@ function LinkTable({ links }: Links) {
       ])}
     />
   )
-}
-
-interface TableProps {
-  readonly title: string
-  readonly none: string
-  readonly headings: readonly string[]
-  readonly rows: readonly (readonly ComponentChildren[])[]
-}
-
-/** A column without any text is left out. */
-function Table({ headings, none, rows, title }: TableProps) {
-  const columns = [...headings.keys()].filter((index) => rows.some((cells) => cells[index] !== ''))
-  return (
-    <section>
-      <h2>{title}</h2>
-      {rows.length === 0 ? (
-        <p class="hint">{none}</p>
-      ) : (
-        <table class="plain" aria-label={title}>
-          <thead>
-            <tr>
-              {columns.map((index) => (
-                <th key={index} scope="col">
-                  {headings[index]}
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {rows.slice(0, maxRows).map((cells) => (
-              <tr key={cells[0] as string}>
-                {columns.map((index) => (
-                  <td key={index} data-heading={headings[index]}>
-                    {cells[index]}
-                  </td>
-                ))}
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      )}
-      {rows.length > maxRows && (
-        <p class="hint">{t('andMore', { count: rows.length - maxRows })}</p>
-      )}
-    </section>
-  )
-}
-
-function namesText(names: readonly string[]): string {
-  const first = names.slice(0, maxNames).join(', ')
-  const count = names.length - maxNames
-  return count > 0 ? t('namesAndMore', { names: first, count }) : first
 }

@@ -1,0 +1,27 @@
+import { type ReadonlySignal, useSignal, useSignalEffect } from '@preact/signals'
+import { isLive } from './connection.ts'
+import { repeat } from './repeat.ts'
+
+const pollMs = 2_000
+
+/**
+ * Reads again and again while the view is shown, and starts anew when a signal changes that `read`
+ * has looked at before its first `await`. Returns the error of the last attempt, if it failed.
+ */
+export function usePolling(read: (signal: AbortSignal) => Promise<void>): ReadonlySignal<unknown> {
+  const problem = useSignal<unknown>(undefined)
+  useSignalEffect(() => {
+    if (!isLive.value) return undefined
+    const looking = new AbortController()
+    const attempt = async (signal: AbortSignal): Promise<void> => {
+      await read(signal)
+      problem.value = undefined
+    }
+    const failed = (error: unknown): void => {
+      problem.value = error
+    }
+    repeat(attempt, () => pollMs, looking.signal, failed)
+    return () => looking.abort()
+  })
+  return problem
+}
