@@ -6,7 +6,7 @@ import {
   isNoOlder,
   type MemberOrder,
   sortMembers,
-} from '../logic/member-table.ts'
+} from '../logic/member-list.ts'
 
 /** By name. Bound: the members that the agent remembers. Undefined until the first read. */
 export const members = signal<ReadonlyMap<string, Member> | undefined>(undefined)

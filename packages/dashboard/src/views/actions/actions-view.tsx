@@ -1,6 +1,6 @@
 import { t } from '../../i18n/index.ts'
-import { type DialogName, openDialog } from '../../state/dialogs.ts'
 import { localMember } from '../../state/members.ts'
+import { type DialogName, openDialog } from '../../state/open-dialog.ts'
 import { GossipKeys } from './gossip-keys.tsx'
 
 /** Actions on the agent's own member. Each asks for confirmation. */

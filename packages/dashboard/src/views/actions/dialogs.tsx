@@ -1,7 +1,7 @@
 import { t } from '../../i18n/index.ts'
 import { ActionDialog } from '../../parts/action-dialog.tsx'
-import { closeDialog, openDialog } from '../../state/dialogs.ts'
 import { putGossipKey, removeGossipKey } from '../../state/gossip-keys.ts'
+import { closeDialog, openDialog } from '../../state/open-dialog.ts'
 import { HelpDialog } from '../shell/help-dialog.tsx'
 import { KeyAddDialog } from './key-add-dialog.tsx'
 import { JoinDialog, LeaveDialog, MetadataDialog } from './member-dialogs.tsx'

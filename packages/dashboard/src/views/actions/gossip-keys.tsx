@@ -2,8 +2,8 @@ import { useSignalEffect } from '@preact/signals'
 import { t } from '../../i18n/index.ts'
 import { Problem } from '../../parts/notice.tsx'
 import { isLive } from '../../state/connection.ts'
-import { openDialog } from '../../state/dialogs.ts'
 import { gossipKeys, keysProblem, readGossipKeys } from '../../state/gossip-keys.ts'
+import { openDialog } from '../../state/open-dialog.ts'
 
 /** The gossip keys, and how to rotate them without losing a member. */
 export function GossipKeys() {

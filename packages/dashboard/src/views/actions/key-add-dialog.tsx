@@ -2,8 +2,8 @@ import { useSignal } from '@preact/signals'
 import { t } from '../../i18n/index.ts'
 import { ActionDialog, formText } from '../../parts/action-dialog.tsx'
 import { Field } from '../../parts/field.tsx'
-import { closeDialog } from '../../state/dialogs.ts'
 import { newGossipKey, putGossipKey } from '../../state/gossip-keys.ts'
+import { closeDialog } from '../../state/open-dialog.ts'
 
 /** The first step of a rotation: add a key that only decrypts. */
 export function KeyAddDialog() {

@@ -4,8 +4,8 @@ import { shownBytes } from '../../logic/bytes.ts'
 import { ActionDialog, formText } from '../../parts/action-dialog.tsx'
 import { Field } from '../../parts/field.tsx'
 import { readAll } from '../../state/connection.ts'
-import { closeDialog } from '../../state/dialogs.ts'
 import { allMembers, localMember } from '../../state/members.ts'
+import { closeDialog } from '../../state/open-dialog.ts'
 import { client } from '../../state/session.ts'
 
 /** Longer than the agent's own time-out. */

@@ -1,7 +1,7 @@
 import type { Member } from '../../api/types.ts'
 import { t } from '../../i18n/index.ts'
 import { formatAddress, formatMs } from '../../logic/format.ts'
-import { type MemberColumn, memberColumns } from '../../logic/member-table.ts'
+import { type MemberColumn, memberColumns } from '../../logic/member-list.ts'
 import { metadataLine } from '../../logic/metadata.ts'
 import { Age } from '../../parts/age.tsx'
 import { Countdown } from '../../parts/countdown.tsx'

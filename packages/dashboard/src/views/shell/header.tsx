@@ -1,6 +1,6 @@
 import { t } from '../../i18n/index.ts'
 import { Logo, Sign } from '../../parts/icons.tsx'
-import { openDialog } from '../../state/dialogs.ts'
+import { openDialog } from '../../state/open-dialog.ts'
 import { signIn } from '../../state/session.ts'
 import { ConnectionState } from './connection-state.tsx'
 import { Navigation } from './navigation.tsx'

@@ -1,4 +1,4 @@
-import { closeDialog, openDialog } from '../../state/dialogs.ts'
+import { closeDialog, openDialog } from '../../state/open-dialog.ts'
 import { singleKeys } from '../../state/preferences.ts'
 import { go, views } from '../../state/route.ts'
 

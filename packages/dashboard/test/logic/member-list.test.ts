@@ -6,7 +6,7 @@ import {
   isNoOlder,
   type MemberColumn,
   sortMembers,
-} from '../../src/logic/member-table.ts'
+} from '../../src/logic/member-list.ts'
 
 const versions = { min: 1, max: 5, current: 2 }
 
