@@ -8,6 +8,7 @@ import { LeaseClient } from '../../packages/toolkit/src/leases/peers/machine/lea
 import { LeaseTable } from '../../packages/toolkit/src/leases/peers/machine/lease-table.ts'
 import { Liveness } from '../../packages/toolkit/src/leases/peers/machine/liveness.ts'
 import { Machine } from '../../packages/toolkit/src/leases/peers/machine/machine.ts'
+import { Merging } from '../../packages/toolkit/src/leases/peers/machine/merging.ts'
 import { Proposer } from '../../packages/toolkit/src/leases/peers/machine/proposer.ts'
 import { Replication } from '../../packages/toolkit/src/leases/peers/machine/replication.ts'
 import { World } from './world.ts'
@@ -52,9 +53,11 @@ export const safeguards = [
     remove: fixed(Expiry, 'isOver', true),
   },
   {
-    name: 'an old grant is asked for again',
+    name: 'an old grant is not used',
     where: 'two start',
-    remove: fixed(LeaseClient, 'isTooOld', false),
+    remove: (replace) => {
+      for (const member of ['isTooOld', 'isTooBusy']) fixed(LeaseClient, member, false)(replace)
+    },
   },
   {
     name: 'a sealed acceptor votes no more',
@@ -154,6 +157,6 @@ export const safeguards = [
   {
     name: 'the other side of a split offers its claims',
     where: 'heals',
-    remove: fixed(Machine, 'offerLog'),
+    remove: fixed(Merging, 'offerLog'),
   },
 ]

@@ -2,7 +2,10 @@
 import { SAFE_SHARE } from '../../packages/toolkit/src/leases/lease-store.ts'
 import type { History } from '../../packages/toolkit/src/leases/peers/machine/epochs.ts'
 import type { Host, Peer, Status } from '../../packages/toolkit/src/leases/peers/machine/host.ts'
-import type { Ticket } from '../../packages/toolkit/src/leases/peers/machine/lease-client.ts'
+import type {
+  LeaseOutcome,
+  Ticket,
+} from '../../packages/toolkit/src/leases/peers/machine/lease-client.ts'
 import { Machine } from '../../packages/toolkit/src/leases/peers/machine/machine.ts'
 import type { Message } from '../../packages/toolkit/src/leases/peers/machine/messages.ts'
 
@@ -34,6 +37,7 @@ export class Process implements Host {
   isLeaving = false
   hasLeft = false
   announcement: History | undefined
+  merged: number | undefined
   ticket: Ticket | undefined
   /** The deadline that the work under the lock goes by. */
   holdsUntil = Number.NEGATIVE_INFINITY
@@ -86,6 +90,14 @@ export class Process implements Host {
     this.repeatAnnouncement()
   }
 
+  announceMerged(lineage: number): void {
+    this.merged = lineage
+  }
+
+  mergedInto(id: string): number | undefined {
+    return this.world.find(id).merged
+  }
+
   recovered(): void {
     this.world.warnings++
   }
@@ -133,7 +145,8 @@ export class Process implements Host {
   lock(): void {
     const { leases } = this.machine
     const ticket = leases.newTicket('lock')
-    const done = (): void => {
+    const done = (outcome: LeaseOutcome): void => {
+      if (outcome === 'late') return void this.calls.push(() => this.lock())
       this.ticket = ticket
       this.holdsUntil = ticket.stamp + SAFE_SHARE * LEASE_MS
       this.world.granted(this, ticket.token)
@@ -152,7 +165,7 @@ export class Process implements Host {
     this.unlock()
     this.run(() => {
       this.isLeaving = true
-      this.machine.offerLog()
+      this.machine.merging.offerLog()
     })
   }
 

@@ -15,6 +15,7 @@ import {
   ANNOUNCEMENT,
   HAS_EPOCHS,
   instanceOf,
+  MERGED,
   nameOf,
   processId,
   STORE,
@@ -174,6 +175,15 @@ export class Driver implements Feature, Host {
 
   announce(history: History | undefined): void {
     this.node.state.set(ANNOUNCEMENT, history)
+  }
+
+  announceMerged(lineage: number): void {
+    this.node.state.set(MERGED, lineage)
+  }
+
+  mergedInto(id: string): number | undefined {
+    const lineage = this.node.state.get(nameOf(id), MERGED)
+    return typeof lineage === 'number' ? lineage : undefined
   }
 
   recovered(lost: readonly string[]): void {

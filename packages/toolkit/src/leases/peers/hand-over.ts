@@ -90,10 +90,10 @@ export class HandOver implements Feature {
 
   /** Whether a process that stays has all the claims of this one. */
   private hasCopy(successors: readonly string[]): boolean {
-    const { log, replication, epochs, hasUnoffered } = this.driver.machine
+    const { log, replication, epochs, merging } = this.driver.machine
     const leader = epochs.current?.acceptors[0]
     const hasAll = (id: string): boolean =>
-      replication.hasDelivered(id) || (id === leader && !hasUnoffered)
+      replication.hasDelivered(id) || (id === leader && !merging.hasUnoffered)
     return log.size === 0 || successors.some(hasAll) || this.older.hasCopy
   }
 

@@ -341,7 +341,7 @@ export class OlderReleases implements Feature {
     if (known !== undefined && (isKnown || now + leftMs <= known.until + TRAVEL_MS)) return
     const isLive = known !== undefined && known.until > now
     machine.log.write(now, key, isLive ? known.holder : holder, now + leftMs, known?.epoch ?? 0)
-    machine.offerLog()
+    machine.merging.offerLog()
   }
 
   private serve(from: string, { cursor, instance, wantsReservations, copies }: Pull): object {

@@ -141,6 +141,7 @@ export class PeerStore implements LeaseStore {
     const decide = async (): Asking['granted'] => {
       const outcome = await ask(ticket.token, waits)
       if (outcome === 'full') throw new Error('The acceptors hold as many leases as they can.')
+      if (outcome === 'late') throw new Error('This process was too busy to use the lease in time.')
       if (outcome === 'refused' || isCancelled) return undefined
       this.granted.set(request.name, { holder: request.holder, ticket })
       if (older.arePresent) {

@@ -8,6 +8,8 @@ export const STORE = 'lease-store'
 export const HAS_EPOCHS = 'lease-epochs'
 /** The entry of the member state in which a leader announces its epoch. */
 export const ANNOUNCEMENT = 'lease-leader'
+/** The entry of the member state that names the lineage whose leader has a process's claims. */
+export const MERGED = 'lease-merged'
 
 const INSTANCE_LENGTH = 16
 /** Stands for the instance of a member whose state has not arrived. */

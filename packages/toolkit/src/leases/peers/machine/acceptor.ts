@@ -28,6 +28,7 @@ export class Acceptor {
   private readonly claims: ClaimLog
   /** The proposal that has been told of the doubt. */
   private doubtReportedTo = 0
+  private wokeAt = Number.NEGATIVE_INFINITY
   /** The latest renewal of each owner that came between two epochs. */
   private readonly postponed = new Map<string, Body<'renew'>>()
 
@@ -52,6 +53,23 @@ export class Acceptor {
   doubt(): void {
     this.isDoubtful = true
     this.doubtReportedTo = 0
+    this.wokeAt = this.host.holderNow()
+  }
+
+  /** No recovery goes past a leader that runs, so its answer to a renewal ends the doubt. */
+  askAboutDoubt(): void {
+    const { host, epoch } = this
+    if (!this.isDoubtful || epoch === undefined) return
+    const [leader] = epoch.acceptors
+    if (leader === host.self || host.statusOf(leader) !== 'up') return
+    const { leaseMs } = host
+    host.send(leader, { type: 'renew', epoch: epoch.number, stamp: host.holderNow(), leaseMs })
+  }
+
+  onRenewed(from: string, { epoch: number, stamp, isDoubtful }: Body<'renewed'>): void {
+    const { epoch } = this
+    const isFromLeader = epoch?.number === number && epoch.acceptors[0] === from
+    if (isFromLeader && isDoubtful === false && stamp >= this.wokeAt) this.isDoubtful = false
   }
 
   /** Stops voting in all earlier epochs. Returns false if a later proposal has come first. */
@@ -95,14 +113,14 @@ export class Acceptor {
 
   /** A renewal counts in whichever epoch it arrives, so that a busy holder needs no second try. */
   onRenew(from: string, renewal: Body<'renew'>): void {
-    const { host, epoch, epochs } = this
+    const { host, epoch, epochs, isDoubtful } = this
     if (renewal.epoch < (epochs.current?.number ?? 0)) this.tellNews(from)
     if (epoch === undefined) {
       if (this.installed !== undefined || this.isSealed) this.postponed.set(from, renewal)
       return
     }
     this.table.extend(from, host.now() + renewal.leaseMs)
-    host.send(from, { type: 'renewed', epoch: epoch.number, stamp: renewal.stamp })
+    host.send(from, { type: 'renewed', epoch: epoch.number, stamp: renewal.stamp, isDoubtful })
   }
 
   onVote(from: string, vote: Vote): void {

@@ -11,7 +11,8 @@ export function acceptorCount(processes: number, minimum: number): number {
 
 /**
  * Picks the acceptors of an epoch that this process leads: the oldest processes, on different hosts
- * where possible. A present acceptor is not replaced for a short silence.
+ * where possible. A present acceptor stays through a short silence. After a long one it goes even
+ * without a replacement, because one crash would otherwise leave a majority that needs its answer.
  */
 export function chooseAcceptors(
   host: Host,
@@ -32,7 +33,5 @@ export function chooseAcceptors(
   fill(count, staying, (peer) => isFit(peer) && isAlone(peer))
   fill(count, staying, isFit)
   fill(minimum, living, isFit)
-  // Silent acceptors stay while the others are a majority without them.
-  fill(Math.min(count, 2 * chosen.size - 1), staying, ({ id }) => present.includes(id))
   return [...chosen].map(({ id }) => id)
 }

@@ -2,6 +2,7 @@ import type { ClaimRequest } from '../../lease-store.ts'
 import type { ClaimLog } from './claim-log.ts'
 import type { Epochs } from './epochs.ts'
 import type { Host } from './host.ts'
+import type { Merging } from './merging.ts'
 import type { Body } from './messages.ts'
 import { Pending } from './pending.ts'
 import { Tally } from './tally.ts'
@@ -19,13 +20,12 @@ export class ClaimClient {
   private readonly host: Host
   private readonly epochs: Epochs
   private readonly log: ClaimLog
-  private readonly hasUnoffered: () => boolean
+  private readonly merging: Merging
   private readonly calls = new Map<string, Call>()
   private wokeAt = Number.NEGATIVE_INFINITY
 
-  /** @param hasUnoffered whether the log may have claims that the leader lacks */
-  constructor(host: Host, epochs: Epochs, log: ClaimLog, hasUnoffered: () => boolean) {
-    this.hasUnoffered = hasUnoffered
+  constructor(host: Host, epochs: Epochs, log: ClaimLog, merging: Merging) {
+    this.merging = merging
     this.host = host
     this.epochs = epochs
     this.log = log
@@ -81,9 +81,7 @@ export class ClaimClient {
 
   private send({ request, pending }: Call): void {
     const leader = this.epochs.current?.acceptors[0]
-    if (leader === undefined) return
-    // After a split, the leader has to learn what this side knows of the key before it decides.
-    if (this.hasUnoffered() && this.log.get(request.name) !== undefined) return
+    if (leader === undefined || this.merging.holdsBack(request.name)) return
     const now = this.host.holderNow()
     const waitedMs = Math.floor(now - pending.calledAt)
     this.host.send(leader, {

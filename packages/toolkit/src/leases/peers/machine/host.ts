@@ -33,6 +33,10 @@ export interface Host {
   send(to: string, message: Message): void
   /** Tells every present and future process of the epoch that this one leads. */
   announce(history: History | undefined): void
+  /** Tells every process that the leader of this lineage has all the claims that this one knows. */
+  announceMerged(lineage: number): void
+  /** The lineage that the process has last announced in that way. Version 0.3 announces none. */
+  mergedInto(id: string): number | undefined
   /** A recovery has ended, and claims that only these acceptors knew are forgotten. */
   recovered(lost: readonly string[]): void
 }

@@ -5,6 +5,7 @@ import { Expiry } from './expiry.ts'
 import type { Host } from './host.ts'
 import { type LeaseRecord, type LeaseTable, leaseEntryOf } from './lease-table.ts'
 import type { Body, Chain, LeaseEntry } from './messages.ts'
+import type { Tokens } from './tokens.ts'
 import { type Waiter, WaitQueues } from './wait-queues.ts'
 
 /** A snapshot has to fit into one message. This is about 150,000 leases with short names. */
@@ -23,18 +24,21 @@ export class Leader {
   private readonly host: Host
   private readonly table: LeaseTable
   private readonly claims: ClaimLog
+  private readonly tokens: Tokens
   private readonly queues: WaitQueues
   private readonly expiry: Expiry
   /** Grants that only a chain has seen. Those that last until the next tick go to all acceptors. */
   private readonly unspread = new Map<string, Waiter>()
   /** Leases that have ended since the last tick. */
   private readonly ended = new Map<string, LeaseEntry>()
+  private comparedAt = Number.NEGATIVE_INFINITY
 
-  constructor(host: Host, epoch: Epoch, table: LeaseTable, claims: ClaimLog) {
+  constructor(host: Host, epoch: Epoch, table: LeaseTable, claims: ClaimLog, tokens: Tokens) {
     this.host = host
     this.epoch = epoch
     this.table = table
     this.claims = claims
+    this.tokens = tokens
     this.queues = new WaitQueues(host)
     this.expiry = new Expiry(host, epoch, table, (owner) => this.releaseAllOf(owner))
     // A release may have been lost while there was no leader.
@@ -75,17 +79,21 @@ export class Leader {
 
   onAcquire(from: string, request: Body<'acquire'>): void {
     const { name, owner, ticket } = request
-    const { host, table, queues } = this
+    const { host, table, queues, tokens } = this
     const now = host.now()
     const lease = table.get(name)
     const isHolder = lease?.session.owner === owner && lease.ticket === ticket
     const waiter = { client: from, request, heardAt: now, since: now - request.waitedMs }
     const isFull = lease === undefined && table.bytes >= MAX_LEASE_BYTES
+    // A holder from another lineage asks for its lease again, and names its token.
+    const isForeign = !isHolder && owner === from && request.floor > 0
+    if (isForeign && lease !== undefined) tokens.addForeign(now, name, request.floor)
+    const isOvertaken = isForeign && tokens.isOvertaken(name, request.floor)
     if (isHolder) {
       // A record without a token in use may never have had a quorum, and is as good as a new grant.
       const mayGrant = !this.isHolding || request.floor === lease.token
       if (mayGrant) this.grant(waiter, Math.max(lease.token, request.floor), true)
-    } else if (isFull || (owner !== from && this.isClaimed(name, owner))) {
+    } else if (isFull || isOvertaken || (owner !== from && this.isClaimed(name, owner))) {
       host.send(from, { type: 'refuse', owner, ticket, isFull })
     } else if (lease === undefined && !queues.has(name) && !this.isHolding) {
       this.grant(waiter, this.nextToken(request), request.isRetry)
@@ -123,6 +131,7 @@ export class Leader {
   tick(): void {
     const { host, epoch, table, ended } = this
     this.expiry.ask()
+    this.tellOvertaken()
     for (const name of this.queues.sweep()) if (table.get(name) === undefined) this.grantNext(name)
     for (const [name, waiter] of this.unspread) {
       const lease = table.get(name)
@@ -140,6 +149,17 @@ export class Leader {
   /** After a recovery, a holder on the other side of a split gets the time to lapse. */
   private get isHolding(): boolean {
     return this.host.now() < this.table.holdUntil
+  }
+
+  /** The lease stays until its holder has ended the work and released it. */
+  private tellOvertaken(): void {
+    const { host, table } = this
+    if (host.now() < this.comparedAt + CHECK_INTERVAL_MS) return
+    this.comparedAt = host.now()
+    for (const [name, token] of this.tokens.foreignEntries) {
+      const lease = table.get(name)
+      if (lease !== undefined && lease.token < token) this.check(lease.session.owner, [lease])
+    }
   }
 
   /** An older release takes a short lease on a key before it claims it. */
@@ -165,6 +185,7 @@ export class Leader {
     const { client, request, heardAt } = waiter
     const { name, owner, ticket, stamp, leaseMs } = request
     this.table.put(this.table.extend(owner, heardAt + leaseMs), [name, ticket, token])
+    this.tokens.add(heardAt, name, token)
     const isSpread = this.propose(client, this.followersUp(client), toAll, (chain) => {
       return { type: 'grant', name, owner, ticket, stamp, leaseMs, token, chain }
     })
@@ -174,7 +195,7 @@ export class Leader {
   /** The wall clock keeps tokens growing through a restart of all processes, if it is about right. */
   private nextToken({ floor }: Body<'acquire'>): number {
     const lowest = floor > 0 ? floor : Math.floor(this.host.wallNow()) * 1_000
-    return Math.max(this.table.highestToken + 1, lowest)
+    return Math.max(this.table.highestToken + 1, this.tokens.highestForeign + 1, lowest)
   }
 
   /** Sends a decision along one chain, or to each acceptor. Returns whether all were sent it. */
@@ -212,6 +233,13 @@ export class Leader {
   }
 
   private check(owner: string, leases: readonly LeaseRecord[]): void {
-    this.host.send(owner, { type: 'check', leases: leases.map(leaseEntryOf) })
+    const entries = leases.map(
+      ({ name, ticket, token }): LeaseEntry => [
+        name,
+        ticket,
+        Math.max(token, this.tokens.foreignOf(name)),
+      ],
+    )
+    this.host.send(owner, { type: 'check', leases: entries })
   }
 }

@@ -1,11 +1,13 @@
 import { SAFE_SHARE } from '../../lease-store.ts'
-import { type Epochs, halfOf } from './epochs.ts'
+import { type Epoch, type Epochs, halfOf } from './epochs.ts'
 import type { Host } from './host.ts'
+import type { Liveness } from './liveness.ts'
 import type { Body, LeaseEntry } from './messages.ts'
 import { Pending } from './pending.ts'
 import { Tally } from './tally.ts'
 
-export type LeaseOutcome = 'granted' | 'refused' | 'full'
+/** `late` means that this process was too busy to use its grant, and has released it. */
+export type LeaseOutcome = 'granted' | 'refused' | 'full' | 'late'
 
 /** One request for a lease, and then the lease. */
 export class Ticket {
@@ -19,6 +21,8 @@ export class Ticket {
   stamp = Number.NEGATIVE_INFINITY
   /** The lineage in which it was granted. */
   lineage = 0
+  /** Another lineage has granted the name with a higher token. */
+  isOvertaken = false
   /** The question that the leader has yet to answer. */
   question: Question | undefined
 
@@ -30,7 +34,7 @@ export class Ticket {
   }
 
   isValid(now: number): boolean {
-    return now < this.stamp + SAFE_SHARE * this.leaseMs
+    return !this.isOvertaken && now < this.stamp + SAFE_SHARE * this.leaseMs
   }
 }
 
@@ -46,8 +50,8 @@ export interface QuestionOptions {
 
 interface Question extends Required<QuestionOptions> {
   readonly pending: Pending
-  /** A grant has come with an old stamp, and was asked for again. */
-  isRefreshed: boolean
+  /** When it was first asked again because its grant had an old stamp. */
+  refreshedAt: number | undefined
 }
 
 interface Renewal {
@@ -64,17 +68,21 @@ const RENEW_RETRY_MS = 300
 export class LeaseClient {
   private readonly host: Host
   private readonly epochs: Epochs
+  private readonly liveness: Liveness
   private readonly tickets = new Map<number | string, Ticket>()
   private readonly asking = new Set<Ticket>()
   private readonly held = new Set<Ticket>()
   private readonly renewals = new Set<Renewal>()
   private readonly renewed = new Tally()
   private renewedAt = Number.NEGATIVE_INFINITY
+  /** The latest stamp that an acceptor without doubt has confirmed. */
+  private vouchedFor = Number.NEGATIVE_INFINITY
   private heldBackUntil = Number.NEGATIVE_INFINITY
   private count = 0
 
-  constructor(host: Host, epochs: Epochs) {
+  constructor(host: Host, epochs: Epochs, liveness: Liveness) {
     this.host = host
+    this.liveness = liveness
     this.epochs = epochs
   }
 
@@ -97,7 +105,7 @@ export class LeaseClient {
     const pending = new Pending(this.host.holderNow())
     pending.isRetry = this.tickets.has(this.keyOf(ticket.owner, ticket.number))
     const { waits, waitedMs = 0, floor, done } = options
-    ticket.question = { waits, waitedMs, floor, done, pending, isRefreshed: false }
+    ticket.question = { waits, waitedMs, floor, done, pending, refreshedAt: undefined }
     this.tickets.set(this.keyOf(ticket.owner, ticket.number), ticket)
     this.asking.add(ticket)
     this.send(ticket)
@@ -131,9 +139,12 @@ export class LeaseClient {
         : question.pending.tally.add(token, chain.voters, chain.quorum, stamp)
     if (confirmed === undefined) return
     const now = host.holderNow()
-    if (this.isTooOld(ticket, question, now - confirmed)) {
-      question.isRefreshed = true
+    if (this.isTooBusy(ticket, question, confirmed)) {
+      this.settle(ticket, 'late')
+      this.release(ticket)
+    } else if (this.isTooOld(ticket, question, now - confirmed)) {
       if (question.pending.sentAt <= confirmed || question.pending.isDue(now)) this.send(ticket)
+      question.refreshedAt ??= question.pending.sentAt
     } else if (ticket.token > 0 && !ticket.isValid(now)) this.settle(ticket, 'refused')
     else {
       ticket.token = token
@@ -150,21 +161,28 @@ export class LeaseClient {
 
   onCheck(from: string, { leases }: Body<'check'>): void {
     const { host } = this
-    for (const [name, ticket] of leases) {
+    for (const [name, ticket, token] of leases) {
       const known = this.tickets.get(ticket)
-      if (known !== undefined && this.held.has(known)) this.dropIfOver(known, host.holderNow())
+      if (known !== undefined && this.held.has(known)) {
+        // The answer to a question may raise the token.
+        known.isOvertaken ||= token > known.token && known.question === undefined
+        this.dropIfOver(known, host.holderNow())
+      }
       if (!this.tickets.has(ticket))
         host.send(from, { type: 'release', name, owner: host.self, ticket })
-      else if (leases.length === 1) host.send(from, { type: 'held', name, ticket })
+      else if (leases.length === 1 && !known?.isOvertaken)
+        host.send(from, { type: 'held', name, ticket })
     }
   }
 
-  onRenewed(from: string, { epoch: number, stamp }: Body<'renewed'>): void {
+  onRenewed(from: string, { epoch: number, stamp, isDoubtful }: Body<'renewed'>): void {
     const epoch = this.epochs.current
     const voter = epoch?.acceptors.indexOf(from) ?? -1
     if (epoch?.number !== number || voter < 0) return
-    const confirmed = this.renewed.add(number, [voter], halfOf(epoch), stamp)
-    if (confirmed === undefined) return
+    if (isDoubtful !== true) this.vouchedFor = Math.max(this.vouchedFor, stamp)
+    const byHalf = this.renewed.add(number, [voter], halfOf(epoch), stamp)
+    if (byHalf === undefined) return
+    const confirmed = Math.min(byHalf, this.beyondDoubt(epoch))
     const now = this.host.holderNow()
     for (const renewal of this.renewals) {
       const valid = renewal.tickets.filter((ticket) => ticket.isValid(now))
@@ -200,7 +218,8 @@ export class LeaseClient {
     const names = new Set<string>()
     for (const ticket of this.asking) {
       const { question, name } = ticket
-      const isFirst = !names.has(name) || question?.waits === false || question?.isRefreshed
+      const isFirst =
+        !names.has(name) || question?.waits === false || question?.refreshedAt !== undefined
       if (isFirst && question?.pending.isDue(now)) this.send(ticket)
       names.add(name)
     }
@@ -211,9 +230,25 @@ export class LeaseClient {
     return lineage !== this.epochs.current?.lineage
   }
 
+  /**
+   * Doubtful acceptors may have slept through a recovery, so they confirm a renewal only with one
+   * that was awake, or with all that gossip lists. Returns the latest stamp for which that holds.
+   */
+  private beyondDoubt({ acceptors }: Epoch): number {
+    const listed = acceptors.filter((id) => this.host.statusOf(id) !== 'absent')
+    return Math.max(this.vouchedFor, this.renewed.confirmedBy(listed.length) ?? this.vouchedFor)
+  }
+
+  /** Its own stalls have made the grant too old. Asking again would keep the lease from all others. */
+  private isTooBusy({ token, leaseMs }: Ticket, { refreshedAt }: Question, stamp: number): boolean {
+    if (token > 0 || this.host.holderNow() - stamp <= leaseMs / 2) return false
+    const isSecondTry = refreshedAt !== undefined && stamp >= refreshedAt
+    return this.liveness.stalledMs > (isSecondTry ? 0 : leaseMs / 2)
+  }
+
   /** A lease counts from the holder's own request, and that may have waited in the queue. */
-  private isTooOld({ leaseMs }: Ticket, { waits, isRefreshed }: Question, ageMs: number): boolean {
-    return ageMs > (waits && !isRefreshed ? FRESH_MS : leaseMs / 2)
+  private isTooOld({ leaseMs }: Ticket, { waits, refreshedAt }: Question, ageMs: number): boolean {
+    return ageMs > (waits && refreshedAt === undefined ? FRESH_MS : leaseMs / 2)
   }
 
   private settle(ticket: Ticket, outcome: LeaseOutcome): void {

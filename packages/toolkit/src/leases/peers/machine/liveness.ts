@@ -1,5 +1,7 @@
 import type { Host, Status } from './host.ts'
 
+/** A process that stood still for this long may have been given up as failed or stuck. */
+export const DOUBT_MS = 4_500
 /** How long a process is waited for, counting only time in which this one was awake. */
 const PATIENCE_MS = 10_000
 /** Gossip calls a process stuck when it has been blocked for this long. */
@@ -21,6 +23,7 @@ export class Liveness {
   private readonly departed = new Map<string, 'left' | 'failed'>()
   private ranAt: number
   private wokeAt = Number.NEGATIVE_INFINITY
+  private sleptMs = 0
 
   constructor(host: Host) {
     this.host = host
@@ -31,12 +34,20 @@ export class Liveness {
     return this.host.now() < this.wokeAt + WAKING_MS
   }
 
+  /** How long this process stood still, if it has only just woken. */
+  get stalledMs(): number {
+    return this.isWaking ? this.sleptMs : 0
+  }
+
   /** Is called before each input. Returns how long this process has stood still. */
   run(): number {
     const now = this.host.holderNow()
     const gapMs = now - this.ranAt
     this.ranAt = now
-    if (gapMs > ASLEEP_MS) this.wokeAt = this.host.now()
+    if (gapMs > ASLEEP_MS) {
+      this.wokeAt = this.host.now()
+      this.sleptMs = gapMs
+    }
     return gapMs
   }
 
@@ -72,6 +83,13 @@ export class Liveness {
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
   }
 
+  /** It was running behind a split after all, so gossip gets the time to find it again. */
+  revive(id: string): void {
+    if (this.hasLeft(id) || !this.departed.delete(id)) return
+    this.silentSince.delete(id)
+    this.stuckSince.delete(id)
+  }
+
   /** The processes that have gone without a goodbye, and may be running behind a split. */
   get failed(): string[] {
     return [...this.departed.keys()].filter(
@@ -94,6 +112,17 @@ export class Liveness {
   /** It is lost, or has not been reachable for a long time. */
   isOverdue(id: string): boolean {
     return this.isLost(id) || this.hasLasted(this.silentSince.get(id))
+  }
+
+  /** It is blocked, and will doubt its state when it wakes. */
+  willDoubt(id: string): boolean {
+    const since = this.host.statusOf(id) === 'stuck' ? this.stuckSince.get(id) : undefined
+    return since !== undefined && this.host.now() - Math.max(since, this.wokeAt) >= DOUBT_MS
+  }
+
+  /** It was out of reach even before this process last stood still. */
+  wasSilentBeforeStall(id: string): boolean {
+    return (this.silentSince.get(id) ?? this.wokeAt) < this.wokeAt
   }
 
   private hasLasted(since: number | undefined): boolean {

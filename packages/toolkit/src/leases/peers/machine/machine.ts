@@ -6,14 +6,14 @@ import { Followers } from './followers.ts'
 import type { Host } from './host.ts'
 import { Leader } from './leader.ts'
 import { LeaseClient } from './lease-client.ts'
-import { Liveness } from './liveness.ts'
+import { DOUBT_MS, Liveness } from './liveness.ts'
+import { Merging } from './merging.ts'
 import type { Body, Message, Sealed } from './messages.ts'
 import type { Outcome } from './proposer.ts'
 import { Replication } from './replication.ts'
 import { Succession } from './succession.ts'
+import { Tokens } from './tokens.ts'
 
-/** A process that stood still for this long may have been given up as failed or stuck. */
-const DOUBT_MS = 4_500
 const PAGES_PER_SWEEP = 10
 const SWEEP_INTERVAL_MS = 500
 /** These may complete a change of epoch. */
@@ -38,14 +38,14 @@ export class Machine {
   readonly leases: LeaseClient
   readonly acceptor: Acceptor
   readonly replication: Replication
+  readonly merging: Merging
   /** When another process last took part in a change of epoch with this one. */
   changingAt = Number.NEGATIVE_INFINITY
   private readonly host: Host
   private readonly liveness: Liveness
   private readonly succession: Succession
+  private readonly tokens = new Tokens()
   private leading: { readonly leader: Leader; readonly followers: Followers } | undefined
-  /** Up to this cursor, the log may have claims that the leader lacks. */
-  private unoffered = 0
   private sweptAt = Number.NEGATIVE_INFINITY
   private readonly handlers: Handlers = {
     acquire: (from, message) => this.leaderFor(from)?.onAcquire(from, message),
@@ -55,7 +55,7 @@ export class Machine {
     check: (from, message) => this.leases.onCheck(from, message),
     held: (from, message) => this.leading?.leader.onHeld(from, message),
     renew: (from, message) => this.acceptor.onRenew(from, message),
-    renewed: (from, message) => this.leases.onRenewed(from, message),
+    renewed: (from, message) => this.onRenewed(from, message),
     claim: (from, message) => this.leaderFor(from)?.onClaim(from, message),
     decision: (from, message) => this.onVote(from, message),
     full: (_from, message) => this.claims.onFull(message),
@@ -77,15 +77,17 @@ export class Machine {
     const { epochs } = this
     const log = new ClaimLog(host.self)
     const liveness = new Liveness(host)
-    const replication = new Replication(host, log)
+    const replication = new Replication(host, log, this.tokens)
+    const parts = { host, epochs, liveness, replication }
     this.host = host
     this.log = log
     this.liveness = liveness
     this.replication = replication
-    this.claims = new ClaimClient(host, epochs, log, () => this.hasUnoffered)
-    this.leases = new LeaseClient(host, epochs)
+    this.merging = new Merging(parts, log)
+    this.claims = new ClaimClient(host, epochs, log, this.merging)
+    this.leases = new LeaseClient(host, epochs, liveness)
     this.acceptor = new Acceptor(host, epochs, log)
-    this.succession = new Succession({ host, epochs, liveness, replication }, this.acceptor)
+    this.succession = new Succession(parts, this.acceptor)
   }
 
   get isBusy(): boolean {
@@ -99,11 +101,7 @@ export class Machine {
   /** A change of epoch would need its answer. */
   get isNeeded(): boolean {
     const isAcceptor = ({ acceptors }: Epoch): boolean => acceptors.includes(this.host.self)
-    return this.hasUnoffered || this.epochs.open.some(isAcceptor)
-  }
-
-  get hasUnoffered(): boolean {
-    return this.unoffered > 0
+    return this.merging.hasUnoffered || this.epochs.open.some(isAcceptor)
   }
 
   /** Notices that this process has stood still. */
@@ -121,23 +119,24 @@ export class Machine {
       this.sweptAt = now
       this.log.sweep(now, PAGES_PER_SWEEP)
       this.acceptor.table.sweep(now)
+      this.tokens.sweep(now)
+      if (!this.liveness.isWaking) this.acceptor.askAboutDoubt()
     }
     this.reconsider()
     this.leading?.leader.tick()
     this.leading?.followers.tick()
+    this.merging.tick()
     this.claims.tick()
     this.leases.tick()
-    const leader = this.epochs.current?.acceptors[0]
-    if (leader === undefined || !this.hasUnoffered) return
-    if (this.replication.hasDelivered(leader, this.unoffered)) this.unoffered = 0
-    else this.replication.offer(leader)
   }
 
   /** The host's view of the processes may have changed. */
   reconsider(): void {
     const ids = new Set<string>()
     for (const { id } of this.host.peers()) ids.add(id)
-    for (const { acceptors } of this.epochs.open) for (const id of acceptors) ids.add(id)
+    for (const { acceptors } of [...this.epochs.open, ...this.merging.unmerged]) {
+      for (const id of acceptors) ids.add(id)
+    }
     this.liveness.observe(ids)
     this.advance()
   }
@@ -164,16 +163,14 @@ export class Machine {
     if (current.acceptors[0] !== host.self) host.announce(undefined)
     // The other side of a split does not know what was won on this side, nor what is held.
     if (current.lineage !== former?.lineage) {
-      this.offerLog()
-      if (former !== undefined && acceptor.promised !== current.lineage) this.leases.holdBack()
+      if (former !== undefined && acceptor.promised !== current.lineage) {
+        this.merging.begin(former, current)
+        this.leases.holdBack()
+      }
+      this.merging.offerLog()
     }
     this.claims.onEpoch()
     this.leases.onEpoch()
-  }
-
-  /** Makes sure that the leader gets all claims that are in the log now. */
-  offerLog(): void {
-    this.unoffered = this.log.end
   }
 
   receive(from: string, message: Message): void {
@@ -195,7 +192,13 @@ export class Machine {
     this.succession.onState(from, message)
   }
 
+  private onRenewed(from: string, answer: Body<'renewed'>): void {
+    this.acceptor.onRenewed(from, answer)
+    this.leases.onRenewed(from, answer)
+  }
+
   private onVote(from: string, vote: Vote): void {
+    if (vote.type === 'grant') this.tokens.add(this.host.now(), vote.name, vote.token)
     if (vote.chain.route.length > 0) this.acceptor.onVote(from, vote)
     else if (vote.type === 'grant') this.leases.onGrant(vote)
     else this.claims.onDecision(vote)
@@ -261,7 +264,7 @@ export class Machine {
     this.announce(history)
     // It answers the renewals that have waited, and their senders need the new history for that.
     this.acceptor.install(epoch, table)
-    this.leading = { leader: new Leader(host, epoch, table, log), followers }
+    this.leading = { leader: new Leader(host, epoch, table, log, this.tokens), followers }
     if (lost.length > 0) host.recovered(lost)
   }
 

@@ -15,6 +15,8 @@ export type VersionVector = readonly (readonly [origin: string, sequence: number
 
 export type LeaseEntry = readonly [name: string, ticket: number, token: number]
 
+export type TokenEntry = readonly [name: string, token: number]
+
 /** The leases of one process, and the time until they expire together. */
 export type OwnerEntry = readonly [owner: string, leftMs: number, leases: readonly LeaseEntry[]]
 
@@ -99,11 +101,15 @@ export interface Bodies {
   grant: Grant
   refuse: Pick<Acquire, 'owner' | 'ticket'> & { readonly isFull: boolean }
   release: Pick<Acquire, 'name' | 'owner' | 'ticket'>
-  /** Asks an owner whether it still wants these leases. It answers with `release` or `held`. */
+  /**
+   * Asks an owner whether it still wants these leases. It answers with `release` or `held`. A token
+   * above the owner's means that the other side of a split has granted the name since.
+   */
   check: { readonly leases: readonly LeaseEntry[] }
   held: { readonly name: string; readonly ticket: number }
   renew: { readonly epoch: number; readonly stamp: number; readonly leaseMs: number }
-  renewed: { readonly epoch: number; readonly stamp: number }
+  /** Version 0.3 does not say whether it is doubtful. */
+  renewed: { readonly epoch: number; readonly stamp: number; readonly isDoubtful?: boolean }
   claim: Claim
   decision: {
     readonly caller: string
@@ -141,6 +147,8 @@ export interface Bodies {
     readonly claims: readonly ClaimEntry[]
     readonly isLast: boolean
     readonly known: VersionVector
+    /** After a split, what was granted on the sender's side. Version 0.3 sends none. */
+    readonly tokens?: readonly TokenEntry[]
   }
   copied: { readonly cursor: number }
 }

@@ -1,6 +1,6 @@
 import { chooseAcceptors } from './choose.ts'
 import { type Epoch, type Epochs, halfOf, majorityOf, nextNumber } from './epochs.ts'
-import type { Host } from './host.ts'
+import type { Host, Peer } from './host.ts'
 import { LeaseTable } from './lease-table.ts'
 import type { Liveness } from './liveness.ts'
 import type { Body, Sealed } from './messages.ts'
@@ -22,13 +22,14 @@ export interface Outcome {
 }
 
 const RETRY_MS = 500
-/** How long the new acceptors report a recovery. */
-const INCOMPLETE_MS = 60_000
+/** How long the new acceptors report a recovery. An alert that waits a minute stays silent. */
+const INCOMPLETE_MS = 30_000
 
 /**
  * One attempt of this process to lead the next epoch. It collects the state of the earlier ones
  * twice. The first round binds nobody: it copies the claims, and shows that the second can succeed.
- * The second seals those that answer, and so stops all voting until the new epoch begins.
+ * The second seals those that answer, and so stops all voting until the new epoch begins. The
+ * proposer seals itself last, so that it votes for renewals while it waits for a busy acceptor.
  */
 export class Proposer {
   proposal: Epoch | undefined
@@ -59,20 +60,47 @@ export class Proposer {
 
   /** Asks whoever has yet to answer. Returns the new epoch once it may begin. */
   advance(): Outcome | undefined {
-    const { host, epochs, liveness } = this.parts
-    if (this.hasEnough()) {
-      if (this.proposal !== undefined) return this.conclude(this.proposal)
-      const acceptors = chooseAcceptors(host, liveness, epochs.current?.acceptors ?? [])
-      const minimum = host.minimum()
-      if (acceptors.length < minimum) return undefined
-      const number = nextNumber(epochs.highest, host.self)
-      this.proposal = { number, acceptors, minimum, lineage: number }
-      this.round++
-      this.answers.clear()
-      this.askedAt.clear()
+    const { host, epochs } = this.parts
+    if (this.proposal === undefined) {
+      if (this.hasEnough()) this.propose(epochs.current?.acceptors ?? [])
+      else if (this.lacksOnlyBlockedLeader()) this.propose([])
+    }
+    if (this.proposal !== undefined && this.hasEnough()) {
+      if (this.answers.get(host.self)?.sealed) return this.conclude(this.proposal)
+      this.collect(host.self)
     }
     this.ask()
     return undefined
+  }
+
+  /** Begins the second round. @param present the acceptors that stay through a short silence */
+  private propose(present: readonly string[]): void {
+    const { host, epochs, liveness } = this.parts
+    const acceptors = chooseAcceptors(host, liveness, present)
+    const number = nextNumber(epochs.highest, host.self)
+    const proposal = { number, acceptors, minimum: host.minimum(), lineage: number }
+    // Only a recovery could end an epoch whose majority never answers.
+    const able = acceptors.filter((id) => host.statusOf(id) === 'up' || this.answers.has(id))
+    if (able.length < Math.max(majorityOf(proposal), proposal.minimum)) return
+    this.proposal = proposal
+    epochs.merge({ open: [proposal], current: 0, established: 0 })
+    this.round++
+    for (const id of this.answers.keys()) if (id !== host.self) this.answers.delete(id)
+    this.askedAt.clear()
+  }
+
+  /**
+   * A leader that works in long steps answers once in each. If it is the only other acceptor, sealing
+   * it stops nobody else, so the first round does not wait for it.
+   */
+  private lacksOnlyBlockedLeader(): boolean {
+    const { host, epochs, liveness } = this.parts
+    const leader = epochs.current?.acceptors[0]
+    if (leader === undefined || !liveness.willDoubt(leader) || !this.hasAnswered(host.self))
+      return false
+    const isPair = ({ acceptors }: Epoch): boolean =>
+      acceptors.length === 2 && acceptors.includes(leader) && acceptors.includes(host.self)
+    return this.earlier.every(isPair)
   }
 
   private get earlier(): Epoch[] {
@@ -81,8 +109,8 @@ export class Proposer {
 
   /** Those that have answered are asked again too, which tells them that this attempt goes on. */
   private ask(): void {
-    const { host, epochs } = this.parts
-    const { round, isForced, proposal, earlier } = this
+    const { host, replication } = this.parts
+    const { proposal, earlier } = this
     const ids = this.mayHaveUnknownEpoch()
       ? host.peers().map(({ id }) => id)
       : [
@@ -92,12 +120,21 @@ export class Proposer {
         ]
     const now = host.now()
     for (const id of ids) {
+      if (id === host.self && proposal !== undefined) continue
       const askedAt = this.askedAt.get(id)
-      if (askedAt !== undefined && (now < askedAt + RETRY_MS || host.statusOf(id) !== 'up'))
-        continue
+      const status = host.statusOf(id)
+      if (askedAt !== undefined && (now < askedAt + RETRY_MS || status !== 'up')) continue
       this.askedAt.set(id, now)
-      host.send(id, { type: 'collect', round, isForced, history: epochs.history, proposal })
+      this.collect(id)
+      // It may block again as soon as it has answered.
+      if (status === 'stuck') replication.pull(id)
     }
+  }
+
+  private collect(id: string): void {
+    const { host, epochs } = this.parts
+    const { round, isForced, proposal } = this
+    host.send(id, { type: 'collect', round, isForced, history: epochs.history, proposal })
   }
 
   private hasEnough(): boolean {
@@ -121,7 +158,8 @@ export class Proposer {
     if (2 * missing.length >= living.length || missing.some(({ id }) => !liveness.isOverdue(id))) {
       return false
     }
-    if (missing.length >= host.minimum() && this.mayHaveUnknownEpoch()) return false
+    const mayHaveGoneOn = this.mayHaveUnknownEpoch() && !this.canDoWithout(missing)
+    if (missing.length >= host.minimum() && mayHaveGoneOn) return false
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
     const isSettled = (epoch: Epoch): boolean =>
       this.hasMajority(epoch) || (isReady && this.isBeyondRepair(epoch))
@@ -135,6 +173,24 @@ export class Proposer {
   /** No majority can vouch for the past, so processes that do not answer may have gone on alone. */
   private mayHaveUnknownEpoch(): boolean {
     return !this.hasQuorums((id) => !this.parts.liveness.isLost(id) && !this.isDoubtful(id))
+  }
+
+  /**
+   * Half of each earlier epoch has answered, so the silent processes can have gone on only by a
+   * recovery, which would have waited for an acceptor that was awake. If none was, they are waited
+   * for unless their silence is older than the stall, and so no sign that it is about to end.
+   */
+  private canDoWithout(silent: readonly Peer[]): boolean {
+    const answered = this.earlier.map(({ acceptors }) => ({
+      ids: acceptors.filter((id) => this.hasAnswered(id)),
+      size: acceptors.length,
+    }))
+    if (answered.length === 0 || answered.some(({ ids, size }) => 2 * ids.length < size))
+      return false
+    return (
+      answered.every(({ ids }) => ids.some((id) => !this.isDoubtful(id))) ||
+      silent.every(({ id }) => this.parts.liveness.wasSilentBeforeStall(id))
+    )
   }
 
   /** Silence never shrinks a majority. Only the loss of acceptors does, if the news of it is fresh. */

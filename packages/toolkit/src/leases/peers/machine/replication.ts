@@ -1,6 +1,7 @@
 import type { ClaimLog } from './claim-log.ts'
 import type { Host } from './host.ts'
 import type { Body } from './messages.ts'
+import type { Tokens } from './tokens.ts'
 
 /** How long a pull may stay unanswered before it is repeated. */
 const RETRY_MS = 1_000
@@ -20,11 +21,20 @@ export class Replication {
   progressAt = Number.NEGATIVE_INFINITY
   private readonly host: Host
   private readonly log: ClaimLog
+  private readonly tokens: Tokens
   private readonly peers = new Map<string, Progress>()
+  /** A reader gets the tokens when it passes this cursor. */
+  private tokensAt = 0
 
-  constructor(host: Host, log: ClaimLog) {
+  constructor(host: Host, log: ClaimLog, tokens: Tokens) {
     this.host = host
     this.log = log
+    this.tokens = tokens
+  }
+
+  /** Makes the tokens part of the log, so that they are offered and pulled with it. */
+  shareTokens(): void {
+    this.tokensAt = ++this.log.end
   }
 
   /** Whether this process has the other's log up to the cursor, by default as far as it was offered. */
@@ -45,7 +55,7 @@ export class Replication {
     progress.offered = Math.max(progress.offered, end)
     if (from === this.host.self) return
     if (progress.fetched >= end) this.host.send(from, { type: 'copied', cursor: progress.fetched })
-    else if (this.host.now() >= progress.pulledAt + RETRY_MS) this.pull(from, progress)
+    else if (this.host.now() >= progress.pulledAt + RETRY_MS) this.pull(from)
   }
 
   onPull(from: string, { cursor, known }: Body<'pull'>): void {
@@ -54,19 +64,24 @@ export class Replication {
     if (!page.isLast) this.progressAt = now
     this.onCopied(from, { cursor })
     const vector = page.isLast ? this.log.known : []
-    this.host.send(from, { type: 'page', after: cursor, ...page, known: vector })
+    const hasTokens = cursor < this.tokensAt && this.tokensAt <= page.cursor
+    const tokens = hasTokens ? this.tokens.entries : []
+    this.host.send(from, { type: 'page', after: cursor, ...page, known: vector, tokens })
   }
 
-  onPage(from: string, { after, cursor, claims, isLast, known }: Body<'page'>): void {
+  onPage(from: string, page: Body<'page'>): void {
+    const { after, cursor, claims, isLast, known, tokens = [] } = page
     const now = this.host.now()
     const progress = this.progressOf(from)
     if (after !== progress.fetched) return
     for (const entry of claims) this.log.merge(now, entry)
     this.log.cover(known)
+    const news = tokens.filter(([name, token]) => this.tokens.addForeign(now, name, token))
+    if (news.length > 0) this.shareTokens()
     progress.fetched = cursor
     progress.pulledAt = Number.NEGATIVE_INFINITY
     if (!isLast) this.progressAt = now
-    if (!isLast || cursor < progress.offered) this.pull(from, progress)
+    if (!isLast || cursor < progress.offered) this.pull(from)
     else this.host.send(from, { type: 'copied', cursor })
   }
 
@@ -79,7 +94,8 @@ export class Replication {
     this.peers.delete(id)
   }
 
-  private pull(from: string, progress: Progress): void {
+  pull(from: string): void {
+    const progress = this.progressOf(from)
     progress.pulledAt = this.host.now()
     this.host.send(from, { type: 'pull', cursor: progress.fetched, known: this.log.known })
   }

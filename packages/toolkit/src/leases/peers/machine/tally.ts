@@ -10,6 +10,10 @@ export class Tally {
     if (subject !== this.subject) stamps.clear()
     this.subject = subject
     for (const voter of voters) stamps.set(voter, Math.max(stamp, stamps.get(voter) ?? stamp))
-    return [...stamps.values()].sort((one, other) => other - one)[Math.max(1, quorum) - 1]
+    return this.confirmedBy(quorum)
+  }
+
+  confirmedBy(quorum: number): number | undefined {
+    return [...this.stamps.values()].sort((one, other) => other - one)[Math.max(1, quorum) - 1]
   }
 }

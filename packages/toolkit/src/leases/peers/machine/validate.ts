@@ -61,7 +61,7 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
   check: { leases },
   held: { name: text, ticket: integer },
   renew: { epoch: integer, ...term },
-  renewed: { epoch: integer, stamp: number },
+  renewed: { epoch: integer, stamp: number, isDoubtful: optional(flag) },
   claim: { key: text, holder: text, ttlMs: number, ageMs: number, stamp: number, isRetry: flag },
   decision: { caller: text, stamp: number, claim, chain },
   full: { caller: text, key: text },
@@ -85,7 +85,14 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
   news: { history },
   offer: { end: integer },
   pull: { cursor: integer, known },
-  page: { after: integer, cursor: integer, claims: list(claim), isLast: flag, known },
+  page: {
+    after: integer,
+    cursor: integer,
+    claims: list(claim),
+    isLast: flag,
+    known,
+    tokens: optional(list(tuple(text, integer))),
+  },
   copied: { cursor: integer },
 }
 const checks = new Map<unknown, Check>(
