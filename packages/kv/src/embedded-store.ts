@@ -5,6 +5,7 @@ import { ReplicaDriver, type Send } from './replica-driver.ts'
 import type { KvRuntime } from './runtime.ts'
 import { defaultKvSettings } from './settings.ts'
 import type { KvStats, KvWarning } from './store.ts'
+import { WriteBarrier } from './write-barrier.ts'
 
 /** A burst of writes is sent in parts of this size, and its writer yields after each. */
 const BURST_WRITES = 512
@@ -32,6 +33,7 @@ export type EmbeddedStats = Pick<
  * It replicates with native stores, but spends nothing on listing, versions or a log of changes.
  */
 export class EmbeddedStore {
+  readonly barrier: WriteBarrier
   private readonly driver: ReplicaDriver
   private readonly host: StoreHost
   private readonly ackWaiters: AckWaiters
@@ -40,6 +42,7 @@ export class EmbeddedStore {
   private constructor(driver: ReplicaDriver, host: StoreHost) {
     this.driver = driver
     this.host = host
+    this.barrier = new WriteBarrier(driver)
     this.ackWaiters = new AckWaiters(host.clock)
     this.warnings = new Warnings(
       () => host.clock.now(),
@@ -85,6 +88,7 @@ export class EmbeddedStore {
   ): Promise<number> {
     const { replica } = this.driver
     const write = replica.write(this.driver.instant(), key, value, { ttlMs, acks, isTraced: false })
+    this.barrier.wrote(write)
     const isBurst = replica.state.written.length >= BURST_WRITES
     if (isBurst) this.flush()
     if (acks === 0) {
@@ -127,6 +131,9 @@ export class EmbeddedStore {
         return
       case 'confirmed':
         this.ackWaiters.confirmed(event.write, event.member)
+        return
+      case 'receipt':
+        this.barrier.confirmed(event.member, event.digests)
         return
       case 'warning':
         this.warnings.warn(event.warning.code, event.warning.text)

@@ -237,6 +237,7 @@ export class NativeStore extends BaseStore implements KeyValueStore {
       case 'spread':
         this.listeners.tell('spread', event.spread)
         return
+      case 'receipt':
       case 'handover':
         return
     }

@@ -68,6 +68,10 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
     return driver
   }
 
+  get isClosed(): boolean {
+    return this.closing !== undefined
+  }
+
   get damage(): string | undefined {
     return this.storage?.damage?.text
   }
@@ -161,10 +165,6 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
 
   refusalChanged(refusal: KvError | undefined): void {
     this.listener?.refusalChanged(refusal)
-  }
-
-  private get isClosed(): boolean {
-    return this.closing !== undefined
   }
 
   private endHandover(member: string, isComplete: boolean): void {

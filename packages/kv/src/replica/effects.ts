@@ -46,6 +46,8 @@ export type ReplicaEvent =
   | { readonly type: 'warning'; readonly warning: KvWarning }
   /** A member has stored a write of ours, or a later one of its key. */
   | { readonly type: 'confirmed'; readonly write: Write; readonly member: string }
+  /** A member has stored the writes with these digests, or later ones of their keys. */
+  | { readonly type: 'receipt'; readonly member: string; readonly digests: readonly number[] }
   | { readonly type: 'handover'; readonly member: string; readonly isComplete: boolean }
   | { readonly type: 'spread'; readonly spread: Spread }
 

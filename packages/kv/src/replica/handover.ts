@@ -84,14 +84,14 @@ export class Handover {
 
   private announce(): void {
     const { window } = this
-    for (const write of window.values()) if (!this.isNeeded(write)) window.delete(write.digest)
+    for (const write of window.values())
+      if (!isNeeded(this.core, write)) window.delete(write.digest)
     this.fillWindow()
     if (window.size === 0) {
       this.end(true)
       return
     }
-    const writes = Array.from(window.values(), (write) => write.withoutValue())
-    this.core.send(this.peer.name, { type: 'push', toConfirm: [...writes.keys()], writes })
+    this.core.send(this.peer.name, announcementOf(window.values()))
   }
 
   private fillWindow(): void {
@@ -100,16 +100,20 @@ export class Handover {
       const leaf = this.leaves.pop()
       if (leaf === undefined) return
       for (const write of this.core.state.entries.writesIn(leaf)) {
-        if (this.isNeeded(write)) this.window.set(write.digest, write)
+        if (isNeeded(this.core, write)) this.window.set(write.digest, write)
         this.largestBytes = Math.max(this.largestBytes, write.valueBytes)
       }
     }
   }
+}
 
-  /** A peer does not take, and so never confirms, a tombstone that is about to be forgotten. */
-  private isNeeded({ key }: Write): boolean {
-    const { state, time } = this.core
-    const held = state.entries.get(key)
-    return held !== undefined && (held.hasValue || !state.isForgotten(held, time))
-  }
+/** A peer does not take, and so never confirms, a tombstone that is about to be forgotten. */
+export function isNeeded({ state, time }: ReplicaCore, { key }: Write): boolean {
+  const held = state.entries.get(key)
+  return held !== undefined && (held.hasValue || !state.isForgotten(held, time))
+}
+
+export function announcementOf(given: Iterable<Write>): MessageOf<'push'> {
+  const writes = Array.from(given, (write) => write.withoutValue())
+  return { type: 'push', toConfirm: [...writes.keys()], writes }
 }

@@ -6,7 +6,7 @@ import { Comparisons } from './comparisons.ts'
 import { Confirmations } from './confirmations.ts'
 import { type Counters, ReplicaCore, ROUND_MS, randomId } from './core.ts'
 import type { Instant, ReplicaEffects, ReplicaRandom, ReplicaTimer, SendToken } from './effects.ts'
-import { Handover } from './handover.ts'
+import { announcementOf, Handover, isNeeded } from './handover.ts'
 import { Inbox } from './inbox.ts'
 import { LongAbsence } from './long-absence.ts'
 import type { ReplicaMeta } from './meta.ts'
@@ -133,6 +133,17 @@ export class Replica {
   }
 
   /**
+   * Tells a member of writes. It fetches those that it lacks, and confirms the others, which makes
+   * an event of the type `receipt`. Returns false if none is left that the member would take.
+   */
+  announce(at: Instant, member: string, given: Iterable<Write>): boolean {
+    this.enter(at)
+    const writes = [...given].filter((write) => isNeeded(this.core, write))
+    if (writes.length > 0) this.core.send(member, announcementOf(writes))
+    return writes.length > 0
+  }
+
+  /**
    * Writes a key; an undefined `value` deletes it. With `acks` or tracing, events of the type
    * `confirmed` follow.
    * @throws KvError ERR_KV_FULL
@@ -242,6 +253,7 @@ export class Replica {
       case 'confirm':
         this.confirmations.confirmed(peer, message.digests)
         this.handovers.get(peer)?.confirmed(message.digests)
+        this.core.effects.emit({ type: 'receipt', member: peer.name, digests: message.digests })
         return
       case 'compare':
       case 'lack':

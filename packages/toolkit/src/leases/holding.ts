@@ -14,6 +14,8 @@ export interface Holder {
 export class Holding {
   readonly held: HeldLease
   readonly acquiredAt: number
+  /** The process's writes to maps after this mark may be the holder's. */
+  readonly writeMark: number
   /** When the request was sent that the lease counts from. */
   since = Number.NEGATIVE_INFINITY
   deadline = Number.POSITIVE_INFINITY
@@ -25,9 +27,10 @@ export class Holding {
   private isAborted = false
   private loss: HearsayError | undefined
 
-  constructor(holder: Holder, held: HeldLease) {
+  constructor(holder: Holder, held: HeldLease, writeMark: number) {
     this.holder = holder
     this.held = held
+    this.writeMark = writeMark
     this.acquiredAt = holder.now()
   }
 

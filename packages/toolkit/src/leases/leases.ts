@@ -2,6 +2,7 @@ import { HearsayError, messageOf } from '../common/errors.ts'
 import { every } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { SharedWrites } from '../node/shared-writes.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 import { ATTEMPT_MS } from './attempt.ts'
 import { Backend } from './backend.ts'
@@ -40,6 +41,7 @@ export class Leases implements Feature, Holder {
   private readonly node: ClusterNode
   private readonly backend: Backend
   private readonly clock: HolderClock
+  private readonly writes: SharedWrites
   private readonly holdings = new Set<Holding>()
   private cancelTicks: CancelTimer | undefined
   private cancelDeadline: CancelTimer | undefined
@@ -50,6 +52,7 @@ export class Leases implements Feature, Holder {
     this.node = node
     this.backend = node.use(Backend)
     this.clock = node.use(HolderClock)
+    this.writes = node.use(SharedWrites)
     // New acceptors of an older release should hear from the holder before the old ones are gone.
     node.view.changes.add(() => {
       if (this.backend.queue !== undefined) this.check(true)
@@ -85,16 +88,23 @@ export class Leases implements Feature, Holder {
 
   /** Renews a granted lease from now on, until it is released. */
   hold(held: HeldLease, since: number): Holding {
-    const holding = new Holding(this, held)
+    const holding = new Holding(this, held, this.writes.mark)
     holding.extend(since, this.backend.leaseMs)
     this.holdings.add(holding)
     this.cancelTicks ??= every(this.node.clock, TICK_MS, () => this.check())
     return holding
   }
 
-  /** It never rejects: a lease that cannot be released expires. */
+  /**
+   * Passes the holder's writes to maps on first, and renews the lease meanwhile. It never rejects:
+   * a lease that cannot be released expires.
+   */
   async release(holding: Holding): Promise<void> {
-    const { backend } = this
+    const { backend, writes } = this
+    if (writes.mark > holding.writeMark && holding.lost === undefined) {
+      holding.onLost = undefined
+      await writes.passOn(holding.writeMark)
+    }
     holding.end()
     if (!this.holdings.delete(holding)) return
     if (backend.queue !== undefined) return await backend.queue.release(holding.held)

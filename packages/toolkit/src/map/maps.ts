@@ -5,6 +5,7 @@ import type { Feature } from '../node/feature.ts'
 import type { HealthReason } from '../node/health.ts'
 import { Joining } from '../node/joining.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { SharedWrites } from '../node/shared-writes.ts'
 import { MapHandover } from './map-handover.ts'
 import { MapIndex, prefixOf } from './map-index.ts'
 import { closedError, MAPS_FULL, MapWriter } from './map-writer.ts'
@@ -59,6 +60,7 @@ export class Maps implements Feature {
     this.writer = new MapWriter(node, this.store)
     this.handover = new MapHandover(node, this.store)
     replicate(node, this.store)
+    node.use(SharedWrites).barrier = this.store.barrier
     node.use(Joining).watchCopy(() => (this.isSynced() ? 0 : this.stats().bytes))
   }
 
