@@ -4,29 +4,30 @@ import { join } from 'node:path'
 import { io } from 'socket.io-client'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { dueOfCron } from '../../packages/toolkit/src/adapters/nestjs/due.ts'
-import { defer, installNpm, Process, root, startProgram, until } from '../support/index.ts'
+import { defer, installNpm, Process, root, run, startProgram, until } from '../support/index.ts'
 import { createProject } from './project.ts'
 
 const own = ['common', 'core', 'platform-express', 'platform-socket.io', 'websockets']
 const majors = [
-  { major: 11, schedule: 6, type: 'commonjs' },
-  { major: 12, schedule: 12, type: 'module' },
+  { major: 11, schedule: 6, type: 'commonjs', jest: ['jest@29'] },
+  // Jest cannot require a package that has only ES modules.
+  { major: 12, schedule: 12, type: 'module', jest: [] },
 ]
 
-describe.each(majors)('NestJS $major as $type', ({ major, schedule, type }) => {
+describe.each(majors)('NestJS $major as $type', ({ major, schedule, type, jest }) => {
   let installed: string
   let project: string
   let compiler: Process
 
   beforeAll(async () => {
     const nest = [...own.map((name) => `${name}@${major}`), `schedule@${schedule}`, 'throttler@6']
-    const others = ['reflect-metadata', 'rxjs', '@types/node@20']
+    const others = ['reflect-metadata', 'rxjs', '@types/node@20', 'esbuild@0.28', ...jest]
     installed = await installNpm(
       `nestjs-${major}`,
       ...nest.map((each) => `@nestjs/${each}`),
       ...others,
     )
-    const linked = ['@nestjs', '@types', 'socket.io', 'socket.io-adapter']
+    const linked = ['@nestjs', '@types', 'cron', 'socket.io', 'socket.io-adapter']
     project = await createProject(installed, linked, type)
     const flags =
       '--module nodenext --target es2023 --strict --skipLibCheck --types node --experimentalDecorators --emitDecoratorMetadata'
@@ -124,6 +125,55 @@ describe.each(majors)('NestJS $major as $type', ({ major, schedule, type }) => {
     const output = started.map((each) => each.output).join('\n')
     expect(output).toMatch(/LOG \[Hearsay\] /)
     expect(output).not.toContain('ERROR')
+  })
+
+  describe.concurrent('jobs', () => {
+    const situation = async (name: string, ...args: unknown[]) => {
+      const options = { cwd: project, env: { HEARSAY_LABEL: `${name}-${args.join()}` } }
+      return (await startProgram(join(project, 'nest-jobs.mjs'), options)).call(name, ...args)
+    }
+
+    it('finish before any provider is destroyed, and none begins after that', async () => {
+      expect(await situation('closing')).toEqual(['old with database', 'new with database'])
+    })
+
+    it('of one class all run if each has a name, and otherwise the start fails', async () => {
+      await situation('tenants', true)
+      await expect(situation('tenants', false)).rejects.toThrow('two instances have Sync.run')
+    })
+
+    it('run when they are fired by hand', async () => {
+      expect(await situation('byHand')).toBe(3)
+    })
+
+    it('that the application adds run once if they ask for it, and otherwise warn', async () => {
+      const { runs, periods, warnings } = await situation('added')
+      expect(runs).toBeLessThanOrEqual(periods)
+      expect(warnings).toEqual([expect.stringContaining('The job replaced was added with')])
+    })
+
+    it('go on when another application in the process closes', async () => {
+      expect(await situation('shared')).toEqual(['healthy', 'leaving'])
+    })
+  })
+
+  it('serves a gateway from a bundle that lies beside node_modules', async () => {
+    const absent = ['class-validator', 'class-transformer', '@nestjs/microservices']
+    const flags = ['--bundle', '--platform=node', '--keep-names', '--outfile=bundle.cjs']
+    const esbuild = join(installed, 'node_modules/.bin/esbuild')
+    const externals = absent.map((name) => `--external:${name}`)
+    await run([esbuild, 'nest-gateway.cjs', ...flags, ...externals], { cwd: project })
+    expect(await run([process.execPath, 'bundle.cjs'], { cwd: project })).toBe('200')
+  })
+
+  it.runIf(jest.length > 0)('serves a gateway in Jest 29', async () => {
+    const config = JSON.stringify({
+      transform: {},
+      testRegex: 'nest-gateway.cjs$',
+      moduleFileExtensions: ['js', 'cjs', 'json'],
+    })
+    const command = [process.execPath, join(installed, 'node_modules/jest/bin/jest.js')]
+    await run([...command, '--config', config], { cwd: project })
   })
 
   it('finds the time at which a late timer was due', () => {

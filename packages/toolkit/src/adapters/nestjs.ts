@@ -1,9 +1,6 @@
+export { ClusterJobs } from './nestjs/cluster-jobs.ts'
+export { CLUSTER_TOKEN, InjectCluster } from './nestjs/cluster-token.ts'
 export { HearsayIoAdapter } from './nestjs/io-adapter.ts'
-export {
-  CLUSTER_TOKEN,
-  type HearsayAsyncOptions,
-  HearsayModule,
-  InjectCluster,
-} from './nestjs/module.ts'
+export { type HearsayAsyncOptions, HearsayModule } from './nestjs/module.ts'
 export { OncePerCluster, type OncePerClusterOptions } from './nestjs/once-per-cluster.ts'
 export { HearsayThrottlerStorage } from './nestjs/throttler-storage.ts'

@@ -1,9 +1,10 @@
 import '@nestjs/common'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { CRON, nameJobs, TYPE } from '../../src/adapters/nestjs/declared-jobs.ts'
 import { Jobs } from '../../src/adapters/nestjs/jobs.ts'
+import { OncePerCluster } from '../../src/adapters/nestjs/once-per-cluster.ts'
 import { virtualCluster } from './virtual.ts'
 
-class Reports {}
 class Registry {
   readonly cronJobs = new Map()
   getCronJobs() {
@@ -13,29 +14,111 @@ class Registry {
 
 function application(cluster) {
   const registry = new Registry()
-  const providers = new Map([['registry', { instance: registry }]])
+  const providers = new Map([
+    ['registry', { instance: registry, isDependencyTreeStatic: () => true }],
+  ])
   const jobs = new Jobs(cluster, new Map([['app', { providers, controllers: new Map() }]]))
   jobs.onModuleInit()
   return { jobs, registry }
 }
 
-it('claims a run that is due while Nest is still registering its job', async () => {
-  const { members } = await virtualCluster(2)
-  const job = { key: 'send', name: undefined, intervalMs: undefined }
-  const cronTime = { realDate: true, source: { toMillis: () => 1_000 } }
-  let runs = 0
-  for (const { jobs, registry } of members.map(application)) {
-    const running = jobs.run(job, new Reports(), () => runs++)
-    registry.cronJobs.set('send', { context: job, cronTime })
-    await running
+function cronJobAfter(tick: Date) {
+  return { cronTime: { realDate: true, source: { toMillis: () => 1_000 } }, lastDate: () => tick }
+}
+
+describe('a tick', () => {
+  async function runsOf(fire) {
+    const { members } = await virtualCluster(2)
+    let runs = 0
+    for (const { jobs, registry } of members.map(application)) {
+      const add = (tick = new Date()) => registry.cronJobs.set('send', cronJobAfter(tick))
+      await fire(
+        jobs.oncePerCluster('send', () => runs++),
+        add,
+      )
+    }
+    return runs
   }
-  expect(runs).toBe(1)
+
+  it('is claimed if it comes while Nest is still registering its job', async () => {
+    expect(await runsOf((onTick, add) => Promise.all([onTick(), add()]))).toBe(1)
+  })
+
+  it('is claimed if a late timer fires it twice in a row', async () => {
+    expect(await runsOf((onTick, add) => Promise.all([add(), onTick(), onTick()]))).toBe(1)
+  })
+
+  it('that was skipped long ago does not swallow a call by hand', async () => {
+    const skipped = new Date(Date.now() - 3_600_000)
+    expect(await runsOf((onTick, add) => Promise.all([add(skipped), onTick()]))).toBe(2)
+  })
+
+  it('of a job that is not in the registry says so', async () => {
+    await expect(runsOf((onTick) => onTick())).rejects.toThrow(
+      'send is not in the SchedulerRegistry',
+    )
+  })
 })
 
-it('refuses a second job of the same name, which would lose its runs to the first', async () => {
-  const { members } = await virtualCluster(1)
-  const { jobs } = application(members[0])
-  const run = () => jobs.run({ key: 'send', intervalMs: 1_000 }, new Reports(), () => undefined)
-  await run()
-  await expect(run()).rejects.toThrow('Two jobs are named Reports.send')
+describe('the name of a job', () => {
+  async function declare(className: string, options?) {
+    const Class = {
+      [className]: class {
+        send() {}
+      },
+    }[className]
+    Reflect.defineMetadata(TYPE, 1, Class.prototype.send)
+    Reflect.defineMetadata(CRON, {}, Class.prototype.send)
+    OncePerCluster(options)(Class.prototype, 'send', {})
+    await Promise.resolve()
+    return Class
+  }
+  const warnings: string[] = []
+  const namesOf = (...instances: object[]) => {
+    warnings.length = 0
+    const byInstance = nameJobs(instances, (text) => warnings.push(text))
+    return [...byInstance.values()].flatMap((names) => [...names.values()])
+  }
+
+  it('is the class of the instance and the method, unless a subclass overrides that', async () => {
+    const Reports = await declare('Reports')
+    class Daily extends Reports {}
+    class Manual extends Reports {
+      override send() {}
+    }
+    expect(namesOf(new Reports(), new Daily(), new Manual())).toEqual([
+      'Reports.send',
+      'Daily.send',
+    ])
+    expect(warnings).toEqual([])
+  })
+
+  it('stays when an instrumentation wraps the method later', async () => {
+    const Reports = await declare('Reports')
+    Reports.prototype.send = () => undefined
+    expect(namesOf(new Reports())).toEqual(['Reports.send'])
+  })
+
+  it('must differ between classes and between instances', async () => {
+    const [One, Other] = [await declare('Reports'), await declare('Reports')]
+    expect(() => namesOf(new One(), new Other())).toThrow('Two jobs are named Reports.send')
+    const Named = await declare('Cleaner', { name: 'clean' })
+    class Orders extends Named {}
+    expect(() => namesOf(new Named(), new Orders())).toThrow('(Cleaner.send and Orders.send)')
+  })
+
+  it('is refused if its function gives no text', async () => {
+    const Sync = await declare('Sync', { name: ({ tenant }) => tenant })
+    expect(() => namesOf(new Sync())).toThrow('must be text')
+  })
+
+  it.each(['t', 'Xe', '_a1', 'Reports$1', ''])(
+    'warns of the class "%s", unless it is given',
+    async (name) => {
+      namesOf(new (await declare(name))())
+      expect(warnings).toEqual([expect.stringContaining('@OncePerCluster({ name })')])
+      namesOf(new (await declare(name, { name: 'report' }))())
+      expect(warnings).toEqual([])
+    },
+  )
 })

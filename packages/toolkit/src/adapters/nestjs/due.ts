@@ -13,6 +13,7 @@ export interface CronJob {
     getNextDateFrom(start: DateTime): DateTime
   }
   nextDate(): DateTime
+  lastDate(): Date | null
 }
 
 /** A scheduled run, on which all processes agree however late they woke up. */

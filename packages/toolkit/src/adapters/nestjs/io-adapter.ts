@@ -1,17 +1,17 @@
 import { resolve } from 'node:path'
-import type { INestApplicationContext, WebSocketAdapter } from '@nestjs/common'
+import type { INestApplication, INestApplicationContext, WebSocketAdapter } from '@nestjs/common'
 import type { Cluster } from '../../cluster.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { createAdapter } from '../socket.io.ts'
 import { attempt } from '../support/attempt.ts'
-import { CLUSTER_TOKEN } from './module.ts'
+import { CLUSTER_TOKEN } from './cluster-token.ts'
 
 /** Socket.IO's `Server`, as loosely typed as Nest has it. */
 type Server = ReturnType<WebSocketAdapter['create']>
 
 /** What subclasses use of Nest's `IoAdapter`. */
 declare class IoAdapter implements WebSocketAdapter {
-  constructor(app: INestApplicationContext, options?: object)
+  constructor(appOrHttpServer?: object, options?: object)
   create(port: number, options?: object): Server
   createIOServer(port: number, options?: object): Server
   bindClientConnect: WebSocketAdapter['bindClientConnect']
@@ -39,7 +39,8 @@ export class HearsayIoAdapter extends Base {
 
   /** @throws HearsayError ERR_CONFIG */
   constructor(app: INestApplicationContext, options?: object) {
-    super(app, options)
+    // Beside a bundle, the base class comes from another copy of Nest, which does not know this app.
+    super((app as Partial<INestApplication>).getHttpServer?.() as object | undefined, options)
     const cluster = app.get<Cluster>(CLUSTER_TOKEN, { strict: false })
     const socketIo = load<{ createAdapter: typeof createAdapter }>('hearsay/socket.io')
     this.socketAdapter = socketIo.createAdapter(cluster)
@@ -58,7 +59,14 @@ function load<Exports>(name: string): Exports {
   const nodeModule = process.getBuiltinModule('node:module')
   for (const importer of [own ?? [], resolve(process.argv.at(1) ?? 'package.json')].flat()) {
     const loader = nodeModule.createRequire(importer)
-    if (attempt(() => loader.resolve(name)) !== undefined) return loader(name) as Exports
+    const path = attempt(() => loader.resolve(name))
+    if (path !== undefined) return (ownRequire() ?? loader)(path) as Exports
   }
   throw new HearsayError('ERR_CONFIG', `HearsayIoAdapter needs ${name} in node_modules.`)
+}
+
+/** Jest keeps modules in a registry of its own, which only this function reads. */
+function ownRequire(): ((path: string) => unknown) | undefined {
+  const own = typeof module === 'object' ? (module as Partial<NodeJS.Module>) : undefined
+  return own?.require?.bind(own)
 }

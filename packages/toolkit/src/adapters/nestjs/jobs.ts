@@ -1,27 +1,16 @@
 import { linkLimits } from '@hearsay/memberlist/links'
 import type { ModulesContainer } from '@nestjs/core'
 import type { Cluster } from '../../cluster.ts'
+import { checkFunction } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
-import { within } from '../../common/timing.ts'
+import { every, within } from '../../common/timing.ts'
+import type { CancelTimer } from '../../runtime/runtime.ts'
 import { internalsOf } from '../support/internals.ts'
 import { fitName } from '../support/names.ts'
+import type { ClusterJobs } from './cluster-jobs.ts'
+import { CronJobs } from './cron-jobs.ts'
+import { checkJobName, type Job, nameJobs } from './declared-jobs.ts'
 import { type CronJob, type Due, dueOfCron, dueOfInterval } from './due.ts'
-
-/** A method with `@OncePerCluster`. */
-export interface Job {
-  readonly key: string | symbol
-  readonly name: string | undefined
-  /** Undefined for `@Cron`. */
-  readonly intervalMs: number | undefined
-}
-
-/** What is used of the `SchedulerRegistry`. Its package is optional, so it is found by its shape. */
-interface Registry {
-  getCronJobs(): ReadonlyMap<string, CronJob>
-}
-
-/** The metadata of a class that has `@OncePerCluster` on a method without a schedule. */
-export const UNSCHEDULED = 'hearsay:unscheduled'
 
 /** The application to which each provider and controller belongs. */
 export const jobsByInstance = new WeakMap<object, Jobs>()
@@ -29,13 +18,17 @@ export const jobsByInstance = new WeakMap<object, Jobs>()
 /** A claim outlasts its period by this, for processes whose clocks are behind. */
 const CLOCK_SKEW_MS = 60_000
 const SHUTDOWN_WAIT_MS = 10_000
+const WATCH_INTERVAL_MS = 5_000
 
-/** Runs the `@OncePerCluster` methods of one application. */
-export class Jobs {
+/** Runs the jobs of one application once per cluster. */
+export class Jobs implements ClusterJobs {
   private readonly cluster: Cluster
   private readonly modules: ModulesContainer
-  private readonly registries: Registry[] = []
-  private readonly byName = new Map<string, Job>()
+  private readonly cronJobs = new CronJobs()
+  private names = new Map<object, Map<Job, string>>()
+  /** The names given to `oncePerCluster`, for as long as we watch for jobs that lack it. */
+  private guarded: Set<string> | undefined = new Set()
+  private stopWatching: CancelTimer | undefined
   private readonly running = new Map<Promise<void>, string>()
   private isClosing = false
 
@@ -46,17 +39,21 @@ export class Jobs {
 
   /** @throws HearsayError ERR_CONFIG */
   onModuleInit(): void {
-    for (const { providers, controllers } of this.modules.values()) {
-      for (const wrapper of [...providers.values(), ...controllers.values()]) {
-        const instance: unknown = wrapper.instance
-        if (typeof instance === 'object' && instance !== null) this.add(instance)
-      }
+    const internals = internalsOf(this.cluster)
+    const instances = instancesOf(this.modules)
+    for (const instance of instances) {
+      jobsByInstance.set(instance, this)
+      this.cronJobs.add(instance)
     }
+    this.names = nameJobs(instances, (text) => internals.warn(text))
+    if (this.names.size === 0) this.guarded = undefined
+    else this.stopWatching = every(internals.node.clock, WATCH_INTERVAL_MS, () => this.watch())
   }
 
   /** The others have skipped the runs that began here, so these get time to finish. */
   async onModuleDestroy(): Promise<void> {
     this.isClosing = true
+    this.stopWatching?.()
     if (this.running.size === 0) return
     const internals = internalsOf(this.cluster)
     await within(internals.node.clock, SHUTDOWN_WAIT_MS, Promise.allSettled(this.running.keys()))
@@ -65,15 +62,36 @@ export class Jobs {
     }
   }
 
+  /** Takes a tick of a method with `@OncePerCluster`. */
   async run(job: Job, instance: object, work: () => unknown): Promise<void> {
+    const name = this.names.get(instance)?.get(job)
+    // A subclass has overridden the method, which drops its schedule.
+    if (name === undefined) return
+    const { intervalMs } = job
+    await this.runIfOurs(name, work, () =>
+      intervalMs === undefined
+        ? this.claimTick(name, () => this.cronJobs.withContext(job))
+        : this.claim(name, dueOfInterval(intervalMs, Date.now())),
+    )
+  }
+
+  oncePerCluster(name: string, work: () => unknown): () => Promise<void> {
+    checkJobName(name)
+    checkFunction(work, 'The work of oncePerCluster')
+    this.guarded?.add(name)
+    const claim = (): Promise<number | undefined> =>
+      this.claimTick(name, () => this.cronJobs.named(name))
+    return () => this.runIfOurs(name, work, claim)
+  }
+
+  /** `claim` resolves with the time at which the run was due, or with undefined if it is not ours. */
+  private async runIfOurs(
+    name: string,
+    work: () => unknown,
+    claim: () => Promise<number | undefined>,
+  ): Promise<void> {
     if (this.isClosing) return
-    const name = job.name ?? `${instance.constructor.name}.${String(job.key)}`
-    if ((this.byName.get(name) ?? job) !== job) {
-      const text = `Two jobs are named ${name}, so one did not run. Give it @OncePerCluster({ name }).`
-      throw new HearsayError('ERR_CONFIG', text)
-    }
-    this.byName.set(name, job)
-    const run = this.claimRun(job, name).then(async (scheduledAt) => {
+    const run = claim().then(async (scheduledAt) => {
       if (scheduledAt === undefined) return
       await internalsOf(this.cluster).jobs.record({ job: name, scheduledAt }, work)
     })
@@ -81,28 +99,17 @@ export class Jobs {
     await run.finally(() => this.running.delete(run))
   }
 
-  private add(instance: object): void {
-    jobsByInstance.set(instance, this)
-    // Only the prototype is read, since a provider may be a proxy that throws or answers anything.
-    const prototype = Object.getPrototypeOf(instance) as Partial<Registry> | null
-    if (prototype === null) return
-    if (typeof prototype.getCronJobs === 'function') this.registries.push(instance as Registry)
-    const key = Reflect.getMetadata(UNSCHEDULED, prototype) as string | undefined
-    if (key === undefined) return
-    const text = `${instance.constructor.name}.${key} has @OncePerCluster, but neither @Cron nor @Interval.`
-    throw new HearsayError('ERR_CONFIG', text)
-  }
-
-  /** Resolves with the time at which the run was due, or with undefined if it is not ours. */
-  private async claimRun(job: Job, name: string): Promise<number | undefined> {
+  private async claimTick(name: string, find: () => CronJob[]): Promise<number | undefined> {
     const now = Date.now()
-    if (job.intervalMs !== undefined) return this.claim(name, dueOfInterval(job.intervalMs, now))
     // A job that is due while Nest creates it fires just before it is in the registry.
     await Promise.resolve()
-    const cronJobs = this.registries.flatMap((registry) => [...registry.getCronJobs().values()])
-    const cronJob = cronJobs.find(({ context }) => context === job)
-    if (cronJob === undefined) return undefined
-    const due = dueOfCron(cronJob, now)
+    const found = find()
+    if (found.length === 0) {
+      const text = `The job ${name} is not in the SchedulerRegistry, so its schedule is unknown. It did not run.`
+      throw new HearsayError('ERR_CONFIG', text)
+    }
+    const fired = this.cronJobs.takeTick(found, now)
+    const due = fired && dueOfCron(fired, now)
     // If no run is due, somebody has fired the job by hand.
     return due === undefined ? now : this.claim(name, due)
   }
@@ -114,4 +121,30 @@ export class Jobs {
     const { jobs } = internalsOf(this.cluster)
     return (await jobs.claim({ job: name, scheduledAt: at }, key, claim)) ? at : undefined
   }
+
+  /** A job that calls a decorated method calls it by hand. We cannot see that, so we warn once. */
+  private watch(): void {
+    const added = this.cronJobs.addedNames()
+    const unguarded = added.find((name) => this.guarded?.has(name) === false)
+    this.guarded = unguarded === undefined ? new Set(added) : undefined
+    if (unguarded === undefined) return
+    this.stopWatching?.()
+    internalsOf(this.cluster).warn(
+      `The job ${unguarded} was added with addCronJob, so it runs in every process, even if it calls a ` +
+        'method with @OncePerCluster. To run it once, wrap its onTick in ClusterJobs.oncePerCluster.',
+    )
+  }
+}
+
+/** Nest schedules nothing for a provider that is created for each request. */
+function instancesOf(modules: ModulesContainer): Set<object> {
+  const instances = new Set<object>()
+  for (const { providers, controllers } of modules.values()) {
+    for (const wrapper of [...providers.values(), ...controllers.values()]) {
+      const instance: unknown = wrapper.instance
+      const isObject = typeof instance === 'object' && instance !== null
+      if (isObject && wrapper.isDependencyTreeStatic()) instances.add(instance)
+    }
+  }
+  return instances
 }

@@ -14,16 +14,12 @@ import { checkFunction } from '../../common/emitter.ts'
 import type { JoinClusterOptions } from '../../config/settings.ts'
 import { joinCluster } from '../../join-cluster.ts'
 import { checkHost } from '../support/check-host.ts'
-import { Jobs } from './jobs.ts'
+import { CLUSTER_TOKEN, InjectCluster } from './cluster-token.ts'
+import { JobsModule } from './jobs-module.ts'
 import { modulesByCluster } from './throttler-access.ts'
 
-/** The cluster's injection token, for `app.get()` and for `overrideProvider()` in tests. */
-export const CLUSTER_TOKEN = 'hearsay:cluster'
-
-/** Injects the `Cluster` into a constructor parameter or a property. */
-export function InjectCluster(): PropertyDecorator & ParameterDecorator {
-  return Inject(CLUSTER_TOKEN)
-}
+/** The open applications that share each cluster. */
+const usersByCluster = new WeakMap<Cluster, Set<HearsayModule>>()
 
 export interface HearsayAsyncOptions {
   readonly imports?: ModuleMetadata['imports']
@@ -32,7 +28,8 @@ export interface HearsayAsyncOptions {
 }
 
 /**
- * Joins the cluster before the application starts, and leaves it in the shutdown hook. It is global.
+ * Joins the cluster before the application starts, and leaves it in the shutdown hook of the last
+ * application in this process that uses it. It is global.
  *
  * ```ts
  * @Module({ imports: [HearsayModule.forRoot()] })
@@ -41,9 +38,12 @@ export interface HearsayAsyncOptions {
  */
 export class HearsayModule implements OnApplicationShutdown {
   private readonly cluster: Cluster
+  private readonly users: Set<HearsayModule>
 
   constructor(cluster: Cluster, modules?: ModulesContainer) {
     this.cluster = cluster
+    this.users = (usersByCluster.get(cluster) ?? new Set()).add(this)
+    usersByCluster.set(cluster, this.users)
     if (modules !== undefined) modulesByCluster.set(cluster, modules)
   }
 
@@ -61,23 +61,19 @@ export class HearsayModule implements OnApplicationShutdown {
       const given = await useFactory(...injected)
       return await joinCluster({ ...given, logger: given.logger ?? nestLogger() })
     }
-    const createJobs = (cluster: Cluster, modules: ModulesContainer): Jobs =>
-      new Jobs(cluster, modules)
     return {
       module: HearsayModule,
       global: true,
-      imports,
-      providers: [
-        { provide: CLUSTER_TOKEN, inject, useFactory: join },
-        { provide: Jobs, inject: [CLUSTER_TOKEN, ModulesContainer], useFactory: createJobs },
-      ],
-      exports: [CLUSTER_TOKEN],
+      imports: [...imports, JobsModule],
+      providers: [{ provide: CLUSTER_TOKEN, inject, useFactory: join }],
+      exports: [CLUSTER_TOKEN, JobsModule],
     }
   }
 
   /** Nest calls this hook last for global modules, so other providers can still use the cluster. */
-  onApplicationShutdown(): Promise<void> {
-    return this.cluster.leave()
+  async onApplicationShutdown(): Promise<void> {
+    this.users.delete(this)
+    if (this.users.size === 0) await this.cluster.leave()
   }
 }
 

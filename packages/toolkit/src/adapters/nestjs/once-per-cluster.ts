@@ -1,17 +1,16 @@
 import '@nestjs/common'
 import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
-import { type Job, jobsByInstance, UNSCHEDULED } from './jobs.ts'
+import { CRON, checkJobName, INTERVAL, type Job, jobsByPrototype, TYPE } from './declared-jobs.ts'
+import { jobsByInstance } from './jobs.ts'
 
 export interface OncePerClusterOptions {
-  /** Names the job across processes and releases. Default: its class and method, as `Reports.send`. */
-  readonly name?: string
+  /**
+   * Names the job across processes and releases. Default: its class and method, as `Reports.send`. A
+   * class with several instances needs a function, which gets each instance at the start.
+   */
+  readonly name?: string | ((instance: never) => string)
 }
-
-/** The keys under which @nestjs/schedule keeps its metadata. It does not export them. */
-const TYPE = 'SCHEDULER_TYPE'
-const CRON = 'SCHEDULE_CRON_OPTIONS'
-const INTERVAL = 'SCHEDULE_INTERVAL_OPTIONS'
 
 type Method = (...given: unknown[]) => unknown
 type Methods = Record<string | symbol, Method>
@@ -28,26 +27,21 @@ type Methods = Record<string | symbol, Method>
 export function OncePerCluster(options: OncePerClusterOptions = {}): MethodDecorator {
   checkOptionsOf('OncePerCluster', options, 'name')
   const { name } = options
-  if (name !== undefined && (typeof name !== 'string' || name === '')) {
-    throw new HearsayError('ERR_CONFIG', 'The name of @OncePerCluster must be text, and not empty.')
-  }
+  if (name !== undefined && typeof name !== 'function') checkJobName(name)
   // By then the method's other decorators have run, in whichever order, and Nest has not yet started.
   return (prototype, key) => queueMicrotask(() => reschedule(prototype as Methods, key, name))
 }
 
 /** Moves the schedule to a second method, which claims the run and then calls the first. */
-function reschedule(prototype: Methods, key: string | symbol, name: string | undefined): void {
+function reschedule(prototype: Methods, key: string | symbol, name: Job['name']): void {
   const method = prototype[key]
   const cron = Reflect.getMetadata(CRON, method) as object | undefined
   const interval = Reflect.getMetadata(INTERVAL, method) as { timeout: number } | undefined
-  if (cron === undefined && interval === undefined) {
-    Reflect.defineMetadata(UNSCHEDULED, String(key), prototype)
-    return
-  }
-  const job: Job = { key, name, intervalMs: interval?.timeout }
+  const isScheduled = cron !== undefined || interval !== undefined
+  const job: Job = { key, name, intervalMs: interval?.timeout, isScheduled }
+  jobsByPrototype.set(prototype, [...(jobsByPrototype.get(prototype) ?? []), job])
+  if (!isScheduled) return
   async function scheduled(this: Methods, ...given: unknown[]): Promise<void> {
-    // A subclass that overrides the method drops its schedule, as it does without this decorator.
-    if ((Object.getPrototypeOf(this) as Methods)[key] !== prototype[key]) return
     const jobs = jobsByInstance.get(this)
     if (jobs === undefined) {
       const text =

@@ -1,0 +1,96 @@
+import { HearsayError } from '../../common/errors.ts'
+
+/** The keys under which @nestjs/schedule keeps its metadata. It does not export them. */
+export const TYPE = 'SCHEDULER_TYPE'
+export const CRON = 'SCHEDULE_CRON_OPTIONS'
+export const INTERVAL = 'SCHEDULE_INTERVAL_OPTIONS'
+
+/** A method with `@OncePerCluster`. */
+export interface Job {
+  readonly key: string | symbol
+  readonly name: string | ((instance: never) => string) | undefined
+  /** Undefined for `@Cron`. */
+  readonly intervalMs: number | undefined
+  readonly isScheduled: boolean
+}
+
+/** The jobs that each class declares. */
+export const jobsByPrototype = new WeakMap<object, Job[]>()
+
+/** What a minifier makes of a class name, and what a bundler makes of the second one of that name. */
+const GENERATED_NAME = /^.{0,3}$|\$\d+$/
+
+/** Only these are read, since a provider may be a proxy that throws or answers anything. */
+export function prototypesOf(instance: object): object[] {
+  const prototype = Reflect.getPrototypeOf(instance)
+  return prototype === null ? [] : [prototype, ...prototypesOf(prototype)]
+}
+
+/** A subclass that overrides a method drops its schedule, as it does in plain Nest. */
+function jobsOf(instance: object): Job[] {
+  const prototypes = prototypesOf(instance)
+  const ownerOf = ({ key }: Job): object | undefined =>
+    prototypes.find((each) => Object.hasOwn(each, key))
+  return prototypes.flatMap(
+    (each) => jobsByPrototype.get(each)?.filter((job) => ownerOf(job) === each) ?? [],
+  )
+}
+
+/**
+ * Gives each job of each instance the name by which all processes claim its runs.
+ * @throws HearsayError ERR_CONFIG
+ */
+export function nameJobs(
+  instances: Iterable<object>,
+  warn: (text: string) => void,
+): Map<object, Map<Job, string>> {
+  const byInstance = new Map<object, Map<Job, string>>()
+  const methodByName = new Map<string, string>()
+  for (const instance of instances) {
+    const names = new Map<Job, string>()
+    for (const job of jobsOf(instance)) {
+      const method = `${instance.constructor.name}.${String(job.key)}`
+      if (!job.isScheduled) throw new HearsayError('ERR_CONFIG', unscheduledText(method))
+      const name =
+        typeof job.name === 'function' ? job.name(instance as never) : (job.name ?? method)
+      checkJobName(name)
+      const other = methodByName.get(name)
+      if (other !== undefined) throw new HearsayError('ERR_CONFIG', clashText(name, other, method))
+      if (job.name === undefined && GENERATED_NAME.test(instance.constructor.name)) {
+        warn(generatedText(method))
+      }
+      methodByName.set(name, method)
+      names.set(job, name)
+    }
+    if (names.size > 0) byInstance.set(instance, names)
+  }
+  return byInstance
+}
+
+/** @throws HearsayError ERR_CONFIG */
+export function checkJobName(name: unknown): void {
+  if (typeof name === 'string' && name !== '') return
+  throw new HearsayError('ERR_CONFIG', 'The name of a job must be text, and not empty.')
+}
+
+function unscheduledText(method: string): string {
+  return (
+    `${method} has @OncePerCluster, but neither @Cron nor @Interval. ` +
+    'For a job that you add with addCronJob, use ClusterJobs.oncePerCluster.'
+  )
+}
+
+function clashText(name: string, one: string, other: string): string {
+  const both = one === other ? `two instances have ${one}` : `${one} and ${other}`
+  return (
+    `Two jobs are named ${name} (${both}), so only one of them would run. Provide the class once, ` +
+    'or give each its own name: @OncePerCluster({ name: (instance) => instance.tenant }).'
+  )
+}
+
+function generatedText(method: string): string {
+  return (
+    `The job ${method} seems to be named by a minifier or bundler. If the next build names it ` +
+    'otherwise, it runs twice during that deploy. Name it with @OncePerCluster({ name }).'
+  )
+}
