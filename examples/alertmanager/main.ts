@@ -17,6 +17,7 @@ const { values: given } = parseArgs({
   options: {
     peer: { type: 'string' },
     mute: { type: 'string' },
+    bind: { type: 'string' },
     tls: { type: 'string' },
     once: { type: 'boolean', default: false },
   },
@@ -28,12 +29,12 @@ function show({ matchers, endsAt, createdBy, comment }: Silence): void {
 }
 
 if (given.peer !== undefined) {
-  const watcher = await SilenceWatcher.join(given.peer, show, tlsFiles(given.tls))
-  if (given.mute === undefined) process.once('SIGINT', () => watcher.leave())
-  else {
+  const options = { bind: given.bind, tls: tlsFiles(given.tls) }
+  const watcher = await SilenceWatcher.join(given.peer, show, options)
+  if (given.mute === undefined) {
+    for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => watcher.leave())
+  } else {
     watcher.silence(given.mute, HOUR_MS, 'muted by a Node process')
-    // Gossip takes a moment.
-    await pause(2_000)
     await watcher.leave()
   }
 } else {

@@ -14,7 +14,7 @@ export interface Silence {
 /** Alertmanager keeps a silence for so long after its end. */
 const RETENTION_MS = 120 * 3_600_000
 /** A larger message is not gossiped, neither by Alertmanager nor by us. */
-const MAX_BYTES = 700
+export const MAX_BYTES = 700
 const KEY = 'sil'
 const OPERATORS = ['=', '=~', '!=', '!~']
 

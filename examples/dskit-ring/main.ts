@@ -4,13 +4,14 @@
 import { parseArgs } from 'node:util'
 import { Memberlist } from '@hearsay/memberlist'
 import { dskitSettings, openTcpTransport } from '@hearsay/memberlist/transport'
+import { joinAsGuest, onNewMessage } from '../guest.ts'
 import { tlsFiles } from '../tls-files.ts'
 import { ringsIn } from './ring.ts'
 
 const { values: given } = parseArgs({
   options: {
     peer: { type: 'string' },
-    bind: { type: 'string', default: '127.0.0.1' },
+    bind: { type: 'string' },
     label: { type: 'string', default: '' },
     tls: { type: 'string' },
   },
@@ -21,23 +22,29 @@ if (given.peer === undefined) {
 }
 
 let state: Uint8Array = new Uint8Array()
-const list = await Memberlist.create({
-  ...dskitSettings,
-  label: given.label,
-  transport: await openTcpTransport({ host: given.bind, port: 0, tls: tlsFiles(given.tls) }),
-  // A member that only reads sends no state, and no metadata: dskit would take that for a zone.
-  delegate: {
-    mergeRemoteState: (received) => {
-      state = received
+const guest = await joinAsGuest(given.peer, given.bind, async (host) => {
+  const list = await Memberlist.create({
+    ...dskitSettings,
+    label: given.label,
+    transport: await openTcpTransport({ host, port: 0, tls: tlsFiles(given.tls) }),
+    // A member that only reads sends no state, and no metadata: dskit would take that for a zone.
+    delegate: {
+      mergeRemoteState: (received) => {
+        state = received
+      },
     },
-  },
+  })
+  // The others count on us to pass on the changes that they gossip to us.
+  onNewMessage(list, (bytes) => {
+    if (bytes.length <= list.packetBudget) list.broadcast(bytes)
+  })
+  return list
 })
 try {
-  await list.join([given.peer])
   for (const { key, instances } of ringsIn(Buffer.from(state))) {
     console.log(JSON.stringify(key))
     console.table(instances)
   }
 } finally {
-  await list[Symbol.asyncDispose]()
+  await guest[Symbol.asyncDispose]()
 }
