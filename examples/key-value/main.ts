@@ -5,7 +5,7 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { parseArgs } from 'node:util'
-import { Memberlist } from '@hearsay/memberlist'
+import { Memberlist, MemberlistError } from '@hearsay/memberlist'
 import { Store } from './store.ts'
 
 const { values: given } = parseArgs({
@@ -26,15 +26,24 @@ list.on('leave', ({ member }) => console.log(`${member.name} left`))
 list.on('fail', ({ member }) => console.log(`${member.name} failed`))
 
 const members = given.members.split(',').filter((address) => address !== '')
-if (members.length > 0) await list.join(members)
+// If nobody answers yet, the member keeps trying in the background.
+if (members.length > 0)
+  await list.join(members).catch((error: Error) => console.warn(error.message))
 
 const server = createServer((request, response) => {
-  const { pathname, searchParams } = new URL(request.url ?? '/', 'http://localhost')
-  const key = searchParams.get('key') ?? ''
-  if (pathname === '/add') store.add(key, searchParams.get('val') ?? '')
-  else if (pathname === '/del') store.delete(key)
-  else if (pathname !== '/get') response.statusCode = 404
-  response.end(pathname === '/get' ? store.get(key) : '')
+  try {
+    const { pathname, searchParams } = new URL(request.url ?? '/', 'http://localhost')
+    const key = searchParams.get('key') ?? ''
+    if (pathname === '/add') store.write('add', key, searchParams.get('val') ?? '')
+    else if (pathname === '/del') store.write('del', key)
+    else if (pathname !== '/get') response.statusCode = 404
+    response.setHeader('content-type', 'text/plain; charset=utf-8')
+    response.end(pathname === '/get' ? store.get(key) : '')
+  } catch (error) {
+    const isTooLarge = error instanceof MemberlistError && error.code === 'ERR_TOO_LARGE'
+    if (isTooLarge) response.writeHead(413).end('Key and value must fit into one packet.\n')
+    else response.writeHead(400).end()
+  }
 })
 server.listen(Number(given.port), '127.0.0.1', () => {
   const { port } = server.address() as AddressInfo
@@ -46,7 +55,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.once(signal, async () => {
     server.close()
     server.closeAllConnections()
-    await list.leave()
-    await list.shutdown()
+    // Sends the last changes, and says goodbye.
+    await list[Symbol.asyncDispose]()
   })
 }

@@ -8,17 +8,21 @@ import type { Delegate, Memberlist } from '@hearsay/memberlist'
 interface Change {
   readonly Action: 'add' | 'del'
   readonly Data: Readonly<Record<string, string>>
+  /** Milliseconds and the writer's name; the greater one wins. Go ignores it, and sends none. */
+  readonly Version?: string
 }
 
 export class Store {
   private readonly values = new Map<string, string>()
+  /** Deleted keys keep theirs, so that a late copy of an older write cannot bring them back. */
+  private readonly versions = new Map<string, string>()
   private list: Memberlist | undefined
 
   /** Whoever joins gets all keys along with the list of members. */
   readonly delegate: Delegate = {
     localState: () => Buffer.from(JSON.stringify(Object.fromEntries(this.values))),
     mergeRemoteState: (state, join) => {
-      if (join) this.apply([{ Action: 'add', Data: JSON.parse(Buffer.from(state).toString()) }])
+      if (join) this.apply({ Action: 'add', Data: JSON.parse(Buffer.from(state).toString()) })
     },
   }
 
@@ -27,7 +31,11 @@ export class Store {
     this.list = list
     list.on('message', ({ bytes }) => {
       const text = Buffer.from(bytes).toString()
-      if (text.startsWith('d')) this.apply(JSON.parse(text.slice(1)))
+      try {
+        if (text.startsWith('d')) for (const change of JSON.parse(text.slice(1))) this.apply(change)
+      } catch (error) {
+        console.warn(`Dropped a message: ${String(error)}`)
+      }
     })
   }
 
@@ -35,25 +43,26 @@ export class Store {
     return this.values.get(key) ?? ''
   }
 
-  add(key: string, value: string): void {
-    this.change({ Action: 'add', Data: { [key]: value } })
+  /** @throws MemberlistError ERR_TOO_LARGE if the change fits no packet. Nothing changes then. */
+  write(Action: Change['Action'], key: string, value = ''): void {
+    // Later than the write that it replaces, even if the clock of that one's member is ahead.
+    const time = Math.max(Date.now(), Number.parseInt(this.versions.get(key) ?? '0', 10) + 1)
+    this.apply({ Action, Data: { [key]: value }, Version: `${time} ${this.list?.local.name}` })
   }
 
-  delete(key: string): void {
-    this.change({ Action: 'del', Data: { [key]: '' } })
-  }
-
-  private change(change: Change): void {
-    this.apply([change])
-    this.list?.broadcast(Buffer.from(`d${JSON.stringify([change])}`))
-  }
-
-  private apply(changes: readonly Change[]): void {
-    for (const { Action, Data } of changes) {
-      for (const [key, value] of Object.entries(Data)) {
-        if (Action === 'add') this.values.set(key, value)
-        else this.values.delete(key)
+  private apply({ Action, Data, Version }: Change): void {
+    for (const [key, value] of Object.entries(Data)) {
+      if (Version !== undefined) {
+        // Gossip brings a change several times, and in any order.
+        if (Version <= (this.versions.get(key) ?? '')) continue
+        // A broadcast reaches a few members, so everybody passes on what is new. The name makes it
+        // replace an older change of the key that is still being sent.
+        const message = JSON.stringify([{ Action, Data: { [key]: value }, Version }])
+        this.list?.broadcast(Buffer.from(`d${message}`), { name: key })
+        this.versions.set(key, String(Version))
       }
+      if (Action === 'add') this.values.set(key, String(value))
+      else if (Action === 'del') this.values.delete(key)
     }
   }
 }
