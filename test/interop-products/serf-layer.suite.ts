@@ -5,7 +5,6 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { UdpTcpTransport } from '@hearsay/memberlist'
 import { Serf } from '@hearsay/serf'
-import { vi } from 'vitest'
 import { clusterTest } from '../interop/support/cluster.ts'
 import { installSerf } from '../interop/support/go.ts'
 import { defer, eventually, temporaryFolder } from '../support/index.ts'
@@ -176,8 +175,7 @@ for (const [release, path] of [
     cluster.expectLine(/conflict/i)
     const ours = await Serf.create({ name: 'ours', bind: loopback })
     defer(() => ours.shutdown())
-    // With its broadcast lost, the event can arrive only in our state.
-    vi.spyOn(ours.memberlist, 'broadcast').mockImplementationOnce(() => undefined)
+    // A member that is alone gossips nothing, so the event can arrive only in our state.
     ours.userEvent('early')
     const go = await start(cluster, 'go')
     await go.command('join', '-replay', `127.0.0.1:${ours.local.port}`)

@@ -11,7 +11,6 @@ import { type ClusterKeys, clusterKeys } from './cluster-keys.ts'
 import { Drops } from './drops.ts'
 import { Events, openQueue, type QueryEvent, type SerfEvent, type SerfListener } from './events.ts'
 import { KeyResponder } from './key-responder.ts'
-import { serfLimits } from './limits.ts'
 import {
   check,
   checkedName,
@@ -36,7 +35,6 @@ import { encodeTags, type Tags } from './wire/tags.ts'
 const REAP_INTERVAL_MS = 15_000
 const BROADCAST_TIMEOUT_MS = 5_000
 const EVENTS_POLL_MS = 20
-const HURRIED_EVENTS = serfLimits.historyTicks - serfLimits.gossipedTicks
 /** For how many gossip intervals a member that has left still answers, while the news spreads. */
 const LINGER_INTERVALS = 5
 
@@ -335,17 +333,13 @@ export class Serf implements AsyncDisposable {
   }
 
   /**
-   * Waits until our events were gossiped, or for a running join if there is nobody to tell. It hurries
-   * only once the others can relay all that is left before it falls behind their clocks.
+   * Waits until our events were gossiped, or for a running join if there is nobody to tell. It keeps
+   * the pace of gossip, at which the others relay them.
    */
   private async gossipEvents(deadline: number): Promise<void> {
     const isOwed = (): boolean => this.engine.outbox.size > 0 && (this.hasPeers || this.joins > 0)
     while (isOwed() && !this.isShutDown && performance.now() < deadline) {
-      const leftMs = Math.ceil(deadline - performance.now())
-      if (this.hasPeers && this.engine.outbox.size <= HURRIED_EVENTS) {
-        await this.memberlist.flush({ timeoutMs: Math.max(0, leftMs) }).catch(() => undefined)
-      }
-      await this.wait(Math.min(EVENTS_POLL_MS, leftMs))
+      await this.wait(Math.min(EVENTS_POLL_MS, deadline - performance.now()))
     }
   }
 
