@@ -8,9 +8,9 @@ import { type Slices, TaskQueue } from './slices.ts'
 import type { WaitParts } from './waits.ts'
 
 /** What a request takes beside its data, while it waits or its handler runs. */
-const REQUEST_BYTES = 2_048
+export const REQUEST_BYTES = 2_048
 /** This part of a request's timeout is kept for the way there and back. */
-const TRANSIT = 0.1
+export const TRANSIT = 0.1
 
 export const OVERLOAD = { ...NO_HANDLER, outcome: 'overload' } as const
 

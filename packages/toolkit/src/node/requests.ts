@@ -17,7 +17,7 @@ import { HandlerQueue, OVERLOAD } from './handler-queue.ts'
 import type { KeepAlive } from './keep-alive.ts'
 import { unsent } from './request-errors.ts'
 import { isThenable, NO_HANDLER, returned, threw } from './responses.ts'
-import { tooManyCalls, type WaitParts, Waits } from './waits.ts'
+import { tooManyCalls, type Wait, type WaitParts, Waits } from './waits.ts'
 
 export type { Asking, AskOptions, Route }
 
@@ -30,7 +30,7 @@ export type Handler<Data = never, Result = unknown> = (
 /** A handler that decodes and encodes the content itself. It neither throws nor rejects. */
 export type Responder = (
   request: Content,
-  asking: Asking,
+  caller: Caller,
 ) => OutgoingResponse | Promise<OutgoingResponse>
 
 export interface RequestHost extends WaitParts {
@@ -48,6 +48,11 @@ const OWN_HEADROOM = 3
 /** A handler with few requests in flight gets this factor, so that a busy one cannot starve it. */
 const QUIET_HEADROOM = 1.5
 const QUIET_CALLS = 256
+
+/** The headroom on the links for a waiting call of the application. */
+export function headroomOf({ callsOfName }: Wait): number {
+  return callsOfName <= QUIET_CALLS ? QUIET_HEADROOM : 1
+}
 
 export interface HandlerOptions {
   /**
@@ -151,7 +156,7 @@ export class Requests {
       wait.end()
       keepAlive.finished()
     }
-    return call.start(wait.callsOfName <= QUIET_CALLS ? QUIET_HEADROOM : 1)
+    return call.start(headroomOf(wait))
   }
 
   /**
@@ -266,11 +271,11 @@ export class Requests {
     handler: string,
     key: string | undefined,
     content: Content,
-    asking: Asking,
+    caller: Caller,
   ): ReturnType<Responder> {
     const responder = this.handlers.get(handler)?.responder
     if (responder === undefined) return NO_HANDLER
     if (key !== undefined && !this.host.owns(key, handler)) return NOT_OWNER
-    return detached(() => responder(content, asking))
+    return detached(() => responder(content, caller))
   }
 }
