@@ -1,7 +1,16 @@
 // Packs what `npm run build` built, into dist/: `npm run pack`. And says what must be true of each tarball.
-import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { execFileSync, spawnSync } from 'node:child_process'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { basename, join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { published } from '../javascript.mjs'
 
@@ -22,14 +31,20 @@ export function pack() {
   const folder = join(root, 'dist')
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder, { recursive: true })
-  const names = published.flatMap((name) => ['--workspace', `packages/${name}`])
+  const copies = mkdtempSync(join(folder, 'copies-'))
+  for (const name of published) copyToPack(name, join(copies, name))
   // The paths are relative because the shell of Windows would split one that has a space.
-  const options = ['--ignore-scripts', '--json', '--pack-destination', 'dist']
-  const { status, stdout, stderr } = spawnSync('npm', ['pack', ...names, ...options], {
-    cwd: root,
-    encoding: 'utf8',
-    shell: process.platform === 'win32',
-  })
+  const names = published.map((name) => `./${basename(copies)}/${name}`)
+  const { status, stdout, stderr } = spawnSync(
+    'npm',
+    ['pack', ...names, '--ignore-scripts', '--json'],
+    {
+      cwd: folder,
+      encoding: 'utf8',
+      shell: process.platform === 'win32',
+    },
+  )
+  rmSync(copies, { recursive: true })
   if (status !== 0) throw new Error(`npm pack failed: ${stderr}`)
   const packed = JSON.parse(stdout)
   // A list, or an object by name in later releases of npm.
@@ -39,8 +54,42 @@ export function pack() {
   })
 }
 
+const LINK = /(?<=\]\()[^)\s]+(?=\))/g
+
+/** Where a browser shows the files of a package's repository. */
+const filesUrl = ({ url }) => `${url.replace(/^git\+|\.git$/g, '')}/blob/HEAD/`
+
+/**
+ * Copies a package, and points the links of its README at the repository, since what they lead to is
+ * not packed. A translated README stays out, because the registry might show it in place of the English.
+ */
+function copyToPack(name, copy) {
+  const source = join(root, 'packages', name)
+  const left = ['src', 'test', 'node_modules', 'README.zh-CN.md'].map((each) => join(source, each))
+  cpSync(source, copy, { recursive: true, filter: (path) => !left.includes(path) })
+  const { repository } = JSON.parse(readFileSync(join(copy, 'package.json'), 'utf8'))
+  const readme = readFileSync(join(copy, 'README.md'), 'utf8').replace(LINK, (link) =>
+    /^(https?:|#)/.test(link) ? link : filesUrl(repository) + posix.join('packages', name, link),
+  )
+  writeFileSync(join(copy, 'README.md'), readme)
+}
+
+/** The links of a packed README that lead neither to a packed file nor to one of the repository. */
+function deadLinks({ file, paths }, repository) {
+  const readme = execFileSync('tar', ['-xzOf', '-', 'package/README.md'], {
+    input: readFileSync(file),
+    encoding: 'utf8',
+  })
+  const base = filesUrl(repository)
+  return (readme.match(LINK) ?? []).filter((link) => {
+    const [target] = link.split('#')
+    if (target.startsWith(base)) return !existsSync(join(root, target.slice(base.length)))
+    return !/^(https?:|$)/.test(target) && !paths.includes(posix.normalize(target))
+  })
+}
+
 /** What is wrong with a tarball, each in a sentence. */
-export function problemsOf({ name, version, size, paths }) {
+export function problemsOf({ name, version, file, size, paths }) {
   const manifest = readManifest(name)
   const { main, types = main, keywords = [], repository, publishConfig } = manifest
   const wanted = ['README.md', 'LICENSE', 'NOTICE', 'package.json', main, types]
@@ -54,6 +103,9 @@ export function problemsOf({ name, version, size, paths }) {
   return [
     ...missing.map((path) => `has no ${path}`),
     ...maps.map((path) => `has ${path}, whose sources are not in it`),
+    ...(repository?.url === undefined ? [] : deadLinks({ file, paths }, repository)).map(
+      (link) => `has a dead link in its README: ${link}`,
+    ),
     ...others.map(([dependency, range]) => `wants ${dependency} ${range}, not ^${version}`),
     ...(size > budgets[name] ? [`has ${size} bytes; its budget is ${budgets[name]}`] : []),
     ...(keywords.length === 0 ? ['has no keywords'] : []),
