@@ -1,4 +1,4 @@
-// Runs the program that README.md begins with in three processes, and draws what each wrote, and
+// Runs the toolkit's program of README.md in three processes, and draws what each wrote, and
 // when, as docs/images/three-processes.svg: `node scripts/recording.mjs`, after `npm run build`.
 import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -19,7 +19,9 @@ const START_EVERY_MS = 1_500
 async function record() {
   const folder = path('node_modules/.cache/recording/shop')
   mkdirSync(folder, { recursive: true })
-  const [, program] = /^```js\n(.*?)^```/ms.exec(readFileSync(path('README.md'), 'utf8'))
+  const [, program] = /^```js\n(import \{ joinCluster .*?)^```/ms.exec(
+    readFileSync(path('README.md'), 'utf8'),
+  )
   writeFileSync(join(folder, 'hello.mjs'), program)
   writeFileSync(join(folder, 'package.json'), '{ "name": "shop" }')
   // Processes find each other through files there: these three meet nobody else.

@@ -15,6 +15,7 @@ const programsOf = (document: string): string[] =>
     ([, code]) => code,
   )
 const [service, twentyLines] = programsOf('packages/memberlist/README.md')
+const [membership, toolkit] = programsOf('README.md')
 
 /** The path of a file that a newcomer has just written. */
 function saved(name: string, code: string): string {
@@ -26,14 +27,24 @@ function saved(name: string, code: string): string {
 
 const runExample = (name: string, code: string) => runOnSources(saved(name, code))
 
-describe('the program that the README begins with', () => {
+describe('the membership program in the README', () => {
+  it.runIf(hasManyLoopbackAddresses)('finds the other, and tells when it is killed', async () => {
+    const code = membership.replaceAll('127.0.0.1', '127.46.79.47')
+    const both = [runExample('membership.mjs', code), runExample('membership.mjs', code)]
+    const [found] = await Promise.all(both.map((each) => each.printed(/ is here$/)))
+    await both[1].kill()
+    expect(await both[0].printed(/ failed$/)).toBe(found.replace('is here', 'failed'))
+  })
+})
+
+describe('the toolkit program in the README', () => {
   const machine = new Machine()
   afterAll(() => machine.close())
 
   it('hears all who run it, and sends each report once', async () => {
     // Beside the toolkit, put together: from its sources it takes long to load.
     const file = join(dirname(MEMBER), 'hello.mjs')
-    writeFileSync(file, programsOf('README.md')[0].replace("'hearsay'", "'./toolkit.js'"))
+    writeFileSync(file, toolkit.replace("'hearsay'", "'./toolkit.js'"))
     const shop = machine.checkout('shop')
     const minute = (): number => Math.floor(Date.now() / 60_000)
     const begin = minute()

@@ -16,6 +16,7 @@ export function addressOf(document) {
   return document
     .replace(/^(?:docs|site)\//, '')
     .replace(/^packages\/([^/]+)\/README\.md$/, 'packages/$1.md')
+    .replace(/^packages\/([^/]+)\/README\.zh-CN\.md$/, 'zh/packages/$1.md')
     .replace(/^[A-Z]+\.md$/, (name) => `project/${name.toLowerCase()}`)
     .replace(/\/README\.md$/, '/index.md')
 }
@@ -32,20 +33,23 @@ export function resolveLink(document, link) {
   // The first page has no places of the README. Who is sent to one wants to install it.
   if (home !== undefined) return hash === '' ? home : `${home}guides/start.md`
   const isPage =
-    /^(?:docs\/.*|site\/reference\/[^/]+|packages\/[^/]+\/README|[A-Z]+)\.md$/.test(file) &&
-    existsSync(root + file)
+    /^(?:docs\/.*|site\/reference\/[^/]+|packages\/[^/]+\/README(?:\.zh-CN)?|[A-Z]+)\.md$/.test(
+      file,
+    ) && existsSync(root + file)
   return isPage ? `/${addressOf(file).replace(/(?:^|(?<=\/))index\.md$/, '')}${hash}` : undefined
 }
 
 /** The Chinese version of a document, or the document itself while there is none. */
 export function inChinese(document) {
-  const translation = document.replace(/^docs\/(?!zh\/)/, 'docs/zh/')
+  const translation = document
+    .replace(/^docs\/(?!zh\/)/, 'docs/zh/')
+    .replace(/^(packages\/[^/]+\/README)\.md$/, '$1.zh-CN.md')
   return existsSync(root + translation) ? translation : document
 }
 
 /** Whether a document is there in English and in Chinese. */
 export function isTranslated(document) {
-  return document.startsWith('docs/zh/') || inChinese(document) !== document
+  return addressOf(document).startsWith('zh/') || inChinese(document) !== document
 }
 
 /** How a repository host names the place of a heading, so that a link to it holds here and there. */

@@ -23,10 +23,13 @@ export function start(test: TestContext, folder: string, command: string[]) {
   return { output, kill, until }
 }
 
-/** Runs the README's first program three times: each hears all, and one sends the report. */
+/** Runs the README's toolkit program three times: each hears all, and one sends the report. */
 export async function readmeProgramWorks(test: TestContext, folder: string, node: string[]) {
   const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8')
-  writeFileSync(join(folder, 'hello.mjs'), /^```js\n(.*?)^```/ms.exec(readme)[1])
+  writeFileSync(
+    join(folder, 'hello.mjs'),
+    /^```js\n(import \{ joinCluster .*?)^```/ms.exec(readme)[1],
+  )
   const minute = () => Math.floor(Date.now() / 60_000)
   const firstMinute = minute()
   const runs = [1, 2, 3].map(() => start(test, folder, [...node, 'hello.mjs']))
