@@ -210,10 +210,10 @@ export class Engine {
     this.gossip.arm()
   }
 
-  /** Sends queued broadcasts now, in at most so many packets. */
-  sendBroadcasts(now: number, packets: number): void {
+  /** Sends queued broadcasts now, until either number is reached. */
+  sendBroadcasts(now: number, maxPackets: number, maxMessages: number): void {
     this.core.now = now
-    this.gossip.sendBroadcasts(packets)
+    this.gossip.sendBroadcasts(maxPackets, maxMessages)
   }
 
   /**

@@ -57,14 +57,20 @@ export class Gossip {
     }
   }
 
-  /** Extra rounds of the application's broadcasts, of at most so many packets in all. */
-  sendBroadcasts(packets: number): void {
+  /** Extra rounds of the application's broadcasts, until so many packets or messages are sent. */
+  sendBroadcasts(maxPackets: number, maxMessages: number): void {
     const { core, targets } = this
     const gossipNodes = Math.max(1, core.settings.gossipNodes)
-    for (let left = packets; left > 0 && core.userMessages.length > 0; left -= targets.length) {
-      this.pick(Math.min(gossipNodes, left), this.isPresent)
+    let packets = 0
+    let messages = 0
+    while (packets < maxPackets && messages < maxMessages && core.userMessages.length > 0) {
+      this.pick(Math.min(gossipNodes, maxPackets - packets), this.isPresent)
       if (targets.length === 0) return
-      for (const slot of targets) sendGossip(core, core.members.record(slot), false)
+      packets += targets.length
+      for (const slot of targets) {
+        const isSent = sendGossip(core, core.members.record(slot), false)
+        if (isSent) messages += core.builder.finishedCount
+      }
     }
   }
 

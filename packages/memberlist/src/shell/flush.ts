@@ -3,6 +3,8 @@ import type { Tunnel } from './tunnel.ts'
 
 /** 1,600 packets a second. A burst fits into a receiver's socket buffer several times. */
 const BURST_PACKETS = 16
+/** A Go member drops messages when 1,024 of them wait for its application. */
+const BURST_MESSAGES = 128
 const PAUSE_MS = 10
 
 /** Sends the queued broadcasts of the application without waiting for the rounds of gossip. */
@@ -35,7 +37,7 @@ export class Flush {
 
   private async sendBurst(): Promise<void> {
     const { clock, engine } = this.parts
-    engine.sendBroadcasts(clock.now(), BURST_PACKETS)
+    engine.sendBroadcasts(clock.now(), BURST_PACKETS, BURST_MESSAGES)
     await this.tunnel.flush()
     await new Promise<void>((resolve) => clock.after(PAUSE_MS, resolve, true))
     this.burst = undefined

@@ -240,7 +240,7 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Sends the queued broadcasts now, some 1,600 packets a second, instead of a few in each round of
+   * Sends the queued broadcasts now, up to 1,600 packets a second, instead of a few in each round of
    * gossip. It ends when the queue is empty, after `timeoutMs` (5 s), or if nobody else is there.
    * @returns how many broadcasts are still queued
    * @throws MemberlistError ERR_CONFIG, ERR_ABORTED, ERR_CLOSED

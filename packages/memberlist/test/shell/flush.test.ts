@@ -78,6 +78,17 @@ describe('flush', () => {
     expect(heard.size).toBeLessThan(200)
   })
 
+  it('sends short messages in bursts that a Go member can queue', async () => {
+    await using cluster = new VirtualCluster()
+    const [a, b] = await cluster.startAll(['a', 'b'], { gossipIntervalMs: 0, probeIntervalMs: 0 })
+    let heard = 0
+    b.on('message', () => heard++)
+    for (let index = 0; index < 1_000; index++) a.broadcast(Buffer.alloc(47))
+    await cluster.finish(a.flush({ timeoutMs: 0 }))
+    expect(heard).toBeGreaterThanOrEqual(128)
+    expect(heard).toBeLessThan(160)
+  })
+
   it('ends with its signal, and with the member', async () => {
     await using cluster = new VirtualCluster()
     const { a } = await withBacklog(cluster, 1_000)
