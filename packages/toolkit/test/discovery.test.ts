@@ -140,6 +140,21 @@ describe('a host whose process is on a fallback port', () => {
   })
 })
 
+describe('a list with many silent addresses', () => {
+  it('has its last address dialled within a second', async () => {
+    const network = new MemoryNetwork()
+    const transport = await network.transport({ host: '10.0.0.1', port: 7946 })
+    await using list = await Memberlist.create({ transport })
+    const silent = Array.from({ length: 100 }, (_, at) => ({ host: `10.9.0.${at}`, port: 7946 }))
+    network.partition(silent, [list.local])
+    const round = new AddressJoiner(list, globalClock, false).join(silent.map(({ host }) => host))
+    await vi.advanceTimersByTimeAsync(1_000)
+    expect(list.stats().streams.opened).toBe(100)
+    await vi.advanceTimersByTimeAsync(10_000)
+    expect((await round).outcomes.map(({ result }) => result)).toEqual(Array(100).fill('failed'))
+  })
+})
+
 describe('the settings', () => {
   it.each([
     { RAILWAY_REPLICA_ID: '1', RAILWAY_PRIVATE_DOMAIN: 'peers' },
