@@ -1,6 +1,7 @@
 import { AckWaiters } from './ack-waiters.ts'
 import { Warnings } from './listeners.ts'
 import type { ReplicaEvent } from './replica/effects.ts'
+import type { MemoryLimit } from './replica/state.ts'
 import { ReplicaDriver, type Send } from './replica-driver.ts'
 import type { KvRuntime } from './runtime.ts'
 import { defaultKvSettings } from './settings.ts'
@@ -11,6 +12,7 @@ import { WriteBarrier } from './write-barrier.ts'
 const BURST_WRITES = 512
 
 export interface StoreHost extends KvRuntime {
+  readonly memory?: MemoryLimit
   /** Is called in the middle of a change, so it must not write. An undefined value is a removal. */
   changed(key: string, value: Uint8Array | undefined, isNewKey: boolean): void
   warn(warning: KvWarning): void
@@ -48,7 +50,9 @@ export class EmbeddedStore {
       () => host.clock.now(),
       (warning) => host.warn(warning),
     )
-    driver.replica.state.keys = undefined
+    const { state } = driver.replica
+    state.keys = undefined
+    state.memory = host.memory ?? state.memory
     driver.listen({ happened: (event) => this.onEvent(event), refusalChanged: () => undefined })
   }
 
@@ -64,6 +68,12 @@ export class EmbeddedStore {
   /** Whether `kvLimits.askedWrites` writes already wait for acknowledgements. */
   get isBusy(): boolean {
     return this.driver.replica.confirmations.isFull
+  }
+
+  /** What the entries take in memory, if the host needs this much for each beyond what it counts. */
+  bytesWith(entryBytes: number): number {
+    const { bytes, entries } = this.driver.replica.state
+    return bytes + entryBytes * entries.size
   }
 
   /** Starts to replicate. The host reports members and their messages to what this returns. */

@@ -1,5 +1,5 @@
 import { checkName, checkOptionsOf } from './common/checks.ts'
-import { checkEvent, type Stop, stopOf } from './common/emitter.ts'
+import { checkEvent, type ListenerOptions, listen, type Stop } from './common/emitter.ts'
 import { channels, trace } from './common/tracing.ts'
 import { Inspector } from './diagnostics/inspector.ts'
 import { type OverviewOptions, Overviews } from './diagnostics/overview.ts'
@@ -102,22 +102,30 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** `rebalance` means that keys may have new owners: check again what this process `owns`. */
-  on(event: 'rebalance', listener: () => unknown): Stop
-  on(event: MemberEvent, listener: MemberListener): Stop
+  on(event: 'rebalance', listener: () => unknown, options?: ListenerOptions): Stop
+  on(event: MemberEvent, listener: MemberListener, options?: ListenerOptions): Stop
   /** `health` reports each change of the status, or of the reasons for it. */
-  on(event: 'health', listener: (health: Health) => unknown): Stop
+  on(event: 'health', listener: (health: Health) => unknown, options?: ListenerOptions): Stop
   /** `error` receives what listeners and singletons throw. Without a listener it is logged. */
-  on(event: 'error', listener: (error: unknown, origin: ErrorOrigin) => unknown): Stop
+  on(
+    event: 'error',
+    listener: (error: unknown, origin: ErrorOrigin) => unknown,
+    options?: ListenerOptions,
+  ): Stop
   on(
     event: MemberEvent | 'rebalance' | 'health' | 'error',
     given: (event: never, origin: never) => unknown,
+    options?: ListenerOptions,
   ): Stop {
     checkEvent(event, 'join', 'leave', 'fail', 'rebalance', 'health', 'error')
     const listener = given as () => unknown
-    if (event === 'error') return stopOf(this.node.failures.listeners.add(listener))
-    if (event === 'rebalance') return stopOf(this.node.use(Ownership).rebalances.add(listener))
-    if (event === 'health') return stopOf(this.node.healthChanges.add(listener))
-    return stopOf(this.node.membership.on(event, listener))
+    const { node } = this
+    return listen(() => {
+      if (event === 'error') return node.failures.listeners.add(listener)
+      if (event === 'rebalance') return node.use(Ownership).rebalances.add(listener)
+      if (event === 'health') return node.healthChanges.add(listener)
+      return node.membership.on(event, listener)
+    }, options)
   }
 
   /**

@@ -1,6 +1,6 @@
 export type { AdapterOptions } from './adapters/support/options.ts'
 export type { Cluster } from './cluster.ts'
-export type { Stop } from './common/emitter.ts'
+export type { ListenerOptions, Stop } from './common/emitter.ts'
 export { type ErrorCode, errorCodes, HearsayError } from './common/errors.ts'
 export type {
   AskContext,
@@ -49,6 +49,7 @@ export type { DeleteOptions, MapChange, ReplicatedMap, SetOptions } from './map/
 export type { ErrorOrigin } from './node/failures.ts'
 export type { Health, HealthReason, HealthStatus } from './node/health.ts'
 export type { Member, MemberEvent, MemberListener } from './node/membership.ts'
+export type { MemoryStats, ShareName, ShareStats } from './node/memory.ts'
 export type { ReadyOptions } from './node/ready.ts'
 export type { Asking, AskOptions, Handler } from './node/requests.ts'
 export type { ObjectLife } from './objects/instance.ts'

@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type Change, type Listing, MemberState } from '../src/node/member-state.ts'
 import { fakeClock } from './fake-clock.ts'
+import { nodeParts } from './node-parts.ts'
 
 const turn = (): Promise<void> =>
   new Promise((resolve) => {
@@ -23,6 +24,7 @@ class Wires {
 
   add(name: string, address = name): MemberState {
     const directory = new MemberState({
+      share: nodeParts(fakeClock).memory.shares.members,
       clock: fakeClock,
       instanceId: `instance ${++this.instances}`,
       synced: () => undefined,

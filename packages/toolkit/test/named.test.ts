@@ -7,8 +7,10 @@ import { deploy } from './leases/support.ts'
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
 
+const stoppedClock = { now: () => 0, after: () => () => undefined }
+
 it('of many things with a name, those that nobody uses are let go, but not from who holds one', () => {
-  const named = new Named<{ isInUse: boolean }>()
+  const named = new Named<{ isInUse: boolean }>(stoppedClock)
   const used = { isInUse: true }
   const held = { isInUse: false }
   named.keep('used', used)
@@ -20,7 +22,7 @@ it('of many things with a name, those that nobody uses are let go, but not from 
 })
 
 it('no call checks more than a few things, and the unused ones stay bounded', () => {
-  const named = new Named()
+  const named = new Named(stoppedClock)
   const checks = new Uint32Array(50_000)
   let call = 0
   const thing = {
@@ -35,7 +37,7 @@ it('no call checks more than a few things, and the unused ones stay bounded', ()
 })
 
 it('the names of collected things are forgotten as others come', async () => {
-  const named = new Named()
+  const named = new Named(stoppedClock)
   for (let round = 0; round < 4; round++) {
     for (let user = 0; user < 12_000; user++) named.keep(`${round} ${user}`, { isInUse: false })
     await new Promise((resolve) => setImmediate(resolve))

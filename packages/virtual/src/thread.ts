@@ -22,6 +22,10 @@ export class VirtualThread {
   private readonly immediates: Task[] = []
   private blocks = 0
   private hasEnded = false
+  /** When the work that `spend` has added ends. */
+  private busyUntil = 0
+  /** The phase of the latest task. */
+  private phase: Task[] | undefined
   /** When the latest suspension ends, and how long all suspensions will have lasted by then. */
   private resumesAt = 0
   private suspendedMs = 0
@@ -51,7 +55,7 @@ export class VirtualThread {
         if (lateMs > 0) this.world.after(lateMs, due)
         else if (pending !== undefined) this.run(this.timers, run)
       }
-      const asleepMs = Math.max(0, this.resumesAt - this.world.now)
+      const asleepMs = Math.max(0, this.resumesAt - this.world.now, this.busyUntil - this.world.now)
       this.world.after(asleepMs + (delayMs > 1 ? delayMs : 1) / this.error.rate, due)
     }
     return () => {
@@ -60,7 +64,12 @@ export class VirtualThread {
   }
 
   readonly defer = (task: Task): void => {
-    this.schedule(0, this.immediates, task)
+    const { world, immediates } = this
+    const isForNextTurn = this.phase === immediates
+    world.after(0, () => {
+      if (isForNextTurn && this.busyUntil > world.now) this.schedule(0, immediates, task)
+      else this.run(immediates, task)
+    })
   }
 
   /** Runs the task as an event of its own, like a message from another thread. */
@@ -84,6 +93,16 @@ export class VirtualThread {
     })
   }
 
+  /**
+   * Synchronous work within the running task, which sees the clock move. The tasks that are due
+   * already belong to the same turn of the event loop, and the block begins after them.
+   */
+  spend(durationMs: number): void {
+    const { world } = this
+    if (this.busyUntil <= world.now) world.after(0, () => this.block(this.busyUntil - world.now))
+    this.busyUntil = Math.max(this.busyUntil, world.now) + durationMs
+  }
+
   /** Like a block during which the monotonic clock, and so every timer, stands still. */
   suspend(durationMs: number): void {
     const { now } = this.world
@@ -98,7 +117,7 @@ export class VirtualThread {
   }
 
   private get runningMs(): number {
-    return Math.max(this.world.now, this.resumesAt) - this.suspendedMs
+    return Math.max(this.world.now, this.resumesAt, this.busyUntil) - this.suspendedMs
   }
 
   private schedule(delayMs: number, phase: Task[], task: Task): void {
@@ -106,7 +125,9 @@ export class VirtualThread {
   }
 
   private run(phase: Task[], task: Task): void {
-    if (this.isAwake) task()
-    else if (!this.hasEnded) phase.push(task)
+    if (this.isAwake) {
+      this.phase = phase
+      task()
+    } else if (!this.hasEnded) phase.push(task)
   }
 }

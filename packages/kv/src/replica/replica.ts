@@ -195,6 +195,7 @@ export class Replica {
     switch (timer) {
       case 'round':
         this.core.effects.setTimer('round', ROUND_MS)
+        this.state.checkRoom()
         this.comparisons.round()
         this.statuses.round()
         this.confirmations.round()

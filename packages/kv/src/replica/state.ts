@@ -34,6 +34,16 @@ export interface StateListener {
   full(isFull: boolean): void
 }
 
+/** The memory that a host allows, beside `maxBytes`. */
+export interface MemoryLimit {
+  /** How many more bytes the entries may take now. */
+  readonly room: number
+  /** Beyond this many, tombstones are forgotten as early as in a full store. */
+  readonly tombstones: number
+}
+
+const NO_LIMIT: MemoryLimit = { room: Infinity, tombstones: Infinity }
+
 /** The entries of a replica, and how writes and time (that of `clock.ts`) change them. */
 export class ReplicaState {
   readonly settings: KvSettings
@@ -52,6 +62,7 @@ export class ReplicaState {
   purged = 0
   dropped = 0
   isFull = false
+  memory = NO_LIMIT
   written: OwnWrite[] = []
   /** What is to be stored. A key with undefined is gone. */
   unsaved = new Map<string, Write | undefined>()
@@ -75,7 +86,7 @@ export class ReplicaState {
   /** Includes what expired keys would give up. */
   get room(): number {
     const evictable = this.retention.expiredCount * kvLimits.entryOverheadBytes
-    return Math.max(0, this.settings.maxBytes - this.bytes + evictable)
+    return Math.max(0, this.free + evictable)
   }
 
   get nextDeadline(): number {
@@ -135,8 +146,8 @@ export class ReplicaState {
   endDue(time: number, most: number): void {
     for (let count = 0; count < most; count++) {
       const write = this.retention.due(time)
-      if (write === undefined) return
-      this.letGo(write, time)
+      if (write !== undefined) this.letGo(write, time)
+      else if (!this.evictSurplus(time)) return
     }
   }
 
@@ -192,6 +203,21 @@ export class ReplicaState {
 
   isForgotten(write: Write, time: number): boolean {
     return this.retention.isForgotten(write, time)
+  }
+
+  /** Room can also come from the host. */
+  checkRoom(): void {
+    if (!this.isFull || this.missingRoom > this.room) return
+    this.isFull = false
+    this.listener.full(false)
+  }
+
+  private get free(): number {
+    return Math.min(this.settings.maxBytes - this.bytes, this.memory.room)
+  }
+
+  private evictSurplus(time: number): boolean {
+    return this.tombstones > this.memory.tombstones && this.evict(time)
   }
 
   private commit(
@@ -253,7 +279,7 @@ export class ReplicaState {
     this.keys?.remove(write.key)
     this.retention.add(write, time)
     this.save(write.key, write)
-    this.roomCame()
+    this.checkRoom()
     this.listener.changed('expire', write)
   }
 
@@ -261,7 +287,7 @@ export class ReplicaState {
     this.release(write)
     if (write.hasValue) this.keys?.remove(write.key)
     this.save(write.key, undefined)
-    this.roomCame()
+    this.checkRoom()
   }
 
   private replace(current: Write | undefined, write: Write, time: number): void {
@@ -272,7 +298,7 @@ export class ReplicaState {
     if (wasListed && !write.hasValue) this.keys?.remove(write.key)
     if (!wasListed && write.hasValue) this.keys?.add(write.key)
     this.save(write.key, write)
-    this.roomCame()
+    this.checkRoom()
     if (write.hasValue) this.listener.changed('put', write, !wasListed)
     else if (wasListed) this.listener.changed('delete', write)
   }
@@ -301,7 +327,7 @@ export class ReplicaState {
   /** What needs no more room than before always fits, so a full store can be emptied. */
   private makeRoom(bytes: number, current: Write | undefined, time: number): boolean {
     let added = bytes - (current === undefined ? 0 : cost(current))
-    while (added > 0 && this.bytes + added > this.settings.maxBytes) {
+    while (added > 0 && added > this.free) {
       if (!this.evict(time)) return this.refuse(added)
       if (current?.isHeld === false) added = bytes
     }
@@ -329,12 +355,6 @@ export class ReplicaState {
       this.listener.full(true)
     }
     return false
-  }
-
-  private roomCame(): void {
-    if (!this.isFull || this.missingRoom > this.room) return
-    this.isFull = false
-    this.listener.full(false)
   }
 }
 

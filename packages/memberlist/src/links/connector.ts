@@ -77,16 +77,11 @@ export class Connector {
     return peer
   }
 
-  /** Peers that are gone are kept for a while, since most come back. Returns those that are forgotten. */
-  remember(latest: Peer): Peer[] {
-    const { peers } = this
-    peers.delete(latest.name)
-    peers.set(latest.name, latest)
-    const absent = [...peers.values()].filter(({ isPresent }) => !isPresent)
-    const tooMany = Math.max(0, absent.length - this.options.limits.absentPeers)
-    const forgotten = absent.filter(({ link }) => link === undefined).slice(0, tooMany)
-    for (const { name } of forgotten) peers.delete(name)
-    return forgotten
+  /** Peers that are gone are kept for a while, since most come back. Returns whether it is forgotten. */
+  forgetIfGone(now: number, peer: Peer): boolean {
+    if (peer.isPresent || peer.link !== undefined || peer.attempt !== undefined) return false
+    const silentMs = now - Math.max(peer.notedAt, peer.lastReceivedAt)
+    return silentMs >= this.options.limits.absentMs && this.peers.delete(peer.name)
   }
 
   dialIfNeeded(now: number, peer: Peer): void {
@@ -219,6 +214,7 @@ export class Connector {
     // The address belongs to another process than the peer thinks.
     if (hello.to !== name || hello.from === name || this.isLeaving) return false
     const peer = this.peer(hello.from)
+    peer.notedAt = now
     const { attempt } = peer
     if (attempt !== undefined && name < peer.name) {
       const isOurTurn = attempt.connection !== undefined || now - attempt.since < OUR_TURN_MS

@@ -27,7 +27,7 @@ export const linkLimits = {
   requestBytes: 16 * 1024 * 1024,
   /** The name of a topic or handler. */
   nameBytes: 255,
-  /** Topics that we have published on. Beyond it, idle ones are forgotten. */
+  /** Topics that we have published on. Beyond it, idle ones are forgotten. Fewer with a small heap. */
   topics: 65_536,
   /** Topics that one process may subscribe to. One more is refused with ERR_TOO_LARGE. */
   subscriptions: 1_000_000,
@@ -37,8 +37,12 @@ export const linkLimits = {
   subscriptionsAtOnce: 2_000,
   /** Open links. With one more, the least recently used one closes. */
   links: 1_024,
-  /** Absent peers that are remembered, so that a false alarm of gossip loses nothing. */
-  absentPeers: 1_024,
+  /** An absent peer is remembered this long, so that a false alarm of gossip loses nothing. */
+  absentMs: 30_000,
+  /** After that, only its instance id is kept, and only for this many peers. */
+  forgottenPeers: 1_024,
+  /** A peer whose subscriptions did not all fit announces them again this long after we need them. */
+  announceAgainMs: 10_000,
   /** After this long without a byte from a peer, the link closes and subscribers get a gap. */
   silenceMs: 15_000,
   /** A ping is sent after this long with nothing else to send. */

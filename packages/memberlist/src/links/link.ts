@@ -15,6 +15,8 @@ export class Peer {
   readonly name: string
   /** Gossip reports it as a member that has links. */
   isPresent = false
+  /** When gossip last reported it as gone, or it greeted us. */
+  notedAt = 0
   link: Link | undefined
   attempt: DialAttempt | undefined
   retryAt = 0
@@ -107,6 +109,8 @@ export class Link {
   readonly openedAt: number
   /** The offset of the next entry of our log for this peer. */
   cursor = Number.POSITIVE_INFINITY
+  /** When it is closed, so that the peer announces the subscriptions again that we had no room for. */
+  reopensAt = Number.POSITIVE_INFINITY
   lastReceivedAt: number
   lastSentAt: number
   /** When something other than a ping last went over it. */

@@ -1,4 +1,5 @@
 import { Alarm } from './alarm.ts'
+import { fitted, type LinkBudgets, noBudgets } from './budget.ts'
 import { Connector, type ConnectorOptions } from './connector.ts'
 import { decodeFrame, type Frame, type FrameOf } from './frame.ts'
 import type { Pipe } from './lanes.ts'
@@ -38,6 +39,8 @@ const WATCH_MS = 1_000
 export type LinksOptions = Omit<ConnectorOptions, 'limits'> & {
   /** Smaller ones for tests. */
   readonly limits?: LinkLimits
+  /** Default: none, so that only the limits apply. */
+  readonly budgets?: LinkBudgets | undefined
 }
 
 /**
@@ -67,7 +70,8 @@ export class Links {
 
   constructor(options: LinksOptions, effects: LinkEffects) {
     this.alarm = new Alarm((delayMs) => effects.wakeAfter(delayMs))
-    this.limits = options.limits ?? linkLimits
+    const { limits = linkLimits, budgets = noBudgets } = options
+    this.limits = fitted(limits, budgets)
     this.reassembly = new Reassembly(this.limits)
     this.connector = new Connector(
       { ...options, limits: this.limits },
@@ -90,7 +94,7 @@ export class Links {
         stalling: ({ name }) => effects.stalling(name),
       },
     )
-    this.topics = new Topics(this.connector, this.alarm, this.limits, effects)
+    this.topics = new Topics(this.connector, this.alarm, this.limits, budgets, effects)
     this.requests = new Requests(this.connector, this.alarm, this.limits, effects)
     this.liveness = new Liveness(this.connector.peers, this.limits, (name) =>
       effects.unreachable(name),
@@ -104,6 +108,8 @@ export class Links {
     // Messages do not overtake earlier requests and responses.
     this.requests.flush(now)
     this.topics.publish(now, publications)
+    // With peers, the watch runs anyway.
+    if (this.connector.peers.size === 0) this.alarm.watchAfter(now, WATCH_MS)
   }
 
   subscribe(now: number, topic: string): void {
@@ -160,6 +166,7 @@ export class Links {
     const peer = this.connector.peers.get(name)
     if (!peer?.isPresent) return
     peer.isPresent = false
+    peer.notedAt = now
     const { link } = peer
     if (link === undefined) this.lost(now, peer)
     else if (link.isSilent(now)) this.connector.drop(now, link)
@@ -168,7 +175,6 @@ export class Links {
       this.requests.endAt(peer, now + waitMs)
       this.alarm.fireAfter(now, waitMs)
     }
-    for (const forgotten of this.connector.remember(peer)) this.topics.subscriber.forget(forgotten)
   }
 
   // Events of connections.
@@ -225,7 +231,8 @@ export class Links {
     for (const peer of this.connector.peers.values()) this.watch(now, peer)
     this.connector.tick(now)
     this.topics.settle(now)
-    if (this.connector.peers.size > 0) this.alarm.watchAfter(now, WATCH_MS)
+    const isBusy = this.connector.peers.size > 0 || this.topics.publisher.log.hasOldEntries
+    if (isBusy) this.alarm.watchAfter(now, WATCH_MS)
   }
 
   /** Returns false if the frame breaks the protocol. */
@@ -306,9 +313,13 @@ export class Links {
 
   private watch(now: number, peer: Peer): void {
     const { link } = peer
+    if (this.connector.forgetIfGone(now, peer)) {
+      this.topics.subscriber.forgetAbsent(peer)
+      return
+    }
     if (link !== undefined) {
       this.topics.pump(now, link)
-      if (link.isSilent(now)) this.connector.drop(now, link)
+      if (link.isSilent(now) || now >= link.reopensAt) this.connector.drop(now, link)
       else if (now - link.lastSentAt >= this.limits.pingAfterMs) link.send(now, { type: 'ping' })
     }
     this.topics.watch(now, peer)

@@ -1,6 +1,7 @@
 import { lookup as dnsLookup, Resolver as NameServers } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { setTimeout as wait } from 'node:timers/promises'
+import { follow } from '../signals.ts'
 
 /** Turns names into addresses. Nothing is cached: every call asks again. */
 export interface Resolver {
@@ -50,7 +51,8 @@ export function systemResolver(options: SystemResolverOptions = {}): Resolver {
     addresses: async (name, signal) => {
       if (!name.includes('.')) return lookup(name)
       const over = new AbortController()
-      const either = AbortSignal.any([over.signal, ...(signal === undefined ? [] : [signal])])
+      const either = over.signal
+      const unfollow = follow(over, [signal])
       try {
         const direct = askNameServers(name, options, either)
         const early = await Promise.race([direct, wait(patienceMs, undefined, { signal: either })])
@@ -59,6 +61,7 @@ export function systemResolver(options: SystemResolverOptions = {}): Resolver {
         if (early !== undefined) return await system
         return await Promise.any([direct, system].map(known)).catch(() => system)
       } finally {
+        unfollow()
         over.abort()
       }
     },

@@ -35,6 +35,8 @@ export class Network implements NetworkWorld {
   readonly walled = new Set<string>()
   /** The highest version of processes that speak an earlier one. */
   readonly versions = new Map<string, number>()
+  /** The memory budgets of processes that have any. */
+  readonly budgets = new Map()
   /** Links that one closed because the other did what the protocol does not know. */
   refusals = 0
   private readonly cuts = new CutLinks()
@@ -172,7 +174,14 @@ export class Process implements Host {
     const instanceId = network.processes.length.toString(16).padStart(16, '0')
     const { limits, random } = network
     this.links = new Links(
-      { name, instanceId, random, limits, version: network.versions.get(name) },
+      {
+        name,
+        instanceId,
+        random,
+        limits,
+        version: network.versions.get(name),
+        budgets: network.budgets.get(name),
+      },
       {
         dial: (attempt) => {
           network.connect(this, attempt)

@@ -1,6 +1,20 @@
+import type { Share } from '../node/memory.ts'
+
 /** Checking more than one entry for each new one keeps the expired ones a fraction of the map. */
 const CHECKED_PER_INSERT = 3
 const EVICTION_SAMPLE = 8
+/** So many entries are kept even if others have taken all of the share. */
+const LEAST_ENTRIES = 256
+
+/** Where the entries are counted. */
+export interface EntryBudget {
+  readonly share: Share
+  readonly entryBytes: number
+  /** The part of the share that this map may fill. */
+  readonly part: number
+  /** The name that an entry belongs to. Only the larger names lose entries early. */
+  readonly nameOf?: (key: string) => string
+}
 
 /**
  * A bounded map whose entries expire. A cursor goes round it and removes a few expired entries with
@@ -11,11 +25,15 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
   evicted = 0
   private readonly entries = new Map<string, Entry>()
   private readonly bound: number
+  private readonly budget: EntryBudget | undefined
+  private readonly sizeByName = new Map<string, number>()
   private cursor = this.entries.entries()
 
-  /** @param bound beyond it, a new entry replaces the one of a sample that ends first */
-  constructor(bound: number) {
-    this.bound = bound
+  /** @param bound beyond it or the budget, a new entry replaces the one of a sample that ends first */
+  constructor(bound: number, budget?: EntryBudget) {
+    const fitting = budget ? (budget.part * budget.share.maxBytes) / budget.entryBytes : bound
+    this.bound = Math.floor(Math.min(bound, fitting))
+    this.budget = budget
   }
 
   /** Includes expired entries that the cursor has not reached. */
@@ -35,31 +53,69 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
   set(now: number, key: string, entry: Entry): void {
     if (!this.entries.has(key)) {
       this.sweep(now, CHECKED_PER_INSERT)
-      if (this.size >= this.bound) this.evict(now)
+      if (this.isFull) this.evict(now)
+      this.count(key, 1)
     }
     this.entries.set(key, entry)
   }
 
   delete(key: string): void {
-    this.entries.delete(key)
+    if (this.entries.delete(key)) this.count(key, -1)
+  }
+
+  clear(): void {
+    this.budget?.share.release(this.size * this.budget.entryBytes)
+    this.entries.clear()
+    this.sizeByName.clear()
+    this.cursor = this.entries.entries()
   }
 
   /** Checks the next entries, and removes those that have expired. */
   sweep(now: number, count: number): void {
     for (let left = Math.min(count, this.size); left > 0; left--) {
       const [key, { endsAt }] = this.next()
-      if (endsAt <= now) this.entries.delete(key)
+      if (endsAt <= now) this.delete(key)
     }
+    // An iterator keeps the table that it began with, however much the map has shrunk.
+    if (this.size === 0 && count > CHECKED_PER_INSERT) this.cursor = this.entries.entries()
+  }
+
+  private get isFull(): boolean {
+    const { size, budget } = this
+    if (size >= this.bound) return true
+    return budget !== undefined && size >= LEAST_ENTRIES && budget.share.room < budget.entryBytes
   }
 
   private evict(now: number): void {
-    let first = this.next()
+    let first = this.nextEvictable()
     for (let left = EVICTION_SAMPLE - 1; left > 0; left--) {
-      const other = this.next()
+      const other = this.nextEvictable()
       if (other[1].endsAt < first[1].endsAt) first = other
     }
-    this.entries.delete(first[0])
-    if (first[1].endsAt > now) this.evicted++
+    this.delete(first[0])
+    if (first[1].endsAt <= now) return
+    this.evicted++
+    this.budget?.share.refuse()
+  }
+
+  private count(key: string, added: 1 | -1): void {
+    const { budget, sizeByName } = this
+    budget?.share.add(added * budget.entryBytes)
+    const name = budget?.nameOf?.(key)
+    if (name === undefined) return
+    const size = (sizeByName.get(name) ?? 0) + added
+    if (size > 0) sizeByName.set(name, size)
+    else sizeByName.delete(name)
+  }
+
+  /** Skips the names with less than half the average size, which have under half of all entries. */
+  private nextEvictable(): readonly [string, Entry] {
+    const { budget, sizeByName } = this
+    for (;;) {
+      const next = this.next()
+      const size = sizeByName.get(budget?.nameOf?.(next[0]) ?? '') ?? this.size
+      if (2 * size * Math.max(1, sizeByName.size) >= this.size) return next
+    }
   }
 
   /** The map must not be empty. */

@@ -1,9 +1,13 @@
 import { SegmentedMap } from '@hearsay/memberlist/internal'
+import type { Clock } from '../runtime/runtime.ts'
+import { afterAbout } from './ticks.ts'
 
 /** So many are kept although nobody uses them. */
 const MAX_IDLE = 10_000
 /** A sweep checks so many at each `keep`, so that no call pays for all of them. */
 const SWEEP_STEP = 8
+/** While there are many, so many are also checked each second, in case no new names come. */
+const SWEEP_PER_SECOND = 4_000
 
 /**
  * Topics, presences, maps or limiters by name. An application may have one for each of its users, and each of them
@@ -17,6 +21,12 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
   private sweepAt = MAX_IDLE
   /** The running sweep. It ends before those that came after its start. */
   private sweep: { readonly names: Iterator<string, undefined>; left: number } | undefined
+  private readonly clock: Clock
+  private hasTimer = false
+
+  constructor(clock: Clock) {
+    this.clock = clock
+  }
 
   get(name: string): Thing | undefined {
     return this.kept.get(name) ?? this.idle.get(name)?.deref()
@@ -24,20 +34,32 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
 
   /** For as long as it is in use, and a while longer. */
   keep(name: string, thing: Thing): void {
-    if (this.kept.size >= this.sweepAt)
-      this.sweep ??= { names: this.kept.keys(), left: this.kept.size }
-    this.advanceSweep()
+    this.advanceSweep(this.sweepAt, SWEEP_STEP)
     this.kept.set(name, thing)
+    this.sweepLater()
   }
 
   values(): Iterable<Thing> {
     return this.kept.values()
   }
 
-  private advanceSweep(): void {
+  private sweepLater(): void {
+    if (this.hasTimer || this.kept.size + this.idle.size <= MAX_IDLE) return
+    this.hasTimer = true
+    afterAbout(this.clock, 1_000, () => {
+      this.hasTimer = false
+      this.advanceSweep(MAX_IDLE, SWEEP_PER_SECOND)
+      this.forgetCollected(Math.min(SWEEP_PER_SECOND, this.idle.size))
+      this.sweepLater()
+    })
+  }
+
+  /** @param least a new sweep begins only if so many are kept */
+  private advanceSweep(least: number, steps: number): void {
+    if (this.kept.size >= least) this.sweep ??= { names: this.kept.keys(), left: this.kept.size }
     const { sweep } = this
     if (sweep === undefined) return
-    for (let step = 0; step < SWEEP_STEP && sweep.left > 0; step++, sweep.left--) {
+    for (let step = 0; step < steps && sweep.left > 0; step++, sweep.left--) {
       const name = sweep.names.next().value
       if (name !== undefined) this.releaseIfUnused(name)
     }
@@ -50,16 +72,16 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
     const thing = this.kept.get(name)
     if (thing === undefined || thing.isInUse) return
     this.kept.delete(name)
-    this.forgetCollected()
+    this.forgetCollected(2)
     this.idle.set(name, new WeakRef(thing))
   }
 
   /**
-   * Checks two idle names for each new one. A FinalizationRegistry would report all that a garbage
+   * Checks the next idle names. A FinalizationRegistry would report all that a garbage
    * collection found in a single turn of the event loop.
    */
-  private forgetCollected(): void {
-    for (let step = 0; step < 2; step++) {
+  private forgetCollected(steps: number): void {
+    for (let step = 0; step < steps; step++) {
       const name = this.idleNames.next().value
       if (name === undefined) this.idleNames = this.idle.keys()
       else if (this.idle.get(name)?.deref() === undefined) this.idle.delete(name)

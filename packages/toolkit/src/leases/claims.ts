@@ -70,6 +70,8 @@ export class Claims implements Feature {
   private readonly waits: Waits
   private readonly settled: Condition
   private readonly counts = { won: 0, lost: 0, undecided: 0 }
+  /** How long the latest decision took. */
+  private decisionMs = 0
   private warnedAt = Number.NEGATIVE_INFINITY
 
   constructor(node: ClusterNode) {
@@ -158,7 +160,15 @@ export class Claims implements Feature {
   /** Resolves with whether the call has got its turn in time. */
   private queue({ leftMs }: Call, wait: Wait): Promise<boolean> {
     return new Promise((resolve) => {
-      const withdraw = this.inFlight.queue(() => resolve(true), wait.callsOfName <= QUIET_CALLS)
+      // Under overload the first call is always about to time out. An attempt that cannot finish
+      // would waste its turn, and might take the key without anyone running the job.
+      const admit = (): boolean => {
+        const isInTime = leftMs() >= 2 * this.decisionMs
+        if (isInTime) resolve(true)
+        else this.waits.endings.run(() => resolve(false))
+        return isInTime
+      }
+      const withdraw = this.inFlight.queue(admit, wait.callsOfName <= QUIET_CALLS)
       // The deadline moves while the process is joining.
       const check = (): void => {
         if (leftMs() > 0) wait.limit(Math.ceil(leftMs()), check)
@@ -184,7 +194,10 @@ export class Claims implements Feature {
       }
       // An attempt that is cut short may take the key without anyone running the job.
       const attemptMs = Math.min(Math.max(leftMs(), SHORTEST_ATTEMPT_MS), ATTEMPT_MS)
-      return await backend.decide((store, signal) => store.claim(request, signal), attemptMs)
+      const sentAt = node.clock.now()
+      const isWon = await backend.decide((store, signal) => store.claim(request, signal), attemptMs)
+      this.decisionMs = node.clock.now() - sentAt
+      return isWon
     }
     let problem: unknown
     let doubt: UnconfirmedClaimError | undefined

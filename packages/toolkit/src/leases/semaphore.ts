@@ -3,8 +3,8 @@ import { Queue } from '../common/queue.ts'
 /** Admits a limited number of callers at a time: the urgent ones first, and each kind in order. */
 export class Semaphore {
   private free: number
-  private readonly urgent = new Queue<() => void>()
-  private readonly others = new Queue<() => void>()
+  private readonly urgent = new Queue<() => boolean>()
+  private readonly others = new Queue<() => boolean>()
 
   constructor(size: number) {
     this.free = size
@@ -18,18 +18,18 @@ export class Semaphore {
   }
 
   /**
-   * Calls `admit` when it is this caller's turn, after which it has to `leave`. Returns a function
-   * that gives up the place, unless the caller was admitted.
+   * Calls `admit` when it is this caller's turn. If that returns true, the caller has to `leave`.
+   * Returns a function that gives up the place, unless the turn has come.
    */
-  queue(admit: () => void, isUrgent: boolean): () => boolean {
+  queue(admit: () => boolean, isUrgent: boolean): () => boolean {
     const queue = isUrgent ? this.urgent : this.others
     const place = queue.push(admit)
     return () => queue.remove(place)
   }
 
   leave(): void {
-    const admit = this.urgent.shift() ?? this.others.shift()
-    if (admit === undefined) this.free++
-    else admit()
+    const { urgent, others } = this
+    while (urgent.size + others.size > 0) if ((urgent.shift() ?? others.shift())?.()) return
+    this.free++
   }
 }

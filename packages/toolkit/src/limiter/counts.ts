@@ -1,5 +1,4 @@
-import { heapShare } from '@hearsay/memberlist/internal'
-import { Expiring } from '../common/expiring.ts'
+import { type EntryBudget, Expiring } from '../common/expiring.ts'
 import type { Clock } from '../runtime/runtime.ts'
 
 /** The result of `take`. */
@@ -64,14 +63,9 @@ interface Window {
 
 export const MAX_KEYS = 1_000_000
 /** What a window with a long key takes in memory. */
-const KEY_BYTES = 400
+export const KEY_BYTES = 400
 /** A process that was away for longer than this can bring back a count that was deleted meanwhile. */
 const TOMBSTONE_MS = 3_600_000
-
-/** How many keys fit into this share of the heap, up to `most`. */
-export function keysForHeap(share: number, most: number): number {
-  return Math.floor(heapShare(share, most * KEY_BYTES) / KEY_BYTES)
-}
 
 /**
  * Counts takes. The window of a key starts with its first take and lasts that take's `windowMs`.
@@ -81,9 +75,13 @@ export class Counts {
   readonly windows: Expiring<Window>
   private readonly clock: Pick<Clock, 'now' | 'wallNow'>
 
-  constructor(clock: Pick<Clock, 'now' | 'wallNow'>, bound: number = MAX_KEYS) {
+  constructor(
+    clock: Pick<Clock, 'now' | 'wallNow'>,
+    bound: number = MAX_KEYS,
+    budget?: EntryBudget,
+  ) {
     this.clock = clock
-    this.windows = new Expiring(bound)
+    this.windows = new Expiring(bound, budget)
   }
 
   take(take: Take): Counted {
@@ -148,6 +146,11 @@ export class Counts {
     this.windows.delete(key)
     return true
   }
+}
+
+/** The name of the limiter that the key of a take belongs to. */
+export function limiterOf(key: string): string {
+  return key.slice(0, key.indexOf('\n'))
 }
 
 export function overwrites({ operation }: Take): boolean {

@@ -1,5 +1,6 @@
+import type { Share } from '../node/memory.ts'
 import type { Clock } from '../runtime/runtime.ts'
-import { type Counted, Counts, keysForHeap, type Take } from './counts.ts'
+import { type Counted, Counts, KEY_BYTES, type Take } from './counts.ts'
 
 const MAX_KEYS = 100_000
 
@@ -10,8 +11,8 @@ const MAX_KEYS = 100_000
 export class Fallback {
   private readonly counts: Counts
 
-  constructor(clock: Clock) {
-    this.counts = new Counts(clock, keysForHeap(1 / 32, MAX_KEYS))
+  constructor(clock: Clock, share: Share) {
+    this.counts = new Counts(clock, MAX_KEYS, { share, entryBytes: KEY_BYTES, part: 1 / 8 })
   }
 
   /**
@@ -21,6 +22,10 @@ export class Fallback {
   take(take: Take, processes: number): Counted {
     if (take.limit === Number.POSITIVE_INFINITY) return this.counts.take(take)
     return this.counts.take({ ...take, cost: Math.min(take.cost * processes, take.limit) })
+  }
+
+  sweep(now: number, count: number): void {
+    this.counts.windows.sweep(now, count)
   }
 
   delete(key: string): void {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { HearsayError } from '../common/errors.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import { type Counted, type Operation, type Take, type Taken, takenOf } from './counts.ts'
-import { Refusals } from './refusals.ts'
+import type { Refusals } from './refusals.ts'
 
 export interface LimiterOptions {
   /** How much each key may take in one window. */
@@ -15,6 +15,8 @@ export interface LimiterOptions {
 export interface LimiterHost {
   readonly clock: Pick<Clock, 'now'>
   readonly totals: { allowed: number; refused: number }
+  /** One for all limiters, so that their number does not multiply its size. */
+  readonly refusals: Refusals
   /** @throws HearsayError ERR_CLOSED */
   checkOpen(): void
   /** Has the take counted by the owner of its key, or here if the owner does not answer in time. */
@@ -37,7 +39,6 @@ export class Limiter {
   /** @internal Whoever counts is another object, so nothing is lost with this one. */
   readonly isInUse = false
   private readonly host: LimiterHost
-  private readonly refusals = new Refusals()
   private options: LimiterOptions
 
   /** @throws HearsayError ERR_CONFIG */
@@ -58,7 +59,8 @@ export class Limiter {
    * ERR_CLOSED
    */
   take(key: string, cost = 1): Promise<Taken> {
-    const { host, refusals } = this
+    const { host } = this
+    const { refusals } = host
     return new Promise((resolve) => {
       this.check(key, cost)
       host.checkOpen()
@@ -122,7 +124,7 @@ export class Limiter {
   /** @internal Forgets what this process knows of the key without asking its owner. */
   lift(key: string): void {
     const whole = this.takeOf(key, 'delete', 0, 0).key
-    this.refusals.lift(whole)
+    this.host.refusals.lift(whole)
     this.host.forgetFallback(whole)
   }
 

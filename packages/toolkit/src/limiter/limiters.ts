@@ -5,11 +5,20 @@ import type { HealthReason } from '../node/health.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 import { Batcher } from './batcher.ts'
-import { type Counted, Counts, keysForHeap, MAX_KEYS, overwrites, type Take } from './counts.ts'
+import {
+  type Counted,
+  Counts,
+  KEY_BYTES,
+  limiterOf,
+  MAX_KEYS,
+  overwrites,
+  type Take,
+} from './counts.ts'
 import { Fallback } from './fallback.ts'
 import { Handover } from './handover.ts'
 import { Limiter, type LimiterHost, type LimiterOptions } from './limiter.ts'
 import { Peers } from './peers.ts'
+import { Refusals } from './refusals.ts'
 import { SlowOwners } from './slow-owners.ts'
 import * as wire from './wire.ts'
 
@@ -46,11 +55,10 @@ export class Limiters implements Feature {
   private readonly fallback: Fallback
   private readonly handover: Handover
   private readonly slowOwners: SlowOwners
-  private readonly maxKeys = keysForHeap(1 / 4, MAX_KEYS)
   private readonly own: Batcher
   private readonly forwarded: Batcher
   private readonly host: LimiterHost
-  private readonly byName = new Named<Limiter>()
+  private readonly byName: Named<Limiter>
   private readonly totals = { allowed: 0, refused: 0, fallbacks: 0 }
   /** The last takes that wait for a fetch. Later ones queue behind them, to keep their order. */
   private queue: Promise<unknown> | undefined
@@ -63,8 +71,15 @@ export class Limiters implements Feature {
     const peers = new Peers(node)
     this.node = node
     this.peers = peers
-    this.counts = new Counts(clock, this.maxKeys)
-    this.fallback = new Fallback(clock)
+    const share = node.memory.shares.limiters
+    this.byName = new Named(clock)
+    this.counts = new Counts(clock, MAX_KEYS, {
+      share,
+      entryBytes: KEY_BYTES,
+      part: 7 / 8,
+      nameOf: limiterOf,
+    })
+    this.fallback = new Fallback(clock, share)
     this.handover = new Handover(node, peers, this.counts)
     this.slowOwners = new SlowOwners(node)
     this.own = new Batcher(clock, (...batch) => this.send(...batch, false))
@@ -72,6 +87,7 @@ export class Limiters implements Feature {
     this.host = {
       clock,
       totals: this.totals,
+      refusals: new Refusals(),
       checkOpen: () => node.checkOpen('it cannot count a rate limit'),
       count: (take, done) => this.route(take, this.own, done),
       forgetFallback: (key) => this.fallback.delete(key),
@@ -255,13 +271,14 @@ export class Limiters implements Feature {
   private upkeep(): void {
     const { windows } = this.counts
     const now = this.node.clock.now()
-    windows.sweep(now, SWEPT_PER_UPKEEP)
+    for (const each of [windows, this.fallback, this.host.refusals])
+      each.sweep(now, SWEPT_PER_UPKEEP)
     void this.handover.run()
     const dropped = windows.evicted - this.warned.evicted
     if (dropped === 0 || now < this.warned.at + WARN_EVERY_MS) return
     this.warned = { evicted: windows.evicted, at: now }
     this.node.logger.warn(
-      `Rate limiters dropped ${dropped} counts early, because this process keeps at most ${this.maxKeys} keys: use shorter windows, more processes or a larger heap.`,
+      `Rate limiters dropped ${dropped} counts early, because this process has room for only ${windows.size} keys: use shorter windows, more processes or a larger heap.`,
     )
   }
 }

@@ -33,6 +33,10 @@ export class Refusals {
     return takenOf(false, refusal.remaining, Math.ceil(refusal.endsAt - now))
   }
 
+  sweep(now: number, count: number): void {
+    this.byKey.sweep(now, count)
+  }
+
   lift(key: string): void {
     this.lifts++
     this.byKey.delete(key)

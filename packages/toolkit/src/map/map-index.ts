@@ -1,17 +1,27 @@
 import { SegmentedMap } from '@hearsay/memberlist/internal'
+import { sizeOf } from '../common/size.ts'
+import type { Share } from '../node/memory.ts'
 import { decodeStored } from './stored-value.ts'
 
-const NOT_READ = Symbol('not read')
+/** A decoded value, and what it takes in memory. A key that has none has null. */
+type Copy = { readonly value: unknown; readonly bytes: number } | null
+
+/** The decoded copies may take this part of the share. */
+const COPIES = 1 / 4
+const COPY_BYTES = 40
 
 /**
  * The keys of each map, so that opening a map costs nothing. The store has the encoded values; a
- * decoded copy is kept only of those that the application has read.
+ * decoded copy is kept only of those that the application has read, while there is room.
  */
 export class MapIndex {
-  private readonly byPrefix = new SegmentedMap<string, SegmentedMap<string, unknown>>()
+  private readonly byPrefix = new SegmentedMap<string, SegmentedMap<string, Copy>>()
   private readonly read: (storedKey: string) => Uint8Array | undefined
+  private readonly share: Share
+  private copyBytes = 0
 
-  constructor(read: (storedKey: string) => Uint8Array | undefined) {
+  constructor(read: (storedKey: string) => Uint8Array | undefined, share: Share) {
+    this.share = share
     this.read = read
   }
 
@@ -26,28 +36,46 @@ export class MapIndex {
 
   get(prefix: string, key: string): unknown {
     const values = this.byPrefix.get(prefix)
-    const cached = values?.get(key)
-    if (cached !== NOT_READ) return cached
+    const copy = values?.get(key)
+    if (copy !== null) return copy?.value
     const bytes = this.read(prefix + key)
     const value = bytes && decodeStored(bytes)
-    values?.set(key, value)
+    values?.set(key, this.copyOf(value))
     return value
   }
 
   /** Notes that the key has a new value. Pass that if the application has seen it. */
-  put(prefix: string, key: string, isNewKey: boolean, value: unknown = NOT_READ): void {
+  put(prefix: string, key: string, isNewKey: boolean, value?: unknown): void {
     const values = this.byPrefix.get(prefix) ?? new SegmentedMap()
     if (values.size === 0) this.byPrefix.set(prefix, values)
-    if (isNewKey) values.add(key, value)
-    else values.set(key, value)
+    if (!isNewKey) this.drop(values.get(key))
+    const copy = value === undefined ? null : this.copyOf(value)
+    if (isNewKey) values.add(key, copy)
+    else values.set(key, copy)
   }
 
   /** Returns whether the key existed. */
   delete(prefix: string, key: string): boolean {
     const values = this.byPrefix.get(prefix)
+    this.drop(values?.get(key))
     if (values?.delete(key) !== true) return false
     if (values.size === 0) this.byPrefix.delete(prefix)
     return true
+  }
+
+  private copyOf(value: unknown): Copy {
+    const { share } = this
+    const bytes = COPY_BYTES + sizeOf(value)
+    if (this.copyBytes + bytes > COPIES * share.maxBytes || bytes > share.room) return null
+    this.copyBytes += bytes
+    share.add(bytes)
+    return { value, bytes }
+  }
+
+  private drop(copy: Copy | undefined): void {
+    if (!copy) return
+    this.copyBytes -= copy.bytes
+    this.share.release(copy.bytes)
   }
 }
 

@@ -2,13 +2,15 @@ import { type EmbeddedStore, kvLimits } from '@hearsay/kv/internal'
 import { HearsayError } from '../common/errors.ts'
 import { Condition } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { tooManyCalls, type Wait, Waits } from '../node/waits.ts'
 import type { SetOptions } from './replicated-map.ts'
 
 const DEFAULT_TIMEOUT_MS = 1_000
 const ACKS_TIMEOUT_MS = 5_000
 const WARNING_INTERVAL_MS = 60_000
 
-export const MAPS_FULL = 'The maps of this cluster are full. Delete what is not needed.'
+export const MAPS_FULL =
+  'The maps of this cluster are full. Delete what is not needed, or raise the heap limit.'
 
 /** Checks the writes of this process, and waits until other processes have them. */
 export class MapWriter {
@@ -17,6 +19,7 @@ export class MapWriter {
   waiting = 0
   private readonly node: ClusterNode
   private readonly store: EmbeddedStore
+  private readonly waits: Waits
   private readonly idle: Condition
   private isClosed = false
   private nextWarningAt = Number.NEGATIVE_INFINITY
@@ -27,6 +30,7 @@ export class MapWriter {
   constructor(node: ClusterNode, store: EmbeddedStore) {
     this.node = node
     this.store = store
+    this.waits = new Waits(node)
     this.idle = new Condition(node.clock)
     node.membership.absent.add((_name, how) => {
       this.mayBeCutOff = how === 'failed'
@@ -42,8 +46,8 @@ export class MapWriter {
     const { store, node } = this
     checkSizes(key, value)
     this.check(map, options)
-    // In a burst, the writes that already wait show whether the others answer.
-    const { ttlMs = 0, acks = store.peers.length === 0 || store.isBusy ? 0 : 1 } = options
+    const wait = this.admit(map, options)
+    const { ttlMs = 0, acks = wait === undefined ? 0 : 1 } = options
     const { timeoutMs = options.acks === undefined ? DEFAULT_TIMEOUT_MS : ACKS_TIMEOUT_MS } =
       options
     let holders: number
@@ -51,9 +55,13 @@ export class MapWriter {
     node.keepAlive.began()
     try {
       holders = await store.write(key, value, { ttlMs, acks, timeoutMs })
+      // Writes that began together time out together.
+      if (holders < acks) await new Promise<void>((resolve) => this.waits.endings.run(resolve))
     } catch (cause) {
+      node.memory.shares.maps.refuse()
       throw new HearsayError('ERR_TOO_LARGE', `${MAPS_FULL} Nothing changed.`, cause)
     } finally {
+      wait?.end()
       node.keepAlive.finished()
       if (--this.waiting === 0) this.idle.notify()
     }
@@ -76,16 +84,22 @@ export class MapWriter {
     await this.idle.until(() => this.waiting === 0, DEFAULT_TIMEOUT_MS)
   }
 
+  /** Returns undefined for a write that does not wait. @throws HearsayError ERR_OVERLOAD */
+  private admit(map: string, { acks }: SetOptions): Wait | undefined {
+    const { store } = this
+    if (acks === 0 || (acks === undefined && store.peers.length === 0)) return undefined
+    const wait = store.isBusy ? undefined : this.waits.begin(map)
+    // In a burst, the writes that already wait show whether the others answer.
+    if (wait !== undefined || acks === undefined) return wait
+    throw tooManyCalls(`other processes to confirm writes to the map ${JSON.stringify(map)}`)
+  }
+
   private check(map: string, { ttlMs, acks = 0, timeoutMs }: SetOptions): void {
     if (this.isClosed) throw closedError(map)
     checkAtMost('ttlMs', ttlMs, kvLimits.ttlMs)
     checkAtMost('timeoutMs', timeoutMs, kvLimits.askMs)
     if (!Number.isInteger(acks) || acks < 0) {
       throw new HearsayError('ERR_CONFIG', 'acks must be a whole number of processes, 0 or more.')
-    }
-    if (acks > 0 && this.store.isBusy) {
-      const text = `${kvLimits.askedWrites} writes already wait for other processes. Nothing changed.`
-      throw new HearsayError('ERR_OVERLOAD', text)
     }
     if (ttlMs !== 0 || this.hasWarnedOfTtl) return
     this.hasWarnedOfTtl = true

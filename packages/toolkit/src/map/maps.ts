@@ -4,8 +4,10 @@ import { afterAbout } from '../common/ticks.ts'
 import type { Feature } from '../node/feature.ts'
 import type { HealthReason } from '../node/health.ts'
 import { Joining } from '../node/joining.ts'
+import type { Share } from '../node/memory.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { SharedWrites } from '../node/shared-writes.ts'
+import { MapChanges } from './map-changes.ts'
 import { MapHandover } from './map-handover.ts'
 import { MapIndex, prefixOf } from './map-index.ts'
 import { closedError, MAPS_FULL, MapWriter } from './map-writer.ts'
@@ -31,26 +33,44 @@ export interface MapStats {
   readonly unconfirmed: number
 }
 
+/** What an entry takes in the store and the index, beyond what counts against `maxBytes`. */
+const ENTRY_BYTES = 220
+/** Deleted and expired keys may take this part of the share. */
+const TOMBSTONES = 1 / 4
+const TOMBSTONE_BYTES = 400
+
 /**
  * The maps of this process. They share one store, which every process has as soon as it joins. So
  * values outlive the process that wrote them, and a new process has them at once.
  */
 export class Maps implements Feature {
   private readonly node: ClusterNode
-  private readonly opened = new Named<ReplicatedMap>()
-  private readonly index = new MapIndex((key) => this.store?.get(key))
-  private readonly notifications: (() => void)[] = []
+  private readonly opened: Named<ReplicatedMap>
+  private readonly index: MapIndex
+  private readonly changes: MapChanges
+  private readonly share: Share
   private store: EmbeddedStore | undefined
   private writer: MapWriter | undefined
   private handover: MapHandover | undefined
 
   constructor(node: ClusterNode) {
     this.node = node
+    this.share = node.memory.shares.maps
+    this.opened = new Named(node.clock)
+    this.index = new MapIndex((key) => this.store?.get(key), this.share)
+    this.changes = new MapChanges(node.slices, node.memory.shares.messages)
+    this.share.track(() => this.store?.bytesWith(ENTRY_BYTES) ?? 0)
   }
 
   async start(): Promise<void> {
-    const { node } = this
+    const { node, share } = this
     this.store = await EmbeddedStore.open({
+      memory: {
+        get room() {
+          return share.room
+        },
+        tombstones: (TOMBSTONES * share.maxBytes) / TOMBSTONE_BYTES,
+      },
       clock: node.clock,
       random: node.random,
       afterAbout: (delayMs, task) => afterAbout(node.clock, delayMs, task),
@@ -88,7 +108,7 @@ export class Maps implements Feature {
       count: this.index.count,
       keys,
       bytes,
-      maxBytes,
+      maxBytes: Math.min(maxBytes, this.share.maxBytes),
       tombstones,
       expired,
       writes,
@@ -111,6 +131,7 @@ export class Maps implements Feature {
     if (known !== undefined) return known
     const map: ReplicatedMap = new ReplicatedMap<unknown>(name, {
       index: this.index,
+      slices: this.node.slices,
       write: (key, value, options) =>
         this.writer?.write(name, prefix + key, value, options) ?? Promise.reject(closedError(name)),
       used: () => this.opened.keep(prefix, map),
@@ -151,14 +172,6 @@ export class Maps implements Feature {
     const isWatched = map?.isInUse === true
     if (value !== undefined) this.index.put(prefix, key, isNewKey, isWatched ? value : undefined)
     else if (!this.index.delete(prefix, key)) return
-    // Listeners may write, which the store does not allow in the middle of a change.
-    if (map !== undefined) this.notifyLater(() => map.emit({ key, value }))
-  }
-
-  private notifyLater(notify: () => void): void {
-    if (this.notifications.push(notify) > 1) return
-    void Promise.resolve().then(() => {
-      for (const each of this.notifications.splice(0)) each()
-    })
+    if (map !== undefined) this.changes.add({ map, key, value, isNewKey })
   }
 }

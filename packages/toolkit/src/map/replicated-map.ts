@@ -1,6 +1,7 @@
 import { checkOptionsOf } from '../common/checks.ts'
-import { checkEvent, Emitter, type Stop, stopOf } from '../common/emitter.ts'
+import { checkEvent, Emitter, type ListenerOptions, listen, type Stop } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
+import type { Slices } from '../node/slices.ts'
 import { type MapIndex, prefixOf } from './map-index.ts'
 import { encodeStored } from './stored-value.ts'
 
@@ -24,6 +25,7 @@ export interface SetOptions extends DeleteOptions {
 
 export interface MapHost {
   readonly index: Pick<MapIndex, 'get' | 'keysOf'>
+  readonly slices: Slices
   /** Writes a value for all processes. Undefined deletes the key. */
   write(key: string, value: Uint8Array | undefined, options: SetOptions): Promise<void>
   /** Is called when a listener is added. */
@@ -45,7 +47,7 @@ export class ReplicatedMap<Value = unknown> {
     this.name = name
     this.prefix = prefixOf(name)
     this.host = host
-    this.changes = new Emitter((error) => host.failed(error))
+    this.changes = new Emitter((error) => host.failed(error), host.slices)
   }
 
   get size(): number {
@@ -89,12 +91,19 @@ export class ReplicatedMap<Value = unknown> {
     return wasHere
   }
 
-  /** Called for changes by any process, this one included. */
-  on(event: 'change', listener: (change: MapChange<Value>) => unknown): Stop {
+  /**
+   * Called for changes by any process, this one included. Listeners that fall far behind get only the
+   * latest value of each key.
+   */
+  on(
+    event: 'change',
+    listener: (change: MapChange<Value>) => unknown,
+    options?: ListenerOptions,
+  ): Stop {
     checkEvent(event, 'change')
-    const end = this.changes.add(listener)
+    const stop = listen(() => this.changes.add(listener), options)
     this.host.used()
-    return stopOf(end)
+    return stop
   }
 
   /** @internal Whether somebody listens. */

@@ -4,6 +4,7 @@ import { HearsayError } from '../common/errors.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import { type Change, type Entry, type Listing, MemberState } from './member-state.ts'
 import type { Membership } from './membership.ts'
+import type { Memory } from './memory.ts'
 import type { PubSub } from './pubsub.ts'
 import type { Requests } from './requests.ts'
 
@@ -17,6 +18,7 @@ interface Parts {
   readonly clock: Clock
   readonly instanceId: string
   readonly membership: Membership
+  readonly memory: Memory
   readonly pubsub: PubSub
   readonly requests: Requests
   failed(what: string, error: unknown): void
@@ -33,6 +35,7 @@ export function connectMemberState(node: Parts, synced: (member: string) => void
   }
   const state = new MemberState({
     clock,
+    share: node.memory.shares.members,
     instanceId,
     synced,
     publish: (change) => void pubsub.publish(NAME, change, false),

@@ -1,6 +1,7 @@
 import { Emitter } from '../common/emitter.ts'
 import { oncePerTurn, sleep } from '../common/timing.ts'
 import type { Clock } from '../runtime/runtime.ts'
+import type { Share } from './memory.ts'
 
 /** One entry of a member's state. Without a `value` it stands for a removal. */
 export interface Entry {
@@ -32,6 +33,7 @@ export interface MemberEntry {
 
 export interface MemberStateHost {
   readonly clock: Clock
+  readonly share: Share
   readonly instanceId: string
   /** Sends the change to the other processes, in order. */
   publish(change: Change): void
@@ -56,9 +58,15 @@ class Replica {
   buffered: Change[] = []
   /** Whether a change may have been missed since the last fetch began. */
   isOutdated = false
+  /** An entry was dropped for lack of memory, and another fetch is planned. */
+  isPartial = false
 }
 
 const RETRY_MS = 1_000
+/** Entries that were dropped for lack of memory are fetched again after this long. */
+const PARTIAL_MS = 10_000
+/** What an entry takes beside its id. A feature with large values counts those itself. */
+const ENTRY_BYTES = 200
 const MAX_BUFFERED = 1_000
 /** A response may have 16 MiB, and an entry has a little over 8 KiB at most. */
 const ENTRIES_PER_PAGE = 1_000
@@ -75,6 +83,7 @@ export class MemberState {
   private readonly own = new Replica()
   private readonly events: Emitter<EntryEvent>
   private readonly unpublished = new Map<string, Entry>()
+  private readonly limits: [prefix: string, hasRoom: (value: unknown) => boolean][] = []
   private readonly publishSoon: () => void
   /** Our ids in the order of the pages, as of the latest request for a first page. */
   private sortedIds: string[] = []
@@ -119,6 +128,11 @@ export class MemberState {
     this.events.add((member, id, value, former) => {
       if (id.startsWith(prefix)) listener(member, id, value, former)
     })
+  }
+
+  /** Keeps a new entry of another process with this prefix only if there is room for it. */
+  limit(prefix: string, hasRoom: (value: unknown) => boolean): void {
+    this.limits.push([prefix, hasRoom])
   }
 
   /** Scans all entries, so it is for diagnostics only. */
@@ -232,8 +246,26 @@ export class MemberState {
     return true
   }
 
-  private store(member: string, { entries }: Replica, { id, value }: Entry): void {
+  private fetchLater(member: string, replica: Replica): void {
+    if (replica.isPartial) return
+    replica.isPartial = true
+    this.host.clock.after(PARTIAL_MS, () => {
+      replica.isPartial = false
+      this.missed(member)
+    })
+  }
+
+  private store(member: string, replica: Replica, { id, value }: Entry): void {
+    const { entries } = replica
     const former = entries.get(id)
+    const added = Number(value !== undefined) - Number(former !== undefined)
+    const isRefused = ([prefix, hasRoom]: MemberState['limits'][number]): boolean =>
+      id.startsWith(prefix) && !hasRoom(value)
+    if (added > 0 && replica !== this.own && this.limits.some(isRefused)) {
+      this.fetchLater(member, replica)
+      return
+    }
+    this.host.share.add(added * (ENTRY_BYTES + id.length))
     if (value === undefined) entries.delete(id)
     else entries.set(id, value)
     if (value !== former) this.events.emit(member, id, value, former)

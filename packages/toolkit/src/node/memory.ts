@@ -21,8 +21,10 @@ export const memoryShares = {
   calls: 1 / 8,
   /** Requests that wait for a handler of this process, or are being handled. */
   requests: 1 / 8,
-  /** Messages and changes that wait for listeners, and the log of published messages. */
+  /** Messages and changes that wait for listeners. */
   messages: 1 / 8,
+  /** What this process has published lately, for peers that are behind. */
+  log: 1 / 8,
   /** The topics that this process and the others subscribe to. */
   subscriptions: 1 / 4,
   /** What the members say about themselves: who is online, handlers, and where objects are. */

@@ -208,6 +208,7 @@ export class ClusterNode {
       hosts,
       security,
       instanceId: this.instanceId,
+      budgets: this.memory.shares,
       ports: linkPorts(options.port, gossipPort),
       deliver: (topic, from, run) => this.pubsub.deliver(topic, from, run),
       gap: (topic, from, reason) => this.pubsub.gap(topic, from, reason),

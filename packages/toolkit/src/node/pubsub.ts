@@ -5,8 +5,14 @@ import { HearsayError } from '../common/errors.ts'
 import type { Logger } from '../config/settings.ts'
 import { Inbox, type Receiver, type Subscription } from './inbox.ts'
 import type { KeepAlive } from './keep-alive.ts'
+import type { Share } from './memory.ts'
 import { Outbox, type Published } from './outbox.ts'
 import type { WaitParts } from './waits.ts'
+
+/** What a subscription takes, with its topic and one listener. */
+function bytesOf(topic: string): number {
+  return 900 + topic.length
+}
 
 /** Publishes to all processes, and routes what arrives to the subscription of its topic. */
 export class PubSub {
@@ -14,9 +20,11 @@ export class PubSub {
   private readonly outbox: Outbox
   private readonly inbox: Inbox
   private links: LinkNode | undefined
+  private readonly share: Share
   private self = ''
 
   constructor({ clock, slices, memory }: WaitParts, keepAlive: KeepAlive, logger: Logger) {
+    this.share = memory.shares.subscriptions
     this.inbox = new Inbox({
       clock,
       slices,
@@ -56,13 +64,17 @@ export class PubSub {
   /**
    * A topic has one subscription in a node. An urgent one, which is the default for hearsay's own,
    * gets its messages at once, however far the application's listeners are behind.
-   * @throws HearsayError ERR_TOO_LARGE
+   * @throws HearsayError ERR_TOO_LARGE, ERR_OVERLOAD
    */
   subscribe(topic: string, subscription: Subscription, isUrgent = true): void {
     if (this.receivers.size >= linkLimits.subscriptions) {
       const most = linkLimits.subscriptions.toLocaleString('en')
       const text = `A process may subscribe to ${most} topics at a time. End other subscriptions first.`
       throw new HearsayError('ERR_TOO_LARGE', text)
+    }
+    if (!this.share.reserve(bytesOf(topic))) {
+      const text = `There is no memory for a subscription to "${topic}". End other subscriptions first.`
+      throw new HearsayError('ERR_OVERLOAD', text)
     }
     this.links?.subscribe(topic)
     this.receivers.set(topic, { topic, subscription, isUrgent, backlogs: undefined })
@@ -73,6 +85,7 @@ export class PubSub {
     if (receiver === undefined) return
     receiver.subscription = undefined
     this.receivers.delete(topic)
+    this.share.release(bytesOf(topic))
     this.links?.unsubscribe(topic)
   }
 

@@ -29,6 +29,8 @@ export class Slices {
   /** Undefined until something runs in this turn. */
   private endsAt: number | undefined
   private unsettled = 0
+  /** The slice began before the deferred tasks of its turn. */
+  private beganEarly = false
 
   constructor(clock: Clock) {
     this.clock = clock
@@ -72,12 +74,18 @@ export class Slices {
 
   private begin(): void {
     this.endsAt = this.clock.now() + SLICE_MS
+    this.beganEarly = true
     this.clock.defer(this.nextTurn)
   }
 
   private readonly nextTurn = (): void => {
-    this.endsAt = undefined
-    this.runBatch()
+    // A turn has one slice, so the timers run before the next one begins.
+    if (this.beganEarly && this.jobs.size > 0 && !this.isEarly) this.clock.defer(this.nextTurn)
+    else {
+      this.endsAt = undefined
+      this.runBatch()
+    }
+    this.beganEarly = false
   }
 
   private readonly runBatch = (): void => {

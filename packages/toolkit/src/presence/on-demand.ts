@@ -16,6 +16,8 @@ const READY_MS = 2_000
 
 export interface OnDemandHost {
   isOpen(name: string): boolean
+  /** Whether a key of another process can be kept. */
+  hasRoom(value: unknown): boolean
   /** A call of `track` at any process has begun or ended. The values are those of `set`. */
   update(by: string, value: unknown, former: unknown): void
 }
@@ -139,6 +141,7 @@ export class OnDemand {
     const { node } = this
     const state = new MemberState({
       clock: node.clock,
+      share: node.memory.shares.members,
       instanceId,
       publish,
       fetch: async (member, after): Promise<Listing | undefined> => {
@@ -151,6 +154,7 @@ export class OnDemand {
       synced: () => this.synced.notify(),
       failed: (error) => node.failed(`Reading the presence "${name}"`, error),
     })
+    state.limit('', (value) => this.host.hasRoom(value))
     state.watch('', (member, id, value, former) =>
       this.host.update(`${member} ${id}`, value, former),
     )

@@ -1,3 +1,6 @@
+import { sizeOf } from '../common/size.ts'
+import type { Share } from '../node/memory.ts'
+
 export interface Online<Meta> {
   readonly key: string
   /** One for each `track` of this key, at any process. */
@@ -11,9 +14,19 @@ interface Tracked<Meta> {
   last: Meta
 }
 
+/** What one call of `track` takes here, beside its key and metadata. */
+const TRACKED_BYTES = 500
+
 /** The keys that are online in one presence, and the calls of `track` that keep them there. */
 export class OnlineKeys<Meta = unknown> {
+  /** What they take in memory. */
+  bytes = 0
   private readonly byKey = new Map<string, Tracked<Meta>>()
+  private readonly share: Share
+
+  constructor(share: Share) {
+    this.share = share
+  }
 
   get size(): number {
     return this.byKey.size
@@ -34,10 +47,13 @@ export class OnlineKeys<Meta = unknown> {
   /** Returns whether the key is new. `by` identifies the call. */
   track(key: string, by: string, meta: Meta): boolean {
     const known = this.byKey.get(key)
+    this.count(key, meta, 1)
     if (known === undefined) {
       this.byKey.set(key, { metas: new Map<string, Meta>().set(by, meta), last: meta })
       return true
     }
+    if (known.metas.size === 0) this.count(key, known.last, -1)
+    else if (known.metas.has(by)) this.count(key, known.metas.get(by), -1)
     known.metas.set(by, meta)
     known.last = meta
     return false
@@ -46,10 +62,24 @@ export class OnlineKeys<Meta = unknown> {
   /** Returns whether that was the key's last call. The key stays until it is deleted. */
   untrack(key: string, by: string): boolean {
     const known = this.byKey.get(key)
-    return known?.metas.delete(by) === true && known.metas.size === 0
+    if (known?.metas.has(by) !== true) return false
+    this.count(key, known.metas.get(by), -1)
+    known.metas.delete(by)
+    if (known.metas.size > 0) return false
+    this.count(key, known.last, 1)
+    return true
   }
 
+  /** Removes a key that nobody tracks. */
   delete(key: string): void {
+    const known = this.byKey.get(key)
+    if (known !== undefined) this.count(key, known.last, -1)
     this.byKey.delete(key)
+  }
+
+  private count(key: string, meta: unknown, sign: 1 | -1): void {
+    const bytes = sign * (TRACKED_BYTES + sizeOf(key) + sizeOf(meta))
+    this.bytes += bytes
+    this.share.add(bytes)
   }
 }

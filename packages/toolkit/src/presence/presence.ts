@@ -1,5 +1,13 @@
-import { checkEvent, Emitter, type Stop, stopOf } from '../common/emitter.ts'
-import { oncePerTurn } from '../common/timing.ts'
+import {
+  checkEvent,
+  Emitter,
+  type ListenerOptions,
+  listen,
+  type Stop,
+  stopOf,
+} from '../common/emitter.ts'
+import type { Share } from '../node/memory.ts'
+import type { TaskQueue } from '../node/slices.ts'
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
 import { type Online, OnlineKeys } from './online-keys.ts'
 
@@ -28,6 +36,9 @@ export interface PresenceOptions {
 /** What a presence needs of its cluster. */
 export interface PresenceHost<Meta> {
   readonly clock: Clock
+  readonly share: Share
+  /** Runs what calls the listeners. */
+  readonly events: Pick<TaskQueue, 'run'>
   /** Tells all processes, and returns a function that takes it back. */
   announce(key: string, meta: Meta): () => void
   ready(): Promise<void>
@@ -44,19 +55,19 @@ export class Presence<Meta = unknown> {
   readonly name: string
   private readonly graceMs: number
   private readonly host: PresenceHost<Meta>
-  private keys = new OnlineKeys<Meta>()
+  private keys: OnlineKeys<Meta>
   private readonly changes: Emitter<[change: PresenceChange]>
   private joined = new Set<string>()
   /** Keys that nobody tracks, in the order in which they go. */
   private readonly leaving = new Map<string, number>()
   private timer: CancelTimer | undefined
-  private readonly emitSoon: () => void
+  private isEmitting = false
 
   constructor(name: string, { graceMs = 5_000 }: PresenceOptions, host: PresenceHost<Meta>) {
     this.name = name
     this.graceMs = graceMs
     this.host = host
-    this.emitSoon = oncePerTurn(host.clock, () => this.emitJoined())
+    this.keys = new OnlineKeys(host.share)
     this.changes = new Emitter((error) => {
       host.failed(error)
     })
@@ -64,6 +75,7 @@ export class Presence<Meta = unknown> {
 
   /**
    * Keeps this key online until the returned function is called. A key may be tracked many times.
+   * @throws HearsayError ERR_TOO_LARGE, ERR_OVERLOAD, ERR_CLOSED
    */
   track(key: string, meta: Meta): Stop {
     return stopOf(this.host.announce(key, meta))
@@ -81,11 +93,20 @@ export class Presence<Meta = unknown> {
     return this.keys.list()
   }
 
-  on(event: 'change', listener: (change: PresenceChange) => unknown): Stop {
+  on(
+    event: 'change',
+    listener: (change: PresenceChange) => unknown,
+    options?: ListenerOptions,
+  ): Stop {
     checkEvent(event, 'change')
-    const end = this.changes.add(listener)
+    const stop = listen(() => this.changes.add(listener), options)
     this.host.used()
-    return stopOf(end)
+    return stop
+  }
+
+  /** @internal What its keys take in memory. */
+  get bytes(): number {
+    return this.keys.bytes
   }
 
   /** @internal Somebody is online or listens. */
@@ -117,7 +138,14 @@ export class Presence<Meta = unknown> {
   }
 
   /** Changes of one turn are reported together. */
+  private emitSoon(): void {
+    if (this.isEmitting) return
+    this.isEmitting = true
+    this.host.clock.defer(() => this.host.events.run(() => this.emitJoined()))
+  }
+
   private emitJoined(): void {
+    this.isEmitting = false
     const joined = [...this.joined]
     this.joined = new Set()
     if (joined.length > 0) this.changes.emit({ joined, left: [] })
@@ -126,7 +154,8 @@ export class Presence<Meta = unknown> {
   private scheduleExpiry(): CancelTimer | undefined {
     const [next] = this.leaving.values()
     if (next === undefined) return undefined
-    return this.host.clock.after(next - this.host.clock.now(), () => this.expire())
+    const { clock, events } = this.host
+    return clock.after(next - clock.now(), () => events.run(() => this.expire()))
   }
 
   private expire(): void {

@@ -4,24 +4,34 @@ import { HearsayError } from '../common/errors.ts'
 import { Named } from '../common/named.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { TaskQueue } from '../node/slices.ts'
 import { OnDemand } from './on-demand.ts'
 import { OnlineKeys } from './online-keys.ts'
 import { Presence, type PresenceOptions } from './presence.ts'
 
 const TRACKS = 'tracks:'
+/** A process refuses its own keys earlier than the others drop them, so that they seldom have to. */
+const OWN_WEIGHT = 1.5
 
 /** The presences of this process by name, with the keys that all processes track. */
 export class Presences implements Feature {
-  private readonly byName = new Named<Presence>()
+  private readonly byName: Named<Presence>
   private readonly node: ClusterNode
   /** Who is online by names that this process has not asked for. */
   private readonly unread = new Map<string, OnlineKeys>()
   private readonly onDemand: OnDemand
+  private readonly events: TaskQueue
   private tracked = 0
 
   constructor(node: ClusterNode) {
     this.node = node
+    this.byName = new Named(node.clock)
+    this.events = new TaskQueue(node.slices)
+    const hasRoom = (value: unknown): boolean =>
+      this.hasRoom(Array.isArray(value) ? String(value[0]) : '', 1)
+    node.state.limit(TRACKS, hasRoom)
     this.onDemand = new OnDemand(node, {
+      hasRoom,
       isOpen: (name) => this.byName.get(name) !== undefined,
       update: (by, value, former) => this.update(by, value, former),
     })
@@ -40,9 +50,15 @@ export class Presences implements Feature {
     const { node } = this
     const presence: Presence = new Presence<unknown>(name, options, {
       clock: node.clock,
+      share: node.memory.shares.members,
+      events: this.events,
       announce: (key, meta) => {
         checkTracked(key, meta)
         node.checkOpen('nobody can be tracked')
+        if (!this.hasRoom(name, OWN_WEIGHT)) {
+          const text = `There is no memory for another key in the presence "${name}". It is not tracked.`
+          throw new HearsayError('ERR_OVERLOAD', text)
+        }
         const id = `${TRACKS}${++this.tracked}`
         const value = [name, key, share(copyValue(meta))]
         if (onDemand) return node.keepAlive.until(this.onDemand.track(name, id, value))
@@ -69,6 +85,13 @@ export class Presences implements Feature {
     this.onDemand.stop()
   }
 
+  private hasRoom(name: string, weight: number): boolean {
+    const { bytes = 0 } = this.byName.get(name) ?? this.unread.get(name) ?? {}
+    const share = this.node.memory.shares.members
+    // With ever new names, the whole share stands for the name.
+    return share.admit(0, weight * Math.max(bytes, share.bytes / 4))
+  }
+
   private update(by: string, value: unknown, former: unknown): void {
     const entry = value ?? former
     const [name, key, meta] = Array.isArray(entry) ? (entry as unknown[]) : []
@@ -83,7 +106,7 @@ export class Presences implements Feature {
   }
 
   private note(name: string, key: string, by: string, online: { meta: unknown } | undefined): void {
-    const all = this.unread.get(name) ?? new OnlineKeys()
+    const all = this.unread.get(name) ?? new OnlineKeys(this.node.memory.shares.members)
     if (online !== undefined) all.track(key, by, online.meta)
     else if (all.untrack(key, by)) all.delete(key)
     if (all.size > 0) this.unread.set(name, all)

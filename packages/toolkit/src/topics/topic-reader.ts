@@ -72,10 +72,10 @@ export class TopicReader<Data> {
       host.share.add(bytes)
     }
     this.bytes += bytes
-    if (waiting.push({ message, bytes }) >= BEHIND || this.bytes >= BEHIND * 1_024) {
-      host.slices.countAsync()
-    }
+    const isBehind = waiting.push({ message, bytes }) >= BEHIND || this.bytes >= BEHIND * 1_024
+    if (isBehind || this.wake !== undefined) host.slices.countAsync()
     this.wake?.()
+    this.wake = undefined
   }
 
   private async take(): Next<Data> {

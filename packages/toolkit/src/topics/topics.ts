@@ -27,12 +27,13 @@ class TopicSubscription implements Subscription {
 
 /** The topics of a process. */
 export class Topics implements Feature {
-  private readonly byName = new Named<Topic<unknown>>()
+  private readonly byName: Named<Topic<unknown>>
   private readonly node: ClusterNode
   private readonly host: TopicHost
 
   constructor(node: ClusterNode) {
     this.node = node
+    this.byName = new Named(node.clock)
     this.host = {
       publish: (name, data, self, headers) => {
         if (node.isClosed) node.checkOpen(`nothing can be published on "${name}"`)

@@ -1,6 +1,9 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Recovery } from '../../src/adapters/socket.io/recovery.ts'
+import { nodeParts } from '../node-parts.ts'
+
+const newShare = () => nodeParts({ now: () => 0 }).memory.shares.adapters
 
 const state = { sid: 'sid', pid: 'pid', rooms: ['sid'], data: {} }
 const everyone = { rooms: new Set<string>() }
@@ -15,7 +18,9 @@ it('a client gets each broadcast once, in whatever order two servers got them', 
   fc.assert(
     fc.property(order, order, count, count, fc.nat(12), (atOld, atNew, sent, read, arrived) => {
       let now = 1_000_000
-      const [old, young] = ['a', 'b'].map((uid) => new Recovery(uid, 120_000, () => now))
+      const [old, young] = ['a', 'b'].map(
+        (uid) => new Recovery(uid, 120_000, () => now, newShare()),
+      )
       const record = (at: Recovery, [sender, sequence]: readonly [string, number]) => {
         now += 500
         const name = sender + sequence
@@ -47,7 +52,7 @@ it.each<[string, (recovery: Recovery, clock: { now: number }) => unknown]>([
   ['maxDisconnectionDuration', (_recovery, clock) => (clock.now += 120_001)],
 ])('a client does not recover after %s', (_what, happen) => {
   const clock = { now: 1_000_000 }
-  const recovery = new Recovery('a', 120_000, () => clock.now)
+  const recovery = new Recovery('a', 120_000, () => clock.now, newShare())
   const { offset } = recovery.record([], everyone, 'x', 1)
   recovery.persist(state)
   expect(recovery.restore('pid', offset)).toMatchObject({ missedPackets: [] })
@@ -58,7 +63,7 @@ it.each<[string, (recovery: Recovery, clock: { now: number }) => unknown]>([
 
 it('a client that spoke last recovers at a newer server, unless it missed something', () => {
   let now = 1_000_000
-  const old = new Recovery('a', 120_000, () => now)
+  const old = new Recovery('a', 120_000, () => now, newShare())
   const room = { rooms: new Set(['room']) }
   const missed = old.record(['first'], room, 'a', 1).offset
   const { offset } = old.record(['second'], room, 'a', 2)
@@ -66,14 +71,14 @@ it('a client that spoke last recovers at a newer server, unless it missed someth
     old.record(['said'], { ...room, except: new Set(['sid']) }, 'a', sequence)
   }
   now += 1_000
-  const young = new Recovery('b', 120_000, () => now)
+  const young = new Recovery('b', 120_000, () => now, newShare())
   young.adopt(old.persist({ ...state, rooms: ['sid', 'room'] }))
   expect(young.restore('pid', offset)).toMatchObject({ missedPackets: [] })
   expect(young.restore('pid', missed)).toBeUndefined()
 })
 
 it('a broadcast is replayed as it was sent', () => {
-  const recovery = new Recovery('a', 120_000, () => 1_000_000)
+  const recovery = new Recovery('a', 120_000, () => 1_000_000, newShare())
   const { offset } = recovery.record(['first'], everyone, 'a', 1)
   const board = { moves: 1 }
   recovery.record(['board', board], everyone, 'a', 2)

@@ -7,6 +7,7 @@ import { Limiter, type LimiterOptions } from '../../src/limiter/limiter.ts'
 import { Refusals } from '../../src/limiter/refusals.ts'
 import * as wire from '../../src/limiter/wire.ts'
 import { virtualCluster } from '../adapters/virtual.ts'
+import { nodeParts } from '../node-parts.ts'
 
 const PROCESSES = 4
 
@@ -23,10 +24,11 @@ class Processes {
     const clock = { now: () => this.now, wallNow: () => this.now }
     const owner = new Counts(clock)
     this.limiters = Array.from({ length: PROCESSES }, (_, index) => {
-      const fallback = new Fallback(clock)
+      const fallback = new Fallback(clock, nodeParts(clock).memory.shares.limiters)
       return new Limiter('logins', options, {
         clock,
         totals: { allowed: 0, refused: 0 },
+        refusals: new Refusals(),
         checkOpen: () => undefined,
         count: (take, done) => {
           this.asked++

@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto'
 import { type CancelTimer, type Clock, systemClock } from '../../clock.ts'
-import { heapShare } from '../../heap.ts'
+import type { LinkBudgets } from '../budget.ts'
 import type { OutgoingContent } from '../content.ts'
 import { linkLimits } from '../limits.ts'
 import type { Connection, DialAttempt, LinkState } from '../link.ts'
@@ -28,6 +28,8 @@ export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
   /** The first port that is free at one of the hosts is taken. 0: any free one. */
   readonly hosts: readonly string[]
   readonly ports: readonly number[]
+  /** Where the links count what they keep. Default: nowhere. */
+  readonly budgets?: LinkBudgets
   /** The text says what happened and what to do. The address is given if it concerns one member. */
   warn(code: LinkWarning, text: string, host?: string, port?: number): void
 }
@@ -64,10 +66,6 @@ function systemEnvironment(): LinkEnvironment {
     // Instance ids must differ even where an application has seeded Math.random.
     random: () => randomInt(2 ** 32) / 2 ** 32,
     sockets: (secrets) => new LinkPort(secrets, linkLimits),
-    limits: {
-      ...linkLimits,
-      logHeapBytes: heapShare(1 / 16, linkLimits.logHeapBytes),
-    },
   }
 }
 
@@ -95,7 +93,13 @@ export class LinkNode {
     this.secrets = new LinkSecrets(options.security)
     this.sockets = environment.sockets(this.secrets)
     this.links = new Links(
-      { name: options.name, instanceId, random, limits: environment.limits ?? linkLimits },
+      {
+        name: options.name,
+        instanceId,
+        random,
+        limits: environment.limits ?? linkLimits,
+        budgets: options.budgets,
+      },
       {
         ...options,
         dial: (attempt) => this.dial(attempt),

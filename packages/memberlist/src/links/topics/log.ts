@@ -1,4 +1,5 @@
 import type { Buffer } from 'node:buffer'
+import type { Budget } from '../budget.ts'
 import type { LinkLimits } from '../limits.ts'
 import { encodeRuns, type Messages } from './codec.ts'
 import { Ring, type Segment } from './ring.ts'
@@ -31,10 +32,18 @@ export class Log {
   /** Dropped entries leave empty slots in front, which are removed many at a time. */
   private entries: (LogEntry | undefined)[] = []
   private readonly limits: LinkLimits
+  private readonly budget: Budget
 
-  constructor(limits: LinkLimits) {
+  constructor(limits: LinkLimits, budget: Budget) {
+    this.budget = budget
     this.limits = limits
     this.ring = new Ring(limits.logBytes)
+    budget.track(() => this.ring.bytes + this.heapBytes)
+  }
+
+  /** Whether it has more than the last entry. */
+  get hasOldEntries(): boolean {
+    return this.end - this.start > 1
   }
 
   at(offset: number): LogEntry | undefined {
@@ -52,11 +61,14 @@ export class Log {
   /** Drops the oldest entries while the log is beyond a limit. */
   trim(now: number): void {
     const { limits, ring } = this
-    while (this.end - this.start > 1) {
+    while (this.hasOldEntries) {
       const index = this.indexOf(this.start)
       const oldest = this.entries[index]
       if (oldest === undefined) return
-      const isTooLarge = ring.bytes > limits.logBytes || this.heapBytes > limits.logHeapBytes
+      const isTooLarge =
+        ring.bytes > limits.logBytes ||
+        this.heapBytes > limits.logHeapBytes ||
+        this.budget.room === 0
       if (!isTooLarge && now - oldest.runs[0].publishedAt <= limits.logMs) return
       this.start++
       this.entries[index] = undefined

@@ -1,4 +1,5 @@
 import { SegmentedMap } from '../../segmented-map.ts'
+import { type Budget, type LinkBudgets, PEER_SUBSCRIPTION_BYTES, TOPIC_BYTES } from '../budget.ts'
 import type { Announcement } from '../frame.ts'
 import type { LinkLimits } from '../limits.ts'
 import type { Link } from '../link.ts'
@@ -25,6 +26,10 @@ const SWEEP_PER_TRIM = 5_000
  *   publish     number the messages, and append them to the log
  *   pump        send a peer the log from its cursor on, while its socket takes it
  *   subscribe   send the position, and move the cursor back to what the peer needs
+ *
+ * Without room, a subscription is kept only if we have published on its topic. When we then publish
+ * on a new topic, the link is reopened. The peer announces everything again, and the log still has
+ * the message, or the position shows a gap.
  */
 export class Publisher {
   readonly log: Log
@@ -33,16 +38,26 @@ export class Publisher {
   private sweep: Iterator<Topic, undefined> | undefined
   private readonly subscriptions = new WeakMap<Link, PeerSubscriptions>()
   private readonly loops: SlicedLoops
+  private readonly budget: Budget
+  /** The links with subscriptions that were not kept. */
+  private readonly incomplete = new Set<Link>()
+  private subscriptionTotal = 0
   private lastTopicId = 0
   /** The number of messages that this process has published. */
   private published = 0
   /** When the latest message of any forgotten topic was published. */
   private forgottenAt: number | undefined
 
-  constructor(limits: LinkLimits, loops: SlicedLoops) {
+  constructor(limits: LinkLimits, budgets: LinkBudgets, loops: SlicedLoops) {
+    this.budget = budgets.subscriptions
     this.loops = loops
     this.limits = limits
-    this.log = new Log(limits)
+    this.log = new Log(limits, budgets.log)
+  }
+
+  /** What the topics and the peers' subscriptions take in memory. */
+  get bytes(): number {
+    return TOPIC_BYTES * this.topics.size + PEER_SUBSCRIPTION_BYTES * this.subscriptionTotal
   }
 
   get hasPublished(): boolean {
@@ -53,6 +68,7 @@ export class Publisher {
   publish(now: number, publications: readonly Publication[]): LoggedRun[] {
     const runs = publications.map(({ topic: name, count, unbatch }) => {
       const topic = this.topic(name)
+      if (!topic.isUsed) this.askAgain(now)
       const run: LoggedRun = {
         topic,
         last: topic.number + count,
@@ -72,6 +88,8 @@ export class Publisher {
   }
 
   subscribe(now: number, link: Link, { topic: name, id, have, elapsedMs }: Announcement): void {
+    const former = this.topics.get(name)?.subscriptions.get(link)
+    if (former !== undefined) this.unsubscribe(link, former.id)
     const topic = this.topic(name)
     // What was published while the announcement travelled counts, too.
     const since = now - elapsedMs - link.roundTripMs
@@ -81,14 +99,19 @@ export class Publisher {
     // A peer that gets its messages one by one may have stopped in the middle of a run.
     const after = Math.max(beginning.after, Math.min(have ?? 0, topic.number))
     const { byId, overrun } = this.subscriptionsOf(link)
-    const former = topic.subscriptions.get(link)
-    if (former !== undefined) this.unsubscribe(link, former.id)
     const missed = after === have ? 0 : after
     const subscription = { topic, link, overrun, id, after, missed, hasPosition: false }
     topic.subscriptions.set(link, subscription)
     byId.set(id, subscription)
+    this.subscriptionTotal++
     if (topic.hasPublished) sendPosition(now, subscription, beginning.publishedAt)
     link.cursor = Math.min(link.cursor, beginning.offset)
+    // The peers get three quarters of the budget, and leave the rest to our own subscriptions.
+    if (topic.isUsed || this.bytes < 3 * this.budget.room) return
+    this.budget.refuse()
+    this.incomplete.add(link)
+    this.unsubscribe(link, id)
+    if (topic.isIdle) this.topics.delete(name)
   }
 
   unsubscribe(link: Link, id: number): void {
@@ -97,7 +120,7 @@ export class Publisher {
     if (subscription === undefined) return
     byId.delete(id)
     overrun.delete(subscription)
-    subscription.topic.subscriptions.delete(link)
+    this.remove(subscription)
   }
 
   /**
@@ -120,7 +143,8 @@ export class Publisher {
 
   closed(now: number, link: Link): void {
     const subscriptions = this.subscriptionsOf(link).byId.values()
-    this.loops.each(now, subscriptions, ({ topic }) => topic.subscriptions.delete(link))
+    this.loops.each(now, subscriptions, (subscription) => this.remove(subscription))
+    this.incomplete.delete(link)
     this.subscriptions.delete(link)
     this.log.ring.forget(link)
   }
@@ -134,6 +158,19 @@ export class Publisher {
 
   subscriptionCount(link: Link): number {
     return this.subscriptionsOf(link).byId.size
+  }
+
+  private remove({ topic, link }: PeerSubscription): void {
+    if (topic.subscriptions.delete(link)) this.subscriptionTotal--
+    // Nothing is lost with the record of a topic that we have not published on.
+    if (!topic.hasPublished && topic.isIdle) this.topics.delete(topic.name)
+  }
+
+  private askAgain(now: number): void {
+    for (const link of this.incomplete) {
+      link.reopensAt = Math.min(link.reopensAt, now + this.limits.announceAgainMs)
+    }
+    this.incomplete.clear()
   }
 
   private subscriptionsOf(link: Link): PeerSubscriptions {

@@ -1,5 +1,6 @@
 import { MemberlistError } from '../../errors.ts'
 import { SegmentedMap } from '../../segmented-map.ts'
+import { PROGRESS_BYTES } from '../budget.ts'
 import { checkName } from '../checks.ts'
 import type { Announcement, FrameOf } from '../frame.ts'
 import type { LinkLimits } from '../limits.ts'
@@ -54,11 +55,23 @@ export class Subscriber {
   private readonly announcers = new WeakMap<Peer, Announcer>()
   /** Peers that cannot take all our subscriptions. */
   private readonly outgrown = new WeakSet<Peer>()
+  /**
+   * The instances whose progress we have dropped, and when each came back. We ask it for nothing
+   * older than that, because we may have had it.
+   */
+  private readonly forgotten = new Map<string, number | undefined>()
 
   constructor(effects: SubscriberEffects, limits: LinkLimits, loops: SlicedLoops) {
     this.effects = effects
     this.limits = limits
     this.loops = loops
+  }
+
+  /** What our progress with all peers takes in memory. */
+  get bytes(): number {
+    let count = 0
+    for (const { size } of this.progress.values()) count += size
+    return PROGRESS_BYTES * count
   }
 
   /** @throws MemberlistError ERR_TOO_LARGE */
@@ -86,7 +99,9 @@ export class Subscriber {
   }
 
   opened(now: number, link: Link): void {
-    const { peer } = link
+    const { peer, instanceId } = link
+    const { forgotten } = this
+    if (forgotten.has(instanceId)) forgotten.set(instanceId, forgotten.get(instanceId) ?? now)
     const announcer = new Announcer(link, this.subscriptions, this.limits, {
       announcement: (then, subscription) => this.announcement(then, link, subscription),
       full: () => {
@@ -165,6 +180,15 @@ export class Subscriber {
     this.progress.delete(peer)
   }
 
+  /** Drops our progress with a peer that has been gone for long, but may still come back. */
+  forgetAbsent(peer: Peer): void {
+    const { forgotten } = this
+    if (peer.publisher !== undefined) forgotten.set(peer.publisher.instanceId, undefined)
+    const [oldest] = forgotten.keys()
+    if (forgotten.size > this.limits.forgottenPeers) forgotten.delete(oldest)
+    this.forget(peer)
+  }
+
   private reportUnannounced(now: number, peer: Peer): void {
     const unannounced = this.announcers.get(peer)?.unannounced
     this.announcers.delete(peer)
@@ -192,7 +216,8 @@ export class Subscriber {
     const { topic, id } = subscription
     const progress = peer.publisher?.instanceId === instanceId ? this.progress.get(peer) : undefined
     const have = progress?.get(subscription)?.number
-    return { topic, id, have, elapsedMs: Math.ceil(elapsedMs(now, subscription)) }
+    const since = Math.max(subscription.since, this.forgotten.get(instanceId) ?? -Infinity)
+    return { topic, id, have, elapsedMs: Math.ceil(elapsedMs(now, { since })) }
   }
 
   /** The peer's link may live for much longer than the subscription. */
@@ -204,6 +229,6 @@ export class Subscriber {
 }
 
 /** The most that a publisher's clock has counted since we subscribed. */
-function elapsedMs(now: number, { since }: Subscription): number {
+function elapsedMs(now: number, { since }: Pick<Subscription, 'since'>): number {
   return (now - since) * FASTEST_CLOCK
 }

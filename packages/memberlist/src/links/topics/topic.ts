@@ -67,6 +67,8 @@ export class Topic {
   /** The number of the last message that has left the log, and when it was published. */
   gone: number
   goneAt: number | undefined
+  /** Whether this record has seen a message. A forgotten one of the same name does not count. */
+  isUsed = false
   /** The ends of the list of this topic's runs in the log. */
   private oldest: LoggedRun | undefined
   private newest: LoggedRun | undefined
@@ -91,6 +93,7 @@ export class Topic {
 
   logged(run: LoggedRun): void {
     this.number = run.last
+    this.isUsed = true
     if (this.newest === undefined) this.oldest = run
     else this.newest.next = run
     this.newest = run

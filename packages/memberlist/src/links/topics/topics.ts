@@ -1,4 +1,5 @@
 import type { Alarm } from '../alarm.ts'
+import type { LinkBudgets } from '../budget.ts'
 import { checkPublication } from '../checks.ts'
 import type { Connector } from '../connector.ts'
 import type { Announcement, FrameOf } from '../frame.ts'
@@ -27,13 +28,20 @@ export class Topics {
   private readonly alarm: Alarm
   private readonly limits: LinkLimits
 
-  constructor(connector: Connector, alarm: Alarm, limits: LinkLimits, effects: SubscriberEffects) {
+  constructor(
+    connector: Connector,
+    alarm: Alarm,
+    limits: LinkLimits,
+    budgets: LinkBudgets,
+    effects: SubscriberEffects,
+  ) {
     this.connector = connector
     this.alarm = alarm
     this.limits = limits
     this.loops = new SlicedLoops((now) => alarm.fireAfter(now, 0))
-    this.publisher = new Publisher(limits, this.loops)
+    this.publisher = new Publisher(limits, budgets, this.loops)
     this.subscriber = new Subscriber(effects, limits, this.loops)
+    budgets.subscriptions.track(() => this.publisher.bytes + this.subscriber.bytes)
     this.receipts = new Receipts(connector.peers, limits)
   }
 

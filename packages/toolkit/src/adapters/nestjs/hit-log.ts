@@ -1,6 +1,6 @@
-import { heapShare } from '@hearsay/memberlist/internal'
 import { Expiring } from '../../common/expiring.ts'
 import type { LimitState } from '../../diagnostics/limit-access.ts'
+import type { Share } from '../../node/memory.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
 /** One request, with the rule of its throttler. */
@@ -29,17 +29,19 @@ interface Entry {
 }
 
 /** A key with a few hits takes about 500 bytes. */
-const MAX_KEYS = Math.floor(heapShare(1 / 16, 500_000_000) / 500)
+const KEY_BYTES = 500
+const MAX_KEYS = 1_000_000
 
 /**
  * Counts as Nest's own storage does: each hit counts for `ttlMs`, one too many blocks the key, and the
  * end of a block clears the count. The fixed windows of `limiter` would let twice the limit through.
  */
 export class HitLog {
-  private readonly entries = new Expiring<Entry>(MAX_KEYS)
+  private readonly entries: Expiring<Entry>
   private readonly clock: Pick<Clock, 'now'>
 
-  constructor(clock: Pick<Clock, 'now'>) {
+  constructor(clock: Pick<Clock, 'now'>, share: Share) {
+    this.entries = new Expiring(MAX_KEYS, { share, entryBytes: KEY_BYTES, part: 1 / 4 })
     this.clock = clock
   }
 

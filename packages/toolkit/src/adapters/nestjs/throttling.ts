@@ -40,8 +40,8 @@ export class Throttling implements Feature {
 
   constructor(node: ClusterNode) {
     this.node = node
-    this.log = new HitLog(node.clock)
-    this.fallback = new HitLog(node.clock)
+    this.log = new HitLog(node.clock, node.memory.shares.limiters)
+    this.fallback = new HitLog(node.clock, node.memory.shares.limiters)
     this.access = new ThrottlerAccess(node.use(LimitAccess), [this.log, this.fallback])
     node.requests.handle(HIT, (hit: unknown) =>
       isRow(hit) && hit.length === 4 ? this.count(hit as Hit) : this.refuse(),

@@ -12,6 +12,7 @@ import {
 } from 'socket.io-adapter'
 import type { Cluster } from '../../cluster.ts'
 import { HearsayError } from '../../common/errors.ts'
+import { every } from '../../common/timing.ts'
 import { Channel } from '../channel/channel.ts'
 import { withBuffers } from '../channel/with-buffers.ts'
 import { attempt } from '../support/attempt.ts'
@@ -60,6 +61,7 @@ const heartbeats: ReadonlySet<MessageType> = new Set([
   MessageType.HEARTBEAT,
   MessageType.ADAPTER_CLOSE,
 ])
+const SWEEP_MS = 10_000
 
 /**
  * Connects one namespace of a Socket.IO server with the same namespace at other processes. The base
@@ -82,10 +84,14 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     this.cluster = cluster
     this.namespace = namespace
     const { connectionStateRecovery: recovery } = namespace.server.opts
+    const { clock, memory } = internalsOf(cluster).node
     if (typeof recovery === 'object') {
-      const { clock } = internalsOf(cluster).node
-      this.recovery = new Recovery(this.uid, recovery.maxDisconnectionDuration, () =>
-        Math.floor(clock.wallNow()),
+      const now = (): number => Math.floor(clock.wallNow())
+      this.recovery = new Recovery(
+        this.uid,
+        recovery.maxDisconnectionDuration,
+        now,
+        memory.shares.adapters,
       )
     }
     const name = fitName(`socket.io:${namespace.name}`)
@@ -108,6 +114,12 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
         for (const uid of left) this.went(uid)
       }),
     ]
+    const kept = this.recovery
+    if (kept !== undefined)
+      this.stops.push(
+        every(clock, SWEEP_MS, () => kept.sweep()),
+        () => kept.close(),
+      )
     for (const { key } of servers.list()) this.came(key)
   }
 

@@ -1,5 +1,6 @@
-import { heapShare } from '@hearsay/memberlist/internal'
 import type { BroadcastOptions, Room } from 'socket.io-adapter'
+import { sizeOf } from '../../common/size.ts'
+import type { Share } from '../../node/memory.ts'
 import { formatOffset, type Position } from './offset.ts'
 
 export interface LoggedBroadcast {
@@ -19,7 +20,6 @@ interface Entry extends LoggedBroadcast {
 }
 
 export const MAX_BROADCASTS = 100_000
-const MAX_BYTES = heapShare(1 / 8, Number.POSITIVE_INFINITY)
 /** About what an entry takes in memory beside its data. */
 const ENTRY_BYTES = 1_024
 /** A broadcast reaches every server within this time, or that server is told of a gap. */
@@ -30,6 +30,7 @@ const EVERYONE = Symbol('everyone')
 export class BroadcastLog {
   private readonly keepMs: number
   private readonly now: () => number
+  private readonly share: Share
   private readonly startedAt: number
   private readonly entries = new Map<number, Entry>()
   private readonly lastByRoom = new Map<Room | symbol, Entry>()
@@ -39,7 +40,8 @@ export class BroadcastLog {
   /** The log has every broadcast from this time on. */
   private completeFrom: number
 
-  constructor(keepMs: number, now: () => number) {
+  constructor(keepMs: number, now: () => number, share: Share) {
+    this.share = share
     this.keepMs = keepMs
     this.now = now
     this.startedAt = now()
@@ -57,6 +59,7 @@ export class BroadcastLog {
     const entry = { ...broadcast, index, at, offset, bytes, previous }
     this.entries.set(index, entry)
     this.bytes += bytes
+    this.share.add(bytes)
     for (const room of roomsOf(entry)) this.lastByRoom.set(room, entry)
     this.trim(at)
     return entry.offset
@@ -107,14 +110,20 @@ export class BroadcastLog {
     return found
   }
 
-  private trim(now: number): void {
+  clear(): void {
+    this.trim(Number.POSITIVE_INFINITY)
+  }
+
+  trim(now: number): void {
     for (;;) {
       const oldest = this.entries.get(this.firstIndex)
       if (oldest === undefined) return
-      const hasRoom = this.entries.size <= MAX_BROADCASTS && this.bytes <= MAX_BYTES
+      // A busy log is always full, so it leaves room for other namespaces and for the sessions.
+      const hasRoom = this.entries.size <= MAX_BROADCASTS && this.bytes <= 3 * this.share.room
       if (hasRoom && oldest.at >= now - this.keepMs) return
       this.entries.delete(this.firstIndex++)
       this.bytes -= oldest.bytes
+      this.share.release(oldest.bytes)
       this.completeFrom = Math.max(this.completeFrom, oldest.at + 1)
       for (const room of roomsOf(oldest)) {
         if (this.lastByRoom.get(room) === oldest) this.lastByRoom.delete(room)
@@ -130,12 +139,4 @@ export function reaches({ rooms, except }: BroadcastOptions, joined: readonly Ro
 
 function roomsOf({ options }: LoggedBroadcast): (Room | symbol)[] {
   return options.rooms.size === 0 ? [EVERYONE] : [...options.rooms]
-}
-
-/** About what a decoded value takes in memory. */
-function sizeOf(value: unknown): number {
-  if (typeof value === 'string') return 16 + value.length
-  if (ArrayBuffer.isView(value)) return 128 + value.byteLength
-  if (typeof value !== 'object' || value === null) return 8
-  return Object.values(value).reduce((sum: number, each) => sum + sizeOf(each), 32)
 }

@@ -1,6 +1,6 @@
-import { heapShare } from '@hearsay/memberlist/internal'
 import type { BroadcastOptions, Room, Session, SocketId } from 'socket.io-adapter'
 import { Expiring } from '../../common/expiring.ts'
+import type { Share } from '../../node/memory.ts'
 import { snapshot } from '../channel/snapshot.ts'
 import { BroadcastLog, MAX_DELAY_MS, reaches } from './broadcast-log.ts'
 import { formatOffset, type Position, parseOffset } from './offset.ts'
@@ -28,8 +28,9 @@ interface Ahead {
   readonly endsAt: number
 }
 
+const SWEPT_SESSIONS = 10_000
 const SESSION_BYTES = 1_024
-const MAX_SESSIONS = Math.floor(heapShare(1 / 16, 100_000 * SESSION_BYTES) / SESSION_BYTES)
+const MAX_SESSIONS = 100_000
 /** With Socket.IO's defaults, a server takes up to 45 s to notice that a client is gone. */
 const NOTICE_MS = 60_000
 
@@ -43,19 +44,31 @@ export class Recovery {
   readonly log: BroadcastLog
   private readonly durationMs: number
   private readonly now: () => number
-  private readonly sessions = new Expiring<Kept>(MAX_SESSIONS)
+  private readonly sessions: Expiring<Kept>
   private readonly ahead = new Expiring<Ahead>(1_024)
   private readonly uid: string
   private readonly localSender: string
   private localSequence = 0
 
   /** @param now whole milliseconds since the epoch, because servers compare these times */
-  constructor(uid: string, durationMs: number, now: () => number) {
+  constructor(uid: string, durationMs: number, now: () => number, share: Share) {
     this.uid = uid
     this.localSender = shortened(`_${uid}`)
     this.durationMs = durationMs
     this.now = now
-    this.log = new BroadcastLog(durationMs + NOTICE_MS, now)
+    this.log = new BroadcastLog(durationMs + NOTICE_MS, now, share)
+    this.sessions = new Expiring(MAX_SESSIONS, { share, entryBytes: SESSION_BYTES, part: 1 / 2 })
+  }
+
+  /** Drops what has expired, for a namespace that has gone quiet. */
+  sweep(): void {
+    this.log.trim(this.now())
+    this.sessions.sweep(this.now(), SWEPT_SESSIONS)
+  }
+
+  close(): void {
+    this.log.clear()
+    this.sessions.clear()
   }
 
   /**

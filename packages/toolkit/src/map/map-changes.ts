@@ -1,0 +1,103 @@
+import { Queue } from '../common/queue.ts'
+import { sizeOf } from '../common/size.ts'
+import type { Share } from '../node/memory.ts'
+import type { Job, Slices } from '../node/slices.ts'
+import type { ReplicatedMap } from './replicated-map.ts'
+
+export interface Change {
+  readonly map: ReplicatedMap
+  readonly key: string
+  readonly value: unknown
+  readonly isNewKey: boolean
+}
+
+/** What a waiting change takes beside its key and value. */
+const CHANGE_BYTES = 160
+
+/** Tells the listeners of maps about changes, in order and in slices. */
+export class MapChanges {
+  private readonly slices: Slices
+  private readonly share: Share
+  private readonly backlogs = new Map<ReplicatedMap, Backlog>()
+  private recent: Change[] = []
+
+  constructor(slices: Slices, share: Share) {
+    this.slices = slices
+    this.share = share
+  }
+
+  /** Listeners may write, which the store does not allow in the middle of a change. So they run later. */
+  add(change: Change): void {
+    if (this.recent.push(change) === 1) void Promise.resolve().then(() => this.deliver())
+  }
+
+  private deliver(): void {
+    const { recent, backlogs, slices } = this
+    this.recent = []
+    for (const change of recent) {
+      const { map, key, value } = change
+      if (!map.isInUse) continue
+      if (!backlogs.has(map) && slices.hasTime) map.emit({ key, value })
+      else this.backlogOf(map).add(change)
+    }
+  }
+
+  private backlogOf(map: ReplicatedMap): Backlog {
+    const { backlogs } = this
+    const backlog = backlogs.get(map) ?? new Backlog(map, this.share, () => backlogs.delete(map))
+    backlogs.set(map, backlog)
+    this.slices.schedule(backlog)
+    return backlog
+  }
+}
+
+/**
+ * The changes that wait for the listeners of one map. Beyond its allowance it notes only which keys
+ * have changed. Those are at most the keys that the map has, and those that the listeners know.
+ */
+class Backlog implements Job {
+  isScheduled = false
+  private readonly map: ReplicatedMap
+  private readonly share: Share
+  private readonly ended: () => void
+  private readonly changes = new Queue<{ readonly change: Change; readonly bytes: number }>()
+  private bytes = 0
+  /** For each noted key: whether it is new to the listeners. */
+  private readonly noted = new Map<string, boolean>()
+  private notedKeys: Iterator<string, undefined> | undefined
+
+  constructor(map: ReplicatedMap, share: Share, ended: () => void) {
+    this.map = map
+    this.share = share
+    this.ended = ended
+  }
+
+  add(change: Change): void {
+    const { key, value, isNewKey } = change
+    const { noted } = this
+    const bytes = CHANGE_BYTES + sizeOf(key) + sizeOf(value)
+    if (noted.size === 0 && this.share.admit(bytes, this.bytes)) {
+      this.bytes += bytes
+      this.changes.push({ change, bytes })
+    } else if (!noted.has(key)) noted.set(key, isNewKey)
+    else if (value === undefined && noted.get(key) === true) noted.delete(key)
+  }
+
+  step(): boolean {
+    const { map, changes, noted } = this
+    const first = changes.shift()
+    if (first !== undefined) {
+      this.bytes -= first.bytes
+      this.share.release(first.bytes)
+      map.emit({ key: first.change.key, value: first.change.value })
+    } else if (noted.size > 0) {
+      this.notedKeys ??= noted.keys()
+      const { value: key = '' } = this.notedKeys.next()
+      noted.delete(key)
+      map.emit({ key, value: map.get(key) })
+    }
+    if (changes.size + noted.size > 0) return true
+    this.ended()
+    return false
+  }
+}
