@@ -398,7 +398,7 @@ describe('what reaches an object', () => {
     expect(results.map((each) => each.code ?? each).join(' ')).toBe(
       'resolved resolved resolved ERR_OVERLOAD ERR_OVERLOAD ERR_OVERLOAD',
     )
-    expect(results[5].message).toContain('5 calls of objects')
+    expect(results[5].message).toContain('Too many calls wait for room "a"')
     expect(await all[0].cluster.lock('other', () => 'ran')).toBe('ran')
     expect(await rooms[1].get('b').list()).toEqual(['b'])
   })

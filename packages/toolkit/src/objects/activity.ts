@@ -1,5 +1,6 @@
 import { detached } from '@hearsay/memberlist/internal'
 import type { ClusterNode } from '../node/node.ts'
+import type { Slices } from '../node/slices.ts'
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
 import { type Task, Tasks } from './tasks.ts'
 
@@ -20,12 +21,14 @@ export class Activity {
   /** The oldest comes first. */
   readonly running = new Set<Task>()
   private readonly clock: Clock
+  private readonly slices: Slices
   private readonly tasks: Tasks
   private readonly watcher: Watcher
   private cancelTimer: CancelTimer | undefined
 
   constructor(node: ClusterNode, watcher: Watcher) {
     this.clock = node.clock
+    this.slices = node.slices
     this.tasks = node.use(Tasks)
     this.watcher = watcher
   }
@@ -46,11 +49,11 @@ export class Activity {
     this.running.delete(task)
   }
 
-  /** Runs `open` or `close`. */
+  /** Runs `open` or `close` in a slice, since thousands are due at once in a deploy. */
   async run(name: string, work: () => unknown): Promise<unknown> {
     const task = this.begin(name)
     try {
-      return await detached(() => task.run(work))
+      return await this.slices.call(() => detached(() => task.run(work)))
     } finally {
       this.end(task)
     }

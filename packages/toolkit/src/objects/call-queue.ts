@@ -1,12 +1,18 @@
 import { detached } from '@hearsay/memberlist/internal'
-import type { OutgoingResponse } from '@hearsay/memberlist/links'
+import type { Content, OutgoingResponse } from '@hearsay/memberlist/links'
 import { decodeOne } from '../codec/values.ts'
+import { Queue } from '../common/queue.ts'
 import { channels, decodeHeaders, trace } from '../common/tracing.ts'
+import type { Caller } from '../node/caller.ts'
+import { REQUEST_BYTES, TRANSIT } from '../node/handler-queue.ts'
 import type { ClusterNode } from '../node/node.ts'
-import type { Asking, Responder } from '../node/requests.ts'
+import type { Responder } from '../node/requests.ts'
 import { isThenable, returned, threw } from '../node/responses.ts'
+import type { Job } from '../node/slices.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 import type { Activity } from './activity.ts'
+import { Lateness } from './lateness.ts'
+import { bind, isCall } from './methods.ts'
 import { type CallRequest, failure, objectLimits, REFUSED } from './protocol.ts'
 import { ObjectCounts } from './stats.ts'
 import type { Task } from './tasks.ts'
@@ -23,32 +29,51 @@ export interface Callee {
   finishing(): void
 }
 
-interface Queued {
+type Answer = OutgoingResponse | Promise<OutgoingResponse>
+
+/** A call whose memory is counted, until it is dropped or its method has ended. */
+interface Admitted {
   readonly call: CallRequest
-  readonly asking: Asking
-  resolve(answer: OutgoingResponse | Promise<OutgoingResponse>): void
+  readonly caller: Caller
+  readonly bytes: number
 }
 
-type Method = (...given: unknown[]) => unknown
+interface Unanswered extends Admitted {
+  resolve(answer: Answer): void
+}
+
+interface Queued extends Unanswered {
+  readonly deadline: number
+}
 
 export const LEASE_LOST = failure('ERR_LEASE_LOST', 'its lease was lost during the call', true)
 const CUT_OFF = failure('ERR_ABORTED', 'the object closed before the call had ended', true)
+const MALFORMED = failure('ERR_DATA', 'the call is malformed', false)
+const NO_METHOD = failure('ERR_NO_HANDLER', 'it has no such method', false)
+const TOO_MANY = failure('ERR_OVERLOAD', 'too many calls wait for it already', false)
+const TOO_LATE = failure('ERR_OVERLOAD', 'its turn came too late to answer in time', false)
 
 /** How long a running call must have waited for another object before nested calls are let in. */
 const FIRST_PAUSE_MS = 25
 const LONGEST_PAUSE_MS = 400
 
-/** Runs the calls of one open object. */
-export class CallQueue {
+/** Runs the calls of one open object, in order and in slices. */
+export class CallQueue implements Job {
+  isScheduled = false
   /** Resolves after `close`, when no call runs any more. */
   readonly ended: Promise<void>
   private readonly node: ClusterNode
   private readonly counts: ObjectCounts
   private readonly callee: Callee
-  private readonly queue: Queued[] = []
-  /** The methods whose promise has not settled, with the functions that answer their callers. */
-  private readonly pending = new Map<Task, (answer: OutgoingResponse) => void>()
+  private readonly queue = new Queue<Queued>()
+  /** The methods whose promise has not settled. */
+  private readonly pending = new Map<Task, Unanswered>()
+  /** Exists while calls wait. */
+  private lateness: Lateness | undefined
+  private bytes = 0
   private state: 'open' | 'closing' | 'ended' = 'open'
+  /** How many of the queued calls may run although the object is closing. */
+  private passes = 0
   private cutAt = Number.POSITIVE_INFINITY
   private cancelTimer: CancelTimer | undefined
   private resolveEnded: (() => void) | undefined
@@ -61,31 +86,33 @@ export class CallQueue {
   }
 
   get queued(): number {
-    return this.queue.length
+    return this.queue.size
   }
 
   get isIdle(): boolean {
-    return this.callee.activity.running.size === 0
+    return !this.isRunning && this.queue.size === 0
   }
 
-  readonly respond: Responder = (request, asking) => {
-    const { callee } = this
-    if (this.state !== 'open' || !callee.hasLease()) return REFUSED
-    const call = decodeOne(request)
-    if (!isCall(call)) return this.malformed()
-    if (call.length === 0) {
-      callee.used()
-      return returned(undefined)
-    }
-    return this.isIdle || callee.isConcurrent ? this.run(call, asking) : this.enqueue(call, asking)
-  }
+  readonly respond: Responder = (request, caller) =>
+    this.state === 'open' && this.callee.hasLease() ? this.admit(request, caller) : REFUSED
 
   /** Takes a nested call while the object closes. It runs only if closing would hang otherwise. */
-  readonly hold: Responder = (request, asking) => {
-    if (this.state !== 'closing') return REFUSED
-    const call = decodeOne(request)
-    if (!isCall(call)) return this.malformed()
-    return call.length === 0 ? REFUSED : this.enqueue(call, asking)
+  readonly hold: Responder = (request, caller) =>
+    this.state === 'closing' ? this.admit(request, caller) : REFUSED
+
+  /** Starts the next call, or drops it. */
+  step(): boolean {
+    const next = this.mayStart ? this.shift() : undefined
+    if (next === undefined) return false
+    const { call, deadline, resolve } = next
+    this.passes--
+    this.node.slices.countAsync()
+    // Under overload, the time is better spent on the calls behind it.
+    const isLate = this.lateness?.isLate(call[0] ?? '', deadline - this.node.clock.now()) === true
+    if (!this.callee.hasLease()) this.drop(next, REFUSED)
+    else if (isLate) this.drop(next, TOO_LATE)
+    else resolve(detached(() => this.run(next)))
+    return this.mayStart && this.queue.size > 0
   }
 
   /**
@@ -96,19 +123,133 @@ export class CallQueue {
     this.cutAt = Math.min(this.cutAt, cutAt)
     if (this.state !== 'open') return
     this.state = 'closing'
+    this.passes = 0
     this.refuseQueued()
-    if (this.isIdle) this.end()
+    if (!this.isRunning) this.end()
     else if (this.callee.isConcurrent) this.unblockAfter(FIRST_PAUSE_MS)
   }
 
   /** Answers the running calls without waiting for them, so that no later result is confirmed. */
   cut(answer: OutgoingResponse): void {
-    for (const [task, resolve] of this.pending) {
+    for (const [task, each] of this.pending) {
       this.callee.activity.end(task)
-      resolve(answer)
+      this.drop(each, answer)
     }
     this.pending.clear()
     this.end()
+  }
+
+  private get isRunning(): boolean {
+    return this.callee.activity.running.size > 0
+  }
+
+  private get mayStart(): boolean {
+    return this.state === 'open' ? this.callee.isConcurrent || !this.isRunning : this.passes > 0
+  }
+
+  private admit(request: Content, caller: Caller): Answer {
+    const { node, queue } = this
+    const call = decodeOne(request)
+    if (!isCall(call)) {
+      node.countMalformed()
+      return MALFORMED
+    }
+    if (call.length === 0) return this.confirmOpen()
+    const bytes = REQUEST_BYTES + request.data.length
+    if (queue.size >= objectLimits.queued) return TOO_MANY
+    if (!node.memory.shares.requests.admit(bytes, this.bytes)) return TOO_MANY
+    this.bytes += bytes
+    const admitted = { call, caller, bytes }
+    const isNext = this.state === 'open' && queue.size === 0 && this.mayStart
+    if (!isNext || !node.slices.hasTime) return this.enqueue(admitted)
+    const answer = this.run(admitted)
+    if (answer instanceof Promise) node.slices.countAsync()
+    return answer
+  }
+
+  private confirmOpen(): OutgoingResponse {
+    if (this.state !== 'open') return REFUSED
+    this.callee.used()
+    return returned(undefined)
+  }
+
+  private enqueue({ call, caller, bytes }: Admitted): Promise<OutgoingResponse> {
+    const { node, queue } = this
+    const deadline = node.clock.now() + (1 - TRANSIT) * caller.timeoutMs
+    this.lateness ??= new Lateness()
+    if (this.mayStart) node.slices.schedule(this)
+    return new Promise((resolve) => {
+      const place = queue.push({ call, caller, bytes, deadline, resolve })
+      caller.onEnd = () => {
+        if (queue.remove(place)) this.drop(place.item, REFUSED)
+      }
+    })
+  }
+
+  private shift(): Queued | undefined {
+    const next = this.queue.shift()
+    if (this.queue.size === 0) this.lateness = undefined
+    return next
+  }
+
+  private run(admitted: Admitted): Answer {
+    const { call, caller, bytes } = admitted
+    const task = this.callee.activity.begin(call[0] ?? '')
+    try {
+      const method = bind(this.callee.object, call)
+      if (method === undefined) return this.finish(task, bytes, NO_METHOD)
+      this.counts.handled++
+      const result = channels.handle.hasSubscribers
+        ? this.traced(task.name, caller, () => task.run(method))
+        : task.run(method)
+      if (!isThenable(result)) return this.confirmed(this.finish(task, bytes, returned(result)))
+      return new Promise(
+        (resolve) => void this.settle(task, result, { call, caller, bytes, resolve }),
+      )
+    } catch (error) {
+      return this.confirmed(this.finish(task, bytes, threw(error)))
+    }
+  }
+
+  private async settle(task: Task, result: unknown, unanswered: Unanswered): Promise<void> {
+    const { slices } = this.node
+    this.pending.set(task, unanswered)
+    let answer: OutgoingResponse
+    try {
+      answer = returned(await result)
+    } catch (error) {
+      answer = threw(error)
+    }
+    if (!this.pending.delete(task)) return
+    this.finish(task, unanswered.bytes, answer)
+    while (this.queue.size > 0 && this.mayStart && slices.hasTime) this.step()
+    if (this.queue.size > 0 && this.mayStart) slices.schedule(this)
+    // Last, because a method that has just begun may have blocked the thread beyond the lease.
+    unanswered.resolve(this.confirmed(answer))
+  }
+
+  private finish(task: Task, bytes: number, answer: OutgoingResponse): OutgoingResponse {
+    if (answer !== NO_METHOD)
+      this.lateness?.record(task.name, this.node.clock.now() - task.startedAt)
+    this.release(bytes)
+    this.callee.activity.end(task)
+    this.callee.used()
+    if (this.state === 'closing' && !this.isRunning) this.end()
+    return answer
+  }
+
+  private confirmed(answer: OutgoingResponse): OutgoingResponse {
+    return this.callee.hasLease() ? answer : LEASE_LOST
+  }
+
+  private drop({ bytes, resolve }: Unanswered, answer: OutgoingResponse): void {
+    this.release(bytes)
+    resolve(answer)
+  }
+
+  private release(bytes: number): void {
+    this.bytes -= bytes
+    this.node.memory.shares.requests.release(bytes)
   }
 
   private end(): void {
@@ -119,13 +260,12 @@ export class CallQueue {
   }
 
   private refuseQueued(): void {
-    for (const each of this.queue.splice(0)) each.resolve(REFUSED)
+    for (let next = this.shift(); next !== undefined; next = this.shift()) this.drop(next, REFUSED)
   }
 
   /** Letting in every nested call at once could keep a busy object from ever closing. */
   private unblockAfter(pauseMs: number): void {
-    const { clock } = this.node
-    const { callee } = this
+    const { clock, slices } = this.node
     this.cancelTimer = clock.after(Math.max(0, Math.min(pauseMs, this.cutAt - clock.now())), () => {
       const now = clock.now()
       if (now >= this.cutAt) return this.cut(CUT_OFF)
@@ -133,110 +273,15 @@ export class CallQueue {
       const isBlocked = tasks.some((task) => task.hasWaitedSince(now - FIRST_PAUSE_MS))
       this.unblockAfter(isBlocked ? FIRST_PAUSE_MS : Math.min(2 * pauseMs, LONGEST_PAUSE_MS))
       if (!isBlocked) return
-      callee.finishing()
-      for (const each of this.queue.splice(0)) this.start(each)
+      this.callee.finishing()
+      this.passes = this.queue.size
+      if (this.passes > 0) slices.schedule(this)
     })
   }
 
-  private enqueue(call: CallRequest, asking: Asking): OutgoingResponse | Promise<OutgoingResponse> {
-    const { queue } = this
-    // Behind a method that hangs, calls time out in their order.
-    while (queue.at(0)?.asking.isGone) queue.shift()?.resolve(REFUSED)
-    if (queue.length < objectLimits.queued) {
-      return new Promise((resolve) => queue.push({ call, asking, resolve }))
-    }
-    return failure('ERR_OVERLOAD', `${objectLimits.queued} calls wait for it already`, false)
-  }
-
-  private start({ call, asking, resolve }: Queued): void {
-    const isWanted = asking.isGone !== true && this.callee.hasLease()
-    resolve(isWanted ? detached(() => this.run(call, asking)) : REFUSED)
-  }
-
-  private run(call: CallRequest, asking: Asking): OutgoingResponse | Promise<OutgoingResponse> {
-    const [name = '', given = [], omitted] = call
-    const { object, activity } = this.callee
-    const task = activity.begin(name)
-    try {
-      const method = methodOf(object, name)
-      if (method === undefined) {
-        return this.finish(task, failure('ERR_NO_HANDLER', 'it has no such method', false))
-      }
-      for (const index of omitted ?? []) if (index in given) given[index] = undefined
-      this.counts.handled++
-      const invoke = (): unknown => task.run(() => method.apply(object, given))
-      const result = channels.handle.hasSubscribers ? this.traced(name, asking, invoke) : invoke()
-      if (!isThenable(result)) return this.confirmed(this.finish(task, returned(result)))
-      return new Promise((resolve) => void this.settle(task, result, resolve))
-    } catch (error) {
-      return this.confirmed(this.finish(task, threw(error)))
-    }
-  }
-
-  private async settle(
-    task: Task,
-    result: unknown,
-    resolve: (answer: OutgoingResponse) => void,
-  ): Promise<void> {
-    const { pending } = this
-    pending.set(task, resolve)
-    let answer: OutgoingResponse
-    try {
-      answer = returned(await result)
-    } catch (error) {
-      answer = threw(error)
-    }
-    if (!pending.delete(task)) return
-    this.finish(task, answer)
-    this.runQueued()
-    // Last, because a method that has just begun may have blocked the thread beyond the lease.
-    resolve(this.confirmed(answer))
-  }
-
-  private runQueued(): void {
-    while (this.isIdle) {
-      const next = this.queue.shift()
-      if (next === undefined) return
-      this.start(next)
-    }
-  }
-
-  private finish(task: Task, answer: OutgoingResponse): OutgoingResponse {
-    this.callee.activity.end(task)
-    this.callee.used()
-    if (this.state === 'closing' && this.isIdle) this.end()
-    return answer
-  }
-
-  private confirmed(answer: OutgoingResponse): OutgoingResponse {
-    return this.callee.hasLease() ? answer : LEASE_LOST
-  }
-
-  private malformed(): OutgoingResponse {
-    this.node.countMalformed()
-    return failure('ERR_DATA', 'the call is malformed', false)
-  }
-
-  private traced(method: string, { from, headers }: Asking, work: () => unknown): unknown {
+  private traced(method: string, { from, headers }: Caller, work: () => unknown): unknown {
     const name = `${this.callee.name}.${method}`
     const context = { member: this.node.self.name, name, from, headers: decodeHeaders(headers) }
     return trace(channels.handle, context, work)
   }
-}
-
-function isCall(value: unknown): value is CallRequest {
-  if (!Array.isArray(value)) return false
-  const [method = '', given = [], omitted = []] = value as unknown[]
-  return typeof method === 'string' && Array.isArray(given) && Array.isArray(omitted)
-}
-
-/** The name may come from a browser, so it reaches no getter, constructor or `Object.prototype`. */
-function methodOf(object: object, name: string): Method | undefined {
-  if (name in Object.prototype) return undefined
-  for (let each: unknown = object; each !== null; each = Object.getPrototypeOf(each)) {
-    const property = Object.getOwnPropertyDescriptor(each, name)
-    if (property === undefined) continue
-    return typeof property.value === 'function' ? (property.value as Method) : undefined
-  }
-  return undefined
 }

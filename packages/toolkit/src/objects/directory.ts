@@ -32,6 +32,8 @@ export class Entry {
   }
 }
 
+/** What an entry takes here and as a route, beside the member state that it comes from. */
+const ENTRY_BYTES = 512
 const NONE: readonly Entry[] = []
 
 /** Where the objects of all processes live, according to their member state. */
@@ -42,6 +44,7 @@ export class Directory {
   private readonly loads = new Map<string, number>()
 
   constructor(node: ClusterNode) {
+    node.memory.shares.members.track(() => this.entries.size * ENTRY_BYTES)
     this.changes = new Emitter((error) => node.failed('Finding an object', error))
     for (const { member, id, value } of node.state.list(OBJECT)) this.update(member, id, value)
     node.state.watch(OBJECT, (member, id, value) => this.update(member, id, value))

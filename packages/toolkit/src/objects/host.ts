@@ -3,6 +3,7 @@ import { Condition, oncePerTurn } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { HealthReason } from '../node/health.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { TaskQueue } from '../node/slices.ts'
 import { HANDLES } from '../node/view.ts'
 import { type Definition, Instance } from './instance.ts'
 import { OpenFailures } from './open-failures.ts'
@@ -21,6 +22,8 @@ import { Tasks } from './tasks.ts'
 const CALLERS_MS = 5_000
 /** The part of the drain time for which a concurrent object waits for calls. `close` gets the rest. */
 const CALLS_SHARE = 0.8
+/** What hearsay keeps for an open object, beside the object itself. */
+const INSTANCE_BYTES = 6_144
 
 /** The objects that live in this process. */
 export class ObjectHost implements Feature {
@@ -76,9 +79,14 @@ export class ObjectHost implements Feature {
   drain(graceMs: number, deadline: number): Promise<unknown> {
     const { state, clock } = this.node
     const cutAt = clock.now() + CALLS_SHARE * (deadline - clock.now())
-    this.node.use(Tasks).isTracking = true
+    const tasks = this.node.use(Tasks)
+    tasks.isTracking = true
+    // Otherwise a call that hangs would let the last process open objects until it has to drop them.
+    tasks.guessUntil = Math.min(tasks.guessUntil, cutAt)
     for (const name of this.definitions.keys()) state.set(HANDLES + DEFINES + name, undefined)
-    for (const instance of this.instances.values()) instance.close(cutAt)
+    // Each aborts a signal, whose listeners are the application's.
+    const closings = new TaskQueue(this.node.slices)
+    for (const instance of this.instances.values()) closings.run(() => instance.close(cutAt))
     return this.untilEmpty(graceMs)
   }
 
@@ -142,6 +150,7 @@ export class ObjectHost implements Feature {
     if (mayDecline === true && failures.declines(name, key)) {
       return { outcome: 'declined', failures: failures.countOf(name) }
     }
+    if (!node.memory.shares.objects.reserve(INSTANCE_BYTES)) return { outcome: 'full' }
     return this.create(definition, id, key).opened
   }
 
@@ -149,6 +158,7 @@ export class ObjectHost implements Feature {
     const { node, instances, counts } = this
     const removed = (): void => {
       instances.delete(key)
+      node.memory.shares.objects.release(INSTANCE_BYTES)
       this.stuck.delete(instance)
       counts.open = instances.size
       if (instances.size === 0) this.emptied.notify()

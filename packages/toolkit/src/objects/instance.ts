@@ -171,7 +171,7 @@ export class Instance {
     const lease = holding.toLease(`${definition.name}/${id}`)
     node.state.set(OBJECT + key, OPENING)
     try {
-      const object = await this.activity.run('open', () => definition.open(id, lease, this.life()))
+      const object = await this.run('open', () => definition.open(id, lease, this.life()))
       if (typeof object !== 'object' || object === null) {
         throw new TypeError(`\`open\` must return an object, not: ${inspect(object).slice(0, 50)}`)
       }
@@ -186,6 +186,11 @@ export class Instance {
       await this.release()
       throw error
     }
+  }
+
+  /** The lease may be lost while the work waits for its slice. */
+  private run(name: string, work: () => unknown): Promise<unknown> {
+    return this.activity.run(name, () => (this.hasLease() ? work() : undefined))
   }
 
   private life(): ObjectLife {
@@ -207,7 +212,7 @@ export class Instance {
     if (this.hasLease() && !this.isClosing) await this.takeCalls(object, holding)
     if (!this.hasLease()) return
     try {
-      await this.activity.run('close', () => definition.close(object, lease))
+      await this.run('close', () => definition.close(object, lease))
     } catch (error) {
       const { name } = definition
       node.failed(`Closing ${labelOf(name, this.id)}`, error, { kind: 'object', name })

@@ -3,7 +3,7 @@ import { labelOf } from '../common/ids.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { ownerOf } from '../node/rendezvous.ts'
 import { Directory, type Entry } from './directory.ts'
-import { OPEN, type OpenRequest, type OpenResult, objectLimits } from './protocol.ts'
+import { OPEN, type OpenRequest, type OpenResult } from './protocol.ts'
 
 /** One object, as a caller names it. */
 export interface ObjectId {
@@ -103,7 +103,7 @@ export class Placement {
 
   private ableOf({ name, id }: ObjectId, hosts: string[], { refusals }: Attempts): string[] {
     if (hosts.length > 0 && hosts.every((member) => refusals.get(member) === true)) {
-      const text = `Every process that could open ${labelOf(name, id)} has ${objectLimits.objects} objects. Nothing ran.`
+      const text = `Every process that could open ${labelOf(name, id)} has as many objects as it can hold. Nothing ran.`
       throw new HearsayError('ERR_OVERLOAD', text, undefined, false)
     }
     if (hosts.every((member) => refusals.has(member))) refusals.clear()

@@ -36,8 +36,10 @@ export const FINISHING = ':finishing'
 
 export const objectLimits = {
   objects: 10_000,
-  /** The calls that one process waits for. They must leave room on the links for other requests. */
+  /** The calls of one process to one object. They must leave room on the link for other requests. */
   calls: 10_000,
+  /** The objects that one process is waiting to find or have opened. */
+  searches: 10_000,
   /** The calls that wait for their turn at one object. */
   queued: 10_000,
 } as const

@@ -1,13 +1,14 @@
 import { detached } from '@hearsay/memberlist/internal'
+import type { RequestResult } from '@hearsay/memberlist/links'
 import { encodeContent } from '../codec/content.ts'
 import { decodeOne } from '../codec/values.ts'
-import { HearsayError } from '../common/errors.ts'
+import { labelOf } from '../common/ids.ts'
 import { Condition, sleep } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { unsent } from '../node/request-errors.ts'
-import type { Asking } from '../node/requests.ts'
-import type { CancelTimer } from '../runtime/runtime.ts'
+import { type Asking, headroomOf } from '../node/requests.ts'
+import { tooManyCalls, type Wait, Waits } from '../node/waits.ts'
 import { callError, closed, notOpened, shutOut } from './call-errors.ts'
 import { Directory, type Entry } from './directory.ts'
 import { ObjectHost } from './host.ts'
@@ -27,6 +28,7 @@ interface Call {
   /** It was made by an `open`, call or `close` of an object, or may have been. */
   readonly isNested: boolean
   readonly task: Task | undefined
+  readonly wait: Wait
   resolve(result: unknown): void
   reject(error: unknown): void
 }
@@ -46,7 +48,7 @@ class Route {
 }
 
 interface Search {
-  readonly waiting: Map<Call, CancelTimer>
+  readonly waiting: Set<Call>
   readonly attempts: Attempts
   readonly changed: Condition
 }
@@ -57,6 +59,8 @@ const LONGEST_PAUSE_MS = 1_000
 /** How long later calls wait for the former instance to refuse earlier ones. */
 const ORDER_MS = 1_000
 const LEAVING_POLL_MS = 5
+/** What the first call to an object that is not open takes in addition. */
+const SEARCH_BYTES = 4_096
 
 /** Takes the calls of this process to wherever their objects live. */
 export class Router implements Feature {
@@ -66,6 +70,8 @@ export class Router implements Feature {
   private readonly tasks: Tasks
   private readonly routes = new Map<string, Route>()
   private readonly idle: Condition
+  private readonly waits: Waits
+  private searches = 0
   private lastNumber = 0
   private hasStopped = false
 
@@ -74,6 +80,7 @@ export class Router implements Feature {
     this.placement = node.use(Placement)
     this.counts = node.use(ObjectCounts)
     this.tasks = node.use(Tasks)
+    this.waits = new Waits(node)
     this.idle = new Condition(node.clock)
     node.use(Directory).changes.add((key) => {
       const route = this.routes.get(key)
@@ -98,8 +105,15 @@ export class Router implements Feature {
       const { form, data } = this.encode(request)
       const { isNested, current: task } = this.tasks
       if (this.isShutOut(object, isNested)) throw shutOut(object)
-      const now = node.clock.now()
       const [method] = request
+      const route = routes.get(object.key) ?? new Route(object)
+      const entry = this.entryFor(route) ?? this.finishingFor(route, { isNested, method })
+      const wait = this.admit(
+        object,
+        data.length,
+        entry === undefined && route.search === undefined,
+      )
+      const now = node.clock.now()
       const call = {
         number: ++this.lastNumber,
         method,
@@ -109,18 +123,14 @@ export class Router implements Feature {
         deadline: now + timeoutMs,
         isNested,
         task,
+        wait,
         resolve,
         reject,
       }
       task?.countCall(1, now)
       if (method !== undefined) counts.calls++
       if (counts.waiting++ === 0) node.keepAlive.began()
-      let route = routes.get(object.key)
-      if (route === undefined) {
-        route = new Route(object)
-        routes.set(object.key, route)
-      }
-      const entry = this.entryFor(route) ?? this.finishingFor(route, call)
+      routes.set(object.key, route)
       if (entry === undefined) this.wait(route, call)
       else this.send(route, entry, call, timeoutMs)
     })
@@ -135,12 +145,17 @@ export class Router implements Feature {
     for (const route of this.routes.values()) this.rejectWaiting(route, closed())
   }
 
+  /** @throws HearsayError ERR_OVERLOAD */
+  private admit({ name, id, key }: ObjectId, dataBytes: number, isSearch: boolean): Wait {
+    const wait = this.waits.begin(key, dataBytes + (isSearch ? SEARCH_BYTES : 0))
+    const isFull = isSearch && this.searches >= objectLimits.searches
+    if (wait !== undefined && wait.callsOfName <= objectLimits.calls && !isFull) return wait
+    wait?.end()
+    throw tooManyCalls(isFull ? 'objects to open' : labelOf(name, id))
+  }
+
   private encode(request: CallRequest): ReturnType<typeof encodeContent> {
     if (this.hasStopped || this.node.isClosed) throw closed()
-    if (this.counts.waiting >= objectLimits.calls) {
-      const text = `${objectLimits.calls} calls of objects are waiting already. Nothing ran.`
-      throw new HearsayError('ERR_OVERLOAD', text, undefined, false)
-    }
     try {
       return encodeContent(request)
     } catch (error) {
@@ -154,7 +169,10 @@ export class Router implements Feature {
     return this.placement.isUsable(object, entry) ? entry : undefined
   }
 
-  private finishingFor({ object }: Route, { isNested, method }: Call): Entry | undefined {
+  private finishingFor(
+    { object }: Route,
+    { isNested, method }: Pick<Call, 'isNested' | 'method'>,
+  ): Entry | undefined {
     return isNested && method !== undefined ? this.placement.findFinishing(object) : undefined
   }
 
@@ -168,29 +186,37 @@ export class Router implements Feature {
     const { form, data, headers } = call
     route.entry = entry
     route.inFlight++
-    const request = { handler: entry.handler, key: undefined, timeoutMs, form, data, headers }
-    this.node.requests.requestBytes(entry.member, request, (answer) => {
+    const settle = (answer: RequestResult): void => {
       route.inFlight--
       route.search?.changed.notify()
       const { outcome } = answer
       if (outcome === 'no-handler') entry.end()
       const isRepeatable = outcome === 'lost' && call.method === undefined
       if (outcome === 'no-handler' || outcome === 'unsent' || isRepeatable) {
-        return this.wait(route, call)
+        this.wait(route, call)
+        return
       }
       if (outcome !== 'value') call.reject(callError(route.object, call.method, entry, answer))
       else call.resolve(call.method === undefined ? entry : decodeOne(answer))
       this.ended(route, call)
-    })
+    }
+    const { member, handler } = entry
+    const headroom = headroomOf(call.wait)
+    const request = { handler, key: undefined, timeoutMs, headers, headroom, form, data, settle }
+    this.node.requests.dispatch(member, request)
   }
 
   private wait(route: Route, call: Call): void {
     const { clock } = this.node
     const isNew = route.search === undefined
-    route.search ??= { waiting: new Map(), attempts: new Attempts(), changed: new Condition(clock) }
+    route.search ??= { waiting: new Set(), attempts: new Attempts(), changed: new Condition(clock) }
     const { search } = route
-    const timeOut = (): void => this.reject(route, call, notOpened(route.object, search.attempts))
-    search.waiting.set(call, clock.after(Math.max(0, call.deadline - clock.now()), timeOut))
+    const timeOut = (): void => {
+      if (search.waiting.has(call))
+        this.reject(route, call, notOpened(route.object, search.attempts))
+    }
+    search.waiting.add(call)
+    call.wait.limit(Math.max(0, call.deadline - clock.now()), timeOut)
     if (this.hasStopped) this.rejectWaiting(route, closed())
     // The search serves all waiting calls, so it runs in the context of none.
     if (isNew) detached(() => void this.search(route, search))
@@ -200,6 +226,7 @@ export class Router implements Feature {
     const { node, placement } = this
     const { object } = route
     const { waiting, attempts, changed } = search
+    this.searches++
     // An entry that looks usable may have just failed a call, and is not tried again within this turn.
     if (route.entry !== undefined) await changed.wait(FIRST_PAUSE_MS)
     let entry: Entry | undefined
@@ -222,6 +249,7 @@ export class Router implements Feature {
       pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
     }
     route.search = undefined
+    this.searches--
     if (entry === undefined || waiting.size === 0) return this.forgetIfUnused(route)
     for (const call of inOrder(search)) this.resume(route, search, entry, call)
   }
@@ -238,23 +266,22 @@ export class Router implements Feature {
   }
 
   private resume(route: Route, { waiting }: Search, entry: Entry, call: Call): void {
-    waiting.get(call)?.()
     waiting.delete(call)
     this.send(route, entry, call, Math.max(1, call.deadline - this.node.clock.now()))
   }
 
   private reject(route: Route, call: Call, error: unknown): void {
-    route.search?.waiting.get(call)?.()
     route.search?.waiting.delete(call)
     call.reject(error)
     this.ended(route, call)
   }
 
   private rejectWaiting(route: Route, error: unknown): void {
-    for (const call of route.search?.waiting.keys() ?? []) this.reject(route, call, error)
+    for (const call of route.search?.waiting ?? []) this.reject(route, call, error)
   }
 
   private ended(route: Route, call: Call): void {
+    call.wait.end()
     call.task?.countCall(-1, this.node.clock.now())
     this.forgetIfUnused(route)
     if (--this.counts.waiting > 0) return
@@ -282,5 +309,5 @@ export class Router implements Feature {
 }
 
 function inOrder({ waiting }: Search): Call[] {
-  return [...waiting.keys()].sort((one, other) => one.number - other.number)
+  return [...waiting].sort((one, other) => one.number - other.number)
 }

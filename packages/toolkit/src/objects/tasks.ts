@@ -42,6 +42,8 @@ export class Tasks {
    * where closing depends on it: with concurrent objects, and while the process leaves.
    */
   isTracking = false
+  /** Until then, any code may belong to a task that is not tracked. */
+  guessUntil = Number.POSITIVE_INFINITY
   private readonly clock: Clock
   private untracked = 0
 
@@ -57,7 +59,7 @@ export class Tasks {
 
   /** Whether the code that runs now belongs to a task, or might. */
   get isNested(): boolean {
-    return this.untracked > 0 || this.current !== undefined
+    return this.current !== undefined || (this.untracked > 0 && this.clock.now() < this.guessUntil)
   }
 
   begin(name: string): Task {
