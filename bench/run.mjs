@@ -17,6 +17,7 @@ const all = [
   'calls',
   'locks',
   'objects',
+  'overview',
   'fan-out',
   'large-value',
   'socket.io',

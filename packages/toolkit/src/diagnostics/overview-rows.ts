@@ -58,8 +58,14 @@ export interface Query extends Readonly<Record<ListName, boolean>> {
   readonly troubled: boolean
 }
 
+/** The token is in digits, because one bigint makes a whole answer several times slower to encode. */
+export interface HeldLock extends SingletonOverview {
+  readonly token: string | undefined
+}
+
 /** One process's answer. Its locks are those that it holds, and `waiting` has its own waiters. */
-export interface Report extends Omit<Overview, 'silent'> {
+export interface Report extends Omit<Overview, 'locks' | 'silent'> {
+  readonly locks: readonly HeldLock[]
   readonly waiting: readonly Pick<LockOverview, 'name' | 'waiting'>[]
   /** Whether it has joined, and so has the runs of all jobs. */
   readonly knowsJobs: boolean
@@ -91,7 +97,8 @@ export function isReport(value: unknown): value is Report {
     typeof knowsJobs === 'boolean' &&
     Array.isArray(truncated) &&
     areRows(waiting, { name: 'string', waiting: 'number' }) &&
-    areRows(locks, { ...held, token: 'bigint' }) &&
+    areRows(locks, { ...held, token: 'string' }) &&
+    locks.every(({ token = '' }) => /^\d+$/.test(token)) &&
     areRows(singletons, held) &&
     areRows<ObjectOverview>(objects, {
       type: 'string',

@@ -3,9 +3,9 @@ import { HearsayError } from '../common/errors.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { eachInSlices, FirstItems, OneAtATime } from './listing.ts'
 import {
+  type HeldLock,
   isReport,
   type ListName,
-  type LockOverview,
   listNames,
   longestHeld,
   longestRunning,
@@ -101,7 +101,7 @@ export class Overviews {
 /** The reports of all processes as one. */
 class Merged {
   private readonly query: Query
-  private readonly locks: FirstItems<LockOverview>
+  private readonly locks: FirstItems<HeldLock>
   private readonly objects: FirstItems<ObjectOverview>
   private readonly singletons = new Map<string, SingletonOverview>()
   private readonly waiting = new Map<string, number>()
@@ -110,7 +110,7 @@ class Merged {
 
   constructor(query: Query) {
     this.query = query
-    this.locks = new FirstItems<LockOverview>(query.limit, longestHeld)
+    this.locks = new FirstItems<HeldLock>(query.limit, longestHeld)
     this.objects = new FirstItems(query.limit, longestRunning)
   }
 
@@ -136,14 +136,20 @@ class Merged {
       const held = new Set(locks.items.map(({ name }) => name))
       await eachInSlices(node, waiting.keys(), (name) => {
         if (held.has(name)) return
-        locks.add({ name, holder: undefined, heldMs: 0, token: undefined, waiting: 0 })
+        locks.add({ name, holder: undefined, heldMs: 0, token: undefined })
       })
     }
     const singletons = new FirstItems<SingletonOverview>(query.limit, longestHeld)
     await eachInSlices(node, this.singletons.values(), (row) => singletons.add(row))
     const cut = { locks, objects, singletons, jobs: undefined }
     return {
-      locks: locks.items.map((lock) => ({ ...lock, waiting: waiting.get(lock.name) ?? 0 })),
+      locks: locks.items.map(({ name, holder, heldMs, token }) => ({
+        name,
+        holder,
+        heldMs,
+        token: token === undefined ? undefined : BigInt(token),
+        waiting: waiting.get(name) ?? 0,
+      })),
       singletons: singletons.items,
       objects: objects.items,
       jobs: this.jobs,

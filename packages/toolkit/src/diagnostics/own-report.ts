@@ -10,7 +10,7 @@ import { type JobOverview, JobRuns } from './job-runs.ts'
 import { eachInSlices, FirstItems } from './listing.ts'
 import {
   byName,
-  type LockOverview,
+  type HeldLock,
   listNames,
   longestHeld,
   longestRunning,
@@ -26,7 +26,7 @@ const LONG_HELD_MS = 60_000
 /** Lists what this process holds. */
 export async function ownReport(node: ClusterNode, query: Query): Promise<Report> {
   const lists = {
-    locks: new FirstItems<LockOverview>(query.limit, longestHeld),
+    locks: new FirstItems<HeldLock>(query.limit, longestHeld),
     singletons: new FirstItems<SingletonOverview>(query.limit, longestHeld),
     objects: new FirstItems<ObjectOverview>(query.limit, longestRunning),
     jobs: new FirstItems<JobOverview>(query.limit, byName),
@@ -66,11 +66,11 @@ function eachHeld(
   })
 }
 
-function addLocks(node: ClusterNode, query: Query, rows: FirstItems<LockOverview>): Promise<void> {
+function addLocks(node: ClusterNode, query: Query, rows: FirstItems<HeldLock>): Promise<void> {
   const holder = node.self.name
   return eachHeld(node, 'lock:', (name, heldMs, { held: { token } }) => {
     if (!matches(query, name) || (query.troubled && heldMs < LONG_HELD_MS)) return
-    rows.add({ name, holder, heldMs, token, waiting: 0 })
+    rows.add({ name, holder, heldMs, token: String(token) })
   })
 }
 

@@ -3,22 +3,27 @@ import type { ClusterNode } from '../node/node.ts'
 
 /** The type of each field, as `typeof` names it. With `?`, it may also be missing. */
 export type Shape<Row> = Readonly<
-  Record<keyof Row, `${'string' | 'number' | 'bigint' | 'boolean'}${'' | '?'}`>
+  Record<keyof Row, `${'string' | 'number' | 'boolean'}${'' | '?'}`>
 >
 
 /** Numbers here are counts and times, so none is negative or infinite. */
-export function hasShape<Row>(value: unknown, shape: Shape<Row>): value is Row {
-  if (typeof value !== 'object' || value === null) return false
-  return Object.entries<string>(shape).every(([name, type]) => {
-    const field = (value as Record<string, unknown>)[name]
-    if (field === undefined) return type.endsWith('?')
-    if (typeof field === 'number' && !(field >= 0 && Number.isFinite(field))) return false
-    return type.startsWith(typeof field)
+export function areRows<Row>(value: unknown, shape: Shape<Row>): value is Row[] {
+  if (!Array.isArray(value) || !value.every((row) => typeof row === 'object' && row !== null))
+    return false
+  return Object.entries<string>(shape).every(([name, given]) => {
+    const type = given.replace('?', '')
+    return (value as Record<string, unknown>[]).every(({ [name]: field }) => {
+      if (field === undefined) return type !== given
+      return (
+        typeof field === type &&
+        (typeof field !== 'number' || (field >= 0 && field < Number.POSITIVE_INFINITY))
+      )
+    })
   })
 }
 
-export function areRows<Row>(value: unknown, shape: Shape<Row>): value is Row[] {
-  return Array.isArray(value) && value.every((row) => hasShape(row, shape))
+export function hasShape<Row>(value: unknown, shape: Shape<Row>): value is Row {
+  return areRows([value], shape)
 }
 
 /** @throws HearsayError ERR_DATA, after counting the request as malformed */
