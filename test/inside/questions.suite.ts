@@ -53,7 +53,7 @@ it('answers each question without an agent, and leaves no trace', async () => {
   const home = await first.call('where', 'room-7')
   await first.call('hang', 'room-7')
   const seen = shops.map(({ events }) => events.length)
-  const { claims } = await first.call('stats')
+  const epoch = await first.call('epoch')
 
   expect(await rows('locks', 'invoice:')).toEqual([
     { name: lock, holder: 'shop-1', heldMs: expect.any(Number), token: String(token), waiting: 2 },
@@ -103,7 +103,7 @@ it('answers each question without an agent, and leaves no trace', async () => {
     expect([count('fail'), count('rebalance')]).toEqual([0, 0])
     expect(count('join')).toBeGreaterThan(5)
   }
-  expect((await first.call('stats')).claims).toEqual(claims)
+  expect(await first.call('epoch')).toBe(epoch)
 
   await third.kill()
   await Promise.all([first, second].map((shop) => shop.event({ type: 'fail', name: 'shop-2' })))

@@ -45,7 +45,6 @@ export const hang = (id) =>
     .get(id)
     .hang()
     .catch(() => {})
-export const stats = () => cluster.stats()
 export const hold = (lock) =>
   new Promise((held) => void cluster.lock(lock, ({ token }) => forever(held(token))))
 export const wait = (lock) => void cluster.lock(lock, forever)
@@ -66,4 +65,10 @@ export function schedule(job, outcome) {
     const options = { name: job, distributed: true, runCoordinator: coordinator, noOverlap: true }
     cron.schedule('* * * * * *', work, { ...options, maxExecutions: 1 })
   })
+}
+
+/** The number of the vote's current epoch, which no public call tells. */
+export function epoch() {
+  const { features } = globalThis[Symbol.for('hearsay.internals')].get(cluster).node
+  return [...features.values()].find(({ driver }) => driver).driver.machine.epochs.current.number
 }

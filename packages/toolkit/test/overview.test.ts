@@ -81,6 +81,43 @@ it('names a silent member at the timeout, and lists those who wait for its lock'
   expect(network.now - startedAt).toBeLessThan(600)
 })
 
+it('says where an object lives and whether it is stuck, and tells doctor only of trouble', async () => {
+  const {
+    network,
+    members: [a, b],
+  } = await virtualCluster(2)
+  a.objects('chat', { open: () => ({ hang: forever, greet() {} }), timeoutMs: 5_000 })
+  await network.advance(100)
+  const chats = b.objects('chat', { timeoutMs: 600_000 })
+  await chats.get('quiet').greet()
+  for (const method of ['hang', 'greet'])
+    chats
+      .get('busy')
+      [method]('secret')
+      .catch(() => undefined)
+  hold(a, 'old')
+  await network.advance(50_000)
+  hold(a, 'young')
+  await network.advance(11_000)
+  const stuck = {
+    type: 'chat',
+    id: 'busy',
+    member: a.self.name,
+    queued: 1,
+    runningMs: expect.closeTo(61_000, -3),
+    stuck: true,
+  }
+  await chats.get('quiet').greet()
+  expect((await b.overview({ prefix: 'chat/' })).objects).toEqual([
+    stuck,
+    { ...stuck, id: 'quiet', queued: 0, runningMs: 0, stuck: false },
+  ])
+  expect(await inspectorOf(b).overviews.read({}, { troubled: true })).toMatchObject({
+    locks: [{ name: 'old' }],
+    objects: [stuck],
+  })
+})
+
 it('names a member that is too old, or answers nonsense', async () => {
   const { world, all } = await deploy(3)
   all[1].node.requests.handle('hearsay:overview', () => undefined)()
