@@ -60,13 +60,13 @@ function load<Exports>(name: string): Exports {
   for (const importer of [own ?? [], resolve(process.argv.at(1) ?? 'package.json')].flat()) {
     const loader = nodeModule.createRequire(importer)
     const path = attempt(() => loader.resolve(name))
-    if (path !== undefined) return (ownRequire() ?? loader)(path) as Exports
+    if (path !== undefined) return (requireOfModule() ?? loader)(path) as Exports
   }
   throw new HearsayError('ERR_CONFIG', `HearsayIoAdapter needs ${name} in node_modules.`)
 }
 
 /** Jest keeps modules in a registry of its own, which only this function reads. */
-function ownRequire(): ((path: string) => unknown) | undefined {
+function requireOfModule(): ((path: string) => unknown) | undefined {
   const own = typeof module === 'object' ? (module as Partial<NodeJS.Module>) : undefined
   return own?.require?.bind(own)
 }
