@@ -102,6 +102,28 @@ it('marks the spans of a failed request at both ends', async () => {
   })
 })
 
+it("continues a request's trace in the producer of a stream", async () => {
+  await web.call('produce')
+  const names = ['chat', 'answers.start', 'answers.produce', 'generate']
+  const chain = await Promise.all(names.map((name) => web.event({ name })))
+  expect(chain.slice(1).map(({ parent }) => parent)).toEqual(
+    chain.slice(0, -1).map(({ spanId }) => spanId),
+  )
+})
+
+it('continues traces in another process with Sentry as the SDK', async () => {
+  const installed = await installNpm('sentry', '@sentry/node@11', '@opentelemetry/api@1.9')
+  const project = await createProject(installed, ['@sentry', '@opentelemetry'])
+  const start = (name) => startProgram(join(project, 'sentry.mjs'), { cwd: project, args: [name] })
+  const [callee, caller] = [await start('stock'), await start('web')]
+  const traces = await Promise.all([1, 2].map((order) => caller.call('request', order)))
+  expect(traces[0][0]).not.toBe(traces[1][0])
+  for (const [index, [ours, theirs]] of traces.entries()) {
+    const { traceId } = await callee.event({ order: index + 1 })
+    expect([theirs, traceId]).toEqual([ours, ours])
+  }
+})
+
 it('records nothing once it is stopped', async () => {
   await web.call('stop')
   const { length } = web.events

@@ -72,4 +72,4 @@ export type {
   Streams,
   StreamsOptions,
 } from './streams/streams.ts'
-export type { Delivery, Gap, Topic, TopicStats } from './topics/topic.ts'
+export type { Delivery, Gap, MessageStats, Topic, TopicStats } from './topics/topic.ts'

@@ -5,6 +5,7 @@ import { type Stop, stopOf } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
 import { observeStats } from './opentelemetry/metrics.ts'
 import { recordSpans } from './opentelemetry/spans.ts'
+import { readTemplates } from './opentelemetry/templates.ts'
 import { internalsOf } from './support/internals.ts'
 
 export interface InstrumentOptions {
@@ -12,6 +13,11 @@ export interface InstrumentOptions {
   readonly tracerProvider?: TracerProvider
   /** Default: the global one, which must be registered before this call. */
   readonly meterProvider?: MeterProvider
+  /**
+   * For topics with an id in their name, such as `['user:{id}']`. Their spans are named after the
+   * first template that fits, so that there is not a span name for each user.
+   */
+  readonly topicTemplates?: readonly string[]
 }
 
 const instrumented = new WeakMap<Cluster, Stop>()
@@ -28,7 +34,7 @@ const instrumented = new WeakMap<Cluster, Stop>()
  * @throws HearsayError ERR_CONFIG
  */
 export function instrument(cluster: Cluster, options: InstrumentOptions = {}): Stop {
-  checkOptionsOf('instrument', options, 'tracerProvider', 'meterProvider')
+  checkOptionsOf('instrument', options, 'tracerProvider', 'meterProvider', 'topicTemplates')
   // Often it is the promise for one.
   if (!(cluster instanceof Object && 'topic' in cluster)) {
     const text = 'OpenTelemetry needs a cluster: `instrument(await joinCluster())`.'
@@ -36,9 +42,11 @@ export function instrument(cluster: Cluster, options: InstrumentOptions = {}): S
   }
   const { node } = internalsOf(cluster)
   node.checkOpen('it cannot be instrumented')
+  const templateOf = readTemplates(options.topicTemplates)
   instrumented.get(cluster)?.()
+  const tracer = (options.tracerProvider ?? trace).getTracer('hearsay')
   const ends = [
-    recordSpans((options.tracerProvider ?? trace).getTracer('hearsay'), cluster.self.name),
+    recordSpans(tracer, cluster.self.name, templateOf),
     observeStats((options.meterProvider ?? metrics).getMeter('hearsay'), cluster),
     // Handlers still run while the process leaves, so their spans are recorded until it has left.
     node.stopping.add(() => queueMicrotask(() => void cluster.leave().then(stop))),

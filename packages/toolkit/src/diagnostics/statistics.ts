@@ -9,7 +9,7 @@ import type { ClusterNode } from '../node/node.ts'
 import { ObjectCounts, type ObjectStats } from '../objects/stats.ts'
 import { Handlers, type RequestStats } from '../requests/handlers.ts'
 import { type StreamStats, streamStats } from '../streams/streams.ts'
-import type { TopicStats } from '../topics/topic.ts'
+import type { MessageStats, TopicStats } from '../topics/topic.ts'
 import { Topics } from '../topics/topics.ts'
 import { TopicTraffic } from './topic-traffic.ts'
 import { reportVisibility } from './visibility.ts'
@@ -26,6 +26,7 @@ export interface ClusterStats extends RequestStats {
   readonly links: readonly LinkState[]
   /** The topics that it published on or subscribed to. */
   readonly topics: readonly TopicStats[]
+  readonly messages: MessageStats
   readonly memory: MemoryStats
   readonly maps: MapStats
   readonly limiters: LimiterStats
@@ -62,6 +63,7 @@ export class Statistics {
       malformed: node.malformed,
       memory: node.memory.stats(),
       topics,
+      messages: { ...node.use(Topics).totals },
       claims: node.use(Claims).stats(),
       singletons: node.use(Singletons).stats(),
       locks: node.use(Locks).stats(),

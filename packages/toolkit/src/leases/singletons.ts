@@ -23,6 +23,8 @@ export type StopSingleton = (() => Promise<void>) & Disposable & AsyncDisposable
 const FIRST_POLL_MS = 10
 const LONGEST_POLL_MS = 400
 
+const FORMER_NAMES = 1_000
+
 /** The singletons that this process takes part in. One call asks for all leases that are due. */
 export class Singletons implements Feature {
   private readonly node: ClusterNode
@@ -30,6 +32,8 @@ export class Singletons implements Feature {
   private readonly byName = new Map<string, Singleton>()
   /** Ends the present registration of each name. */
   private readonly stops = new Map<string, () => Promise<void>>()
+  /** The `starts` of those that have ended, the oldest first, so that a name counts on. */
+  private readonly formerStarts = new Map<string, number>()
   private readonly runs = new Set<Promise<unknown>>()
   private readonly pollSoon: () => void
   private cancelPoll: CancelTimer | undefined
@@ -68,6 +72,8 @@ export class Singletons implements Feature {
     if (known === undefined) checkRoom(this.byName.size, 'singletons')
     const singleton = known ?? new Singleton(node, name)
     this.byName.set(name, singleton)
+    singleton.starts += this.formerStarts.get(name) ?? 0
+    this.formerStarts.delete(name)
     void this.stops.get(name)?.()
     void singleton.setWork(run)
     this.pollSoon()
@@ -101,11 +107,19 @@ export class Singletons implements Feature {
     return within(clock, Math.max(0, deadline - clock.now()), Promise.all(this.runs))
   }
 
+  private forget({ name, starts }: Singleton): void {
+    const { formerStarts } = this
+    this.byName.delete(name)
+    if (starts > 0) formerStarts.set(name, starts)
+    if (formerStarts.size > FORMER_NAMES)
+      formerStarts.delete(formerStarts.keys().next().value ?? '')
+  }
+
   private poll(): void {
     const { node, byName } = this
     this.cancelPoll?.()
     for (const singleton of byName.values()) {
-      if (singleton.hasEnded) byName.delete(singleton.name)
+      if (singleton.hasEnded) this.forget(singleton)
       else singleton.update()
     }
     if (byName.size === 0 || node.phase === 'leaving') return

@@ -5,7 +5,7 @@ import { checkFunction } from '../common/emitter.ts'
 import { type ErrorCode, HearsayError } from '../common/errors.ts'
 import { keyOf, labelOf } from '../common/ids.ts'
 import { nextTurn } from '../common/timing.ts'
-import { channels, trace } from '../common/tracing.ts'
+import { channels, type TraceHeaders, trace } from '../common/tracing.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { threw } from '../node/responses.ts'
 import { CANCEL, encodeChunk, parseCursor, REPLACE } from './protocol.ts'
@@ -100,7 +100,7 @@ export class NamedStreams<Data> implements Streams<Data> {
 
   start(id: string, produce: Producer<Data>): Promise<void> {
     const { node, client } = this
-    return this.call('start', async () => {
+    return this.call('start', async (headers) => {
       const key = keyOf(this.name, id)
       checkFunction(produce, 'A producer')
       const former = [...(await client.survey(key)), ...client.holders(key)]
@@ -111,7 +111,7 @@ export class NamedStreams<Data> implements Streams<Data> {
       const replaced = [...new Set(former.map(({ member }) => member))].map((member) =>
         node.requests.request(member, REPLACE, { key, generation }, { timeoutMs: PATIENCE_MS }),
       )
-      void this.run(log, labelOf(this.name, id), produce)
+      void this.run(log, labelOf(this.name, id), produce, headers)
       // A holder that does not answer drops its stream when it sees our entry.
       await Promise.allSettled(replaced)
     })
@@ -146,16 +146,26 @@ export class NamedStreams<Data> implements Streams<Data> {
     })
   }
 
-  private call<Result>(method: string, work: () => Promise<Result>): Promise<Result> {
-    if (!channels.ask.hasSubscribers) return this.client.call(work)
+  private call<Result>(
+    method: string,
+    work: (headers: TraceHeaders) => Promise<Result>,
+  ): Promise<Result> {
+    const headers = {}
+    const call = (): Promise<Result> => this.client.call(() => work(headers))
+    if (!channels.ask.hasSubscribers) return call()
     const name = `${this.name}.${method}`
-    const context = { member: this.node.self.name, name, to: undefined, headers: {} }
-    return trace(channels.ask, context, () => this.client.call(work))
+    const context = { member: this.node.self.name, name, to: undefined, headers }
+    return trace(channels.ask, context, call)
   }
 
-  private async run(log: StreamLog, label: string, produce: Producer<Data>): Promise<void> {
+  private async run(
+    log: StreamLog,
+    label: string,
+    produce: Producer<Data>,
+    headers: TraceHeaders,
+  ): Promise<void> {
     const { name: member } = this.node.self
-    const context = { member, name: `${this.name}.produce`, from: member, headers: {} }
+    const context = { member, name: `${this.name}.produce`, from: member, headers }
     try {
       await trace(channels.handle, context, () => this.consume(log, label, produce))
     } catch (error) {

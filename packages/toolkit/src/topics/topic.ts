@@ -30,7 +30,14 @@ export interface Message<Data> extends Delivery {
   readonly data: Data
 }
 
-/** Figures on a topic at this process, since it joined. */
+/** Figures on all topics at this process, including those that it has forgotten. */
+export interface MessageStats {
+  readonly published: number
+  readonly received: number
+  readonly gaps: number
+}
+
+/** Figures on a topic at this process. They start again if it is forgotten for being idle. */
 export interface TopicStats {
   readonly name: string
   /** Listeners of this process now. */
@@ -46,6 +53,7 @@ export interface TopicStats {
 export interface TopicHost extends ReaderHost {
   publish(topic: string, data: unknown, self: boolean, headers?: string): Promise<Published>
   member(): string
+  readonly totals: Record<keyof MessageStats, number>
   /** Called when the first listener subscribes, and when the last one ends. */
   setListening(topic: Topic<unknown>, isListening: boolean): void
   failed(what: string, error: unknown, topic: string): void
@@ -90,6 +98,7 @@ export class Topic<Data> {
         ? this.publishTraced(data, self)
         : this.host.publish(this.name, data, self)
       this.published++
+      this.host.totals.published++
       return publishing
     } catch (error) {
       return Promise.reject(error instanceof Error ? error : new Error(String(error)))
@@ -116,6 +125,7 @@ export class Topic<Data> {
   send(data: Data, { self = false } = {}): void {
     void this.host.publish(this.name, data, self)
     this.published++
+    this.host.totals.published++
   }
 
   /**
@@ -148,7 +158,11 @@ export class Topic<Data> {
         from: delivery.from,
         headers: decodeHeaders(headers),
       }
-      return trace(channels.deliver, context, () => listener(data, delivery, bytes))
+      return trace(channels.deliver, context, () => {
+        const result = listener(data, delivery, bytes)
+        // Waiting for any other thenable would run a lazy query, which nothing runs without tracing.
+        return result instanceof Promise ? result : undefined
+      })
     })
     return stopOf(() => {
       if (end() && this.listeners?.size === 0) this.host.setListening(this as Topic<unknown>, false)
@@ -188,12 +202,14 @@ export class Topic<Data> {
   /** @internal */
   deliver(data: Data, from: string, headers?: string, bytes = 0): void {
     this.received++
+    this.host.totals.received++
     this.listeners?.emit(data, { from }, headers, bytes)
   }
 
   /** @internal */
   missed(gap: Gap): void {
     this.gapsTold++
+    this.host.totals.gaps++
     this.gaps?.emit(gap)
   }
 }

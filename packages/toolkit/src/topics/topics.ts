@@ -27,6 +27,7 @@ class TopicSubscription implements Subscription {
 
 /** The topics of a process. */
 export class Topics implements Feature {
+  readonly totals = { published: 0, received: 0, gaps: 0 }
   private readonly byName: Named<Topic<unknown>>
   private readonly node: ClusterNode
   private readonly host: TopicHost
@@ -45,6 +46,7 @@ export class Topics implements Feature {
       failed: (what, error, name) => node.failed(what, error, { kind: 'topic', name }),
       warn: (text) => node.logger.warn(text),
       readers: new Set(),
+      totals: this.totals,
       slices: node.slices,
       share: node.memory.shares.messages,
     }

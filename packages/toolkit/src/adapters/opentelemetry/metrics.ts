@@ -10,19 +10,24 @@ type Metric = readonly [
   read: (stats: ClusterStats) => Reading,
 ]
 
-/** A process may have a topic for each of its users, so no metric has the topic as an attribute. */
-const ofTopics =
-  (field: 'published' | 'received' | 'gaps' | 'listeners') =>
-  ({ topics }: ClusterStats): number =>
-    topics.reduce((sum, topic) => sum + topic[field], 0)
-
 const byResult = (counts: Record<string, number>): Reading =>
   Object.entries(counts).map(([result, count]) => [count, { 'hearsay.result': result }])
 
+const byShare =
+  (field: 'bytes' | 'refused') =>
+  ({ memory }: ClusterStats): Reading =>
+    Object.entries(memory.shares).map(([name, share]) => [share[field], { 'hearsay.share': name }])
+
+/** A process may have a topic for each of its users, so no metric has the topic as an attribute. */
 const counters: readonly Metric[] = [
-  ['messages.published', '{message}', 'Messages published', ofTopics('published')],
-  ['messages.received', '{message}', 'Messages received', ofTopics('received')],
-  ['messages.gaps', '{gap}', 'Times that messages may have been missed', ofTopics('gaps')],
+  ['messages.published', '{message}', 'Messages published', ({ messages }) => messages.published],
+  ['messages.received', '{message}', 'Messages received', ({ messages }) => messages.received],
+  [
+    'messages.gaps',
+    '{gap}',
+    'Times that messages may have been missed',
+    ({ messages }) => messages.gaps,
+  ],
   ['messages.malformed', '{message}', 'Messages dropped as malformed', (stats) => stats.malformed],
   ['requests.asked', '{request}', 'Requests sent', (stats) => stats.asked],
   ['requests.handled', '{request}', 'Requests received by handlers', (stats) => stats.handled],
@@ -69,6 +74,7 @@ const counters: readonly Metric[] = [
   ['map.writes', '{write}', 'Sets and deletes', ({ maps }) => maps.writes],
   ['map.unconfirmed', '{write}', 'Writes that too few confirmed', ({ maps }) => maps.unconfirmed],
   ['map.expired', '{key}', 'Keys that expired', ({ maps }) => maps.expired],
+  ['memory.refused', '{refusal}', 'Work refused for lack of memory', byShare('refused')],
 ]
 
 const gauges: readonly Metric[] = [
@@ -81,7 +87,12 @@ const gauges: readonly Metric[] = [
     'Written, and not yet taken by the network',
     ({ links }) => links.reduce((sum, link) => sum + link.waitingBytes, 0),
   ],
-  ['listeners', '{listener}', 'Listeners of topics', ofTopics('listeners')],
+  [
+    'listeners',
+    '{listener}',
+    'Listeners of topics',
+    ({ topics }) => topics.reduce((sum, topic) => sum + topic.listeners, 0),
+  ],
   ['claims.waiting', '{claim}', 'Claims that wait for a decision', ({ claims }) => claims.waiting],
   ['locks.held', '{lock}', 'Locks held', ({ locks }) => locks.held],
   ['locks.waiting', '{lock}', 'Calls that wait for a lock', ({ locks }) => locks.waiting],
@@ -102,6 +113,8 @@ const gauges: readonly Metric[] = [
   ['map.tombstones', '{key}', 'Deleted keys that are remembered', ({ maps }) => maps.tombstones],
   ['map.usage', 'By', 'Size of all maps', ({ maps }) => maps.bytes],
   ['map.limit', 'By', 'Largest size of all maps', ({ maps }) => maps.maxBytes],
+  ['memory.usage', 'By', 'Memory in use, by share of the budget', byShare('bytes')],
+  ['memory.limit', 'By', 'The memory budget', ({ memory }) => memory.maxBytes],
 ]
 
 /** Reads `stats()` once for each collection. Returns a function that ends this. */

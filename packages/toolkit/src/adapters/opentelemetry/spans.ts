@@ -2,6 +2,7 @@ import {
   type Attributes,
   type Context,
   context as contexts,
+  diag,
   propagation,
   ROOT_CONTEXT,
   type Span,
@@ -19,6 +20,7 @@ import {
   type TraceHeaders,
 } from '../../common/tracing.ts'
 import { attempt } from '../support/attempt.ts'
+import type { TemplateOf } from './templates.ts'
 
 /** How the calls on one channel become spans. */
 interface Description<Call> {
@@ -32,17 +34,21 @@ interface Description<Call> {
   outcome?(call: Call): Attributes
 }
 
-const messaging = (topic: string, name: string, type: string): Attributes => ({
-  'messaging.system': 'hearsay',
-  'messaging.destination.name': topic,
-  'messaging.operation.name': name,
-  'messaging.operation.type': type,
-})
 const rpc = (method: string): Attributes => ({ 'rpc.system.name': 'hearsay', 'rpc.method': method })
 const sender = ({ headers }: ReceiveContext): Context => propagation.extract(ROOT_CONTEXT, headers)
 
 /** Records the calls of one member. Returns a function that ends this. */
-export function recordSpans(tracer: Tracer, member: string): () => void {
+export function recordSpans(tracer: Tracer, member: string, templateOf: TemplateOf): () => void {
+  const messaging = (topic: string, name: string, type: string): Attributes => {
+    const template = templateOf(topic)
+    return {
+      'messaging.system': 'hearsay',
+      'messaging.destination.name': topic,
+      ...(template !== undefined && { 'messaging.destination.template': template }),
+      'messaging.operation.name': name,
+      'messaging.operation.type': type,
+    }
+  }
   const record = <Call extends TraceContext>(
     channel: Channel<Call>,
     description: Description<Call>,
@@ -50,14 +56,14 @@ export function recordSpans(tracer: Tracer, member: string): () => void {
   const ends = [
     record(channels.publish, {
       kind: SpanKind.PRODUCER,
-      name: ({ name }) => `publish ${name}`,
+      name: ({ name }) => `publish ${templateOf(name) ?? name}`,
       attributes: ({ name }) => messaging(name, 'publish', 'send'),
       carrier: ({ headers }) => headers,
       outcome: ({ result }) => ({ 'hearsay.receivers': result?.receivers }),
     }),
     record(channels.deliver, {
       kind: SpanKind.CONSUMER,
-      name: ({ name }) => `process ${name}`,
+      name: ({ name }) => `process ${templateOf(name) ?? name}`,
       attributes: ({ name, from }) => ({
         ...messaging(name, 'process', 'process'),
         'hearsay.peer': from,
@@ -113,8 +119,8 @@ function subscribe<Call extends TraceContext>(
     )
     const context = trace.setSpan(parent, span)
     spans.set(call, span)
-    if (description.carrier !== undefined) propagation.inject(context, description.carrier(call))
     call.around = (work) => contexts.with(context, work)
+    if (description.carrier !== undefined) inject(context, description.carrier(call))
   }
   const finish = (call: Call): void => {
     const span = spans.get(call)
@@ -122,13 +128,32 @@ function subscribe<Call extends TraceContext>(
     if ('error' in call) attempt(() => recordError(span, call.error))
     span.setAttributes(description.outcome?.(call) ?? {}).end()
   }
-  const onStart = (call: unknown): void => start(call as Call)
-  const onEnd = (call: unknown): void => finish(call as Call)
+  const [onStart, onEnd] = [guarded(start), guarded(finish)]
   channel.start.subscribe(onStart)
   channel.asyncEnd.subscribe(onEnd)
   return () => {
     channel.start.unsubscribe(onStart)
     channel.asyncEnd.unsubscribe(onEnd)
+  }
+}
+
+/** Sentry injects only the active context, which it derives from the one that is entered. */
+function inject(context: Context, carrier: TraceHeaders): void {
+  contexts.with(context, () => {
+    const active = contexts.active()
+    // Without a context manager, nothing becomes active.
+    propagation.inject(active === ROOT_CONTEXT ? context : active, carrier)
+  })
+}
+
+/** What a subscriber of a channel throws ends the process, and samplers and processors may throw. */
+function guarded(subscriber: (call: never) => void): (call: unknown) => void {
+  return (call) => {
+    try {
+      subscriber(call as never)
+    } catch (error) {
+      diag.error('hearsay could not record a span', error)
+    }
   }
 }
 
