@@ -8,7 +8,10 @@ const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
 /** Each document in Chinese, and the English one that it has to say the same as. */
 const translations = [
-  ['README.zh-CN.md', 'README.md'],
+  ...['', 'packages/memberlist/', 'examples/key-value/'].map((folder) => [
+    `${folder}README.zh-CN.md`,
+    `${folder}README.md`,
+  ]),
   ...readdirSync(join(root, 'docs/zh'), { recursive: true, encoding: 'utf8' })
     .map((file) => file.replaceAll('\\', '/'))
     .filter((file) => file.endsWith('.md'))
