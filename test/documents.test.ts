@@ -81,7 +81,7 @@ describe.each(documents)('%s', (document) => {
 
   it('names npm scripts that exist', () => {
     const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> }
-    const named = [...text.matchAll(/`npm run ([\w-]+)/g)].map(([, name]) => name)
+    const named = [...text.matchAll(/`npm run ([\w:-]+)/g)].map(([, name]) => name)
     expect(named.filter((name) => !(name in scripts))).toEqual([])
   })
 
