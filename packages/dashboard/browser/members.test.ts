@@ -71,11 +71,12 @@ describe('a member that is suspended', () => {
       expect(await panel.innerText()).toMatch(/\d+\.\d s left/)
       expect(await panel.innerText()).toMatch(/node-[13]/)
       expect(await row(page, 'node-2').innerText()).toContain('suspected by node-')
-      expect(await violations(page)).toEqual([])
       const before = await seconds(page.locator('.suspicion-time').innerText())
       await expect
         .poll(() => seconds(page.locator('.suspicion-time').innerText()))
         .toBeLessThan(before)
+      // Last, since this scan can outlast the suspicion on a busy machine.
+      expect(await violations(page)).toEqual([])
       await expect.poll(() => row(page, 'node-2').innerText()).toContain('failed')
       expect(await page.locator('[data-live=urgent]').innerText()).toBe('Failed: node-2.')
     } finally {
