@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
 import { runOnSources } from '../packages/memberlist/test/shell/programs.ts'
 import { Machine, MEMBER } from '../packages/toolkit/test/processes.ts'
 import { hasManyLoopbackAddresses, hasSignals } from './platform.ts'
@@ -29,8 +29,9 @@ const runExample = (name: string, code: string) => runOnSources(saved(name, code
 
 describe('the membership program in the README', () => {
   it.runIf(hasManyLoopbackAddresses)('finds the other, and tells when it is killed', async () => {
-    const code = membership.replaceAll('127.0.0.1', '127.46.79.47')
+    const code = membership.replaceAll('127.0.0.1', '127.46.79.48')
     const both = [runExample('membership.mjs', code), runExample('membership.mjs', code)]
+    for (const each of both) onTestFinished(() => each.kill())
     const [found] = await Promise.all(both.map((each) => each.printed(/ is here$/)))
     await both[1].kill()
     expect(await both[0].printed(/ failed$/)).toBe(found.replace('is here', 'failed'))

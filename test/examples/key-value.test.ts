@@ -58,6 +58,7 @@ describe('the key/value example', () => {
 
   it('refuses a large value and a bad path, and keeps running', { timeout: 120_000 }, async () => {
     const program = runOnSources('examples/key-value/main.ts', '--port', '0')
+    onTestFinished(() => program.kill())
     const address = (await program.printed(/^http /)).replace(' ', '://')
     await fetch(`${address}/add?key=a&val=small`)
     expect((await fetch(`${address}/add?key=a&val=${'x'.repeat(2_000)}`)).status).toBe(413)
