@@ -1,6 +1,7 @@
-import { describe, expect, it } from 'vitest'
+import { EventEmitter, on } from 'node:events'
+import { PassThrough } from 'node:stream'
+import { describe, expect, it, vi } from 'vitest'
 import { FIND, streamLimits } from '../src/streams/protocol.ts'
-import { StreamStore } from '../src/streams/stream-store.ts'
 import { createTestNetwork } from '../src/testing.ts'
 import { deploy } from './leases/support.ts'
 
@@ -225,6 +226,42 @@ describe('streams under faults', () => {
   })
 })
 
+describe('the source of a stream', () => {
+  const sources = {
+    'a web stream': () => {
+      const cancel = vi.fn()
+      return [new ReadableStream({ cancel }), () => cancel.mock.calls.length > 0]
+    },
+    'a Node stream': (source = new PassThrough()) => [source, () => source.destroyed],
+    'an iterator of events': (emitter = new EventEmitter()) => [
+      on(emitter, 'data'),
+      () => emitter.listenerCount('data') === 0,
+    ],
+  }
+
+  it.each(Object.keys(sources))('is closed although %s is silent, or comes late', async (kind) => {
+    const { world, all } = await deploy(2)
+    for (const delayMs of [0, 1_000]) {
+      const [source, isClosed] = sources[kind]()
+      await answers(all[0]).start('chat', () => world.advance(delayMs).then(() => source))
+      await world.advance(100)
+      expect([isClosed(), await answers(all[1]).cancel('chat')]).toEqual([false, true])
+      await world.advance(1_000)
+      expect([isClosed(), all[0].warnings]).toEqual([true, []])
+    }
+  })
+
+  it('gives readers what it threw as the cause', async () => {
+    const { all } = await deploy(2)
+    const failQuota = () => Promise.reject(Object.assign(new RangeError('quota'), { code: 429 }))
+    await answers(all[0]).start('chat', failQuota)
+    const chunks = (await answers(all[1]).read('chat'))[Symbol.asyncIterator]()
+    const { cause } = await chunks.next().catch((error) => error)
+    expect(cause).toMatchObject({ name: 'RangeError', message: 'quota', code: 429 })
+    expect(cause.stack).toContain('failQuota')
+  })
+})
+
 describe('the limits of streams', () => {
   it.each([
     ['a chunk', ['x'.repeat(streamLimits.chunkBytes)], 0, 'ERR_TOO_LARGE'],
@@ -242,13 +279,48 @@ describe('the limits of streams', () => {
   })
 
   it('spare the other streams of a process that is full', async () => {
-    const { all } = await deploy(1)
-    Object.assign(all[0].node.use(StreamStore), { maxBytes: 1_000 })
+    const { world } = await deploy(0)
+    const all = [await world.join({}, { heapBytes: 2 ** 23 })]
     await answers(all[0]).start('small', () => ['x'])
-    await answers(all[0]).start('large', () => upTo(100))
+    await answers(all[0]).start('large', () => upTo(20_000))
     expect((await readAll(all[0], 'large')).end).toBe('ERR_OVERLOAD')
     expect(await codeOf(answers(all[0]).start('third', () => []))).toBe('ERR_OVERLOAD')
     expect(await readAll(all[0], 'small')).toMatchObject({ data: ['x'], end: 'done' })
+  })
+
+  it('refuse new streams in time for the running ones to finish', async () => {
+    const { world } = await deploy(0)
+    const process = await world.join({}, { heapBytes: 2 ** 24 })
+    const streams = answers(process, { keepMs: 5_000 })
+    const produce = async function* () {
+      for (const _ of upTo(5)) yield await world.advance(100).then(() => 'x'.repeat(4_000))
+    }
+    const starts = []
+    for (const id of upTo(1_000)) {
+      starts.push(await codeOf(streams.start(String(id), produce)))
+      await world.advance(10)
+    }
+    expect(new Set(starts)).toEqual(new Set(['resolved', 'ERR_OVERLOAD']))
+    const { started, failed } = process.cluster.stats().streams
+    expect(failed).toBeLessThan(started / 5)
+    await world.advance(6_000)
+    expect(process.cluster.stats().streams).toMatchObject({ count: 0, bytes: 0 })
+  })
+
+  it('serve other streams and cancel while one has too many readers', async () => {
+    const { world, all } = await deploy(2)
+    await answers(all[0]).start('hot', () => new Promise(() => undefined))
+    await answers(all[0]).start('quiet', () => ['x'])
+    const stream = await answers(all[1]).read('hot')
+    const { bytes } = all[1].traffic
+    const readers = Promise.all(upTo(5_100).map(() => collect(stream)))
+    await world.advance(100)
+    expect(all[1].traffic.bytes - bytes).toBeLessThan(10_000)
+    expect((await readAll(all[1], 'quiet')).data).toEqual(['x'])
+    expect(await answers(all[1]).cancel('hot')).toBe(true)
+    const ends = (await world.during(readers)).map(({ end }) => end)
+    expect(ends.filter((end) => end === 'ERR_ABORTED')).toHaveLength(5_000)
+    expect(ends.at(-1)).toBe('ERR_OVERLOAD')
   })
 
   it('refuse wrong ids, cursors and options, and calls after leaving', async () => {

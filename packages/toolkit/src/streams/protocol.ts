@@ -15,6 +15,7 @@ import { inspect } from 'node:util'
 import { linkLimits } from '@hearsay/memberlist/links'
 import { decodeOne, encodeValue } from '../codec/values.ts'
 import { type ErrorCode, errorCodes, HearsayError } from '../common/errors.ts'
+import type { Thrown } from '../node/responses.ts'
 
 // The names of the requests, and the prefix of the member state. They are part of the wire.
 export const FIND = 'hearsay:stream-find'
@@ -25,6 +26,7 @@ export const ADOPT = 'hearsay:stream-adopt'
 export const STREAM = 'stream:'
 
 export const POLL_MS = 2_000
+export const PAGE_BYTES = 256 * 1024
 
 export const streamLimits = {
   chunkBytes: linkLimits.publicationBytes,
@@ -32,17 +34,26 @@ export const streamLimits = {
   chunkOverheadBytes: 64,
   /** A stream moves in one request, in which escaping can double its size. */
   streamBytes: 8 * 1024 * 1024,
-  processBytes: 256 * 1024 * 1024,
   streams: 10_000,
-  /** Calls and readers that wait for an answer. They must leave room on the links for other requests. */
-  waiting: 5_000,
+  /**
+   * Calls and readers that wait for an answer. They must leave room on the links for other requests.
+   * One stream gets half of what the others leave.
+   */
+  waiting: 10_000,
 } as const
 
 /** JSON text, or the form and the bytes of a value that JSON cannot hold. */
 export type Chunk = string | readonly [form: number, data: Uint8Array]
 
 /** How a stream ended: as the producer meant it to, or with an error for its readers. */
-export type End = 'done' | { readonly code: ErrorCode; readonly message: string }
+export type End = 'done' | Failure
+
+export interface Failure {
+  readonly code: ErrorCode
+  readonly message: string
+  /** What the producer threw. */
+  readonly cause?: Thrown
+}
 
 export interface StreamId {
   readonly key: string
@@ -52,6 +63,8 @@ export interface StreamId {
 
 export interface Pull extends StreamId {
   readonly from: number
+  /** The page ends with the chunk that reaches this size. Default `PAGE_BYTES`. */
+  readonly maxBytes?: number
 }
 
 export interface Page {
@@ -64,6 +77,7 @@ export interface Transfer extends StreamId, Page {
   readonly keepMs: number
 }
 
+const BINARY_CHUNK_BYTES = 320
 const TIME_DIGITS = 9
 const GENERATION = /^[0-9a-z]{17}$/
 const CURSOR = /^([0-9a-z]{17})-([1-9]\d{0,8})$/
@@ -111,6 +125,13 @@ export function decodeChunk(chunk: Chunk): unknown {
 
 export function sizeOf(chunk: Chunk): number {
   return typeof chunk === 'string' ? Buffer.byteLength(chunk) : chunk[1].length
+}
+
+/** What a chunk takes in memory. Text with one character beyond Latin-1 takes two bytes for each. */
+export function memoryOf(chunk: Chunk): number {
+  const size = sizeOf(chunk)
+  if (typeof chunk !== 'string') return size + BINARY_CHUNK_BYTES
+  return (size === chunk.length ? size : 2 * chunk.length) + streamLimits.chunkOverheadBytes
 }
 
 export function isPage(value: unknown): value is Page {

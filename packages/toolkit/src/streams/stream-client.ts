@@ -2,19 +2,22 @@ import { HearsayError } from '../common/errors.ts'
 import { sleep } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { AskOptions } from '../node/requests.ts'
+import { causeOf } from '../node/responses.ts'
+import { tooManyCalls, type Wait, Waits } from '../node/waits.ts'
 import {
   type Cursor,
   decodeChunk,
+  type Failure,
   FIND,
   formatCursor,
   isGeneration,
   isPage,
   POLL_MS,
-  PULL,
   type Pull,
   STREAM,
   streamLimits,
 } from './protocol.ts'
+import { Pulls } from './pulls.ts'
 import { REPLACED } from './stream-store.ts'
 
 /** One chunk of a stream. */
@@ -43,26 +46,38 @@ export type Found = Holder & Cursor
 /** How long a call waits for a process of which nothing says that it has the stream. */
 export const PATIENCE_MS = 500
 const FIND_MS = 10_000
-const PULL_MS = POLL_MS + 3_000
 const RETRY_MS = 100
 const MOST_FAILED_PULLS = 3
 
 /** Finds streams at whichever process has them, and reads them. */
 export class StreamClient {
   /** The calls and readers that wait for an answer. */
-  waiting = 0
+  readonly waits: Waits
   private readonly node: ClusterNode
+  private readonly pulls: Pulls
 
   constructor(node: ClusterNode) {
     this.node = node
+    this.waits = new Waits(node)
+    this.pulls = new Pulls(node)
   }
 
-  /** Runs a call of the application. @throws HearsayError ERR_CLOSED, ERR_OVERLOAD */
-  async call<Result>(work: () => Promise<Result>): Promise<Result> {
-    this.node.checkOpen('it has no streams')
-    if (this.waiting < streamLimits.waiting) return await this.counted(work())
-    const text = `${streamLimits.waiting} readers and calls of streams are waiting already. Nothing ran.`
-    throw new HearsayError('ERR_OVERLOAD', text)
+  /** Runs work that the application waits for. @throws HearsayError ERR_OVERLOAD */
+  async admit<Result>(
+    { key, label }: Wanted,
+    work: (wait: Wait) => Promise<Result>,
+    bytes = 0,
+  ): Promise<Result> {
+    const { waits } = this
+    const wait = waits.begin(key, bytes)
+    try {
+      if (wait === undefined || wait.callsOfName > streamLimits.waiting - waits.size + 1) {
+        throw tooManyCalls(`the stream ${label}`)
+      }
+      return await this.node.keepAlive.during(work(wait))
+    } finally {
+      wait?.end()
+    }
   }
 
   /** The processes that list the stream, with the latest generation first. */
@@ -140,18 +155,18 @@ export class StreamClient {
   async *read(wanted: Wanted, first: Found, from: number): AsyncGenerator<StreamChunk<unknown>> {
     const { key, label, signal } = wanted
     const { generation } = first
-    const failure = ({ code, message }: Pick<HearsayError, 'code' | 'message'>): HearsayError =>
-      new HearsayError(code, `The stream ${label} broke off. ${message}`)
-    const options = { timeoutMs: PULL_MS, ...(signal && { signal }) }
+    const { slices } = this.node
+    const failure = ({ code, message, cause }: Failure): HearsayError =>
+      new HearsayError(code, `The stream ${label} broke off. ${message}`, cause && causeOf(cause))
     let { member } = first
     for (let failures = 0; failures < MOST_FAILED_PULLS; ) {
       this.check(wanted)
-      const pull: Pull = { key, generation, from }
-      const pulling = this.node.requests.request(member, PULL, pull, options)
-      const page = await this.counted(pulling).catch(() => undefined)
+      const page = await this.pull(wanted, member, { key, generation, from })
       if (isPage(page)) {
         failures = 0
         for (const chunk of page.chunks) {
+          if (slices.hasTime) slices.countAsync()
+          else await slices.call(() => undefined)
           if (signal?.aborted) this.check(wanted)
           yield { id: formatCursor(generation, ++from), data: decodeChunk(chunk) }
         }
@@ -160,7 +175,7 @@ export class StreamClient {
         continue
       }
       failures++
-      const found = await this.counted(this.find(wanted))
+      const found = await this.admit(wanted, () => this.find(wanted))
       if (found === undefined) {
         throw failure({ code: 'ERR_MEMBER_GONE', message: `It has expired, or ${member} is gone.` })
       }
@@ -168,6 +183,21 @@ export class StreamClient {
       member = found.member
     }
     throw failure({ code: 'ERR_TIMEOUT', message: `${member} does not send its chunks in time.` })
+  }
+
+  /** Gives undefined if there was no answer, or the reader has given up. @throws HearsayError ERR_OVERLOAD */
+  private pull(wanted: Wanted, member: string, pull: Pull): Promise<unknown> {
+    const { pulls } = this
+    const { signal, label } = wanted
+    const work = (wait: Wait): Promise<unknown> =>
+      new Promise((resolve, reject) => {
+        if (signal !== undefined) wait.watch(signal, () => resolve(undefined))
+        pulls.request(member, pull).then(resolve, (error: unknown) => {
+          if ((error as HearsayError).code !== 'ERR_OVERLOAD') resolve(undefined)
+          else reject(tooManyCalls(`the stream ${label} at ${member}`))
+        })
+      })
+    return this.admit(wanted, work, pulls.bytesOf(member, pull))
   }
 
   private check({ label, signal }: Wanted): void {
@@ -193,14 +223,5 @@ export class StreamClient {
     const rank = ({ member, generation }: Holder): string =>
       generation + (this.node.view.standingOf(member)?.isLeaving ? '0' : '1')
     return holders.sort((one, other) => (rank(one) < rank(other) ? 1 : -1))
-  }
-
-  private async counted<Result>(work: Promise<Result>): Promise<Result> {
-    this.waiting++
-    try {
-      return await this.node.keepAlive.during(work)
-    } finally {
-      this.waiting--
-    }
   }
 }

@@ -1,10 +1,22 @@
 import { detached } from '@hearsay/memberlist/internal'
 import { Condition } from '../common/timing.ts'
 import type { Clock } from '../runtime/runtime.ts'
-import { type Chunk, type End, type Page, POLL_MS, type StreamId, sizeOf } from './protocol.ts'
+import {
+  type Chunk,
+  type End,
+  memoryOf,
+  PAGE_BYTES,
+  type Page,
+  POLL_MS,
+  type Pull,
+  type StreamId,
+  sizeOf,
+  streamLimits,
+} from './protocol.ts'
 
-const PAGE_BYTES = 256 * 1024
 const PAGE_CHUNKS = 2_000
+/** What a stream takes without any chunk. */
+export const LOG_BYTES = 2_048
 
 /** The chunks of one stream, and how it ended. */
 export class StreamLog implements StreamId {
@@ -12,7 +24,9 @@ export class StreamLog implements StreamId {
   readonly generation: string
   readonly keepMs: number
   readonly chunks: Chunk[] = []
+  /** What counts against the limit of one stream, and what counts against the memory budget. */
   bytes = 0
+  memoryBytes = LOG_BYTES
   end: End | undefined
   expiresAt = Number.POSITIVE_INFINITY
   /** A successor has a copy. This one serves its readers until the process ends. */
@@ -32,9 +46,10 @@ export class StreamLog implements StreamId {
     return this.controller.signal
   }
 
-  append(chunk: Chunk, bytes: number): void {
+  append(chunk: Chunk): void {
     this.chunks.push(chunk)
-    this.bytes += bytes
+    this.bytes += sizeOf(chunk) + streamLimits.chunkOverheadBytes
+    this.memoryBytes += memoryOf(chunk)
     this.grown.notify()
   }
 
@@ -45,12 +60,19 @@ export class StreamLog implements StreamId {
   }
 
   /** Waits a while if there is nothing new. */
-  async page(from: number): Promise<Page> {
+  page(pull: Pull): Page | Promise<Page> {
+    const hasNews = (): boolean => pull.from < this.chunks.length || this.end !== undefined
+    return hasNews()
+      ? this.cut(pull)
+      : this.grown.until(hasNews, POLL_MS).then(() => this.cut(pull))
+  }
+
+  private cut({ from, maxBytes = PAGE_BYTES }: Pull): Page {
     const { chunks } = this
-    await this.grown.until(() => from < chunks.length || this.end !== undefined, POLL_MS)
+    const pageBytes = maxBytes > 0 ? Math.min(maxBytes, PAGE_BYTES) : PAGE_BYTES
     const last = Math.min(chunks.length, from + PAGE_CHUNKS)
     let to = from
-    for (let bytes = 0; to < last && bytes < PAGE_BYTES; to++) bytes += sizeOf(chunks[to])
+    for (let bytes = 0; to < last && bytes < pageBytes; to++) bytes += sizeOf(chunks[to])
     return { chunks: chunks.slice(from, to), end: to >= chunks.length ? this.end : undefined }
   }
 }

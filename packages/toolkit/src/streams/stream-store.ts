@@ -1,7 +1,7 @@
-import { heapShare } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
 import { Condition } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
+import type { Share } from '../node/memory.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 import { handOverStreams } from './handover.ts'
@@ -14,6 +14,7 @@ import {
   generationAfter,
   isGeneration,
   isPage,
+  memoryOf,
   PULL,
   type Pull,
   REPLACE,
@@ -23,41 +24,43 @@ import {
   streamLimits,
   type Transfer,
 } from './protocol.ts'
-import { StreamLog } from './stream-log.ts'
+import { LOG_BYTES, StreamLog } from './stream-log.ts'
 
 const CANCELLED: End = { code: 'ERR_ABORTED', message: 'It was cancelled.' }
 const LEFT: End = { code: 'ERR_MEMBER_GONE', message: 'Its process left before it was finished.' }
 export const REPLACED = { code: 'ERR_ABORTED', message: 'It was started again.' } as const
-/** Text with one character beyond Latin-1 takes twice its counted size. */
-const HEAP_SHARE = 1 / 8
+/** The weight of a finished stream in the estimate of how large the next ones get. */
+const WEIGHT = 1 / 16
 
 /** The streams that this process holds, and its answers to their readers. */
 export class StreamStore implements Feature {
-  bytes = 0
-  readonly maxBytes = heapShare(HEAP_SHARE, streamLimits.processBytes)
+  readonly share: Share
   readonly logs = new Map<string, StreamLog>()
   readonly counts = { producing: 0, started: 0, failed: 0 }
   /** Is notified when a producer has ended. */
   readonly ended: Condition
   private readonly node: ClusterNode
   private readonly expiries = new Map<StreamLog, CancelTimer>()
+  private usualBytes = 0
   private lastGeneration = ''
   private startedAtHandOver = 0
   private isClosing = false
 
   constructor(node: ClusterNode) {
     this.node = node
+    this.share = node.memory.shares.streams
     this.ended = new Condition(node.clock)
     const { requests, state } = node
     requests.handle(FIND, (key: string) => {
       const log = this.logs.get(key)
       return log && { generation: log.generation, count: log.chunks.length }
     })
-    requests.handle(PULL, (pull: Pull) => {
-      if (Number.isSafeInteger(pull.from) && pull.from >= 0) return this.get(pull)?.page(pull.from)
+    const page = (pull: Pull): unknown => {
+      if (Number.isSafeInteger(pull.from) && pull.from >= 0) return this.get(pull)?.page(pull)
       node.countMalformed()
       return undefined
-    })
+    }
+    requests.handle(PULL, page, { isSliced: true })
     requests.handle(CANCEL, (id: StreamId) => {
       const log = this.get(id)
       return log !== undefined && this.finish(log, CANCELLED)
@@ -76,10 +79,10 @@ export class StreamStore implements Feature {
     if (this.isClosing) {
       throw new HearsayError('ERR_CLOSED', 'This process is leaving, so it starts no stream.')
     }
-    if (!this.hasRoom(key, streamLimits.chunkOverheadBytes)) {
+    if (!this.hasRoom(key, LOG_BYTES)) {
       throw new HearsayError(
         'ERR_OVERLOAD',
-        `A process can hold ${streamLimits.streams} streams with ${this.maxBytes} bytes. Nothing ran. Lower \`keepMs\`.`,
+        `A process can hold ${streamLimits.streams} streams with ${this.share.maxBytes} bytes. Nothing ran. Lower \`keepMs\`.`,
       )
     }
     const known = [former, this.lastGeneration, this.logs.get(key)?.generation ?? ''].sort()
@@ -103,18 +106,18 @@ export class StreamStore implements Feature {
     if (log.bytes + bytes > streamBytes) {
       throw new HearsayError('ERR_TOO_LARGE', `A stream may have ${streamBytes} bytes.`)
     }
-    if (this.bytes + bytes > this.maxBytes) {
-      const text = `The streams of a process may have ${this.maxBytes} bytes. Lower \`keepMs\`.`
+    if (!this.share.reserve(memoryOf(chunk))) {
+      const text = `The streams of a process may have ${this.share.maxBytes} bytes. Lower \`keepMs\`.`
       throw new HearsayError('ERR_OVERLOAD', text)
     }
-    this.bytes += bytes
-    log.append(chunk, bytes)
+    log.append(chunk)
   }
 
   /** Ends a stream whose producer still runs, and says whether it did. */
   finish(log: StreamLog, end: End): boolean {
     if (log.end !== undefined) return false
     this.counts.producing--
+    if (end === 'done') this.usualBytes += WEIGHT * (log.memoryBytes - this.usualBytes)
     this.node.keepAlive.release()
     this.keep(log, end)
     this.ended.notify()
@@ -151,15 +154,19 @@ export class StreamStore implements Feature {
     return log?.generation === generation ? log : undefined
   }
 
+  /** Once half of the share is used, room is kept for the running streams, so that they can finish. */
   private hasRoom(key: string, bytes: number): boolean {
-    const former = this.logs.get(key)
-    const hasPlace = former !== undefined || this.logs.size < streamLimits.streams
-    return hasPlace && this.bytes - (former?.bytes ?? 0) + bytes <= this.maxBytes
+    const { share, logs } = this
+    const former = logs.get(key)
+    if (former === undefined && logs.size >= streamLimits.streams) return false
+    const keptBytes = Math.min(share.bytes, this.counts.producing * this.usualBytes)
+    return bytes + keptBytes <= share.room + (former?.memoryBytes ?? 0) || share.refuse()
   }
 
   private add(log: StreamLog): void {
     this.dropBefore(log.key, log.generation)
     this.logs.set(log.key, log)
+    this.share.add(log.memoryBytes)
     this.node.state.set(STREAM + log.key, log.generation)
     // The next thing that runs may block this thread, and then only the entry tells of the stream.
     this.node.state.flush()
@@ -185,10 +192,9 @@ export class StreamStore implements Feature {
     if (this.node.phase === 'leaving') return false
     if ((this.logs.get(key)?.generation ?? '') >= generation) return true
     const log = new StreamLog(this.node.clock, transfer, keepMs)
-    for (const chunk of chunks) log.append(chunk, sizeOf(chunk) + streamLimits.chunkOverheadBytes)
-    if (!this.hasRoom(key, log.bytes)) return false
+    for (const chunk of chunks) log.append(chunk)
+    if (!this.hasRoom(key, log.memoryBytes)) return false
     this.add(log)
-    this.bytes += log.bytes
     this.keep(log, end)
     return true
   }
@@ -200,7 +206,7 @@ export class StreamStore implements Feature {
 
   private drop(log: StreamLog): void {
     this.logs.delete(log.key)
-    this.bytes -= log.bytes
+    this.share.release(log.memoryBytes)
     this.node.state.set(STREAM + log.key, undefined)
     this.finish(log, REPLACED)
     this.expiries.get(log)?.()

@@ -1,15 +1,13 @@
-import { asReceived } from '../codec/content.ts'
-import { decodeOne } from '../codec/values.ts'
 import { checkIsOptions, checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction } from '../common/emitter.ts'
 import { type ErrorCode, HearsayError } from '../common/errors.ts'
 import { keyOf, labelOf } from '../common/ids.ts'
-import { nextTurn } from '../common/timing.ts'
 import { channels, type TraceHeaders, trace } from '../common/tracing.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { threw } from '../node/responses.ts'
+import { described } from '../node/responses.ts'
 import { CANCEL, encodeChunk, parseCursor, REPLACE } from './protocol.ts'
-import { PATIENCE_MS, type StreamChunk, StreamClient } from './stream-client.ts'
+import { chunksOf } from './source.ts'
+import { PATIENCE_MS, type StreamChunk, StreamClient, type Wanted } from './stream-client.ts'
 import type { StreamLog } from './stream-log.ts'
 import { StreamStore } from './stream-store.ts'
 
@@ -47,7 +45,7 @@ export interface Streams<Data> {
   /**
    * Aborts the producer, wherever it runs, and says whether one ran. Readers get its chunks and then
    * ERR_ABORTED.
-   * @throws HearsayError ERR_NAME, ERR_MEMBER_GONE, ERR_TIMEOUT, ERR_OVERLOAD, ERR_CLOSED
+   * @throws HearsayError ERR_NAME, ERR_MEMBER_GONE, ERR_TIMEOUT, ERR_CLOSED
    */
   cancel(id: string): Promise<boolean>
 }
@@ -67,12 +65,17 @@ export interface StreamStats {
 
 const SHORTEST_KEEP_MS = 1_000
 const LONGEST_KEEP_MS = 86_400_000
-/** A producer that never waits must not starve the event loop. */
-const CHUNKS_PER_TURN = 1_000
 
 export function streamStats(node: ClusterNode): StreamStats {
-  const { logs, bytes, maxBytes, counts } = node.use(StreamStore)
-  return { count: logs.size, bytes, maxBytes, waiting: node.use(StreamClient).waiting, ...counts }
+  const { logs, share, counts } = node.use(StreamStore)
+  const { bytes, maxBytes } = share
+  return {
+    count: logs.size,
+    bytes,
+    maxBytes,
+    waiting: node.use(StreamClient).waits.size,
+    ...counts,
+  }
 }
 
 export class NamedStreams<Data> implements Streams<Data> {
@@ -99,33 +102,21 @@ export class NamedStreams<Data> implements Streams<Data> {
   }
 
   start(id: string, produce: Producer<Data>): Promise<void> {
-    const { node, client } = this
-    return this.call('start', async (headers) => {
-      const key = keyOf(this.name, id)
+    return this.call('start', id, (wanted, headers) => {
       checkFunction(produce, 'A producer')
-      const former = [...(await client.survey(key)), ...client.holders(key)]
-      node.checkOpen('it starts no stream')
-      const latest = former.map(({ generation }) => generation).sort()
-      const log = this.store.create(key, latest.at(-1) ?? '', this.keepMs)
-      const { generation } = log
-      const replaced = [...new Set(former.map(({ member }) => member))].map((member) =>
-        node.requests.request(member, REPLACE, { key, generation }, { timeoutMs: PATIENCE_MS }),
-      )
-      void this.run(log, labelOf(this.name, id), produce, headers)
-      // A holder that does not answer drops its stream when it sees our entry.
-      await Promise.allSettled(replaced)
+      return this.client.admit(wanted, () => this.replace(wanted, produce, headers))
     })
   }
 
   read(id: string, options?: ReadOptions): Promise<AsyncIterable<StreamChunk<Data>> | undefined> {
     const { client } = this
-    return this.call('read', async () => {
+    return this.call('read', id, async (stream) => {
       checkIsOptions('read', options, '{ after }')
       const { after, signal } = { ...options }
       checkOptionsOf('read', { ...options }, 'after', 'signal')
-      const wanted = { key: keyOf(this.name, id), label: labelOf(this.name, id), signal }
+      const wanted = { ...stream, signal }
       const cursor = parseCursor(after)
-      const found = await client.find(wanted)
+      const found = await client.admit(wanted, () => client.find(wanted))
       if (found === undefined) return undefined
       const from = cursor?.generation === found.generation ? cursor.count : 0
       if (from > found.count) {
@@ -136,26 +127,51 @@ export class NamedStreams<Data> implements Streams<Data> {
     })
   }
 
+  /** It ends work, so it is never refused for load. */
   cancel(id: string): Promise<boolean> {
-    return this.call('cancel', async () => {
-      const key = keyOf(this.name, id)
-      const found = await this.client.find({ key, label: labelOf(this.name, id) })
+    return this.call('cancel', id, async (wanted) => {
+      const found = await this.client.find(wanted)
       if (found === undefined) return false
-      const { member, generation } = found
-      return (await this.node.requests.request(member, CANCEL, { key, generation })) === true
+      const stream = { key: wanted.key, generation: found.generation }
+      return (await this.node.requests.request(found.member, CANCEL, stream)) === true
     })
   }
 
   private call<Result>(
     method: string,
-    work: (headers: TraceHeaders) => Promise<Result>,
+    id: string,
+    work: (wanted: Wanted, headers: TraceHeaders) => Promise<Result>,
   ): Promise<Result> {
+    const { node } = this
     const headers = {}
-    const call = (): Promise<Result> => this.client.call(() => work(headers))
+    const call = async (): Promise<Result> => {
+      node.checkOpen('it has no streams')
+      const wanted = { key: keyOf(this.name, id), label: labelOf(this.name, id) }
+      return await node.keepAlive.during(work(wanted, headers))
+    }
     if (!channels.ask.hasSubscribers) return call()
     const name = `${this.name}.${method}`
-    const context = { member: this.node.self.name, name, to: undefined, headers }
+    const context = { member: node.self.name, name, to: undefined, headers }
     return trace(channels.ask, context, call)
+  }
+
+  private async replace(
+    { key, label }: Wanted,
+    produce: Producer<Data>,
+    headers: TraceHeaders,
+  ): Promise<void> {
+    const { node, client } = this
+    const former = [...(await client.survey(key)), ...client.holders(key)]
+    node.checkOpen('it starts no stream')
+    const latest = former.map(({ generation }) => generation).sort()
+    const log = this.store.create(key, latest.at(-1) ?? '', this.keepMs)
+    const { generation } = log
+    const replaced = [...new Set(former.map(({ member }) => member))].map((member) =>
+      node.requests.request(member, REPLACE, { key, generation }, { timeoutMs: PATIENCE_MS }),
+    )
+    void this.run(log, label, produce, headers)
+    // A holder that does not answer drops its stream when it sees our entry.
+    await Promise.allSettled(replaced)
   }
 
   private async run(
@@ -174,13 +190,10 @@ export class NamedStreams<Data> implements Streams<Data> {
   }
 
   private async consume(log: StreamLog, label: string, produce: Producer<Data>): Promise<void> {
-    const chunks = await produce({ signal: log.signal })
-    if (!isIterable(chunks)) {
-      throw new TypeError(
-        'A producer must return an iterable of chunks, as an async generator does.',
-      )
-    }
-    for await (const data of chunks) {
+    const { slices } = this.node
+    const { signal } = log
+    const source = await slices.call(() => produce({ signal }))
+    for await (const data of chunksOf(source, signal, slices)) {
       if (log.end !== undefined) return
       try {
         this.store.append(log, encodeChunk(data))
@@ -189,7 +202,6 @@ export class NamedStreams<Data> implements Streams<Data> {
         this.fail(log, label, error instanceof HearsayError ? error.code : 'ERR_DATA', error)
         throw error
       }
-      if (log.chunks.length % CHUNKS_PER_TURN === 0) await nextTurn(this.node.clock)
     }
     this.store.finish(log, 'done')
   }
@@ -197,15 +209,10 @@ export class NamedStreams<Data> implements Streams<Data> {
   /** What a producer throws after its signal has aborted is only its way to stop. */
   private fail(log: StreamLog, label: string, code: ErrorCode, error: unknown): void {
     // Readers learn as much of the error as the caller of a handler would.
-    const { message } = decodeOne(asReceived(threw(error))) as { message: string }
-    if (!this.store.finish(log, { code, message })) return
+    const cause = described(error)
+    const end = { code, message: cause.message, ...(code === 'ERR_HANDLER' && { cause }) }
+    if (!this.store.finish(log, end)) return
     this.store.counts.failed++
     this.node.failed(`The stream ${label}`, error, { kind: 'stream', name: this.name })
   }
-}
-
-/** A string is iterable too, but would be sent letter by letter. */
-function isIterable(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false
-  return Symbol.asyncIterator in value || Symbol.iterator in value
 }

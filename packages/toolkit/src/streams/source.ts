@@ -1,0 +1,60 @@
+import type { Readable } from 'node:stream'
+import { detached } from '@hearsay/memberlist/internal'
+import type { Slices } from '../node/slices.ts'
+
+/**
+ * Reads what a producer has returned, in slices, and closes it when the signal aborts. A loop alone
+ * would close it only after its next chunk, which a silent source never sends.
+ * @throws TypeError
+ */
+export function chunksOf(
+  source: unknown,
+  signal: AbortSignal,
+  slices: Slices,
+): AsyncIterable<unknown> {
+  const iterator = iteratorOf(source)
+  let closing: Promise<IteratorResult<unknown>> | undefined
+  const close = (): Promise<IteratorResult<unknown>> => {
+    closing ??= Promise.resolve()
+      .then(() => iterator.return?.())
+      .then(() => END)
+    return closing
+  }
+  // The stream has ended already, so nobody is left to learn of an error.
+  const abort = (): void => void detached(close).catch(() => undefined)
+  if (signal.aborted) abort()
+  else signal.addEventListener('abort', abort)
+  const next = async (): Promise<IteratorResult<unknown>> =>
+    await slices.call(() => (signal.aborted ? END : iterator.next()))
+  return { [Symbol.asyncIterator]: () => ({ next, return: close }) }
+}
+
+const END: IteratorResult<unknown> = { done: true, value: undefined }
+
+/** The iterators of web and Node streams hold a `return` back until the pending `next` has settled. */
+function iteratorOf(source: unknown): AsyncIterator<unknown> {
+  // A string is iterable too, but would be sent letter by letter.
+  const given = (typeof source === 'object' && source !== null ? source : {}) as Partial<
+    ReadableStream & Readable & Iterable<unknown>
+  >
+  const open = given[Symbol.asyncIterator]
+  if (typeof given.getReader === 'function') {
+    const reader = given.getReader()
+    return { next: () => reader.read(), return: () => reader.cancel().then(() => END) }
+  }
+  if (typeof open === 'function') {
+    const iterator: AsyncIterator<unknown> = Reflect.apply(open, given, [])
+    if (typeof given.pipe !== 'function' || typeof given.destroy !== 'function') return iterator
+    const destroy = (): Promise<IteratorResult<unknown>> => {
+      given.destroy?.()
+      return Promise.resolve(END)
+    }
+    return { next: () => iterator.next(), return: destroy }
+  }
+  if (typeof given[Symbol.iterator] === 'function') return fromSync(given as Iterable<unknown>)
+  throw new TypeError('A producer must return an iterable of chunks, as an async generator does.')
+}
+
+async function* fromSync(chunks: Iterable<unknown>): AsyncGenerator {
+  for await (const chunk of chunks) yield chunk
+}
