@@ -101,15 +101,21 @@ export class Exchanges {
     let isFromSelf = false
     await this.traced('push-pull', to, async () => {
       const { engine } = this.parts
-      const exchange = engine.beginPushPull(join, await this.stateTransfer.local(join))
-      let next: StateEncoder | undefined = exchange.request
-      while (next !== undefined) {
-        const { bytes, start, end } = await this.askForState(to, next, signal)
+      // The state is made once there is a connection: a join may dial hundreds of silent addresses.
+      const first = await this.overStream(to, signal, async (limited) => {
+        const exchange = engine.beginPushPull(join, await this.stateTransfer.local(join))
+        return { exchange, answer: await this.exchangeStates(limited, to, exchange.request) }
+      })
+      const { exchange } = first
+      let answer: StreamMessage | undefined = first.answer
+      while (answer !== undefined) {
+        const { bytes, start, end } = answer
         const merge = engine.beginMerge(bytes, start, end, to.host)
         exchange.listen(merge)
         await this.stateTransfer.take(merge, end - start, to, join)
         isFromSelf = merge.isFromSelf
-        next = exchange.followUp(merge)
+        const next = exchange.followUp(merge)
+        answer = next && (await this.askForState(to, next, signal))
       }
     })
     this.counters.pushPulls++
@@ -329,12 +335,17 @@ export class Exchanges {
     ours: StateEncoder,
     signal: AbortSignal | undefined,
   ): Promise<StreamMessage> {
-    const state = this.stateTransfer.encode(ours)
-    return this.overStream(to, signal, async (limited) => {
-      const answer = await this.ask(limited, state)
-      checkReply(answer, PUSH_PULL, endpointText(to.host, to.port))
-      return answer
-    })
+    return this.overStream(to, signal, (limited) => this.exchangeStates(limited, to, ours))
+  }
+
+  private async exchangeStates(
+    limited: LimitedStream,
+    to: Endpoint,
+    ours: StateEncoder,
+  ): Promise<StreamMessage> {
+    const answer = await this.ask(limited, this.stateTransfer.encode(ours))
+    checkReply(answer, PUSH_PULL, endpointText(to.host, to.port))
+    return answer
   }
 
   private async sendRefusal(stream: StreamConnection, reply: string | undefined): Promise<void> {

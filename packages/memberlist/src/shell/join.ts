@@ -49,39 +49,49 @@ export interface Reading {
   readonly requireNodeNames: boolean
 }
 
-/** Resolves with false if there is nobody else to join: this member itself is there. */
-export type Reach = (endpoint: Endpoint) => Promise<boolean>
+interface Joining {
+  readonly clock: Clock
+  /** Resolves with false if there is nobody else to join, as at this member's own address. */
+  readonly reach: (endpoint: Endpoint) => Promise<boolean>
+  /**
+   * How long the result waits for the rest after the last member that was reached. Attempts that
+   * are still running then count as timed out, and go on.
+   */
+  readonly patienceMs: number
+  /** Called when all attempts have ended. */
+  readonly ended: () => void
+}
 
 /**
  * Joins all addresses, and all addresses of each name, in parallel. Go joins them one after the
  * other, so that each dead address costs its whole time-out.
- * @param patienceMs how long the result waits for the rest after the last member that was reached.
- * Attempts that are still running then count as timed out, and go on.
  */
 export async function joinAll(
-  clock: Clock,
   found: readonly JoinOutcome[],
-  reach: Reach,
-  patienceMs: number,
+  { clock, reach, patienceMs, ended }: Joining,
 ): Promise<JoinResult> {
-  const ended = new Map<number, JoinOutcome>()
+  const finished = new Map<number, JoinOutcome>()
   let cancelPatience: CancelTimer | undefined
-  await new Promise<unknown>((resolve) => {
+  await new Promise<void>((resolve) => {
     const attempts = mapWidening(clock, found, async (target, index) => {
       const outcome = await joinOne(target, reach)
-      ended.set(index, outcome)
+      finished.set(index, outcome)
       if (!isJoined(outcome)) return
       cancelPatience?.()
-      cancelPatience = clock.after(patienceMs, () => resolve(undefined))
+      cancelPatience = clock.after(patienceMs, resolve)
     })
-    void attempts.then(resolve).then(() => cancelPatience?.())
+    void attempts.then(() => {
+      cancelPatience?.()
+      ended()
+      resolve()
+    })
   })
-  const outcomes = found.map((target, index) => ended.get(index) ?? unanswered(target))
+  const outcomes = found.map((target, index) => finished.get(index) ?? unanswered(target))
   const errors = outcomes.filter(({ error }) => error !== undefined)
   return { joined: outcomes.filter(isJoined).length, outcomes, errors }
 }
 
-async function joinOne(target: JoinOutcome, reach: Reach): Promise<JoinOutcome> {
+async function joinOne(target: JoinOutcome, reach: Joining['reach']): Promise<JoinOutcome> {
   if (target.resolved === undefined) return target
   try {
     return { ...target, local: !(await reach(target.resolved)) }

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { type CancelTimer, timeoutSignal, within } from '../clock.ts'
 import { MemberlistError } from '../errors.ts'
+import { follow } from '../signals.ts'
 import { abortedError } from '../transport/errors.ts'
 import type { Endpoint } from '../transport/transport.ts'
 import {
@@ -9,7 +10,6 @@ import {
   type JoinResult,
   joinAll,
   joinFailed,
-  type Reach,
   type Reading,
   resolveAll,
   summaryOf,
@@ -22,6 +22,14 @@ const PATIENCE_MS = 2_000
 /** How often a seed that has gone is tried, and by about how many members of the cluster. */
 const WATCH_INTERVAL_MS = 2_000
 const WATCHERS = 3
+
+interface Attempt {
+  /** Whether the addresses are tried again later. */
+  readonly isRetried: boolean
+  readonly signals?: readonly (AbortSignal | undefined)[]
+  /** Which endpoints to join. Default: all. */
+  readonly isWanted?: (to: Endpoint, signal: AbortSignal) => Promise<boolean>
+}
 
 /** Joins members, also again when the engine asks for it: while alone, and for missing ones. */
 export class Joiner {
@@ -38,6 +46,8 @@ export class Joiner {
   constructor(node: MemberlistNode, reading: Reading) {
     this.node = node
     this.reading = reading
+    // One listener for each attempt and lookup under way.
+    setMaxListeners(0, this.closing.signal)
     this.seeds = new Seeds(node, () => this.watchSeeds())
     node.rejoin = (request) => void this.rejoin(request)
   }
@@ -47,14 +57,8 @@ export class Joiner {
     if (signal?.aborted) throw abortedError(signal, 'Joining')
     const isRetried = options.retry ?? this.node.prepared.settings.reconnectIntervalMs > 0
     if (isRetried) this.node.engine.remember(addresses)
-    const signals = [this.closing.signal]
-    if (signal !== undefined) signals.push(signal)
-    if (timeoutMs !== undefined) signals.push(timeoutSignal(this.node.clock, timeoutMs))
-    // Combining signals is expensive, and often there is only one.
-    const anySignal = signals.length === 1 ? this.closing.signal : AbortSignal.any(signals)
-    const result = await this.attempt(addresses, isRetried, anySignal, (to) =>
-      this.node.exchanges.pushPull(to, true, anySignal),
-    )
+    const timeout = timeoutMs === undefined ? undefined : timeoutSignal(this.node.clock, timeoutMs)
+    const result = await this.attempt(addresses, { isRetried, signals: [signal, timeout] })
     const isClosed = this.closing.signal.aborted
     if (isRetried && !isClosed) {
       this.lastTold = summaryOf(result)
@@ -77,8 +81,6 @@ export class Joiner {
     addresses: readonly string[],
     signal: AbortSignal = this.closing.signal,
   ): Promise<JoinOutcome[]> {
-    // One listener for each address under way, whose number is bounded.
-    setMaxListeners(0, signal, this.closing.signal)
     const found = await resolveAll(addresses, this.reading, signal)
     await this.node.ownAddress.choose(found.flatMap(({ resolved }) => resolved?.host ?? []))
     return found
@@ -100,23 +102,27 @@ export class Joiner {
     this.cancelWatch?.()
   }
 
-  /** @param isRetried whether the addresses are tried again later */
   private async attempt(
     addresses: readonly string[],
-    isRetried: boolean,
-    signal: AbortSignal,
-    reach: Reach,
+    { isRetried, signals = [], isWanted }: Attempt,
   ): Promise<JoinResult> {
-    const { clock, engine, prepared } = this.node
-    const patienceMs = Math.max(PATIENCE_MS, prepared.settings.tcpTimeoutMs / 5)
-    const reachOthers: Reach = async (to) => {
+    const { clock, engine, exchanges, prepared } = this.node
+    const ending = new AbortController()
+    const { signal } = ending
+    // One listener for each address under way, whose number is bounded.
+    setMaxListeners(0, signal)
+    const unfollow = follow(ending, [this.closing.signal, ...signals])
+    const reach = async (to: Endpoint): Promise<boolean> => {
       // Lists of seeds often contain the member itself.
       const { host, port } = engine.self.record
-      return (host !== to.host || port !== to.port) && (await reach(to))
+      if (host === to.host && port === to.port) return false
+      if (isWanted !== undefined && !(await isWanted(to, signal))) return false
+      return await exchanges.pushPull(to, true, signal)
     }
+    const patienceMs = Math.max(PATIENCE_MS, prepared.settings.tcpTimeoutMs / 5)
     const attempt = this.resolve(addresses, signal).then((found) => {
       if (isRetried && !this.node.isClosed) this.seeds.add(found)
-      return joinAll(clock, found, reachOthers, patienceMs)
+      return joinAll(found, { clock, reach, patienceMs, ended: unfollow })
     })
     this.underWay.add(attempt)
     try {
@@ -131,10 +137,9 @@ export class Joiner {
     addresses: readonly string[],
     isWanted: (to: Endpoint) => boolean,
   ): Promise<JoinResult> {
-    const { signal } = this.closing
-    return this.attempt(addresses, true, signal, async (to) => {
-      if (!isWanted(to) || !(await this.seeds.mayJoin(to, signal))) return false
-      return await this.node.exchanges.pushPull(to, true, signal)
+    return this.attempt(addresses, {
+      isRetried: true,
+      isWanted: async (to, signal) => isWanted(to) && (await this.seeds.mayJoin(to, signal)),
     })
   }
 

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { Recorder } from '../../src/checks/recorder.ts'
 import type { JoinResult, Resolver, StreamConnection } from '../../src/index.ts'
 import { writeErr } from '../../src/wire/err.ts'
@@ -94,7 +94,8 @@ describe('joining', () => {
     const a = await cluster.start('a')
     const silent = Array.from({ length: count }, (_, index) => `10.9.${index >> 8}.${index & 255}`)
     const resolver = tableResolver({ pods: silent.toSpliced(place, 0, a.local.host) })
-    const b = await cluster.start('b', { resolver })
+    const localState = vi.fn(() => bytes('state'))
+    const b = await cluster.start('b', { resolver, delegate: { localState } })
     cluster.network.partition(
       silent.map((host) => ({ host, port: 7946 })),
       [b.local],
@@ -105,6 +106,7 @@ describe('joining', () => {
     const { joined, errors } = await cluster.finish(joining)
     expect(performance.now() - startedAt).toBeLessThan(4_000)
     expect(joined).toBe(1)
+    expect(localState.mock.calls.filter(([join]) => join)).toHaveLength(1)
     expect(errors.map(({ error }) => error?.code)).toEqual(Array(count).fill('ERR_TIMEOUT'))
   })
 
