@@ -30,7 +30,10 @@ export interface SerfOptions extends Omit<MemberlistOptions, 'meta' | 'delegate'
    */
   readonly saveKeys?: (keys: readonly Uint8Array[]) => void | Promise<void>
   /** The hooks of memberlist that Serf does not need for itself. */
-  readonly delegate?: Pick<Delegate, 'alive' | 'merge' | 'mergeWhen' | 'disableTcpPingsFor'>
+  readonly delegate?: Pick<
+    Delegate,
+    'alive' | 'choosePartners' | 'merge' | 'mergeWhen' | 'disableTcpPingsFor'
+  >
 }
 
 export interface QueryOptions {

@@ -16,8 +16,8 @@ import type { Parts } from './parts.ts'
  * await Memberlist.create({ meta: Buffer.from('eu-west-1a'), delegate: { choosePartners } })
  * ```
  *
- * @param zoneOf the zone of a member; undefined or empty if it is not known. It is asked again only
- * when that member has changed.
+ * @param zoneOf the zone of a member; undefined or empty if it is not known. It is asked once
+ * for each snapshot of a member.
  * @throws MemberlistError ERR_CONFIG
  */
 export function preferOwnZone(
