@@ -67,14 +67,14 @@ async function isGreeted(member: Fixture, name: string, options: tls.TlsOptions)
   })
 }
 
-let forger: string | undefined
+let forger: Promise<string> | undefined
 async function buildForger() {
   const program = join(import.meta.dirname, '../../.cache/runtimes/forger')
   await run(['go', 'build', '-o', program, join(import.meta.dirname, 'fixtures/forger.go')])
   return program
 }
 
-describe.for(RUNTIMES)('a member on %s', (runtime) => {
+describe.concurrent.for(RUNTIMES)('a member on %s', (runtime) => {
   it('talks only to a peer with the certificate of its key and label', async () => {
     const member = await start(runtime)
     const port = await member.call('port')
@@ -106,17 +106,32 @@ describe.for(RUNTIMES)('a member on %s', (runtime) => {
     }
   })
 
+  it('keeps no socket of a peer that was refused, has gone or stalls', async () => {
+    const member = await start(runtime)
+    const port = await member.call('port')
+    for (const options of [right, ofOtherKey]) {
+      const socket = dial(port, options)
+      await getsData(socket)
+      socket.destroy()
+    }
+    const [silent, nameless] = [1, 2].map(() => connect(port, HOST).on('error', () => undefined))
+    for (const each of [silent, nameless]) each.write(writePreamble(secret, CERTIFICATE))
+    const encrypted = tls.connect({ ...right, socket: nameless, rejectUnauthorized: false })
+    expect(await Promise.all([silent, encrypted].map(getsData))).toEqual([false, false])
+    await expect.poll(() => member.call('sockets'), { timeout: 15_000 }).toBe(0)
+  })
+
   it.for([
     ['refuses the right certificate without its private key', ofOtherKey, false],
     ['takes it from the same program with that key', right, true],
   ] as const)('%s', async ([, { key }, isLetIn]) => {
-    forger ??= await buildForger()
+    forger ??= buildForger()
     const member = await start(runtime)
     const seed = Buffer.from(createPrivateKey(key).export({ format: 'jwk' }).d, 'base64url')
     const inHex = [right.der, seed, writePreamble(secret, CERTIFICATE)].map((each) =>
       each.toString('hex'),
     )
-    const peer = new Process([forger, ...inHex, String(await member.call('port'))])
+    const peer = new Process([await forger, ...inHex, String(await member.call('port'))])
     peer.child.stdin.end(greeting)
     const { isAnswered, port } = await peer.event(({ port }) => port !== undefined)
     await member.call('meet', 'forger', port)
