@@ -13,7 +13,12 @@ describe('the delegate that chooses partners', () => {
     const still = { probeIntervalMs: 0, pushPullIntervalMs: 0, reconnectIntervalMs: 0 }
     const others = await cluster.startAll(['b', 'c', 'd', 'e'], still)
     const choosePartners = ({ purpose, local, candidates, count }: PartnerChoice) => {
-      asked.add(`${purpose} ${local.name} ${candidates.map(({ name }) => name).sort()} ${count}`)
+      asked.add(
+        `${purpose} ${local.name} ${candidates
+          .map(({ name }) => name)
+          .sort()
+          .join()} ${count}`,
+      )
       const wanted = purpose === 'gossip' ? ['c'] : ['d', 'e']
       return [local, ...candidates.filter(({ name }) => wanted.includes(name))]
     }
