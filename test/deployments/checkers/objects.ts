@@ -1,25 +1,51 @@
-import type { HearsayError, Lease } from '../../../packages/toolkit/src/index.ts'
+import type { HearsayError, Lease, ObjectLife } from '../../../packages/toolkit/src/index.ts'
 import { isAlive, type Replica } from '../fleet.ts'
 import type { Checker, Context } from './checker.ts'
 
-const IDS = ['a', 'b', 'c', 'd']
+const IDS = ['a', 'b']
+const STUCK_MS = 3_000
+
+/** What a call does before it counts as a move. */
+type Deed = 'quick' | 'slow' | 'end' | 'poll' | 'deaf poll' | 'relay' | 'throw' | 'hang'
+
+interface Kind {
+  readonly deeds: readonly Deed[]
+  readonly isInMap?: boolean
+  readonly isConcurrent?: boolean
+  /** Its `open`, calls and `close` may throw or hang, which loses what was not saved. */
+  readonly isFaulty?: boolean
+}
+
+const KINDS: Readonly<Record<string, Kind>> = {
+  room: { deeds: ['quick', 'quick', 'slow', 'throw'] },
+  board: { deeds: ['quick', 'quick', 'slow', 'end'], isInMap: true },
+  hub: {
+    deeds: ['quick', 'poll', 'relay', 'relay', 'deaf poll'],
+    isInMap: true,
+    isConcurrent: true,
+  },
+  faulty: { deeds: ['quick', 'quick', 'quick', 'quick', 'throw', 'hang'], isFaulty: true },
+}
 
 interface Instance {
-  readonly id: string
+  /** The type and the id. */
+  readonly key: string
   readonly replica: Replica
   readonly lease: Lease
   readonly moves: number[]
-  move(number: number, durationMs: number): Promise<number>
+  move(number: number, deed: Deed): Promise<number>
+  callBack(id: string, number: number): Promise<number>
 }
 
 /**
  * An object is open at one process where a lock has one holder, and a call runs at most once. Without
- * a fault no call fails, and none that was confirmed is lost.
+ * a fault no call fails, and none that was confirmed is lost: not if the state is saved in a map, and
+ * not if calls wait for each other. An object whose callbacks throw or hang comes back.
  */
 export function objects({ fleet, excuses, draws, fail }: Context): Checker {
   const open = new Set<Instance>()
   const excused = new WeakMap<Instance, Instance>()
-  const saved = new Map<string, number[]>()
+  const database = new Map<string, number[]>()
   const ran = new Set<number>()
   const denied = new Set<number>()
   const pending = new Map<number, Replica>()
@@ -30,6 +56,16 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
   const isGraceful = (): boolean => fleet.convergedAt > 0 && fleet.troubles.length === 0
   const pause = ({ process }: Replica, durationMs: number): Promise<void> =>
     new Promise((resolve) => process.runtime.clock.after(durationMs, resolve))
+  const stubOf = ({ cluster }: Replica, type: string, id: string) =>
+    cluster.objects<Instance>(type).get(id)
+  const never = (): Promise<never> => new Promise(() => undefined)
+  const broken = (): Error => Object.assign(new Error('It is broken.'), { code: 'BROKEN' })
+
+  const misbehave = async ({ isFaulty }: Kind): Promise<void> => {
+    if (isFaulty !== true || !fleet.isUnderLoad || !draws.chance(0.3)) return
+    if (draws.chance(0.5)) await never()
+    throw broken()
+  }
 
   const check = (): void => {
     if (!isGraceful()) confirmed.clear()
@@ -38,78 +74,133 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
       ({ replica, lease }) => replica.stall.until < fleet.now && !lease.signal.aborted,
     )
     for (const [index, one] of active.entries()) {
-      const other = active.slice(index + 1).find(({ id }) => id === one.id)
+      const other = active.slice(index + 1).find(({ key }) => key === one.key)
       if (other === undefined) continue
       const row = excuses.forHolders(one.replica, other.replica)
-      if (row === undefined) fail(`${one.id} is open at ${one.replica.id} and ${other.replica.id}`)
+      if (row === undefined) fail(`${one.key} is open at ${one.replica.id} and ${other.replica.id}`)
       else if (excused.get(one) !== other) excuses.use(row)
       excused.set(one, other)
     }
   }
 
-  const load = async (replica: Replica, id: string, lease: Lease): Promise<Instance> => {
-    const moves = [...(saved.get(id) ?? [])]
+  const create = (replica: Replica, type: string, id: string, lease: Lease, life: ObjectLife) => {
+    const { isInMap, isConcurrent } = KINDS[type]
+    const key = `${type} ${id}`
+    const store = isInMap === true ? replica.cluster.map<number[]>('objects') : database
+    const moves = [...(store.get(key) ?? [])]
+    const polls: (() => void)[] = []
+    const wake = (): void => {
+      for (const resolve of polls.splice(0)) resolve()
+    }
+    // A poll ends with the next move, which a closing object does not take.
+    const poll = (durationMs: number): Promise<void> =>
+      Promise.race([
+        new Promise<void>((resolve) => polls.push(resolve)),
+        pause(replica, durationMs),
+      ])
+    const deeds: Record<Deed, () => unknown> = {
+      quick: () => pause(replica, 0),
+      slow: () => pause(replica, 100),
+      end: () => life.close(),
+      poll: () => {
+        life.signal.addEventListener('abort', wake)
+        return poll(25_000)
+      },
+      'deaf poll': () => poll(draws.chance(0.2) ? 25_000 : 1_000),
+      relay: () => stubOf(replica, 'room', draws.pick(IDS)).callBack(id, ++count),
+      throw: () => Promise.reject(broken()),
+      hang: never,
+    }
     let isBusy = false
-    const move = async (number: number, durationMs: number): Promise<number> => {
-      if (isBusy) fail(`call ${number} began during another`)
+    const move = async (number: number, deed: Deed): Promise<number> => {
+      if (isBusy && isConcurrent !== true) fail(`call ${number} began during another`)
       if (ran.has(number)) fail(`call ${number} ran twice`)
       if (denied.has(number)) fail(`call ${number} ran, although its error denied that`)
       ran.add(number)
       isBusy = true
-      await pause(replica, durationMs)
-      isBusy = false
+      try {
+        await deeds[deed]()
+      } finally {
+        isBusy = false
+      }
       moves.push(number)
+      if (deed === 'quick') wake()
       return number
     }
-    const instance = { id, replica, lease, moves, move }
-    fleet.log(replica.id, `opens ${id}`)
+    const callBack = async (hub: string, number: number): Promise<number> => {
+      await pause(replica, 50)
+      return await stubOf(replica, 'hub', hub).move(number, 'quick')
+    }
+    return { key, replica, lease, moves, move, callBack }
+  }
+
+  const load = async (instance: Instance, kind: Kind): Promise<Instance> => {
+    const { key, replica, lease, moves } = instance
+    fleet.log(replica.id, `opens ${key}`)
     open.add(instance)
     lease.signal.addEventListener('abort', () => {
-      if (open.delete(instance)) fleet.log(replica.id, `loses ${id}`)
+      if (open.delete(instance)) fleet.log(replica.id, `no longer has ${key}`)
     })
     check()
     for (const [number, of] of confirmed) {
-      if (of === id && !moves.includes(number))
-        fail(`${id} opened without confirmed call ${number}`)
+      if (of === key && !moves.includes(number))
+        fail(`${key} opened without confirmed call ${number}`)
     }
     await pause(replica, 20)
+    await misbehave(kind)
     return instance
   }
 
-  const save = async (instance: Instance): Promise<void> => {
-    const { id, replica, lease, moves } = instance
-    if (lease.signal.aborted) fail(`${replica.id} closes ${id} without its lease`)
+  const save = async ({ key, replica, lease, moves }: Instance, kind: Kind): Promise<void> => {
+    if (lease.signal.aborted) fail(`${replica.id} closes ${key} without its lease`)
     await pause(replica, draws.pick([5, 300]))
-    if (!lease.signal.aborted) saved.set(id, [...moves])
-    fleet.log(replica.id, `has closed ${id}`)
-    open.delete(instance)
+    await misbehave(kind)
+    if (lease.signal.aborted) return
+    if (kind.isInMap === true) await replica.cluster.map('objects').set(key, moves, { acks: 0 })
+    else database.set(key, [...moves])
+    fleet.log(replica.id, `has closed ${key}`)
   }
 
-  const call = async (replica: Replica, id: string): Promise<void> => {
+  /** The errors that the manual allows without a fault. */
+  const isExpected = ({ code, cause }: HearsayError, { isFaulty }: Kind, deed: Deed): boolean => {
+    const isBroken = (cause as { code?: string } | undefined)?.code === 'BROKEN'
+    if (isFaulty === true) return isBroken || (deed === 'hang' && code === 'ERR_LEASE_LOST')
+    return deed === 'throw' ? isBroken : deed === 'deaf poll' && code === 'ERR_ABORTED'
+  }
+
+  const call = async (replica: Replica, type: string, id: string): Promise<void> => {
+    const kind = KINDS[type]
     const number = ++count
-    const room = replica.cluster.objects<Instance>('room').get(id)
+    const deed = draws.pick(kind.deeds)
     pending.set(number, replica)
     try {
-      const answer = await room.move(number, draws.pick([0, 0, 0, 100]))
+      const answer = await stubOf(replica, type, id).move(number, deed)
       if (answer !== number) fail(`call ${number} got the answer ${answer}`)
-      if (isGraceful()) confirmed.set(number, id)
+      if (isGraceful() && kind.isFaulty !== true) confirmed.set(number, `${type} ${id}`)
     } catch (error) {
       const { mayHaveRun, message } = error as HearsayError
       if (mayHaveRun !== true) denied.add(number)
       if (mayHaveRun !== true && ran.has(number)) fail(`call ${number} ran, but: ${message}`)
-      if (isGraceful() && replica.state === 'running') fail(`at ${replica.id}: ${message}`)
+      const isWrong = isGraceful() && !isExpected(error as HearsayError, kind, deed)
+      if (isWrong && replica.state === 'running') fail(`${deed} at ${replica.id}: ${message}`)
     }
     pending.delete(number)
   }
 
+  const types = Object.keys(KINDS)
   return {
     attach: (replica) => {
-      replica.cluster.objects('room', {
-        open: (id, lease) => load(replica, id, lease),
-        close: save,
-        idleMs: draws.pick([500, 30_000]),
-      })
-      fleet.repeat(replica, 200 * fleet.plan.size, () => call(replica, draws.pick(IDS)))
+      for (const [type, kind] of Object.entries(KINDS)) {
+        replica.cluster.objects<Instance>(type, {
+          open: (id, lease, life) => load(create(replica, type, id, lease, life), kind),
+          close: (instance) => save(instance, kind),
+          idleMs: draws.pick([500, 30_000]),
+          concurrent: kind.isConcurrent === true,
+          ...(kind.isFaulty === true && { timeoutMs: STUCK_MS / 2, stuckMs: STUCK_MS }),
+        })
+      }
+      const callAny = (): unknown => call(replica, draws.pick(types), draws.pick(IDS))
+      fleet.repeat(replica, 200 * fleet.plan.size, callAny)
     },
     tick: check,
     unsettled: () => {
@@ -117,9 +208,11 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
       return caller && `a call of ${caller.id} has not ended`
     },
     probe: async () => {
-      const rooms = draws.pick(fleet.running).cluster.objects('room')
-      const located = IDS.map(async (id) => (await rooms.locate(id))[Symbol.dispose]())
-      await Promise.all(located).catch((error: unknown) => fail(`afterwards: ${String(error)}`))
+      const replica = draws.pick(fleet.running)
+      const calls = types.flatMap((type) =>
+        IDS.map((id) => stubOf(replica, type, id).move(++count, 'quick')),
+      )
+      await Promise.all(calls).catch((error: unknown) => fail(`afterwards: ${String(error)}`))
     },
   }
 }
