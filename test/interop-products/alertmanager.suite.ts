@@ -65,7 +65,7 @@ class Alertmanager extends Process {
 
   async shows(...names) {
     await eventually(
-      `the status shows ${names}`,
+      `the status shows [${names.map(({ name }) => name).join()}]`,
       async () => {
         const peers = await this.peers()
         for (const { name, address } of names) {

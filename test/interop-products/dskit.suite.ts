@@ -21,7 +21,7 @@ class Dskit extends Process {
       'stream-timeout': '20s',
       ...settings,
     }
-    const flags = Object.entries(all).map(([key, value]) => `-memberlist.${key}=${value}`)
+    const flags = Object.entries(all).map(([key, value]) => `-memberlist.${key}=${String(value)}`)
     const dskit = cluster.audits(new Dskit([program, ...flags], { name }))
     const line = await dskit.printed(/^listening on/)
     dskit.address = `127.0.0.1:${line.split(' ').at(-1)}`

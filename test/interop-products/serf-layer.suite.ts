@@ -19,7 +19,9 @@ const loopback = { host: '127.0.0.1', port: 0 }
 async function member(name, peer, options) {
   const serf = await Serf.create({ name, bind: loopback, ...options })
   defer(() => serf.shutdown())
-  serf.on('query', ({ payload, respond }) => respond(`${name} got ${Buffer.from(payload)}`))
+  serf.on('query', ({ payload, respond }) =>
+    respond(`${name} got ${Buffer.from(payload).toString()}`),
+  )
   await serf.join([peer.address])
   await peer.shows(name, { status: 'alive', tags: options?.tags ?? {} })
   return serf
@@ -28,7 +30,7 @@ async function member(name, peer, options) {
 async function firstReplies(count, replies) {
   const lines = []
   for await (const { type, from, payload } of replies) {
-    if (lines.push(`${type} ${from} ${Buffer.from(payload)}`.trim()) === count) break
+    if (lines.push(`${type} ${from} ${Buffer.from(payload).toString()}`.trim()) === count) break
   }
   return lines.sort()
 }

@@ -56,7 +56,7 @@ for (const [which, dial, reason] of [
   ],
   ['no certificate', (to) => connect({ ...to, ca }), /127.0.0.1 .* presented no certificate/],
   ['no TLS', connectPlain, /does not use TLS/],
-]) {
+] as const) {
   test(`a client with ${which} is refused with the reason`, async () => {
     const { list, transport, warns } = await member(valid)
     const socket = dial(list.bound)
@@ -73,7 +73,7 @@ for (const [which, files, code] of [
   ['an expired certificate', expired, /CERT_HAS_EXPIRED/],
   ['a foreign certificate', foreign, /UNABLE_TO_VERIFY/],
   ['the certificate of another address', issue({ names: 'IP:127.0.0.9' }), /ALTNAME/],
-]) {
+] as const) {
   test(`a server with ${which} is refused with the reason`, async () => {
     const server = createServer(pemOf(files)).listen(loopback)
     defer(() => server.close())

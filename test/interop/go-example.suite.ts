@@ -50,7 +50,7 @@ class Store extends Process {
 
 class Example extends Store {
   static async start(cluster, name, ...members) {
-    const given = [`-name=${name}`, `-members=${members.map(({ address }) => address)}`]
+    const given = [`-name=${name}`, `-members=${members.map(({ address }) => address).join()}`]
     return await Example.run(cluster, goExample, given, name)
   }
 

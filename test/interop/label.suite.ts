@@ -10,7 +10,7 @@ for (const [first, second] of bothWays(WITH_LABELS)) {
     ['', {}],
     [' and a key', { keys }],
     [' of 255 bytes and a key', { keys, label: 'l'.repeat(255) }],
-  ]) {
+  ] as const) {
     clusterTest(`${second} joins ${first} with the same label${title}`, async (cluster) => {
       const one = await cluster.member(first, 'one', { label: 'blue', state, ...options })
       const two = await cluster.member(second, 'two', { label: 'blue', state, ...options })

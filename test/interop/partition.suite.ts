@@ -32,7 +32,7 @@ for (const release of NEW_AND_OLD) {
     ['ours on one side', ['node', release], [release, release]],
     ['both kinds on both sides', ['node', release], ['node', release]],
     ['each kind on a side', ['node', 'node'], [release, release]],
-  ]) {
+  ] as const) {
     clusterTest(
       `a partition between members of ${release} and ours heals by itself, ${title}`,
       async (cluster) => {

@@ -48,7 +48,7 @@ export function clusterTest(name, options, body = options) {
 
 export class Cluster {
   settings = quick
-  members = []
+  members: (ChildMember | GoMember | NodeMember)[] = []
   private peers = new Map()
   private programs = []
   private lines = [...HARMLESS_LINES]
@@ -187,7 +187,7 @@ export class Cluster {
     const stats = await member.stats().catch(() => undefined)
     const rejected = Object.entries(stats?.rejected ?? {})
       .filter(([reason, count]) => count > 0 && !this.rejections.includes(reason))
-      .map(([reason, count]) => `${member.name} refused ${count}: ${reason}`)
+      .map(([reason, count]) => `${member.name} refused ${String(count)}: ${reason}`)
     assert.deepEqual(rejected, [])
   }
 

@@ -20,7 +20,7 @@ export function goConfig(settings) {
   const config = {}
   for (const [name, value] of Object.entries(settings)) {
     const { go } = settingDefinitions[name]
-    if (go !== undefined) config[go] = name.endsWith('Ms') ? `${value}ms` : value
+    if (go !== undefined) config[go] = name.endsWith('Ms') ? `${String(value)}ms` : value
   }
   return config
 }
