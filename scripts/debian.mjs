@@ -10,7 +10,7 @@ const run = promisify(execFile)
 const PACKAGES = {
   chromium: 'chromium',
   ip: 'iproute2',
-  mariadbd: 'mariadb-server-core',
+  'mariadbd-safe': 'mariadb-server',
   nft: 'nftables',
   openssl: 'openssl',
   'prometheus-alertmanager': 'prometheus-alertmanager',

@@ -5,7 +5,6 @@ import type { LocalPostgres } from '../../scripts/local-postgres.ts'
 import { hearsayOf, Process, startAgent, startPostgres } from '../support/index.ts'
 import {
   addressOf,
-  checkOutage,
   hostOf,
   mostAtOnce,
   network,
@@ -28,13 +27,6 @@ const newApp = () => ({ HEARSAY_COORDINATOR: urlOf(server), HEARSAY_LABEL: uniqu
 const startAll = (numbers: number[], variables: object) =>
   Promise.all(numbers.map((number) => startReplica(number, variables)))
 
-it('decides nothing while PostgreSQL is away, goes on with the rest, and recovers', async () => {
-  await checkOutage(await startAll([1, 2], newApp()), 'PostgreSQL', async () => {
-    await server.crash()
-    return () => server.start()
-  })
-})
-
 it('keeps claims through a restart of all processes, and keeps applications apart', async () => {
   const app = newApp()
   const [before, other] = await Promise.all([startReplica(1, app), startReplica(2, newApp())])
@@ -49,7 +41,7 @@ it('keeps claims through a restart of all processes, and keeps applications apar
 it('aborts a holder that cannot reach PostgreSQL before another process takes over', async () => {
   const app = { HEARSAY_LABEL: unique() }
   const start = (n: number) =>
-    startReplica(n, app, { postgres: [urlOf(server), { leaseMs: 4_000 }] })
+    startReplica(n, app, { database: [urlOf(server), { leaseMs: 4_000 }] })
   const [holder, next] = await Promise.all([1, 2].map(start))
   await holder.call('singleton', 'clock')
   await expect.poll(() => holder.call('running')).toEqual(['clock'])
@@ -158,14 +150,4 @@ it('lets only one of two schemas decide, and doctor names both', async () => {
     return doctor.output.replace(/\s+/g, ' ')
   }
   await expect.poll(diagnosis).toMatch(/schema web .*\(store \w{12}\).*schema worker/)
-})
-
-it("lets an agent find an application's cluster", async () => {
-  const app = newApp()
-  const replica = await startReplica(1, app)
-  const flags = ['--name', 'agent', '--http', '127.0.0.1:0', '--require-join']
-  const env = { ...app, HEARSAY_JOIN: undefined }
-  const agent = await startAgent(flags, { host: hostOf(2), env })
-  await expect.poll(() => replica.call('members')).toEqual(['agent', replica.name])
-  expect(await agent.stop()).toBe(0)
 })

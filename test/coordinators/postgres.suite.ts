@@ -243,12 +243,6 @@ it('closes the connection of a login that has no password', async () => {
   expect(socket.destroyed).toBe(true)
 })
 
-it('keeps the password out of a dump of its objects', async () => {
-  const connection = await connect(postgres(server.url.replace('@', `:${PASSWORD}@`)))
-  await connection.leases.claim(job, never())
-  expect(inspect(connection, { depth: null })).not.toContain(PASSWORD)
-})
-
 it('sweeps old rows, and tokens still grow if the clock was set back', async () => {
   const url = urlAt(server.port, await newDatabase())
   await firstClaim(postgres(url))
@@ -292,12 +286,4 @@ it('gives up a blocked statement when the caller does, and renews meanwhile', as
   for (const claim of claims) expect(await claim).toContain('no answer in time')
   await client.query('ROLLBACK')
   expect(await leases.claim({ ...job, ttlMs: Number.POSITIVE_INFINITY }, never())).toBe(true)
-})
-
-it('connects while the database is away, and decides once it is back', async () => {
-  await server.crash()
-  const { leases } = await connect(postgres(server.url))
-  await expect(leases.claim(job, never())).rejects.toThrow('unavailable: connect ECONNREFUSED')
-  await server.start()
-  expect(await leases.claim(job, never())).toBe(true)
 })

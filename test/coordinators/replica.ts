@@ -4,11 +4,10 @@ import { once } from 'node:events'
 import { type Coordinator, joinCluster, type Lease } from 'hearsay'
 import { type KubernetesOptions, kubernetes } from 'hearsay/kubernetes'
 import { coordinator as cronCoordinator } from 'hearsay/node-cron'
-import { fence, postgres } from 'hearsay/postgres'
-import pg from 'pg'
+import { type Client, coordinatorAt, openApplicationClient } from './clients.ts'
 
 export interface ReplicaOptions {
-  readonly postgres?: Parameters<typeof postgres>
+  readonly database?: Parameters<typeof coordinatorAt>
   readonly kubernetes?: KubernetesOptions
   readonly cluster?: object
   readonly clockOffsetMs?: number
@@ -21,8 +20,8 @@ const realNow = Date.now
 let clockOffsetMs = options.clockOffsetMs ?? 0
 Date.now = () => realNow() + clockOffsetMs
 
-const coordinator: Coordinator | undefined = options.postgres
-  ? postgres(...options.postgres)
+const coordinator: Coordinator | undefined = options.database
+  ? coordinatorAt(...options.database)
   : options.kubernetes && kubernetes(options.kubernetes)
 const cluster = await joinCluster({
   logger: false,
@@ -37,35 +36,29 @@ cluster.topic('news').subscribe((data) => void heard.push(data))
 cluster.handle('name', () => cluster.self.name)
 
 /** Reads and writes in two statements, so only the lock keeps increments from being lost. */
-async function incrementOnce(pool: pg.Pool, lease: Lease | undefined) {
-  const client = await pool.connect()
-  try {
-    await atStep?.('before the fence')
-    await client.query('BEGIN')
-    if (lease !== undefined) await fence(client, lease)
-    const { rows } = await client.query<{ value: number }>('SELECT value FROM counter')
-    await atStep?.('before the write')
-    await client.query('UPDATE counter SET value = $1, writes = writes + 1', [rows[0].value + 1])
-    await client.query('COMMIT')
-    client.release()
-  } catch (error) {
-    client.release(true)
-    throw error
-  }
+async function incrementOnce(client: Client, lease: Lease | undefined) {
+  await atStep?.('before the fence')
+  await client.begin()
+  if (lease !== undefined) await client.fence(lease)
+  const { value } = await client.read()
+  await atStep?.('before the write')
+  await client.write(value + 1)
+  await client.commit()
 }
 
-async function keepIncrementing(connectionString: string, isFenced: boolean) {
-  const pool = new pg.Pool({
-    connectionString,
-    query_timeout: 3_000,
-    connectionTimeoutMillis: 3_000,
-  })
-  pool.on('error', () => undefined).on('connect', (client) => client.on('error', () => undefined))
-  for (;;) {
-    // Failures are expected under faults. The row itself counts what was committed.
-    const work = (lease: Lease) => incrementOnce(pool, isFenced ? lease : undefined)
-    await cluster.lock('counter', work).catch(() => undefined)
+async function keepIncrementing(url: string, isFenced: boolean) {
+  let client: Client | undefined
+  const work = async (lease: Lease) => {
+    try {
+      client ??= await openApplicationClient(url)
+      await incrementOnce(client, isFenced ? lease : undefined)
+    } catch {
+      await client?.close()
+      client = undefined
+    }
   }
+  // Failures are expected under faults. The row itself counts what was committed.
+  for (;;) await cluster.lock('counter', work).catch(() => undefined)
 }
 
 export const members = () => cluster.members.map(({ name }) => name).sort()

@@ -25,7 +25,7 @@ export const agentFlags = {
   }),
   coordinator: single(
     'URL',
-    'find the application of --label at its coordinator: postgres://… or kubernetes[:SERVICE]. Better use HEARSAY_COORDINATOR',
+    'find the application of --label at its coordinator: postgres://…, mysql://…, mongodb://… or kubernetes[:SERVICE]. Better use HEARSAY_COORDINATOR',
     (text) => text,
     { secret: true },
   ),

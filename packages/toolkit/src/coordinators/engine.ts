@@ -58,9 +58,10 @@ export async function startEngine(
 
 /** The code and text of an error from a socket or a driver. */
 export function failureOf(error: unknown): { code: string; text: string } {
-  const { code = '', message = '' } = Object(error) as { code?: string; message?: string }
+  const given = Object(error) as { code?: string | number; message?: string }
+  const code = String(given.code ?? '')
   // An error for several addresses of one host has no message.
-  return { code, text: (message || code || String(error)).replace(/\.$/, '') }
+  return { code, text: (given.message || code || String(error)).replace(/\.$/, '') }
 }
 
 export function isCertificateError(code: string): boolean {

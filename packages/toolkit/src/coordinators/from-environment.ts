@@ -10,6 +10,14 @@ export async function coordinatorFrom(text: string): Promise<Coordinator> {
     const { postgresCoordinator } = await import('./postgres/coordinator.ts')
     return postgresCoordinator(text)
   }
+  if (/^(?:mysql|mariadb):/i.test(text)) {
+    const { mysqlCoordinator } = await import('./mysql/coordinator.ts')
+    return mysqlCoordinator(text)
+  }
+  if (/^mongodb(?:\+srv)?:/i.test(text)) {
+    const { mongodbCoordinator } = await import('./mongodb/coordinator.ts')
+    return mongodbCoordinator(text)
+  }
   const match = /^kubernetes(?::(?:\/\/)?([^:@]+))?$/i.exec(text)
   if (match !== null) {
     const { kubernetes } = await import('./kubernetes.ts')
@@ -18,6 +26,6 @@ export async function coordinatorFrom(text: string): Promise<Coordinator> {
   // The text is not repeated, because it may hold a password.
   throw new HearsayError(
     'ERR_CONFIG',
-    'The coordinator (HEARSAY_COORDINATOR) must be a postgres:// URL, "kubernetes" or "kubernetes:SERVICE".',
+    'The coordinator (HEARSAY_COORDINATOR) must be a postgres://, mysql:// or mongodb:// URL, "kubernetes" or "kubernetes:SERVICE".',
   )
 }

@@ -6,6 +6,9 @@ import { withDeadline } from '../../src/coordinators/deadline.ts'
 import { coordinatorFrom } from '../../src/coordinators/from-environment.ts'
 import { findAccess } from '../../src/coordinators/kubernetes/access.ts'
 import { ServerClock } from '../../src/coordinators/kubernetes/server-clock.ts'
+import { mongodb } from '../../src/coordinators/mongodb.ts'
+import { driverOptions as mysqlOptions } from '../../src/coordinators/mysql/url.ts'
+import { fence as fenceMysql, mysql } from '../../src/coordinators/mysql.ts'
 import { loadDriver } from '../../src/coordinators/postgres/driver.ts'
 import { driverOptions } from '../../src/coordinators/postgres/url.ts'
 import { fence, postgres } from '../../src/coordinators/postgres.ts'
@@ -14,6 +17,10 @@ it.each([
   ['postgres://shop:se%2Fcret@db/shop?sslmode=require', 'PostgreSQL'],
   ['postgresql://shop@/shop?host=/run/postgresql', 'PostgreSQL'],
   ['postgres://db/shop?user=shop@db', 'PostgreSQL'],
+  ['mysql://shop:se%2Fcret@db/shop?connection_limit=5', 'MySQL'],
+  ['mariadb://shop@[::1]:3307/shop', 'MySQL'],
+  ['mongodb://shop:se%2Fcret@one:27017,two/shop?replicaSet=set', 'MongoDB'],
+  ['mongodb+srv://shop:secret@db.example.com/?hearsay_database=shop', 'MongoDB'],
   ['kubernetes', 'Kubernetes'],
   ['kubernetes:web', 'Kubernetes'],
 ])('reads the coordinator %s', async (text, name) => {
@@ -21,7 +28,17 @@ it.each([
 })
 
 it.each([
-  'mysql://shop:secret@db/shop',
+  'redis://shop:secret@db/shop',
+  'mysql://shop:secret@db',
+  'mysql://shop:secret@one,two/shop',
+  'mysql://shop:12/secret@db/shop',
+  'mysql://shop:secret%zz@db/shop',
+  'mysql://shop:secret@db/shop?ssl-mode=PREFERRED',
+  'mongodb://shop:secret@db',
+  'mongodb://shop:secret@db/my.shop',
+  'mongodb://shop:secret@db:port/shop',
+  'mongodb://shop:12@secret@db/shop',
+  'mongodb://shop:12/secret@db/shop',
   'postgres:shop:secret@db',
   'postgres://shop:secret@db:port/shop',
   'postgres://shop:12/secret@db/shop',
@@ -40,6 +57,7 @@ it.each([
   ['postgres://shop:se,cret@127.0.0.1/shop?sslrootcert=missing.pem', "open 'missing.pem'"],
   ['postgres://shop:secret@127.0.0.1/shop?sslkey=missing.key', "open 'missing.key'"],
   ['postgres://shop:secret@127.0.0.1/shop?hearsay_schema=', '1 to 63 bytes'],
+  ['mysql://shop:secret@127.0.0.1/shop?ssl-ca=missing.pem', "open 'missing.pem'"],
 ])('refuses %s at the start', async (text, reason) => {
   const context = { app: 'shop', warn: vi.fn() }
   const connect = async () => (await coordinatorFrom(text)).connect(context)
@@ -52,6 +70,19 @@ it('takes sslrootcert=system for a full check against the usual roots', () => {
   expect(driverOptions('postgres://db/shop?sslmode=require&sslrootcert=system&a=%20')).toEqual({
     connectionString: 'postgres://db/shop?a=%20&sslmode=verify-full',
   })
+})
+
+it.each([
+  ['', undefined],
+  ['?ssl-mode=DISABLED', false],
+  ['?ssl-mode=REQUIRED', { rejectUnauthorized: false }],
+  ['?sslmode=verify-full', { verifyIdentity: true }],
+  ['?sslaccept=strict', { verifyIdentity: true }],
+  ['?ssl=true', { verifyIdentity: true }],
+  ['?ssl={"rejectUnauthorized":true}', { rejectUnauthorized: true }],
+])('reads the URL of MySQL with "%s"', (query, ssl) => {
+  const login = { host: '::1', port: 3306, user: 'shop', password: 'a/b', database: 'my shop' }
+  expect(mysqlOptions(`mysql://shop:a%2Fb@[::1]/my%20shop${query}`)()).toEqual({ ...login, ssl })
 })
 
 it('uses an answer that arrives while the event loop is blocked past the deadline', async () => {
@@ -70,6 +101,11 @@ it('refuses wrong arguments at the call', async () => {
   const client = { query: vi.fn() }
   expect(() => postgres(undefined)).toThrow('but got undefined')
   expect(() => postgres(client)).toThrow('not a pool or client')
+  expect(() => mysql(client)).toThrow('not a pool or client')
+  expect(() => mongodb(undefined)).toThrow('but got undefined')
+  expect(() => mongodb({ watch: vi.fn() })).toThrow('not a pool or client')
+  const forged = { token: 1n, resource: 'mysql:{"schema":"`a`; b","id":"0"}' }
+  await expect(fenceMysql(client, forged)).rejects.toThrow('whose coordinator is MySQL')
   expect(() => postgres({}, { leaseMs: 8 })).toThrow('from 1000')
   await expect(coordinatorFrom('kubernetes:a,b')).rejects.toThrow('The name of a Service')
   for (const lease of [{ token: 1n }, { token: 1n, resource: 'postgres:{"schema":"a; b"}' }]) {
@@ -78,11 +114,19 @@ it('refuses wrong arguments at the call', async () => {
   expect(client.query).not.toHaveBeenCalled()
 })
 
-it('says how to install pg', async () => {
+it('says how to install a driver', async () => {
   onTestFinished(() => void vi.restoreAllMocks())
   vi.spyOn(process, 'cwd').mockReturnValue(tmpdir())
   vi.spyOn(process, 'argv', 'get').mockReturnValue([])
   await expect(loadDriver()).rejects.toThrow('npm install pg')
+  for (const [scheme, driver] of [
+    ['mysql', 'mysql2'],
+    ['mongodb', 'mongodb'],
+  ]) {
+    const coordinator = await coordinatorFrom(`${scheme}://localhost:1/shop`)
+    const connecting = coordinator.connect({ app: 'shop', warn: vi.fn() })
+    await expect(connecting).rejects.toThrow(`npm install ${driver}`)
+  }
 })
 
 it("takes the API server's address from the variables of a pod", () => {

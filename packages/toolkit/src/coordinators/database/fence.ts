@@ -1,6 +1,8 @@
 import { HearsayError } from '../../common/errors.ts'
 import type { Grant } from '../../leases/lease-store.ts'
 
+const LONGEST_TIMEOUT_MS = 2 ** 31 - 1
+
 /** Writes into a lease's `resource` what an engine's `fence` needs to find its row. */
 export class Resources<Row> {
   private readonly prefix: string
@@ -38,4 +40,8 @@ export function leaseLost(name: string): HearsayError {
     'ERR_LEASE_LOST',
     `The lease "${name}" is over, and another process may have it. Roll the transaction back.`,
   )
+}
+
+export function idleTimeoutOf(given: number | undefined, leaseMs: number): number {
+  return Math.min(Math.ceil(given ?? leaseMs), LONGEST_TIMEOUT_MS)
 }

@@ -1,6 +1,6 @@
 import { checkOptionsOf } from '../../common/checks.ts'
 import type { Grant } from '../../leases/lease-store.ts'
-import { fenceNeeds, leaseLost, Resources } from '../database/fence.ts'
+import { fenceNeeds, idleTimeoutOf, leaseLost, Resources } from '../database/fence.ts'
 import { failureOf } from '../engine.ts'
 
 /** A connection with an open transaction, such as a `pg.Client` after BEGIN. */
@@ -25,7 +25,6 @@ interface LeaseRow {
 
 const IDENTIFIER = /^(?:[\w$]+|"(?:[^"]|"")+")$/
 const SERIALIZATION_FAILURE = '40001'
-const LONGEST_TIMEOUT_MS = 2 ** 31 - 1
 
 /** What the caller got wrong, by PostgreSQL's error code. */
 const needs: Readonly<Record<string, string | undefined>> = {
@@ -51,7 +50,7 @@ export async function fence(
 ): Promise<void> {
   checkOptionsOf('fence()', options, 'idleTimeoutMs')
   const { schema, app, name, leaseMs } = resources.rowOf(lease)
-  const idleMs = Math.min(Math.ceil(options.idleTimeoutMs ?? leaseMs), LONGEST_TIMEOUT_MS)
+  const idleMs = idleTimeoutOf(options.idleTimeoutMs, leaseMs)
   try {
     // This fails outside a transaction, where the row lock would protect nothing.
     await client.query(`LOCK TABLE ${schema}.hearsay_leases IN ACCESS SHARE MODE`)

@@ -1,0 +1,43 @@
+// One update of many documents costs the server a fraction of as many updates of one.
+import type { Document, UpdateOptions } from 'mongodb'
+import { failureOf } from '../engine.ts'
+import { type Collections, DUPLICATE_KEY, LIMITED, UNREPLICATED } from './collections.ts'
+
+/** An expression for the value that has the position of the document's id. */
+export function valueById(ids: readonly string[], values: readonly string[]): object {
+  return { $arrayElemAt: [{ $literal: values }, { $indexOfArray: [{ $literal: ids }, '$_id'] }] }
+}
+
+interface Upsert {
+  readonly ids: readonly string[]
+  /** It must be safe to apply twice. */
+  readonly update: Document
+  readonly options: UpdateOptions
+  /** The fields of a new document before the update. */
+  readonly blank?: Document
+}
+
+/** Updates these documents, and creates those that are missing. Returns whether any has changed. */
+export async function upsertAll(
+  collection: Collections['leases'],
+  { ids, update, options, blank }: Upsert,
+): Promise<boolean> {
+  const upsert = ids.length === 1
+  const filter = { _id: upsert ? ids[0] : { $in: ids } }
+  const result = await collection.updateMany(filter, update, { ...options, upsert })
+  if (result.upsertedCount > 0) return true
+  if (result.matchedCount === ids.length) return result.modifiedCount > 0
+  const existing = new Set(
+    result.matchedCount > 0 ? await collection.distinct('_id', filter, LIMITED) : [],
+  )
+  const missing = ids.filter((id) => !existing.has(id)).map((_id) => ({ _id, ...blank }))
+  if (missing.length > 0) {
+    await collection
+      .insertMany(missing, { ...UNREPLICATED, ordered: false })
+      .catch((error: unknown) => {
+        if (failureOf(error).code !== DUPLICATE_KEY) throw error
+      })
+  }
+  await collection.updateMany(filter, update, options)
+  return true
+}

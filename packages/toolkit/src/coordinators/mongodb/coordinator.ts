@@ -1,0 +1,58 @@
+import { checkOptionsOf } from '../../common/checks.ts'
+import type { Coordinator } from '../../leases/coordinator.ts'
+import { findDriver } from '../database/driver.ts'
+import { DEFAULT_LEASE_MS, startDatabase } from '../database/start.ts'
+import { checkLeaseMs, storedName } from '../records.ts'
+import { Database, type Driver } from './database.ts'
+import { MongodbLeases } from './leases.ts'
+import { membersOf } from './members.ts'
+import { recordOf } from './record.ts'
+import { sweep } from './sweep.ts'
+import { targetOf } from './url.ts'
+
+export interface MongodbOptions {
+  /** How long a crashed holder keeps a lock or singleton: 1,000 to 3,600,000. Default 8,000. */
+  readonly leaseMs?: number | undefined
+  /**
+   * The database for hearsay's collections. Default: the URL's parameter `hearsay_database`, or else
+   * its path.
+   */
+  readonly database?: string | undefined
+}
+
+export function mongodbCoordinator(
+  connection: unknown,
+  options: MongodbOptions = {},
+  importDriver?: () => Promise<unknown>,
+): Coordinator {
+  checkOptionsOf('mongodb()', options, 'leaseMs', 'database')
+  const { leaseMs = DEFAULT_LEASE_MS } = options
+  checkLeaseMs(leaseMs)
+  // This stays in the closure, so that logging the coordinator does not show the password.
+  const target = targetOf(connection, options.database)
+  return {
+    name: 'MongoDB',
+    connect: async (context) => {
+      const driver = await findDriver<Driver>(importDriver, {
+        name: 'mongodb',
+        // This error came with 6.11.
+        isUsable: (found) => 'MongoOperationTimeoutError' in found,
+        needed: 'MongoDB as a coordinator needs the package mongodb, 6.11 or later',
+      })
+      const database = new Database(driver, target, (text) => context.warn(text))
+      const app = storedName(context.app)
+      return startDatabase(
+        {
+          name: 'MongoDB',
+          leases: new MongodbLeases(database, app, leaseMs),
+          members: membersOf(database, app),
+          record: recordOf(database, app, target.hosts),
+          verify: (signal) => database.run(() => Promise.resolve(), signal),
+          sweep: (signal) => sweep(database, signal),
+          close: () => database.close(),
+        },
+        context,
+      )
+    },
+  }
+}

@@ -1,0 +1,150 @@
+import type { MongoClient, MongoClientOptions } from 'mongodb'
+import { Semaphore } from '../../leases/semaphore.ts'
+import { type Explainer, explained, onceEach, wrongSettings } from '../database/errors.ts'
+import { MAX_CONNECTIONS } from '../database/pool.ts'
+import { NoAnswerError, withDeadline } from '../deadline.ts'
+import { failureOf } from '../engine.ts'
+import { type Collections, DUPLICATE_KEY, LIMITED, prepareCollections } from './collections.ts'
+import { keepInBackground } from './unref.ts'
+import type { Target } from './url.ts'
+
+export interface Driver {
+  readonly MongoClient: typeof MongoClient
+}
+
+const CLOSE_MS = 500
+const MAX_ATTEMPTS = 5
+
+/** These replace what the URL says. */
+const OWN_OPTIONS = {
+  maxPoolSize: MAX_CONNECTIONS,
+  minPoolSize: 0,
+  maxIdleTimeMS: 30_000,
+  // The default needs two connections to each server, and this needs one.
+  serverMonitoringMode: 'poll',
+  heartbeatFrequencyMS: 5_000,
+  // It is shorter than an attempt, so that the caller learns the cause.
+  serverSelectionTimeoutMS: 2_500,
+  connectTimeoutMS: 5_000,
+  socketTimeoutMS: 8_000,
+  waitQueueTimeoutMS: 8_000,
+  readConcernLevel: 'local',
+} satisfies MongoClientOptions
+
+/** A decision must survive a crash and a failover. */
+const DATABASE_OPTIONS = {
+  readPreference: 'primary',
+  writeConcern: { w: 'majority', journal: true, wtimeoutMS: LIMITED.maxTimeMS },
+  raw: false,
+  promoteValues: true,
+} as const
+
+const engine: Explainer = {
+  name: 'MongoDB',
+  isWrongSetup: (code, text) =>
+    // A missing privilege, a refused login, the same from Atlas, and a file that is not there.
+    /^(?:13|18|8000|ENOENT|EACCES)$/.test(code) ||
+    /certificate|altnames|wire version|Password cannot be empty|credentials/i.test(text),
+}
+
+/** hearsay's own client. The driver pools the connections and follows the primary. */
+export class Database {
+  readonly name: string
+  /** A closure hides them from `inspect` and error reporters: a client holds the password. */
+  private readonly open: () => Promise<Collections>
+  private readonly closeClient: () => Promise<void> | undefined
+  private readonly closing = new AbortController()
+  /** One connection stays free for renewals. */
+  private readonly ordinary = new Semaphore(MAX_CONNECTIONS - 1)
+
+  constructor(driver: Driver, target: Target, warn: (text: string) => void) {
+    const warnOnce = onceEach(warn)
+    let client: MongoClient | undefined
+    let opening: Promise<Collections> | undefined
+    const open = async (): Promise<Collections> => {
+      const own = createClient(driver, target)
+      client = own
+      try {
+        await own.connect()
+        this.closing.signal.throwIfAborted()
+        return await prepareCollections(own.db(target.database, DATABASE_OPTIONS), warnOnce)
+      } catch (error) {
+        opening = undefined
+        own.close().catch(() => undefined)
+        throw error
+      }
+    }
+    this.name = target.database
+    this.open = () => (opening ??= open())
+    this.closeClient = () => client?.close()
+  }
+
+  /**
+   * Work whose caller has given up keeps its place until the server has ended it.
+   * @param isUrgent renewals must not wait behind a burst of claims
+   */
+  async run<Result>(
+    work: (collections: Collections) => Promise<Result>,
+    signal: AbortSignal,
+    isUrgent = false,
+  ): Promise<Result> {
+    try {
+      this.closing.signal.throwIfAborted()
+      return await withDeadline(signal, async (limited) => {
+        if (!isUrgent && !this.ordinary.tryEnter()) {
+          await new Promise<void>((resolve) => {
+            const admit = (): boolean => {
+              resolve()
+              return true
+            }
+            limited.addEventListener('abort', this.ordinary.queue(admit, false))
+          })
+        }
+        try {
+          return await this.send(work, limited)
+        } finally {
+          if (!isUrgent) this.ordinary.leave()
+        }
+      })
+    } catch (error) {
+      const advice = 'check the network, and that a majority of the replica set is up'
+      throw explained(
+        engine,
+        error instanceof NoAnswerError ? new Error(`${error.message}; ${advice}`) : error,
+      )
+    }
+  }
+
+  /** It does not wait long for a database that is away. */
+  async close(): Promise<void> {
+    this.closing.abort(new Error('the connection was closed'))
+    const close = async (): Promise<void> => await this.closeClient()
+    await withDeadline(new AbortController().signal, close, CLOSE_MS).catch(() => undefined)
+  }
+
+  private async send<Result>(
+    work: (collections: Collections) => Promise<Result>,
+    signal: AbortSignal,
+  ): Promise<Result> {
+    for (let attempt = 1; ; attempt++) {
+      // The driver would connect a closed client again.
+      this.closing.signal.throwIfAborted()
+      const collections = await this.open()
+      signal.throwIfAborted()
+      try {
+        return await work(collections)
+      } catch (error) {
+        // Of two upserts of one new document, one fails.
+        if (attempt === MAX_ATTEMPTS || failureOf(error).code !== DUPLICATE_KEY) throw error
+      }
+    }
+  }
+}
+
+function createClient(driver: Driver, { url, options }: Target): MongoClient {
+  try {
+    return keepInBackground(new driver.MongoClient(url, { ...options, ...OWN_OPTIONS }))
+  } catch (error) {
+    throw wrongSettings('MongoDB', error)
+  }
+}

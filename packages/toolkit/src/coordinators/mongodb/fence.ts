@@ -1,0 +1,65 @@
+import type { ClientSession, MongoClient } from 'mongodb'
+import type { Grant } from '../../leases/lease-store.ts'
+import { fenceNeeds, leaseLost, Resources } from '../database/fence.ts'
+import { failureOf } from '../engine.ts'
+import type { Collections } from './collections.ts'
+
+/** A `ClientSession` with an open transaction. */
+export interface Transaction {
+  inTransaction(): boolean
+}
+
+interface LeaseRow {
+  readonly database: string
+  readonly id: string
+  readonly name: string
+}
+
+const WRITE_CONFLICT = '112'
+
+/** What the caller got wrong, by MongoDB's error code. */
+const needs: Readonly<Record<string, string | undefined>> = {
+  13: 'a user with find on hearsay_leases, and with insert and update on hearsay_guards',
+  20: 'a replica set, since a single server has no transactions',
+}
+
+// A lease can be passed on in a message, and an object in a filter would be an operator.
+export const resources = new Resources<LeaseRow>('mongodb:', 'MongoDB', (row) =>
+  Object.values(row).every((each) => typeof each === 'string'),
+)
+
+/**
+ * Makes sure that nobody else gets the lease until the transaction ends. Call it first in the
+ * transaction. Two open transactions under one lease conflict, and `withTransaction` repeats one.
+ * @throws HearsayError ERR_LEASE_LOST if the lease is over, ERR_CONFIG
+ */
+export async function fence(transaction: Transaction, lease: Grant): Promise<void> {
+  const { database, id, name } = resources.rowOf(lease)
+  const session = transaction as ClientSession & { readonly client?: MongoClient }
+  if (session?.client === undefined || !session.inTransaction()) {
+    throw fenceNeeds('a session with an open transaction: call it in session.withTransaction')
+  }
+  const db = session.client.db(database, { readPreference: 'primary' })
+  const held = {
+    _id: id,
+    token: BigInt(lease.token),
+    holder: { $ne: null },
+    $expr: { $gt: ['$expiresAt', '$$NOW'] },
+  }
+  const collection = (kind: string): Collections['leases'] => db.collection(`hearsay_${kind}`)
+  const isHeld = async (options = {}): Promise<boolean> =>
+    (await collection('leases').findOne(held, options)) !== null
+  try {
+    const change = { $inc: { writes: 1 } }
+    await collection('guards').updateOne({ _id: id }, change, { session, upsert: true })
+    if (await isHeld({ session })) return
+  } catch (error) {
+    const { code } = failureOf(error)
+    const { originalError } = error as { originalError?: unknown }
+    const need = needs[code] ?? needs[failureOf(originalError).code]
+    if (need !== undefined) throw fenceNeeds(need, error)
+    // A conflict comes from a new holder, or from another transaction of this one.
+    if (code !== WRITE_CONFLICT || (await isHeld())) throw error
+  }
+  throw leaseLost(name)
+}

@@ -1,0 +1,181 @@
+// Each lease has two documents. A transaction can only lock a document by writing it, which would hold
+// up renewals, so `fence` writes the lease's guard. A new holder writes the guard too before it begins.
+import { randomUUID } from 'node:crypto'
+import { systemClock } from '@hearsay/memberlist/internal'
+import type { Document } from 'mongodb'
+import type {
+  ClaimRequest,
+  Grant,
+  HeldLease,
+  LeaseRequest,
+  LeaseStore,
+} from '../../leases/lease-store.ts'
+import { failureOf } from '../engine.ts'
+import { upsertAll, valueById } from './batches.ts'
+import { after, type Collections, idOf, LIMITED, literal, UNREPLICATED } from './collections.ts'
+import type { Database } from './database.ts'
+import { resources } from './fence.ts'
+import { TOKEN_FLOOR } from './sweep.ts'
+
+/** How long a new holder waits for the open fence of the last one. */
+const GUARD_WAIT_MS = 1_000
+const TIME_LIMIT_EXCEEDED = '50'
+/** Tokens are read as text, whatever the application has told the driver about numbers. */
+const TOKEN = { projection: { token: { $toString: '$token' }, holder: 1, attempt: 1 } }
+
+interface Wanted {
+  readonly _id: string
+  readonly holder: string
+}
+
+type Won = Wanted & Grant
+
+/** An update that changes the document only if the condition holds. A missing field is below any value. */
+function changeIf(condition: object, change: object): Document[] {
+  return [{ $replaceWith: { $cond: [condition, { $mergeObjects: ['$$ROOT', change] }, '$$ROOT'] } }]
+}
+
+/** Only the server's clock decides what has expired. */
+export class MongodbLeases implements LeaseStore {
+  readonly leaseMs: number
+  private readonly database: Database
+  private readonly app: string
+
+  constructor(database: Database, app: string, leaseMs: number) {
+    this.database = database
+    this.app = app
+    this.leaseMs = leaseMs
+  }
+
+  claim({ name, holder, ttlMs, ageMs }: ClaimRequest, signal: AbortSignal): Promise<boolean> {
+    const calledAt = systemClock.now() - ageMs
+    return this.database.run(async ({ claims }) => {
+      const wasFree = { $lte: ['$expiresAt', after(calledAt - systemClock.now())] }
+      const claim = await claims.findOneAndUpdate(
+        { _id: idOf(this.app, name) },
+        changeIf(
+          { $or: [{ $eq: ['$holder', literal(holder)] }, wasFree] },
+          { holder: literal(holder), expiresAt: after(ttlMs) },
+        ),
+        { ...LIMITED, upsert: true, returnDocument: 'after' },
+      )
+      return claim?.['holder'] === holder
+    }, signal)
+  }
+
+  async acquire(
+    requests: readonly LeaseRequest[],
+    signal: AbortSignal,
+  ): Promise<(Grant | undefined)[]> {
+    const { database, app } = this
+    const wanted = requests.map(({ name, holder }) => ({ _id: idOf(app, name), holder }))
+    const granted = await database.run(async (collections) => {
+      const taken = await this.take(collections, wanted, 0n)
+      if (taken.length === 0) return []
+      const [passed, floor] = await Promise.all([
+        passGuards(collections, taken),
+        collections.stores.findOne({ _id: TOKEN_FLOOR }, { ...LIMITED, ...TOKEN }),
+      ])
+      const least = BigInt(String(floor?.['token'] ?? 0)) + 1n
+      const isOrdered = passed.every(({ token }) => token >= least)
+      return isOrdered ? passed : await this.take(collections, passed, least)
+    }, signal)
+    const tokens = new Map(granted.map(({ _id, token }) => [_id, token]))
+    return wanted.map(({ _id: id }, index) => {
+      const token = tokens.get(id)
+      if (token === undefined) return undefined
+      const { name } = requests[index]
+      return { token, resource: resources.of({ database: database.name, id, name }) }
+    })
+  }
+
+  renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {
+    const ids = leases.map(({ name }) => idOf(this.app, name))
+    const grants = leases.map(({ holder, token }) => `${holder}\n${token}`)
+    const grant = { $concat: ['$holder', '\n', { $toString: '$token' }] }
+    const held = { _id: { $in: ids }, $expr: { $eq: [grant, valueById(ids, grants)] } }
+    const update = [{ $set: { expiresAt: after(this.leaseMs) } }]
+    const renew = async (collections: Collections): Promise<boolean[]> => {
+      const { matchedCount } = await collections.leases.updateMany(held, update, LIMITED)
+      const isAll = matchedCount === ids.length
+      const renewed = new Set(isAll ? ids : await collections.leases.distinct('_id', held, LIMITED))
+      return ids.map((id) => renewed.has(id))
+    }
+    return this.database.run(renew, signal, true)
+  }
+
+  async release({ name, holder, token }: HeldLease, signal: AbortSignal): Promise<void> {
+    const held = { _id: idOf(this.app, name), holder, token }
+    await this.database.run((collections) => free(collections, held), signal)
+  }
+
+  /** Returns the leases that this call has taken or extended. No token is below `least`. */
+  private async take(
+    { leases }: Collections,
+    wanted: readonly Wanted[],
+    least: bigint,
+  ): Promise<Won[]> {
+    const attempt = randomUUID()
+    // Tokens follow the clock, so that they also grow after a restore from a backup.
+    const newToken = {
+      $max: [{ $add: ['$token', 1] }, { $multiply: [{ $toLong: '$$NOW' }, 1_000] }],
+    }
+    const ids = wanted.map(({ _id }) => _id)
+    const holder = valueById(
+      ids,
+      wanted.map((each) => each.holder),
+    )
+    const isOwn = { $eq: ['$holder', holder] }
+    const isFree = { $or: [{ $not: '$holder' }, { $lte: ['$expiresAt', '$$NOW'] }] }
+    const token = { $max: [{ $cond: [isOwn, '$token', newToken] }, least] }
+    const change = { attempt, holder, token, expiresAt: after(this.leaseMs) }
+    const update = changeIf({ $or: [isOwn, isFree] }, change)
+    const read = async (): Promise<(Document | null)[]> => {
+      if (ids.length === 1) {
+        const options = { ...LIMITED, ...TOKEN, upsert: true, returnDocument: 'after' } as const
+        return [await leases.findOneAndUpdate({ _id: ids[0] }, update, options)]
+      }
+      const blank = { token: 0n, expiresAt: new Date(0) }
+      if (!(await upsertAll(leases, { ids, update, options: LIMITED, blank }))) return []
+      const options = { ...LIMITED, ...TOKEN, batchSize: ids.length }
+      return await leases.find({ _id: { $in: ids }, attempt }, options).toArray()
+    }
+    const found = (await read()) as (Record<keyof Won | 'attempt', string> | null)[]
+    return found.flatMap((each) =>
+      each?.attempt === attempt
+        ? { _id: each._id, holder: each.holder, token: BigInt(each.token) }
+        : [],
+    )
+  }
+}
+
+/**
+ * The write waits for a transaction that has passed the fence, and makes one fail that began earlier
+ * and has yet to pass it. A failover ends both kinds, so it need not be replicated. A lease whose guard
+ * stays locked is given back.
+ */
+async function passGuards(collections: Collections, leases: readonly Won[]): Promise<Won[]> {
+  const { guards } = collections
+  const ids = leases.map(({ _id }) => _id)
+  if (ids.length === 0) return []
+  const attempt = randomUUID()
+  try {
+    const options = { ...UNREPLICATED, maxTimeMS: GUARD_WAIT_MS }
+    await upsertAll(guards, { ids, update: { $set: { attempt } }, options })
+    return [...leases]
+  } catch (error) {
+    if (failureOf(error).code !== TIME_LIMIT_EXCEEDED) throw error
+  }
+  // The server goes by id, so the first guard that it has not written is the one that it waited for.
+  const written = new Set(await guards.distinct('_id', { _id: { $in: ids }, attempt }, LIMITED))
+  const [locked, ...rest] = leases
+    .filter(({ _id }) => !written.has(_id))
+    .sort((one, other) => (one._id < other._id ? -1 : 1))
+  if (locked !== undefined) await free(collections, locked)
+  return [...leases.filter(({ _id }) => written.has(_id)), ...(await passGuards(collections, rest))]
+}
+
+/** A release does not wait for the disk. If a failure undoes it, the lease merely has to expire. */
+function free({ leases }: Collections, lease: Won): Promise<unknown> {
+  return leases.updateOne(lease, [{ $set: { holder: null, expiresAt: '$$NOW' } }], UNREPLICATED)
+}

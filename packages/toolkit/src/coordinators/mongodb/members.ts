@@ -1,0 +1,27 @@
+import { LISTED_MS, type MemberTable } from '../database/discovery.ts'
+import { after, idOf, LIMITED, literal, UNREPLICATED } from './collections.ts'
+import type { Database } from './database.ts'
+
+export function membersOf(database: Database, app: string): MemberTable {
+  return {
+    register: (instance, own, signal) =>
+      database.run(async ({ members }) => {
+        const _id = idOf(app, instance)
+        const terms = { app: literal(app), address: literal(own), expiresAt: after(LISTED_MS) }
+        // With a majority, the lookup also shows an idle process when nothing could be decided.
+        await members.updateOne({ _id }, [{ $set: terms }], { ...LIMITED, upsert: true })
+        const others = { app, _id: { $ne: _id }, $expr: { $gt: ['$expiresAt', '$$NOW'] } }
+        const found = await members.find(others, LIMITED).toArray()
+        return found.map((each) => ({
+          address: String(each['address']),
+          expiry: Number(each['expiresAt']),
+        }))
+      }, signal),
+    remove: (instance, signal) =>
+      database.run(
+        ({ members }) => members.deleteOne({ _id: idOf(app, instance) }, UNREPLICATED),
+        signal,
+        true,
+      ),
+  }
+}

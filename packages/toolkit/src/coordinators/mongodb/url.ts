@@ -1,0 +1,38 @@
+import type { MongoClientOptions } from 'mongodb'
+import { HearsayError } from '../../common/errors.ts'
+import { authorityOf, checkNoClient, malformedUrl, parametersOf } from '../database/url.ts'
+
+const EXAMPLE = 'mongodb://user:password@host:27017/database'
+const DATABASE = 'hearsay_database'
+
+export interface Target {
+  readonly url: string
+  readonly options: MongoClientOptions
+  readonly hosts: string
+  readonly database: string
+}
+
+export function targetOf(connection: unknown, chosen: unknown): Target {
+  if (typeof connection === 'string' || connection instanceof URL) {
+    return targetOf({ url: String(connection) }, chosen)
+  }
+  checkNoClient(connection, 'mongodb() takes a URL, or { url } with the options of a MongoClient')
+  const { url: given, ...options } = connection as MongoClientOptions & { url?: unknown }
+  const text = String(given).trim()
+  const authority = authorityOf(text, /^mongodb(?:\+srv)?$/) ?? ''
+  const [, hosts] = /^(?:[^@]*@)?([^@]+)$/.exec(authority) ?? []
+  // The driver's own messages about a URL can quote it.
+  const isValid = hosts?.split(',').every((host) => URL.canParse(`mongodb://${host}`))
+  if (!isValid) throw malformedUrl('MongoDB', EXAMPLE)
+  const [start, query = ''] = text.split(/\?(.*)/s)
+  const database = chosen ?? parametersOf(text).get(DATABASE) ?? start.split('/').slice(3).join('/')
+  if (typeof database !== 'string' || !/^[^/\\. "$%\0]{1,63}$/.test(database)) {
+    throw new HearsayError(
+      'ERR_CONFIG',
+      `MongoDB as a coordinator needs the name of a database, as in ${EXAMPLE}, or with the parameter ${DATABASE}=NAME.`,
+    )
+  }
+  // The driver refuses a parameter that it does not know. Its own timeout would replace ours.
+  const kept = query.split('&').filter((each) => !/^(?:hearsay_database=|timeoutMS=|$)/i.test(each))
+  return { url: kept.length > 0 ? `${start}?${kept.join('&')}` : start, options, hosts, database }
+}

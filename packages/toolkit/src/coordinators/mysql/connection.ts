@@ -1,0 +1,97 @@
+import type { Socket } from 'node:net'
+import { systemClock } from '@hearsay/memberlist/internal'
+import type { Connection as Client, ConnectionOptions } from 'mysql2'
+import { wrongSettings } from '../database/errors.ts'
+import type { SqlConnection } from '../database/sql-database.ts'
+import { failureOf } from '../engine.ts'
+
+export interface Driver {
+  createConnection(options: ConnectionOptions): Client
+}
+
+/** It replaces whatever the application has said about the form of queries and results. */
+const OWN_OPTIONS = {
+  multipleStatements: true,
+  flags: ['-LOCAL_FILES'],
+  // mysql2's timer would fail a login whose answer waits behind a blocked event loop.
+  connectTimeout: 0,
+  charset: 'utf8mb4',
+  typeCast: (field: { string(encoding: string): string | null }) => field.string('utf8'),
+  rowsAsArray: false,
+  nestTables: false,
+  namedPlaceholders: false,
+  queryFormat: (text: string) => text,
+  trace: false,
+}
+
+// The server ends a statement that waits for a lock, so none outlives its caller or its process for
+// long. READ COMMITTED takes no gap locks, which would make unrelated names wait for each other.
+const CONFIGURE = `
+  SET SESSION autocommit = 1, innodb_lock_wait_timeout = 2, lock_wait_timeout = 2,
+    sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', sql_safe_updates = 0;
+  SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED`
+
+// A demoted primary still answers reads, and the writes of a privileged user. There this subquery has
+// two rows, which is an error, and the statements after it do not run.
+const REFUSE_READ_ONLY = `
+  SELECT (SELECT 0 UNION SELECT 1 FROM DUAL WHERE CONCAT(@@read_only) NOT IN ('0', 'OFF')) AS writable;`
+const SEVERAL_ROWS = 'ER_SUBQUERY_NO_1_ROW'
+
+export class Connection implements SqlConnection<string> {
+  answeredAt = Number.NEGATIVE_INFINITY
+  isClosed = false
+  private readonly client: Client & { readonly stream: Socket }
+
+  constructor(driver: Driver, options: ConnectionOptions, lost: (connection: Connection) => void) {
+    try {
+      this.client = driver.createConnection({ ...options, ...OWN_OPTIONS }) as Connection['client']
+    } catch (error) {
+      throw wrongSettings('MySQL', error)
+    }
+    this.client.on('error', () => lost(this))
+  }
+
+  async open(): Promise<void> {
+    // Nothing is queued before the login has ended, since mysql2 reports its failure only once.
+    await new Promise<void>((resolve, reject) => {
+      this.client.connect((error) => (error ? reject(error) : resolve()))
+    })
+    await this.query(CONFIGURE)
+    this.client.stream.unref()
+  }
+
+  ping(): Promise<unknown> {
+    return this.query('DO 0')
+  }
+
+  /**
+   * Sends several statements in one round trip, and returns the rows of all. On an idle connection they
+   * are on their way when this returns, as an exit needs it.
+   */
+  query<Row>(statements: string): Promise<Row[]> {
+    return new Promise((resolve, reject) => {
+      this.client.query(REFUSE_READ_ONLY + statements, (error, results) => {
+        if (error) {
+          const isReadOnly = failureOf(error).code === SEVERAL_ROWS
+          return reject(isReadOnly ? new Error('the server is read-only') : error)
+        }
+        this.answeredAt = systemClock.now()
+        resolve((results as unknown[]).slice(1).filter(Array.isArray).flat() as Row[])
+      })
+    })
+  }
+
+  /** The session's timeouts end the statement. A KILL could hit another client behind a proxy. */
+  cancel(): Promise<boolean> {
+    return Promise.resolve(true)
+  }
+
+  /** The goodbye keeps the server from counting and logging an aborted connection. */
+  close(): void {
+    if (this.isClosed) return
+    this.isClosed = true
+    const { client } = this
+    if (this.answeredAt > Number.NEGATIVE_INFINITY) client.end(() => undefined)
+    client.stream.destroy()
+  }
+}

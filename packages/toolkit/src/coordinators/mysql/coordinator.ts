@@ -1,0 +1,58 @@
+import { endpointText } from '@hearsay/memberlist/internal'
+import { checkOptionsOf } from '../../common/checks.ts'
+import type { Coordinator } from '../../leases/coordinator.ts'
+import { findDriver } from '../database/driver.ts'
+import { DEFAULT_LEASE_MS, startDatabase } from '../database/start.ts'
+import { checkLeaseMs, storedName } from '../records.ts'
+import { Connection, type Driver } from './connection.ts'
+import { createDatabase } from './database.ts'
+import { MysqlLeases } from './leases.ts'
+import { membersOf } from './members.ts'
+import { recordOf } from './record.ts'
+import { sweep } from './sweep.ts'
+import { driverOptions } from './url.ts'
+
+export interface MysqlOptions {
+  /** How long a crashed holder keeps a lock or singleton: 1,000 to 3,600,000. Default 8,000. */
+  readonly leaseMs?: number | undefined
+}
+
+export function mysqlCoordinator(
+  connection: unknown,
+  options: MysqlOptions = {},
+  importDriver?: () => Promise<unknown>,
+): Coordinator {
+  checkOptionsOf('mysql()', options, 'leaseMs')
+  const { leaseMs = DEFAULT_LEASE_MS } = options
+  checkLeaseMs(leaseMs)
+  // This stays in the closure, so that logging the coordinator does not show the password.
+  const config = driverOptions(connection)
+  const { socketPath, host = 'localhost', port = 3306 } = config()
+  return {
+    name: 'MySQL',
+    connect: async (context) => {
+      const driver = await findDriver<Driver>(importDriver, {
+        name: 'mysql2',
+        isUsable: (found) => 'createConnection' in found,
+        needed: 'MySQL as a coordinator needs the package mysql2, 3.0 or later',
+      })
+      const database = createDatabase(
+        (lost) => new Connection(driver, config(), lost),
+        (text) => context.warn(text),
+      )
+      const app = storedName(context.app)
+      return startDatabase(
+        {
+          name: 'MySQL',
+          leases: new MysqlLeases(database, app, leaseMs),
+          members: membersOf(database, app),
+          record: recordOf(database, app, socketPath ?? endpointText(host, port)),
+          verify: (signal) => database.query(() => 'DO 0', signal),
+          sweep: (signal) => sweep(database, signal),
+          close: () => database.close(),
+        },
+        context,
+      )
+    },
+  }
+}

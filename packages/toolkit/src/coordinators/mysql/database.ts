@@ -1,0 +1,52 @@
+import { createHash } from 'node:crypto'
+import { type Dialect, SqlDatabase } from '../database/sql-database.ts'
+import { prepareTables } from './schema.ts'
+
+export type Database = SqlDatabase<string>
+
+const DEADLOCK = 'ER_LOCK_DEADLOCK'
+const NO_TABLE = 'ER_NO_SUCH_TABLE'
+
+export function createDatabase(
+  createConnection: Dialect<string>['createConnection'],
+  warn: (text: string) => void,
+): Database {
+  return new SqlDatabase(
+    {
+      name: 'MySQL',
+      createConnection,
+      prepare: prepareTables,
+      conflicts: [DEADLOCK],
+      missingTable: NO_TABLE,
+      harmless: [DEADLOCK, NO_TABLE, 'ER_LOCK_WAIT_TIMEOUT', 'ER_TABLEACCESS_DENIED_ERROR'],
+      isWrongSetup: (code, text) =>
+        /ACCESS_DENIED|BAD_DB|HOST_NOT_PRIV|PASSWORD|ACCOUNT_|AUTH_|SECURE_TRANSPORT|NO_SSL|BINLOG_STMT/.test(
+          code,
+        ) ||
+        // mysql2 gives a failed TLS handshake one code, whether a certificate or the network is at fault.
+        /certificate|altnames|allowPublicKeyRetrieval/i.test(text),
+    },
+    warn,
+  )
+}
+
+/** The database's clock, whatever the session's time zone is. It stands still during a statement. */
+export const NOW = 'UTC_TIMESTAMP(6)'
+
+export function after(ms: number): string {
+  return `${NOW} + INTERVAL ${Math.round(ms * 1_000)} MICROSECOND`
+}
+
+export function microsecondsOf(time: string): string {
+  return `TIMESTAMPDIFF(MICROSECOND, '1970-01-01', ${time})`
+}
+
+/** A literal that no SQL mode or character set can read in another way. */
+export function bytes(text: string): string {
+  return `x'${Buffer.from(text).toString('hex')}'`
+}
+
+/** The key of a name, in hexadecimal. An application and a name can be too long for an index. */
+export function idOf(app: string, name: string): string {
+  return createHash('sha256').update(`${app}\n${name}`).digest('hex')
+}

@@ -1,0 +1,144 @@
+// Each lease has two rows. InnoDB has no lock that keeps out a new holder and lets a renewal pass, so
+// `fence` locks the guard row, which only a new holder changes. Both rows have the same token.
+import { systemClock } from '@hearsay/memberlist/internal'
+import type {
+  ClaimRequest,
+  Grant,
+  HeldLease,
+  LeaseRequest,
+  LeaseStore,
+} from '../../leases/lease-store.ts'
+import { after, bytes, type Database, idOf, microsecondsOf, NOW } from './database.ts'
+import { resources } from './fence.ts'
+import { IdleFences } from './idle-fences.ts'
+import { TOKEN_FLOOR } from './sweep.ts'
+
+/** A table of the requests of one call, which are in the order of their ids so that locks are too. */
+function wantedSql(rows: readonly Wanted[]): string {
+  const json = JSON.stringify(rows.toSorted((one, other) => (one.id < other.id ? -1 : 1)))
+  // MySQL refuses a locking clause directly on a JSON_TABLE.
+  return `(SELECT * FROM JSON_TABLE(CONVERT(${bytes(json)} USING utf8mb4), '$[*]' COLUMNS (
+    id VARBINARY(64) PATH '$.id', name VARBINARY(2000) PATH '$.name',
+    holder VARBINARY(2000) PATH '$.holder', token BIGINT PATH '$.token')) AS json) AS wanted`
+}
+
+interface Wanted extends Partial<LeaseRequest> {
+  readonly id: string
+  readonly token?: string
+}
+
+/** The hints keep a plan for a small table from scanning, and locking, the rows of other names. */
+const join = (part: 'lease' | 'guard', id = 'UNHEX(wanted.id)'): string => `
+  STRAIGHT_JOIN hearsay_leases AS ${part} FORCE INDEX (PRIMARY)
+    ON ${part}.part = '${part}' AND ${part}.id = ${id}`
+
+const IS_FREE = `(lease.holder IS NULL OR lease.expires_at <= ${NOW})`
+// Tokens follow the clock, so that they also grow after a failover that lost the last writes.
+const NEW_TOKEN = `GREATEST(${microsecondsOf(NOW)},
+  COALESCE((SELECT value + 1 FROM hearsay_stores WHERE id = ${TOKEN_FLOOR}), 0))`
+
+// The LIMIT makes the server read and lock the free rows first. It skips those with an open fence.
+function acquireSql(wanted: string, app: string, leaseMs: number): string {
+  return `
+    SELECT ${microsecondsOf(after(leaseMs))} AS expiry;
+    UPDATE (
+      SELECT lease.id, wanted.holder, IF(lease.holder = wanted.holder, lease.token,
+        GREATEST(lease.token + 1, ${NEW_TOKEN})) AS token
+      FROM ${wanted} ${join('lease')} ${join('guard')}
+      WHERE ${IS_FREE} OR lease.holder = wanted.holder
+      LIMIT 1000000 FOR UPDATE SKIP LOCKED) AS won ${join('lease', 'won.id')} ${join('guard', 'won.id')}
+    SET lease.holder = won.holder, lease.token = won.token, guard.token = won.token,
+      lease.expires_at = ${after(leaseMs)};
+    INSERT IGNORE INTO hearsay_leases (part, id, app, name, holder, token, expires_at)
+    SELECT parts.part, UNHEX(wanted.id), ${bytes(app)}, wanted.name,
+      IF(parts.part = 'lease', wanted.holder, NULL), ${NEW_TOKEN}, ${after(leaseMs)}
+    FROM ${wanted}, (SELECT 'lease' AS part UNION ALL SELECT 'guard') AS parts
+    WHERE NOT EXISTS (SELECT 1 FROM hearsay_leases WHERE part = 'lease' AND id = UNHEX(wanted.id))
+    ORDER BY wanted.id, parts.part DESC;
+    SELECT wanted.id, lease.token, lease.holder = wanted.holder AS is_own, ${IS_FREE} AS is_free,
+      ${microsecondsOf('lease.expires_at')} AS expiry
+    FROM ${wanted} ${join('lease')}`
+}
+
+function renewSql(wanted: string, leaseMs: number): string {
+  const isHeld = 'lease.holder = wanted.holder AND lease.token = wanted.token'
+  return `
+    UPDATE ${wanted} ${join('lease')} SET lease.expires_at = ${after(leaseMs)} WHERE ${isHeld};
+    SELECT wanted.id, wanted.token FROM ${wanted} ${join('lease')} WHERE ${isHeld}`
+}
+
+/**
+ * Every call is one round trip, so that a busy process gets its answer in time. Only the database's
+ * clock decides what has expired. The outcome is read back, since counts of rows depend on a flag.
+ */
+export class MysqlLeases implements LeaseStore {
+  readonly leaseMs: number
+  private readonly database: Database
+  private readonly app: string
+  private readonly idleFences: IdleFences
+
+  constructor(database: Database, app: string, leaseMs: number) {
+    this.database = database
+    this.app = app
+    this.leaseMs = leaseMs
+    this.idleFences = new IdleFences(database)
+  }
+
+  async claim({ name, holder, ttlMs, ageMs }: ClaimRequest, signal: AbortSignal): Promise<boolean> {
+    const calledAt = systemClock.now() - ageMs
+    const [id, own] = [`x'${idOf(this.app, name)}'`, bytes(holder)]
+    // The second assignment sees the result of the first.
+    const statement = (): string => `
+      INSERT INTO hearsay_claims (id, app, name, holder, expires_at)
+      VALUES (${id}, ${bytes(this.app)}, ${bytes(name)}, ${own}, ${after(ttlMs)})
+      ON DUPLICATE KEY UPDATE
+        holder = IF(expires_at <= ${after(calledAt - systemClock.now())}, ${own}, holder),
+        expires_at = IF(holder = ${own}, ${after(ttlMs)}, expires_at);
+      SELECT 1 FROM hearsay_claims WHERE id = ${id} AND holder = ${own}`
+    return (await this.database.query(statement, signal)).length > 0
+  }
+
+  async acquire(
+    requests: readonly LeaseRequest[],
+    signal: AbortSignal,
+  ): Promise<(Grant | undefined)[]> {
+    const { app, leaseMs } = this
+    const wanted = requests.map(({ name, holder }) => ({ id: idOf(app, name), name, holder }))
+    let schema = ''
+    const [least, ...rows] = await this.database.query<
+      'id' | 'token' | 'is_own' | 'is_free' | 'expiry'
+    >((found) => {
+      schema = found
+      return acquireSql(wantedSql(wanted), app, leaseMs)
+    }, signal)
+    // A lease from an earlier attempt counts only if this one has extended it.
+    const won = rows.filter((row) => row.is_own === '1' && +row.expiry >= +least.expiry)
+    if (won.length > 0) this.database.expectRenewals()
+    this.idleFences.close(rows.filter((row) => row.is_free === '1').map(({ id }) => id))
+    const tokens = new Map(won.map(({ id, token }) => [id, BigInt(token)]))
+    return wanted.map(({ id, name }) => {
+      const token = tokens.get(id)
+      if (token === undefined) return undefined
+      return { token, resource: resources.of({ schema, id, name, leaseMs }) }
+    })
+  }
+
+  async renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {
+    const wanted = leases.map(({ name, holder, token }) => {
+      return { id: idOf(this.app, name), holder, token: String(token) }
+    })
+    const statement = (): string => renewSql(wantedSql(wanted), this.leaseMs)
+    const rows = await this.database.query<'id' | 'token'>(statement, signal, true)
+    this.database.expectRenewals()
+    const renewed = new Set(rows.map(({ id, token }) => id + token))
+    return wanted.map(({ id, token }) => renewed.has(id + token))
+  }
+
+  async release({ name, holder, token }: HeldLease, signal: AbortSignal): Promise<void> {
+    const statement = `
+      UPDATE hearsay_leases SET holder = NULL, expires_at = ${NOW}
+      WHERE part = 'lease' AND id = x'${idOf(this.app, name)}'
+        AND holder = ${bytes(holder)} AND token = ${token}`
+    await this.database.query(() => statement, signal)
+  }
+}

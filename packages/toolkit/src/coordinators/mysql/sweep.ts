@@ -1,0 +1,53 @@
+import { CLAIM_RETENTION_MS } from '../../leases/lease-store.ts'
+import { after, type Database } from './database.ts'
+
+/**
+ * The id of the row in hearsay_stores that keeps the highest token of all swept leases, so that tokens
+ * grow even if the database's clock is set back.
+ */
+export const TOKEN_FLOOR = `x'${'00'.repeat(32)}'`
+
+const BATCH_ROWS = 2_000
+const LONG_AGO = after(-CLAIM_RETENTION_MS)
+
+/** A deletion by key waits for no row that an open fence has locked. */
+const deleteExpired = (table: string, ...key: string[]): string => `
+  DELETE ${table} FROM (
+    SELECT ${key.join()} FROM ${table} WHERE expires_at < ${LONG_AGO}
+    LIMIT ${BATCH_ROWS} FOR UPDATE SKIP LOCKED) AS old
+  STRAIGHT_JOIN ${table} FORCE INDEX (PRIMARY)
+    ON ${key.map((column) => `${table}.${column} = old.${column}`).join(' AND ')};
+  SELECT ROW_COUNT() AS deleted`
+
+const DELETE_LEASES = `
+  INSERT INTO hearsay_stores
+  SELECT ${TOKEN_FLOOR}, '', '', highest FROM (
+    SELECT MAX(token) AS highest FROM hearsay_leases WHERE part = 'lease' AND expires_at < ${LONG_AGO}
+  ) AS old WHERE highest IS NOT NULL
+  ON DUPLICATE KEY UPDATE value = GREATEST(value, highest);
+  DELETE hearsay_leases FROM (
+    SELECT lease.id FROM hearsay_leases AS lease
+    STRAIGHT_JOIN hearsay_leases AS guard FORCE INDEX (PRIMARY)
+      ON guard.part = 'guard' AND guard.id = lease.id
+    WHERE lease.part = 'lease' AND lease.expires_at < ${LONG_AGO}
+      AND lease.token <= (SELECT value FROM hearsay_stores WHERE id = ${TOKEN_FLOOR})
+    LIMIT ${BATCH_ROWS} FOR UPDATE SKIP LOCKED) AS old
+  STRAIGHT_JOIN (SELECT 'lease' AS part UNION ALL SELECT 'guard') AS parts
+  STRAIGHT_JOIN hearsay_leases FORCE INDEX (PRIMARY)
+    ON hearsay_leases.part = parts.part AND hearsay_leases.id = old.id;
+  SELECT ROW_COUNT() AS deleted`
+
+const STATEMENTS = [
+  deleteExpired('hearsay_members', 'id'),
+  deleteExpired('hearsay_claims', 'id'),
+  deleteExpired('hearsay_fences', 'id', 'connection_id'),
+  DELETE_LEASES,
+].join(';')
+
+/** Deletes the expired rows of all applications, since one that was retired cannot do it. */
+export async function sweep(database: Database, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    const counts = await database.query<'deleted'>(() => STATEMENTS, signal)
+    if (counts.every(({ deleted }) => Number(deleted) < BATCH_ROWS)) return
+  }
+}

@@ -1,0 +1,104 @@
+import { readFileSync } from 'node:fs'
+import type { ConnectionOptions } from 'mysql2'
+import { HearsayError } from '../../common/errors.ts'
+import { wrongSettings } from '../database/errors.ts'
+import { authorityOf, checkNoClient, malformedUrl } from '../database/url.ts'
+
+const EXAMPLE = 'mysql://user:password@host:3306/database'
+const ONE_HOST =
+  'MySQL as a coordinator takes one host, not several hosts: use a name or a proxy that leads to the primary.'
+/** mysql2's parameters that concern the login. The others are about the application's own queries. */
+const PASSED_ON = [
+  'ssl',
+  'socketPath',
+  'allowPublicKeyRetrieval',
+  'serverPublicKey',
+  'enableCleartextPlugin',
+]
+
+const UNVERIFIED = { rejectUnauthorized: false }
+const VERIFIED = { verifyIdentity: true }
+/** The modes of MySQL's own client, of other drivers and of Prisma, which mysql2 would ignore. */
+const TLS_MODES: Readonly<Record<string, object | false | undefined>> = {
+  disabled: false,
+  disable: false,
+  required: UNVERIFIED,
+  require: UNVERIFIED,
+  accept_invalid_certs: UNVERIFIED,
+  verify_ca: {},
+  verify_identity: VERIFIED,
+  verify_full: VERIFIED,
+  strict: VERIFIED,
+}
+
+/** The options are made anew for each connection, so that it gets the current certificate file. */
+export function driverOptions(connection: unknown): () => ConnectionOptions {
+  if (typeof connection === 'string' || connection instanceof URL) {
+    return driverOptions({ uri: String(connection) })
+  }
+  checkNoClient(connection, 'mysql() takes a URL or the options of mysql2')
+  const { uri, ...given } = connection as ConnectionOptions
+  return () => {
+    const options = { ...(uri !== undefined && optionsOf(uri.trim())), ...given }
+    if (options.database) return options
+    throw new HearsayError(
+      'ERR_CONFIG',
+      `MySQL as a coordinator needs a database, as in ${EXAMPLE}.`,
+    )
+  }
+}
+
+function optionsOf(text: string): ConnectionOptions {
+  const authority = authorityOf(text, /^(?:mysql|mariadb)$/i)
+  if (/,[^@]*$/.test(authority ?? '')) throw new HearsayError('ERR_CONFIG', ONE_HOST)
+  if (authority === undefined || !URL.canParse(text)) throw malformedUrl('MySQL', EXAMPLE)
+  const { hostname, port, username, password, pathname, searchParams } = new URL(text)
+  const passed = [...searchParams].filter(([name]) => PASSED_ON.includes(name))
+  const options = {
+    host: decoded(hostname).replace(/^\[(.*)\]$/, '$1'),
+    port: Number(port || 3306),
+    user: decoded(username),
+    password: decoded(password),
+    database: decoded(pathname.slice(1)),
+    ...(searchParams.has('socket') && { socketPath: searchParams.get('socket') }),
+    ...Object.fromEntries(passed.map(([name, value]) => [name, parsed(value)])),
+  } as Omit<ConnectionOptions, 'ssl'> & { ssl?: unknown }
+  const ssl = tlsOf(searchParams) ?? (options.ssl === true ? VERIFIED : options.ssl)
+  // mysql2 changes the object that it is given.
+  return { ...options, ssl: typeof ssl === 'object' ? { ...ssl } : ssl } as ConnectionOptions
+}
+
+function tlsOf(parameters: URLSearchParams): object | false | undefined {
+  const find = (name: RegExp): string | undefined =>
+    [...parameters].find(([key]) => name.test(key))?.[1]
+  const caFile = find(/^ssl[-_]?ca$|^sslcert$/i)
+  const mode = find(/^ssl[-_]?mode$|^sslaccept$/i) ?? (caFile && 'verify_identity')
+  if (mode === undefined) return undefined
+  const key = mode.toLowerCase().replace('-', '_')
+  const tls = Object.hasOwn(TLS_MODES, key) ? TLS_MODES[key] : undefined
+  if (tls === undefined) {
+    const text = 'ssl-mode must be DISABLED, REQUIRED, VERIFY_CA or VERIFY_IDENTITY'
+    throw new HearsayError('ERR_CONFIG', `In the URL of MySQL, ${text}.`)
+  }
+  try {
+    return tls && { ...tls, ...(caFile !== undefined && { ca: readFileSync(caFile, 'utf8') }) }
+  } catch (error) {
+    throw wrongSettings('MySQL', error)
+  }
+}
+
+function decoded(part: string): string {
+  try {
+    return decodeURIComponent(part)
+  } catch {
+    throw malformedUrl('MySQL', EXAMPLE)
+  }
+}
+
+function parsed(value: string): unknown {
+  try {
+    return JSON.parse(value)
+  } catch {
+    return value
+  }
+}

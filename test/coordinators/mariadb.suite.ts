@@ -1,0 +1,3 @@
+import { testMysql } from './mysql-family.ts'
+
+testMysql('MariaDB')

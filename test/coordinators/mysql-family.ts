@@ -1,0 +1,207 @@
+// The tests that MySQL and MariaDB share.
+import { inspect } from 'node:util'
+import { fence, mysql, schemaSql } from 'hearsay/mysql'
+import { createConnection, createPool } from 'mysql2/promise'
+import { beforeAll, expect, it, vi } from 'vitest'
+import { defer } from '../support/index.ts'
+import { checkFailover, holding, nameOf, testDatabase } from './every-database.ts'
+import { type Flavour, LocalMysql } from './local-mysql.ts'
+import { network } from './replicas.ts'
+import { connect, firstClaim, job, never, unique } from './support.ts'
+
+const PASSWORD = 'made-up-password'
+
+export function testMysql(flavour: Flavour) {
+  let server: LocalMysql
+  beforeAll(async () => {
+    server = await LocalMysql.create(flavour, network.gateway)
+  })
+
+  /** A user that may log in to the database, and do nothing with hearsay's tables. */
+  async function limitedUser(url: string) {
+    const user = unique()
+    await server.sql(
+      `CREATE USER ${user} IDENTIFIED BY '${PASSWORD}';
+      CREATE TABLE IF NOT EXISTS orders (id INT); GRANT SELECT ON orders TO ${user}`,
+      url,
+    )
+    return `${url.replace('admin@', `${user}:${PASSWORD}@`)}?allowPublicKeyRetrieval=true`
+  }
+
+  async function setGlobal(name: string, value: string) {
+    defer(() => server.sql(`SET GLOBAL ${name} = DEFAULT`))
+    await server.sql(`SET GLOBAL ${name} = ${value}`)
+  }
+
+  testDatabase('MySQL', () => server)
+
+  it('follows a primary that turns read-only to the new one, also as a privileged user', async () => {
+    const name = await nameOf(server)
+    await checkFailover(name.url, async () => {
+      await setGlobal('read_only', 'ON')
+      name.port = (await server.copy()).port
+    })
+    const { leases } = await connect(mysql(server.url))
+    await expect(leases.claim(job, never())).rejects.toThrow('unavailable: the server is read-only')
+  })
+
+  it('prints the SQL that a limited user needs', async () => {
+    const url = await server.newDatabase()
+    const limitedUrl = await limitedUser(url)
+    const limited = mysql(limitedUrl)
+    const [sentence, statements] = String(await firstClaim(limited).catch(String)).split('may: ')
+    expect(sentence).toContain("may not create hearsay's tables")
+    await server.sql(statements)
+    const { lease, client } = await holding(limitedUrl)
+    await client.begin()
+    await client.fence(lease)
+    await client.commit()
+    await server.sql(`REVOKE DELETE ON hearsay_claims FROM ${new URL(limitedUrl).username}`, url)
+    await expect(firstClaim(limited)).rejects.toThrow(/may not use .* GRANT .* TO `\w+`@`%`;$/)
+  })
+
+  it("names the idle fence that it may not end, because it is another user's", async () => {
+    const [url, warn] = [await server.newDatabase(), vi.fn()]
+    const limitedUrl = await limitedUser(url)
+    await server.sql(`${schemaSql} GRANT ALL ON * TO ${new URL(limitedUrl).username}`, url)
+    const { leases } = await connect(mysql(limitedUrl), 'shop', warn)
+    const request = { name: 'lock', holder: 'one' }
+    const lease = { ...request, token: 0n, ...(await leases.acquire([request], never()))[0] }
+    const connection = await createConnection(url)
+    defer(() => connection.destroy())
+    await connection.beginTransaction()
+    await fence(connection, lease, { idleTimeoutMs: 1 })
+    await leases.release(lease, never())
+    const warnings = () => leases.acquire([request], never()).then(() => warn.mock.calls.join())
+    await expect.poll(warnings).toContain(`End it with: KILL ${connection.threadId}.`)
+  })
+
+  it('closes no connection whose fenced transaction has ended', async () => {
+    const { leases, lease, take, client } = await holding(server.url)
+    const frozen = await createConnection(server.url)
+    defer(() => frozen.on('error', () => undefined).destroy())
+    await client.begin()
+    await client.fence(lease, { idleTimeoutMs: 1 })
+    await client.commit()
+    await frozen.on('error', () => undefined).beginTransaction()
+    await fence(frozen, lease, { idleTimeoutMs: 2_000 })
+    await leases.release(lease, never())
+    await expect.poll(take).toBeDefined()
+    await expect(client.begin()).resolves.toBeDefined()
+  })
+
+  it('refuses to fence on a pool', async () => {
+    const [{ lease }, pool] = [await holding(server.url), createPool(server.url)]
+    defer(() => pool.end())
+    await expect(fence(pool, lease)).rejects.toThrow('not a pool')
+  })
+
+  it.each([
+    ['admin@', 'admin:mistyped@', /these settings: .*(Access denied|RSA public key)/],
+    ['/shop', '/shpo', /these settings: Unknown database 'shpo'\.$/],
+    ['/shop', '/shop?ssl-mode=VERIFY_IDENTITY', /these settings: .*(certificate|secure conn)/],
+  ])('refuses a URL in which %s is %s', async (right, wrong, reason) => {
+    const error = await firstClaim(mysql(server.url.replace(right, wrong))).catch((e: unknown) => e)
+    expect(String(error)).toMatch(reason)
+    expect(inspect(error)).not.toContain('mistyped')
+  })
+
+  it.runIf(flavour === 'MySQL')('logs in over TLS, and still lets the process end', async () => {
+    const url = (await limitedUser(await server.newDatabase())).replace(
+      /\?.*/,
+      '?ssl-mode=REQUIRED',
+    )
+    const { username, pathname } = new URL(url)
+    await server.sql(
+      `GRANT ALL ON ${pathname.slice(1)}.* TO ${username}; ALTER USER ${username} REQUIRE SSL`,
+    )
+    const sockets = () =>
+      process.getActiveResourcesInfo().filter((each) => each === 'TCPSocketWrap')
+    const before = sockets().length
+    expect(await firstClaim(mysql(url))).toBe(true)
+    await expect.poll(() => sockets().length).toBeLessThanOrEqual(before)
+  })
+
+  it("works whatever the server's defaults and the application's options are", async () => {
+    await setGlobal('time_zone', "'+13:00'")
+    await setGlobal('sql_mode', "'ANSI,NO_BACKSLASH_ESCAPES'")
+    await setGlobal('autocommit', '0')
+    await setGlobal('sql_safe_updates', '1')
+    const options = { rowsAsArray: true, nestTables: true, typeCast: false, flags: ['-FOUND_ROWS'] }
+    const app = unique()
+    const { leases } = await connect(mysql({ uri: server.url, ...options }), app)
+    expect(await leases.claim(job, never())).toBe(true)
+    await setGlobal('time_zone', "'-12:00'")
+    const { leases: others } = await connect(mysql(server.url), app)
+    expect(await others.claim({ ...job, holder: 'two' }, never())).toBe(false)
+    const [grant] = await leases.acquire([job], never())
+    expect(await leases.renew([{ ...job, token: 0n, ...grant }], never())).toEqual([true])
+  })
+
+  it('warns if commits are not durable', async () => {
+    const warn = vi.fn()
+    await setGlobal('innodb_flush_log_at_trx_commit', '2')
+    await (await connect(mysql(server.url), unique(), warn)).leases.claim(job, never())
+    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('trx_commit = 2'))
+  })
+
+  it('has four connections at most, renews while claims wait, and leaves none waiting', async () => {
+    const url = await server.newDatabase()
+    const connection = await connect(mysql(url, { leaseMs: 600_000 }))
+    const [grant] = await connection.leases.acquire([job], never())
+    const locker = await createConnection(url)
+    defer(() => locker.destroy())
+    await locker.query('LOCK TABLES hearsay_claims WRITE')
+    const sessions = async (where: string) =>
+      await server.sql(`SELECT id FROM information_schema.processlist
+        WHERE db = '${new URL(url).pathname.slice(1)}' AND id <> ${locker.threadId} AND ${where}`)
+    const claims = Array.from({ length: 20 }, () =>
+      connection.leases.claim(job, never()).catch(String),
+    )
+    await expect.poll(() => sessions("state LIKE 'Waiting%'")).toHaveLength(3)
+    expect(await connection.leases.renew([{ ...job, token: 0n, ...grant }], never())).toEqual([
+      true,
+    ])
+    expect((await sessions('TRUE')).length).toBeLessThanOrEqual(4)
+    await connection.close()
+    for (const claim of claims) expect(await claim).toContain('MySQL is unavailable')
+    await expect.poll(() => sessions('TRUE')).toEqual([])
+  })
+
+  it('makes do with one connection', async () => {
+    const url = await limitedUser(await server.newDatabase())
+    const { username, pathname } = new URL(url)
+    await server.sql(`GRANT ALL ON ${pathname.slice(1)}.* TO ${username};
+      ALTER USER ${username} WITH MAX_USER_CONNECTIONS 1`)
+    const { leases } = await connect(mysql(url))
+    const claims = [1, 2, 3, 4].map(() => leases.claim({ ...job, name: unique() }, never()))
+    expect(await Promise.all(claims)).toEqual([true, true, true, true])
+  })
+
+  it('sweeps old rows, and tokens still grow if the clock was set back', async () => {
+    const url = await server.newDatabase()
+    const { leases: earlier, discovery } = await connect(mysql(url), 'shop')
+    const names = Array.from({ length: 2_500 }, (_, n) => ({ name: `${n}`, holder: 'one' }))
+    await vi.waitFor(() => earlier.acquire(names, never()), 60_000)
+    await earlier.claim(job, never())
+    await discovery.lookup({ name: 'web', host: '127.0.0.1', port: 1, signal: never() })
+    const { leases: fenced, lease, client } = await holding(url)
+    await client.begin()
+    await client.fence(lease, { idleTimeoutMs: 0 })
+    await fenced.claim({ ...job, name: 'recent', ttlMs: 1 }, never())
+    const future = 2n ** 60n
+    await server.sql(
+      `SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED;
+      UPDATE hearsay_leases SET expires_at = '2000-01-01', token = ${future} WHERE part = 'lease';
+      UPDATE hearsay_claims SET expires_at = '2000-01-01' WHERE name = 'job';
+      UPDATE hearsay_members SET expires_at = '2000-01-01'`,
+      url,
+    )
+    const { leases } = await connect(mysql(url), 'shop')
+    const left = `SELECT CONVERT(name, CHAR) AS name FROM (SELECT name FROM hearsay_claims
+      UNION SELECT address FROM hearsay_members UNION SELECT name FROM hearsay_leases) AS names
+      ORDER BY 1 LIMIT 3`
+    await expect.poll(() => server.sql(left, url)).toEqual([{ name: 'lock' }, { name: 'recent' }])
+    expect((await leases.acquire([names[0]], never()))[0]?.token).toBeGreaterThan(future)
+  })
+}
