@@ -1,7 +1,12 @@
+import { LINK_PORT } from './faults.ts'
 import type { Fleet, Replica } from './fleet.ts'
 
 /** After a crash or a power loss, a singleton has to move within this time. */
 const FAILOVER_MS = 10_000
+/** An acceptor that no link reaches is replaced within this time. */
+const REPLACED_MS = 15_000
+/** After a crash and a restart, the processes that reach each other decide within this time. */
+const QUORUM_MS = 30_000
 
 /** What can happen to the processes of a deployment. Each leaves at least `minimum` running. */
 export const changes: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
@@ -19,6 +24,7 @@ export const changes: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> 
     await Promise.all(fleet.drawVictims().map(restart))
   },
   'crash loop': crashLoop,
+  'crash beside a firewalled host': crashBesideFirewall,
 }
 
 export async function coldStart(fleet: Fleet): Promise<void> {
@@ -75,10 +81,38 @@ async function killAndRestart(fleet: Fleet, victims: readonly Replica[]): Promis
   const { draws, plan, episode } = fleet
   fleet.kill(victims, draws.pick(['crash', 'crash', 'powerOff'] as const))
   if (victims.length === 1 && episode.faults.length === 0 && fleet.running.length >= plan.minimum) {
-    fleet.emit('failover', victims, FAILOVER_MS)
+    fleet.emit('failover', victims, FAILOVER_MS + fleet.extraLeaseMs)
   }
   await fleet.world.advance(draws.pick([300, 3_000, 12_000]))
   await fleet.untilReady(victims.map((each) => fleet.start(each)))
+}
+
+/** Gossip reaches one host, but links do not. Meanwhile another process crashes and is replaced. */
+async function crashBesideFirewall(fleet: Fleet): Promise<void> {
+  const { draws, world, plan, running, episode } = fleet
+  const isNew = running.length < plan.most && draws.chance(0.5)
+  const walled = isNew ? fleet.start() : draws.pick(running)
+  const others = running.filter((each) => each !== walled)
+  const { machine } = walled.process
+  const filters = [machine.filteredPorts, machine.filteredOutboundPorts]
+  fleet.log(walled.id, 'IS FIREWALLED')
+  fleet.troubles.push({ kind: 'firewall', victims: [walled] })
+  for (const ports of filters) ports.add(LINK_PORT)
+  machine.forgetConnections()
+  await world.advance(REPLACED_MS + plan.dnsLagMs)
+  if (others.length >= Math.max(2, plan.minimum)) {
+    const victim = draws.pick([others[0], draws.pick(others)])
+    fleet.kill([victim], 'crash')
+    await world.advance(draws.pick([300, 3_000]))
+    fleet.start(victim)
+    const caller = draws.pick(others.filter((each) => each !== victim))
+    const withinMs = QUORUM_MS + plan.dnsLagMs
+    if (episode.faults.length === 0) fleet.emit('quorum', caller, withinMs)
+    await world.advance(withinMs)
+  }
+  for (const ports of filters) ports.clear()
+  fleet.log(walled.id, 'IS NO LONGER FIREWALLED')
+  await fleet.untilReady(fleet.alive)
 }
 
 /** One replica crashes again and again, a few seconds after each start. */

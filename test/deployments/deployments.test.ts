@@ -7,6 +7,7 @@ import { Deployment } from '../../packages/toolkit/src/testing/deployment.ts'
 import { checkers } from './checkers/all.ts'
 import { drawPlan } from './draw-plan.ts'
 import { Fleet } from './fleet.ts'
+import keptPlans from './kept-plans.json' with { type: 'json' }
 import type { Plan } from './plan.ts'
 import { runSeed } from './run.ts'
 
@@ -19,6 +20,7 @@ const plan = {
   most: 3,
   minimum: 1,
   hasCoordinator: false,
+  leasesMs: [6_000],
   roundTripMs: 0,
   dnsLagMs: 0,
   dnsOutageMs: 0,
@@ -32,7 +34,7 @@ const plan = {
 /** Breaks each feature in the way that its checker should notice. */
 function sabotage(cluster) {
   const replace = (object, method, by) => vi.spyOn(object, method).mockImplementation(by)
-  const lease = { signal: new AbortController().signal }
+  const lease = { signal: new AbortController().signal, token: 1n }
   replace(cluster, 'claim', (key) => Promise.resolve(key.startsWith('job')))
   replace(cluster, 'singleton', (_name, run) => run(lease))
   replace(cluster, 'lock', () => new Promise(() => undefined))
@@ -53,13 +55,10 @@ function sabotage(cluster) {
 }
 
 describe('random deployments', () => {
-  // All but the first have found a fault that the first 300 did not.
-  it.each([4, 315, 492, 1_114, 1_322, 1_497, 1_816, 1_892, 2_826, 2_829, 4_635, 8_142])(
-    'keep every promise with seed %i',
-    async (seed) => {
-      expect((await runSeed(seed)).violations).toEqual([])
-    },
-  )
+  // Each has found a fault. Its plan is kept, so that it outlasts changes in how plans are drawn.
+  it.each(Object.entries(keptPlans))('keep every promise with seed %s', async (seed, kept) => {
+    expect((await runSeed(Number(seed), kept)).violations).toEqual([])
+  })
 
   it('replay exactly', async () => {
     expect(await runSeed(2)).toEqual({ ...(await runSeed(2)), violations: [] })

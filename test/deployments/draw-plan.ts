@@ -2,15 +2,43 @@ import { Generator } from '@hearsay/virtual'
 import { changes } from './changes.ts'
 import { featureCheckers, leaseCheckers, liveCheckers } from './checkers/all.ts'
 import { faults } from './faults.ts'
-import type { Episode, Plan } from './plan.ts'
+import { DEFAULT_LEASE_MS, type Episode, type Plan } from './plan.ts'
 import { stalls } from './stalls.ts'
 
 /** Every so many seeds have 30 processes. One of them costs as much as 30 others. */
 const LARGE_EVERY = 100
 const LARGE = 30
 
+const LEASES_MS = [[12_000], [30_000], [60_000], [DEFAULT_LEASE_MS, 20_000]]
+
+/**
+ * Every tenth seed has one of these. Waits have a limit only while one thing goes wrong, and a mix of
+ * faults seldom has that, or a side of a split that is larger than its acceptors.
+ */
+const themes: readonly ((draws: Generator) => Partial<Plan>)[] = [
+  (draws) => ({
+    ...withoutMinimum(draws.pick([2, 3, 3, 4])),
+    episodes: [draws.pick(['one blocked thread', 'long steps']), 'long steps'].map((fault) => ({
+      faults: [fault],
+    })),
+  }),
+  (draws) => ({
+    ...withoutMinimum(draws.pick([2, 4, 5, 5])),
+    episodes: [{ faults: ['isolation'] }],
+  }),
+]
+
+function withoutMinimum(size: number): Partial<Plan> {
+  return { size, most: size + 1, minimum: 1, hasCoordinator: false }
+}
+
 export function drawPlan(seed: number): Plan {
   const draws = new Generator(seed, 'plan')
+  const plan = drawMix(seed, draws)
+  return seed % 10 === 5 ? { ...plan, ...draws.pick(themes)(draws) } : plan
+}
+
+function drawMix(seed: number, draws: Generator): Plan {
   const isLarge = seed % LARGE_EVERY === 0
   const size = isLarge ? LARGE : draws.pick([1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 7])
   const hasMinimum = size > 1 && draws.chance(0.35)
@@ -32,6 +60,7 @@ export function drawPlan(seed: number): Plan {
     most,
     minimum: hasMinimum ? Math.floor(most / 2) + 1 : 1,
     hasCoordinator,
+    leasesMs: !hasCoordinator && draws.chance(0.3) ? draws.pick(LEASES_MS) : [DEFAULT_LEASE_MS],
     roundTripMs: draws.pick([0, 0, 0, 0, 10, 80, 300]),
     dnsLagMs: draws.pick([0, 0, 0, 2_000, 10_000]),
     dnsOutageMs: draws.chance(0.06) ? draws.pick([5_000, 20_000, 70_000]) : 0,

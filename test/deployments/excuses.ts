@@ -27,6 +27,12 @@ export interface Deed {
   readonly doneAt: number
 }
 
+/** A claim that was won. */
+export interface Win extends Deed {
+  /** Since when each process that has had the claim has had it. */
+  readonly knownSince: Map<Replica, number>
+}
+
 interface Recovery {
   readonly by: Replica
   readonly at: number
@@ -88,20 +94,36 @@ export class Excuses {
   }
 
   /** The row that lets the second win a claim that the first has won. */
-  forClaim(first: Deed, second: Deed): Row | undefined {
+  forClaim(first: Win, second: Deed): Row | undefined {
     const { plan, replicas } = this.fleet
     if (plan.hasCoordinator) return undefined
-    const separates = (outage: Outage, by: Outage['cut']): boolean =>
+    const separates = (outage: Outage, by: Outage['cut'], knower = first.replica): boolean =>
       first.askedAt <= outage.until &&
-      outage.separates(by, first.replica, second.replica, second.askedAt, replicas)
+      outage.separates(by, knower, second.replica, second.askedAt, replicas)
     const isOnEachSide = (outage: Outage): boolean =>
       outage.isLongSplit && first.doneAt >= outage.from && separates(outage, outage.cut)
     if (plan.minimum === 1 && this.outages.all.some(isOnEachSide)) return ROWS[0]
-    const hasMissedWinner = ({ at, outage }: Recovery): boolean =>
-      (at >= first.askedAt && first.replica.endedAt <= at + COLLECT_MS) ||
-      (outage !== undefined && separates(outage, outage.lost))
-    if (this.recoveries.some(hasMissedWinner)) return ROWS[2]
+    const isLostTo = ({ at, by, outage }: Recovery, knower: Replica): boolean =>
+      (at >= first.askedAt && knower.endedAt <= at + COLLECT_MS) ||
+      (knower === by && by.state === 'left') ||
+      (outage !== undefined && separates(outage, outage.lost, knower))
+    const hasMissedAllThatKnew = (recovery: Recovery): boolean =>
+      [...first.knownSince].every(
+        ([knower, since]) =>
+          (since > recovery.at && knower !== first.replica) || isLostTo(recovery, knower),
+      )
+    if (this.recoveries.some(hasMissedAllThatKnew)) return ROWS[2]
     return this.wereAllLost(first.askedAt) ? ROWS[3] : undefined
+  }
+
+  /** Whether a process may know nothing of a token that was granted at that time. */
+  mayBeUnheardOf(grantedAt: number): boolean {
+    if (this.fleet.plan.hasCoordinator) return false
+    const isSplit = ({ isLongSplit, until }: Outage): boolean => isLongSplit && until >= grantedAt
+    const isLater = ({ at, outage }: Recovery): boolean => (outage?.until ?? at) >= grantedAt
+    return (
+      this.outages.all.some(isSplit) || this.recoveries.some(isLater) || this.wereAllLost(grantedAt)
+    )
   }
 
   /** The row that lets a write to a map be lost although one other process had confirmed it. */
@@ -146,7 +168,9 @@ export class Excuses {
 }
 
 /** The fewest processes whose loss can leave the acceptors without a majority. */
-function fewestToLose({ fewestReady }: Fleet): number {
-  const acceptors = fewestReady >= 7 ? 5 : Math.min(fewestReady, 3)
+function fewestToLose({ fewestReady, troubles }: Fleet): number {
+  // A process that no link reaches is no acceptor.
+  const reachable = fewestReady - (troubles.some(({ kind }) => kind === 'firewall') ? 1 : 0)
+  const acceptors = reachable >= 7 ? 5 : Math.min(reachable, 3)
   return Math.ceil(acceptors / 2)
 }

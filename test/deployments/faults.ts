@@ -6,11 +6,14 @@ import { stalls } from './stalls.ts'
 export const LINK_PORT = 8946
 /** With `minimum`, a singleton has to move to the larger side of a split within this time. */
 const SPLIT_FAILOVER_MS = 15_000
+/** These outlast the longest lease. */
+const LONG_FAULTS = new Set(['isolation', 'long steps'])
 
 /** What can go wrong around the processes. */
 export const faults: Readonly<Record<string, Inject>> = {
   ...stalls,
   split,
+  isolation: (fleet, { process }) => fleet.cut((...ends) => ends.includes(process)),
   'cut pair': (fleet, { process }) => {
     // The other end may be the next process that starts.
     const other = fleet.draws.pick([...fleet.running, undefined])
@@ -68,7 +71,10 @@ export async function injectFault(fleet: Fleet, fault: string): Promise<void> {
   const { draws, running, troubles } = fleet
   if (running.length === 0) return
   const victim = draws.pick(running)
-  const durationMs = draws.pick([3_000, 8_000, 20_000]) * draws.between(0.6, 1.4)
+  const typicalMs = LONG_FAULTS.has(fault)
+    ? 25_000 + 1.5 * fleet.extraLeaseMs
+    : draws.pick([3_000, 8_000, 20_000])
+  const durationMs = typicalMs * draws.between(0.6, 1.4)
   fleet.log(fault in stalls ? '' : victim.id, `FAULT for ${Math.round(durationMs)} ms: ${fault}`)
   if (!(fault in stalls)) troubles.push({ kind: 'other', victims: [victim] })
   const heal = faults[fault](fleet, victim, durationMs)
@@ -84,8 +90,9 @@ function split(fleet: Fleet, victim: Replica, durationMs: number): Heal {
   fleet.log('', `cut off: ${ids(side)}`)
   const hasQuorum = plan.minimum > 1 && running.length - side.length >= plan.minimum
   const isOnlyFault = episode.change === undefined && episode.faults.length === 1
-  if (hasQuorum && isOnlyFault && durationMs > SPLIT_FAILOVER_MS + 10 * plan.roundTripMs) {
-    fleet.emit('failover', side, SPLIT_FAILOVER_MS)
+  const withinMs = SPLIT_FAILOVER_MS + fleet.extraLeaseMs
+  if (hasQuorum && isOnlyFault && durationMs > withinMs + 10 * plan.roundTripMs) {
+    fleet.emit('failover', side, withinMs)
   }
   // A process that starts during the split is on either side.
   const sides = new Map(running.map((each) => [each.process, side.includes(each)]))

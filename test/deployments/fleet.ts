@@ -4,7 +4,7 @@ import type { Cluster } from '../../packages/toolkit/src/index.ts'
 import { Deployment, type Heal } from '../../packages/toolkit/src/testing/deployment.ts'
 import type { VirtualCoordinator } from '../../packages/toolkit/src/testing/virtual-coordinator.ts'
 import type { VirtualProcess } from '../../packages/toolkit/src/testing/virtual-process.ts'
-import type { Episode, Plan } from './plan.ts'
+import { DEFAULT_LEASE_MS, type Episode, type Plan } from './plan.ts'
 
 const KEY = Buffer.alloc(32, 7).toString('base64')
 
@@ -16,7 +16,7 @@ export interface Stall {
 
 /** A fault or a crash of the current episode. It decides what progress is promised. */
 export interface Trouble {
-  readonly kind: Stall['how'] | 'steps' | 'crash' | 'other'
+  readonly kind: Stall['how'] | 'steps' | 'crash' | 'firewall' | 'other'
   readonly victims: readonly Replica[]
   readonly stepMs?: number
 }
@@ -33,6 +33,7 @@ export interface Replica {
   readonly process: VirtualProcess
   readonly cluster: Cluster
   readonly startedAt: number
+  readonly leaseMs: number
   /** It is `running` once `joinCluster` has resolved. */
   state: 'starting' | 'running' | 'leaving' | 'left' | 'crashed'
   /** The latest time in which its event loop did not run. */
@@ -59,6 +60,8 @@ interface Events {
   ended: [replicas: readonly Replica[]]
   /** These are out of service, and their singletons have to move within the time. */
   failover: [replicas: readonly Replica[], withinMs: number]
+  /** It reaches enough others, and has to decide a claim within the time. */
+  quorum: [replica: Replica, withinMs: number]
 }
 
 /** Starts and stops the replicas of one run, and keeps its trace. */
@@ -99,6 +102,15 @@ export class Fleet extends EventEmitter<Events> {
 
   get running(): Replica[] {
     return this.replicas.filter(({ state }) => state === 'running')
+  }
+
+  get longestLeaseMs(): number {
+    return Math.max(...this.plan.leasesMs)
+  }
+
+  /** What the longest lease adds to the times that the manual gives for the default. */
+  get extraLeaseMs(): number {
+    return this.longestLeaseMs - DEFAULT_LEASE_MS
   }
 
   /** The process that is blocked, if that is all that happens in this episode. */
@@ -157,6 +169,7 @@ export class Fleet extends EventEmitter<Events> {
       this.emit('warning', replica, text)
     }
     const { coordinator } = this
+    const leaseMs = plan.leasesMs[this.replicas.length % plan.leasesMs.length]
     const clocks = plan.hasWrongClocks && {
       clockRate: draws.between(0.986, 1.015),
       wallOffsetMs: draws.pick([0, 0, -2_000, 2_000, -600_000, 600_000]),
@@ -165,6 +178,7 @@ export class Fleet extends EventEmitter<Events> {
       {
         name: former?.name ?? id,
         minimum: plan.minimum,
+        leaseMs,
         logger: { info: () => undefined, warn },
         ...(plan.hasKey && { key: KEY }),
         ...(coordinator && { coordinator }),
@@ -185,6 +199,7 @@ export class Fleet extends EventEmitter<Events> {
       process,
       cluster,
       startedAt,
+      leaseMs,
       state: 'starting',
       stall: { from: 0, until: 0 },
       stoppedUntil: 0,

@@ -6,8 +6,6 @@ export const TICK_MS = 250
 const BOOTSTRAP_MS = 59_000
 /** A process that is stuck for 10 s counts as lost, here on the fastest clock. */
 const STUCK_MS = 9_800
-/** Once all members are connected again, one of two holders gives way within a lease. */
-const MERGE_MS = 6_000
 
 class Pairs {
   private readonly keys = new Set<string>()
@@ -87,11 +85,12 @@ export class Outages {
   }
 
   tick(): void {
-    const { alive, running, now } = this.fleet
+    const { alive, running, now, longestLeaseMs } = this.fleet
     if (this.open !== undefined) this.open.survivors = alive
     if (this.sample() || this.open === undefined) return
     const isMerged = running.every((one) => alive.every((other) => isConnected(one, other)))
-    this.open.until = isMerged ? Math.min(this.open.until, now + MERGE_MS) : Infinity
+    // Once all members are connected again, one of two holders gives way within a lease.
+    this.open.until = isMerged ? Math.min(this.open.until, now + longestLeaseMs) : Infinity
     if (now > this.open.until) this.open = undefined
   }
 

@@ -1,3 +1,5 @@
+export const DEFAULT_LEASE_MS = 6_000
+
 /** A change of the deployment and faults, which overlap. Afterwards the cluster must recover. */
 export interface Episode {
   readonly change?: string
@@ -13,6 +15,8 @@ export interface Plan {
   /** 1, or more than half of `most`. */
   readonly minimum: number
   readonly hasCoordinator: boolean
+  /** The processes take these values of `leaseMs` in turn. */
+  readonly leasesMs: readonly number[]
   /** In addition to the millisecond of a LAN. */
   readonly roundTripMs: number
   readonly dnsLagMs: number

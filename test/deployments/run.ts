@@ -11,11 +11,11 @@ import type { Episode, Plan } from './plan.ts'
 
 /** The load goes on for this long after an episode, while the cluster recovers. */
 const AFTERMATH_MS = 4_000
-/** New acceptors report a recovery for a minute. */
+/** With the default lease. After a heal, new leases wait for one, and a recovery for another. */
 const CONVERGE_MS = 100_000
 const CALM_MS = 15_000
 /** A run that takes longer waits for a call that never settles. */
-const LONGEST_RUN_MS = 900_000
+const LONGEST_RUN_MS = 1_500_000
 
 export interface Outcome {
   /** The first violation that each checker found. */
@@ -112,11 +112,12 @@ class Run {
     const { fleet } = this
     await fleet.world.advance(AFTERMATH_MS)
     fleet.isUnderLoad = false
-    const deadline = fleet.now + CONVERGE_MS
+    const limitMs = CONVERGE_MS + 3 * fleet.extraLeaseMs
+    const deadline = fleet.now + limitMs
     do await fleet.world.advance(1_000)
     while (this.unsettled().length > 0 && fleet.now < deadline)
     for (const [name, text] of this.unsettled())
-      this.fail(name, `${CONVERGE_MS / 1_000} s later, ${text}`)
+      this.fail(name, `${limitMs / 1_000} s later, ${text}`)
     fleet.log('', 'CONVERGED')
     for (const checker of this.checkers.values()) await checker.probe?.()
     fleet.converged()

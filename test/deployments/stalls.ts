@@ -16,14 +16,29 @@ export const stalls: Readonly<Record<string, Inject>> = {
     }
     return undefined
   },
-  'blocking steps': (fleet, _victim, durationMs) => {
-    const victims = fleet.drawVictims()
-    const stepMs = fleet.draws.pick([100, 500, 1_000, 2_000, 2_400])
-    fleet.log('', `steps of ${stepMs} ms: ${ids(victims)}`)
-    fleet.troubles.push({ kind: 'steps', victims, stepMs })
-    for (const victim of victims) void workInSteps(fleet, victim, stepMs, fleet.now + durationMs)
+  'one blocked thread': (fleet, victim, durationMs) => {
+    fleet.troubles.push({ kind: 'block', victims: [victim] })
+    stall(fleet, [victim], 'block', durationMs)
     return undefined
   },
+  'blocking steps': (fleet, _victim, durationMs) => {
+    const stepMs = fleet.draws.pick([100, 500, 1_000, 2_000, 2_400])
+    return stepTogether(fleet, fleet.drawVictims(), stepMs, durationMs)
+  },
+  // The oldest process leads, and the youngest runs the singleton.
+  'long steps': (fleet, victim, durationMs) => {
+    const { draws, running } = fleet
+    const one = draws.pick([victim, running[0], running[running.length - 1]])
+    const stepMs = draws.pick([2_900, 4_000, 5_500, 8_000, 9_500, 0.4 * one.leaseMs])
+    return stepTogether(fleet, draws.chance(0.8) ? [one] : fleet.drawVictims(), stepMs, durationMs)
+  },
+}
+
+function stepTogether(fleet: Fleet, victims: Replica[], stepMs: number, forMs: number): undefined {
+  fleet.log('', `steps of ${stepMs} ms: ${ids(victims)}`)
+  fleet.troubles.push({ kind: 'steps', victims, stepMs })
+  for (const victim of victims) void workInSteps(fleet, victim, stepMs, fleet.now + forMs)
+  return undefined
 }
 
 function stallTogether(how: Stall['how']): Inject {

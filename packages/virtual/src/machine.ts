@@ -39,6 +39,8 @@ export class VirtualMachine {
   readonly sockets = new Set<VirtualSocket>()
   /** A firewall silently drops packets and new connections to these ports. */
   readonly filteredPorts = new Set<number>()
+  /** The same for what this machine sends. */
+  readonly filteredOutboundPorts = new Set<number>()
   hasPower = true
   hasProcess = true
   private readonly world: MachineWorld
@@ -119,6 +121,7 @@ export class VirtualMachine {
     const { machines, network, now } = this.world
     const to = machines.get(host)
     if (!this.hasProcess || to?.hasPower !== true || to.filteredPorts.has(port)) return undefined
+    if (this.filteredOutboundPorts.has(port)) return undefined
     return network.fate(this.index, to.index, now) === undefined ? to : undefined
   }
 

@@ -5,13 +5,16 @@ import type { Checker, Context } from './checker.ts'
 const JOIN_MS = 5_000
 /** Closed link ports have to show in `health()` within this time. */
 const NOTICE_MS = 25_000
+/** The manual advises an alert for a process that is not healthy for this long. */
+const ALERT_MS = 60_000
 
 /**
  * `joinCluster` resolves in time, a ready process stays ready until it leaves, closed link ports
- * show, and a cluster that has recovered is healthy and knows its members.
+ * show, one crash raises no alert, and a cluster that has recovered is healthy and knows its members.
  */
 export function health({ fleet, fail }: Context): Checker {
   let portsOpenAt = 0
+  const healthyAt = new Map<Replica, number>()
 
   const attach = (replica: Replica): void => {
     const { id, cluster } = replica
@@ -24,8 +27,19 @@ export function health({ fleet, fail }: Context): Checker {
     })
   }
 
+  const checkAlert = (): void => {
+    const { episode, running, now, convergedAt } = fleet
+    if (episode.change !== 'crash' || episode.faults.length > 0) return
+    for (const each of running) {
+      if (statusOf(each) === 'healthy') healthyAt.set(each, now)
+      const since = Math.max(healthyAt.get(each) ?? each.startedAt, convergedAt)
+      if (now - since >= ALERT_MS) fail(`${each.id} is ${statusOf(each)} for a minute`)
+    }
+  }
+
   const tick = (): void => {
     const { alive, now } = fleet
+    checkAlert()
     const late = alive.find(
       (each) =>
         each.state === 'starting' && now - Math.max(each.startedAt, each.stall.until) > JOIN_MS,

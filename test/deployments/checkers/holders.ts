@@ -1,8 +1,14 @@
+import type { Lease } from '../../../packages/toolkit/src/index.ts'
 import { isAlive, type Replica } from '../fleet.ts'
+import { DEFAULT_LEASE_MS } from '../plan.ts'
 import type { Context } from './checker.ts'
+import { Tokens } from './tokens.ts'
+import { longestWaitMs } from './waits.ts'
 
-/** A holder keeps its lease if its event loop runs this often. */
+/** A holder keeps the default lease if its event loop runs this often. */
 const LONGEST_STEP_MS = 2_500
+/** After a longer step it counts as lost, however long its lease is. */
+const LOST_STEP_MS = 9_500
 /** With steps this short, a renewal is in time even if the acceptors take them too. */
 const LONGEST_COMMON_STEP_MS = 500
 /** Work takes this long to end after its process has begun to leave. */
@@ -11,6 +17,7 @@ const WIND_DOWN_MS = 700
 interface Holder {
   readonly replica: Replica
   readonly signal: AbortSignal
+  readonly token: bigint
   /** It was asked to end because its process leaves, and still has the lease until it has. */
   isEnding: boolean
   /** The holders that it is known to be allowed beside. */
@@ -18,17 +25,20 @@ interface Holder {
 }
 
 /**
- * The processes that believe they hold one lease. It reports any two that do so at once, and any that
- * loses the lease without a cause.
+ * The processes that believe they hold one lease. It reports any two that do so at once, any that
+ * loses the lease without a cause, an outdated token, and a lease that is wanted but stays free.
  */
 export class Holders {
   private readonly context: Context
   private readonly name: string
   private readonly holders = new Set<Holder>()
+  private readonly tokens: Tokens
+  private heldAt = 0
 
   constructor(context: Context, name: 'singleton' | 'lock') {
     this.context = context
     this.name = name
+    this.tokens = new Tokens(context, name)
   }
 
   /** A stalled holder does not count, but its signal has to be aborted when it wakes. */
@@ -42,12 +52,18 @@ export class Holders {
     )
   }
 
+  /** Says which holder has a token that a fenced store would refuse. */
+  get outdated(): string | undefined {
+    return this.active.map((each) => this.tokens.outdated(each)).find(Boolean)
+  }
+
   /** Holds the lease until the signal aborts or the time is over. Returns whether it was lost. */
-  async hold(replica: Replica, signal: AbortSignal, durationMs = Infinity): Promise<boolean> {
+  async hold(replica: Replica, { signal, token }: Lease, durationMs = Infinity): Promise<boolean> {
     const { fleet } = this.context
     const { clock } = replica.process.runtime
-    const holder = { replica, signal, isEnding: false, excused: new Set<Holder>() }
-    fleet.log(replica.id, `takes the ${this.name}`)
+    const holder = { replica, signal, token, isEnding: false, excused: new Set<Holder>() }
+    fleet.log(replica.id, `takes the ${this.name} with ${token}`)
+    this.tokens.add(holder)
     for (const former of this.holders) this.checkAtWaking(former)
     this.holders.add(holder)
     this.check()
@@ -59,6 +75,7 @@ export class Holders {
     const isLost = isAborted && !holder.isEnding
     if (holder.isEnding) await new Promise<void>((resolve) => clock.after(WIND_DOWN_MS, resolve))
     this.holders.delete(holder)
+    this.heldAt = fleet.now
     fleet.log(replica.id, `${isLost ? 'loses' : 'releases'} the ${this.name}`)
     if (isLost) this.checkLoss(replica)
     return isLost
@@ -76,6 +93,17 @@ export class Holders {
         one.excused.add(other)
       }
     }
+  }
+
+  /** The replica has wanted the lease since that time. */
+  checkVacancy(replica: Replica, since: number): void {
+    const { fleet, fail } = this.context
+    if ([...this.holders].some((each) => isAlive(each.replica))) this.heldAt = fleet.now
+    const vacantMs = fleet.now - Math.max(since, this.heldAt, fleet.convergedAt)
+    // A process that blocks while its grant is on the way has the lease without knowing it.
+    const limitMs = longestWaitMs(fleet, replica) + fleet.extraLeaseMs
+    if (vacantMs <= limitMs || fleet.convergedAt === 0 || fleet.episode.change !== undefined) return
+    fail(`${replica.id} has waited ${Math.round(vacantMs)} ms for a free ${this.name}`)
   }
 
   private checkAtWaking({ replica }: Holder): void {
@@ -98,7 +126,8 @@ export class Holders {
     else if (onlyBlocked !== undefined && onlyBlocked !== replica) {
       fail(`${lost} because ${onlyBlocked.id} is blocked`)
     } else if (troubles.length === 1 && kind === 'steps') {
-      const longestMs = victims.length === 1 ? LONGEST_STEP_MS : LONGEST_COMMON_STEP_MS
+      const defaultMs = victims.length === 1 ? LONGEST_STEP_MS : LONGEST_COMMON_STEP_MS
+      const longestMs = Math.min((defaultMs * replica.leaseMs) / DEFAULT_LEASE_MS, LOST_STEP_MS)
       if (stepMs <= longestMs) fail(`${lost} in steps of ${stepMs} ms`)
     }
   }

@@ -32,10 +32,10 @@ export function locks(context: Context): Checker {
     busy.add(replica)
     waiting.set(replica, askedAt)
     await replica.cluster
-      .lock('invoice', ({ signal }) => {
+      .lock('invoice', (lease) => {
         waiting.delete(replica)
         checkOrder(replica, askedAt)
-        return holders.hold(replica, signal, durationMs)
+        return holders.hold(replica, lease, durationMs)
       })
       .catch(allowing(context, 'ERR_LEASE_LOST', 'ERR_CLOSED'))
     waiting.delete(replica)
@@ -47,7 +47,10 @@ export function locks(context: Context): Checker {
   })
   return {
     attach: (replica) => fleet.repeat(replica, 4_000, () => lock(replica)),
-    tick: () => holders.check(),
+    tick: () => {
+      holders.check()
+      for (const [each, at] of waiting) if (each.state === 'running') holders.checkVacancy(each, at)
+    },
     unsettled: () => {
       const starving = fleet.running.filter((each) => busy.has(each))
       return starving.length === 0 ? undefined : `${ids(starving)} still waits for the lock`

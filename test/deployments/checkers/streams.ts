@@ -87,8 +87,11 @@ export function streams({ fleet, draws, fail }: Context): Checker {
       const { now, troubles, convergedAt, running } = fleet
       const isSafe = convergedAt > 0 && troubles.length === 0 && running.some(isReady)
       safeSince = isSafe ? Math.min(safeSince, now) : Infinity
+      // A producer that works in long steps is slow, not gone.
+      const slow = troubles.flatMap(({ stepMs = 0, victims }) => (stepMs > 2_500 ? victims : []))
       for (const { replica, id, heardAt } of readers) {
-        const silentMs = now - Math.max(heardAt, replica.stall.until)
+        const stalls = [replica, ...slow].map(({ stall }) => stall.until)
+        const silentMs = now - Math.max(heardAt, ...stalls)
         if (replica.state === 'running' && silentMs > LONGEST_SILENCE_MS) {
           fail(`${replica.id} hangs in ${id}`)
         }

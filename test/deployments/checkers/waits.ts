@@ -1,4 +1,4 @@
-import type { Replica } from '../fleet.ts'
+import type { Fleet, Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 
 /** One blocked process holds up the others for 10 s at most, here on a slow clock. */
@@ -7,21 +7,22 @@ const BLOCKED_MS = 10_200
 const CALM_MS = 2_000
 const ROUND_TRIPS = 10
 
-/** A claim or a free lock is decided soon, also while one other process is blocked. */
+/** How long a call of this replica may wait for a decision in the present episode. */
+export function longestWaitMs(fleet: Fleet, caller: Replica): number {
+  const { troubles, plan, episode, running } = fleet
+  const travelMs = ROUND_TRIPS * plan.roundTripMs
+  if (episode.change !== undefined && plan.minimum > 1) return Infinity
+  if (troubles.length === 0)
+    return episode.change === 'rolling deploy' && plan.size === 1 ? Infinity : CALM_MS + travelMs
+  const blocked = fleet.onlyBlocked
+  const isPromised = blocked !== undefined && blocked !== caller && running.length > plan.minimum
+  return isPromised ? BLOCKED_MS + travelMs : Infinity
+}
+
+/** A claim or a free lock is decided soon, also while one other process is blocked or cut off. */
 export function waits(context: Context): Checker {
   const { fleet, draws, fail } = context
   let count = 0
-
-  const limitFor = (caller: Replica): number => {
-    const { troubles, plan, episode, running } = fleet
-    const travelMs = ROUND_TRIPS * plan.roundTripMs
-    if (episode.change !== undefined && plan.minimum > 1) return Infinity
-    if (troubles.length === 0)
-      return episode.change === 'rolling deploy' && plan.size === 1 ? Infinity : CALM_MS + travelMs
-    const blocked = fleet.onlyBlocked
-    const isPromised = blocked !== undefined && blocked !== caller && running.length > plan.minimum
-    return isPromised ? BLOCKED_MS + travelMs : Infinity
-  }
 
   const call = async (replica: Replica): Promise<void> => {
     const { id, cluster } = replica
@@ -33,11 +34,17 @@ export function waits(context: Context): Checker {
     await (isClaim ? cluster.claim(name, { ttlMs: 100_000 }) : cluster.lock(name, () => undefined))
     const tookMs = Math.round(fleet.now - askedAt)
     if (replica.state !== 'running' || troubles !== fleet.troubles) return
-    if (tookMs > limitFor(replica)) {
+    if (tookMs > longestWaitMs(fleet, replica)) {
       fail(`a ${isClaim ? 'claim' : 'free lock'} at ${id} took ${tookMs} ms`)
     }
   }
 
   const failed = allowing(context, 'ERR_LEASE_LOST', 'ERR_CLOSED')
+  fleet.on('quorum', (caller, withinMs) => {
+    const options = { ttlMs: 100_000, timeoutMs: withinMs }
+    caller.cluster.claim(`free ${++count}`, options).then((isWon) => {
+      if (!isWon) fail(`${caller.id} could not decide a claim within ${withinMs} ms`)
+    }, failed)
+  })
   return { attach: (replica) => fleet.repeat(replica, 6_000, () => call(replica).catch(failed)) }
 }

@@ -43,6 +43,8 @@ export class Leases implements Feature, Holder {
   private readonly clock: HolderClock
   private readonly writes: SharedWrites
   private readonly holdings = new Set<Holding>()
+  /** Those that are renewed before their work begins. */
+  private readonly aged: Holding[] = []
   private cancelTicks: CancelTimer | undefined
   private cancelDeadline: CancelTimer | undefined
   private isRenewing = false
@@ -92,6 +94,10 @@ export class Leases implements Feature, Holder {
     holding.extend(since, this.backend.leaseMs)
     this.holdings.add(holding)
     this.cancelTicks ??= every(this.node.clock, TICK_MS, () => this.check())
+    // A process that works in long steps gets an old grant, and its next timer is a step away.
+    if (this.now() - since > this.backend.leaseMs / 4 && this.aged.push(holding) === 1) {
+      void Promise.resolve().then(() => this.renew(this.aged.splice(0)))
+    }
     return holding
   }
 

@@ -134,7 +134,12 @@ export class PeerStore implements LeaseStore {
       new Promise((resolve) => {
         settle = resolve
         // Work that begins at the end of a turn leaves room for a renewal before its second step.
-        const done = (outcome: LeaseOutcome): void => void node.clock.defer(() => resolve(outcome))
+        // A grant that has waited for one step already would not outlast another.
+        const done = (outcome: LeaseOutcome): void => {
+          if (outcome === 'granted' && driver.holderNow() - ticket.stamp > ticket.leaseMs / 4) {
+            resolve(outcome)
+          } else node.clock.defer(() => resolve(outcome))
+        }
         if (isCancelled) resolve('refused')
         else driver.call(({ leases }) => leases.ask(ticket, { waits, waitedMs, floor, done }))
       })
@@ -169,6 +174,8 @@ export class PeerStore implements LeaseStore {
     if (this.granted.get(ticket.name)?.ticket === ticket) this.granted.delete(ticket.name)
     if (this.older.arePresent) this.older.release(ticket)
     this.driver.call(({ leases }) => leases.release(ticket))
+    // Others may wait for it, and the application may block again before the turn ends.
+    if (this.driver.machine.isWaking) this.driver.flush()
   }
 
   private ticketOf({ name, holder }: LeaseRequest, now: number): Ticket | undefined {

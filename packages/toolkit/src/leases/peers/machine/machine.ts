@@ -98,6 +98,11 @@ export class Machine {
     )
   }
 
+  /** This process has just stood still. */
+  get isWaking(): boolean {
+    return this.liveness.isWaking
+  }
+
   /** A change of epoch would need its answer. */
   get isNeeded(): boolean {
     const isAcceptor = ({ acceptors }: Epoch): boolean => acceptors.includes(this.host.self)
@@ -120,7 +125,7 @@ export class Machine {
       this.log.sweep(now, PAGES_PER_SWEEP)
       this.acceptor.table.sweep(now)
       this.tokens.sweep(now)
-      if (!this.liveness.isWaking) this.acceptor.askAboutDoubt()
+      if (!this.isWaking) this.acceptor.askAboutDoubt()
     }
     this.reconsider()
     this.leading?.leader.tick()
