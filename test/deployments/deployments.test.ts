@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { sleep } from '../../packages/toolkit/src/common/timing.ts'
 import { Proposer } from '../../packages/toolkit/src/leases/peers/machine/proposer.ts'
 import { PeerStore } from '../../packages/toolkit/src/leases/peers/peer-store.ts'
+import { instanceOf } from '../../packages/toolkit/src/leases/peers/protocol.ts'
 import { Joining } from '../../packages/toolkit/src/node/joining.ts'
 import { Deployment } from '../../packages/toolkit/src/testing/deployment.ts'
 import { checkers } from './checkers/all.ts'
@@ -92,6 +93,25 @@ describe('random deployments', () => {
     vi.spyOn(Proposer.prototype, 'possibleFounders').mockReturnValue(['p9'])
     const { violations } = await runSeed(1, { ...plan, checkers: ['recovery'] })
     expect(violations).toEqual([expect.stringMatching(/^recovery: p\d recovers although/)])
+  })
+
+  it('fail when a recovery forgets a claim that the survivor knew', async () => {
+    const { conclude } = Proposer.prototype
+    vi.spyOn(Proposer.prototype, 'conclude').mockImplementation(function (proposal) {
+      const outcome = conclude.call(this, proposal)
+      const { log } = this.parts.replication
+      for (const [key, , holder] of log.after(0, 0).claims) {
+        const isOfLost = outcome.lost.some((id) => holder.startsWith(instanceOf(id)))
+        if (isOfLost) log.shardOf(key).delete(key)
+      }
+      return outcome
+    })
+    const episodes = [{ faults: [] }, { change: 'crash', faults: [] }, { faults: [] }]
+    const crash = { ...plan, size: 2, checkers: ['claimsOnce'], episodes }
+    const violations = []
+    for (let seed = 1; seed <= 10; seed++)
+      violations.push(...(await runSeed(seed, crash)).violations)
+    expect(violations).toContainEqual(expect.stringMatching(/^claimsOnce: job \d+ was won by/))
   })
 
   it('fail when no singleton takes over', async () => {

@@ -101,7 +101,10 @@ export class Outages {
     const stalled = alive.filter(({ stall }) => stall.until > now)
     const stopped = stalled.filter(({ stoppedUntil }) => stoppedUntil > now)
     const stuck = stalled.filter(({ stall }) => now + TICK_MS - stall.from >= STUCK_MS)
-    if (!areAllAlone && cuts.size + stopped.length + stuck.length === 0) return false
+    // The sides of a split merge over links, so a process that has none remains a side.
+    const walled = this.open?.isLongSplit ? alive.filter(isFirewalled) : []
+    if (!areAllAlone && cuts.size + stopped.length + stuck.length + walled.length === 0)
+      return false
     if (this.open === undefined) {
       this.open = new Outage(now - TICK_MS)
       this.all.push(this.open)
@@ -115,7 +118,8 @@ export class Outages {
       const reached = areAllAlone ? new Set([from]) : this.reachedBy(from, stopped)
       for (const to of alive) {
         open.met.add(from, to)
-        if (!reached.has(to)) open.cut.add(from, to)
+        const isWalled = from !== to && (walled.includes(from) || walled.includes(to))
+        if (!reached.has(to) || isWalled) open.cut.add(from, to)
         // A newcomer gets no event for a process that fails before the two have met.
         const hasFailed = (): boolean => alive.some((each) => open.lost.has(each, to))
         const isNeverSeen =
@@ -144,6 +148,10 @@ export class Outages {
 /** Gossip is not enough: a busy process takes several of its steps to open a link. */
 function isConnected({ process: { node } }: Replica, { process: { name } }: Replica): boolean {
   return node.membership.get(name) !== undefined && node.state.instanceOf(name) !== undefined
+}
+
+function isFirewalled({ process }: Replica): boolean {
+  return process.machine.filteredOutboundPorts.size > 0
 }
 
 function knows(one: Replica, { process }: Replica): boolean {

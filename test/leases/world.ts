@@ -26,7 +26,6 @@ export interface Packet {
 export class Process implements Host {
   readonly self: string
   readonly leaseMs = LEASE_MS
-  readonly maxClaims = 10
   readonly machine: Machine
   stalledSince = 0
   stalledUntil = 0
@@ -59,6 +58,7 @@ export class Process implements Host {
   now = (): number => this.world.time
   holderNow = this.now
   wallNow = this.now
+  hasRoom = (): boolean => true
   minimum = (): number => this.world.minimum
 
   peers(): Peer[] {

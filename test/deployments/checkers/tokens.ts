@@ -20,7 +20,7 @@ export class Tokens {
   /** A new holder has the highest token, unless it may not have heard of a higher one yet. */
   add({ replica, token }: Grant): void {
     const { fleet, excuses, fail } = this.context
-    const higher = this.higherThan({ replica, token })
+    const higher = this.grants.findLast((each) => each.token >= token)
     if (higher !== undefined && !excuses.mayBeUnheardOf(higher.at)) {
       fail(`${replica.id} gets the ${this.name} with ${token} after ${higher.token}`)
     }
@@ -29,19 +29,12 @@ export class Tokens {
 
   /** Once the cluster has recovered, only a token whose holder has ended can be unknown. */
   outdated(holder: Grant): string | undefined {
-    const higher = this.higherThan(holder, ({ replica }) => isAlive(replica))
+    const higher = this.grants.findLast(
+      (each) => each.token > holder.token && isAlive(each.replica),
+    )
     return (
       higher &&
       `${holder.replica.id} holds the ${this.name} with ${holder.token}, below the ${higher.token} of ${higher.replica.id}`
     )
-  }
-
-  private higherThan(
-    { replica, token }: Grant,
-    counts: (grant: Grant) => boolean = () => true,
-  ): (Grant & { readonly at: number }) | undefined {
-    const isHigher = (each: Grant): boolean =>
-      each.token > token || (each.token === token && each.replica !== replica)
-    return this.grants.findLast((each) => isHigher(each) && counts(each))
   }
 }

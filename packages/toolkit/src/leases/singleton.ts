@@ -154,8 +154,7 @@ export class Singleton {
     while (!lease.signal.aborted) {
       const startedAt = clock.now()
       try {
-        this.starts++
-        await detached(() => work(lease))
+        await node.slices.call(() => this.start(work, lease))
         return
       } catch (error) {
         if (lease.signal.aborted) return
@@ -166,6 +165,13 @@ export class Singleton {
         pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
       }
     }
+  }
+
+  /** The lease may have ended while thousands of others were started. */
+  private start(work: Run, lease: Lease): unknown {
+    if (lease.signal.aborted) return undefined
+    this.starts++
+    return detached(() => work(lease))
   }
 
   private mayStart(): boolean {

@@ -123,6 +123,57 @@ it('cut links never shrink a majority, however long they last', async () => {
   expect(await winners(all, 'next report')).toBe(1)
 })
 
+describe('a process that no link reaches', () => {
+  function firewall({ machine }) {
+    for (const ports of [machine.filteredPorts, machine.filteredOutboundPorts]) ports.add(LINK_PORT)
+    machine.forgetConnections()
+  }
+
+  describe.each(['a newcomer', 'an acceptor'])('and was %s', (role) => {
+    async function walled() {
+      const { world, all } = await deploy(role === 'a newcomer' ? 2 : 3)
+      firewall(all[2] ?? world.start())
+      await world.advance(15_000)
+      expect(await winners([all[1]], 'before')).toBe(1)
+      return { world, all: all.slice(0, 2) }
+    }
+
+    it.each([0, 1])('stops no decision after the one at %i is replaced', async (index) => {
+      const { world, all } = await walled()
+      all[index].crash()
+      const since = world.now
+      world.start()
+      const survivor = [all[1 - index]]
+      expect([await winners(survivor, 'after'), await winners(survivor, 'before')]).toEqual([1, 0])
+      expect(world.now - since).toBeLessThan(20_000)
+    })
+
+    it.each([1, 2])('stops no decision after %i of the others were blocked', async (count) => {
+      const { world, all } = await walled()
+      await world.during(Promise.all(all.slice(0, count).map((each) => each.work(6_000))))
+      expect(await winners(all, 'after', { ttlMs: 15_000 })).toBe(1)
+    })
+  })
+
+  it('is waited for by newcomers, because it may be deciding alone', async () => {
+    const { world, all } = await deploy(1)
+    expect(await winners(all, 'report')).toBe(1)
+    firewall(all[0])
+    const newcomers = [world.start(), world.start()]
+    await world.advance(80_000)
+    expect(await winners(newcomers, 'report')).toBe(0)
+  })
+})
+
+it('the survivor of two is healthy again before an alert of a minute fires', async () => {
+  const { world, all } = await deploy(2)
+  all[0].crash()
+  await world.advance(15_000)
+  expect(codesOf(all[1])).toEqual(['claims-incomplete'])
+  await world.advance(25_000)
+  expect(codesOf(all[1])).toEqual([])
+})
+
 it('a process that cannot reach the leader decides by way of another acceptor', async () => {
   const { world, all } = await deploy(4)
   const pair = [all[0], all[3]]

@@ -1,4 +1,3 @@
-import { heapShare } from '@hearsay/memberlist/internal'
 import { every, oncePerTurn } from '../../common/timing.ts'
 import type { Feature } from '../../node/feature.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
@@ -6,7 +5,7 @@ import type { ClusterNode } from '../../node/node.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { HolderClock } from '../holder-clock.ts'
 import type { History } from './machine/epochs.ts'
-import type { Host, Peer, Status } from './machine/host.ts'
+import type { Growth, Host, Peer, Status } from './machine/host.ts'
 import { Machine } from './machine/machine.ts'
 import type { Message } from './machine/messages.ts'
 import { isHistory } from './machine/validate.ts'
@@ -24,13 +23,16 @@ import {
 
 /** The number of claims that an acceptor remembers, recently expired ones included. */
 export const MAX_CLAIMS = 2_000_000
-const CLAIM_BYTES = 250
+/**
+ * The part of the memory share that each kind leaves free. A full log then stops no lock, and the
+ * other acceptors have room for all that their leader has decided.
+ */
+const HEADROOM: Readonly<Record<Growth, number>> = { claim: 1 / 16, copy: 1 / 32, lease: 0 }
 const TICK_MS = 500
 const BUSY_TICK_MS = 100
 
 /** Runs the state machine on the node: it feeds it the view, the time and the messages. */
 export class Driver implements Feature, Host {
-  readonly maxClaims = Math.floor(heapShare(1 / 8, MAX_CLAIMS * CLAIM_BYTES) / CLAIM_BYTES)
   readonly leaseMs: number
   self = ''
   /** The joined processes of releases without epochs, the oldest first. */
@@ -50,6 +52,7 @@ export class Driver implements Feature, Host {
     this.holderClock = node.use(HolderClock)
     this.mailbox = new Mailbox(node, () => this.relays())
     this.flushSoon = oncePerTurn(node.clock, () => this.flush())
+    node.memory.shares.leases.track(() => this.started?.bytes ?? 0)
   }
 
   /** It exists once the node has its name. */
@@ -143,6 +146,12 @@ export class Driver implements Feature, Host {
 
   wallNow(): number {
     return this.node.clock.wallNow()
+  }
+
+  hasRoom(kind: Growth, bytes = 0): boolean {
+    const share = this.node.memory.shares.leases
+    if (kind === 'claim' && this.machine.log.size >= MAX_CLAIMS) return false
+    return share.room > bytes + HEADROOM[kind] * share.maxBytes || share.refuse()
   }
 
   /** Processes of older releases make up the rest of the minimum, by their own votes. */

@@ -316,6 +316,7 @@ export class OlderReleases implements Feature {
   /** Commits claims. Version 0.1 has decided already when it says this, and names no holder. */
   private async take(entries: readonly Claim[]): Promise<boolean> {
     const { driver, node } = this
+    if (!driver.hasRoom('copy')) return false
     const commit = async (entry: Claim): Promise<boolean> => {
       const [name, ttlMs, holder = this.proxied.get(name)?.ticket.owner] = entry
       if (entry[2] === undefined) this.import([name, ttlMs, holder ?? ''])
@@ -404,6 +405,7 @@ export class OlderReleases implements Feature {
     }
     const page = answer as Page
     const { table } = this.driver.machine.acceptor
+    if (page.claims.length > 0 && !this.driver.hasRoom('copy')) return false
     for (const entry of page.claims) this.import(entry)
     table.highestToken = Math.max(table.highestToken, page.token)
     transfer.cursor = page.cursor

@@ -63,9 +63,12 @@ export class PeerStore implements LeaseStore {
   async claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean> {
     this.checkCompany()
     const decide = async (): Promise<boolean> => {
-      const outcome = await this.until<ClaimOutcome>(signal, (machine, done) =>
-        machine.claims.claim(request, done),
-      )
+      // A winner keeps its own claim.
+      const outcome = this.driver.hasRoom('copy')
+        ? await this.until<ClaimOutcome>(signal, (machine, done) =>
+            machine.claims.claim(request, done),
+          )
+        : 'full'
       if (outcome !== 'full') return outcome === 'won'
       throw new ClaimsFullError(
         'The acceptors remember as many claims as they can; give them a shorter `ttlMs`.',

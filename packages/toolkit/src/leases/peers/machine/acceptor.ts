@@ -1,7 +1,7 @@
 import type { ClaimLog } from './claim-log.ts'
 import type { Epoch, Epochs } from './epochs.ts'
 import type { Host } from './host.ts'
-import { LeaseTable } from './lease-table.ts'
+import { LEASE_BYTES, LeaseTable } from './lease-table.ts'
 import type { Body, Chain, Message, OwnerEntry } from './messages.ts'
 
 export type Vote = Extract<Message, { readonly chain: Chain }>
@@ -102,6 +102,8 @@ export class Acceptor {
 
   onInstall(from: string, { epoch, snapshot }: Body<'install'>): void {
     if (epoch.number >= this.promised && epoch.number !== this.installed?.number) {
+      const count = snapshot.owners.reduce((sum, [, , leases]) => sum + leases.length, 0)
+      if (!this.host.hasRoom('lease', count * LEASE_BYTES - this.table.heapBytes)) return
       const table = new LeaseTable()
       table.merge(this.host.now(), snapshot, true)
       this.install(epoch, table)
@@ -127,6 +129,8 @@ export class Acceptor {
     const { chain } = vote
     const { host, epoch, table } = this
     if (!this.votesIn(from, chain.epoch) || epoch?.acceptors[chain.route[0]] !== host.self) return
+    const isNew = !(vote.type === 'grant' ? table.get(vote.name) : this.claims.get(vote.claim[0]))
+    if (isNew && !host.hasRoom(vote.type === 'grant' ? 'lease' : 'copy')) return
     const now = host.now()
     if (vote.type === 'decision') this.claims.merge(now, vote.claim)
     else

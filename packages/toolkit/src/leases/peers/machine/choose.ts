@@ -25,13 +25,15 @@ export function chooseAcceptors(
   const count = acceptorCount(staying.length, minimum)
   const isFit = ({ id }: Peer): boolean =>
     host.statusOf(id) === 'up' || (present.includes(id) && !liveness.isOverdue(id))
+  const isWanted = (peer: Peer): boolean =>
+    isFit(peer) && (present.includes(peer.id) || !liveness.wasStuckLately(peer.id))
   const chosen = new Set(living.filter(({ id }) => id === host.self))
   const fill = (size: number, peers: readonly Peer[], accepts: (peer: Peer) => boolean): void => {
     for (const peer of peers) if (chosen.size < size && accepts(peer)) chosen.add(peer)
   }
   const isAlone = (peer: Peer): boolean => ![...chosen].some((each) => each.host === peer.host)
-  fill(count, staying, (peer) => isFit(peer) && isAlone(peer))
-  fill(count, staying, isFit)
+  fill(count, staying, (peer) => isWanted(peer) && isAlone(peer))
+  fill(count, staying, isWanted)
   fill(minimum, living, isFit)
   return [...chosen].map(({ id }) => id)
 }

@@ -1,5 +1,6 @@
 import { CLAIM_RETENTION_MS } from '../../lease-store.ts'
 import type { ClaimEntry, VersionVector } from './messages.ts'
+import { textBytes } from './text-bytes.ts'
 
 export interface ClaimRecord {
   readonly key: string
@@ -28,6 +29,8 @@ export interface ClaimPage {
 }
 
 const PAGE_SIZE = 1_000
+/** The memory that a record takes, apart from its texts. */
+const RECORD_BYTES = 180
 /** How many pages one call skips when the reader has their claims already. */
 const PAGES_SKIPPED = 50
 /** One `Map` of a million keys would block the event loop each time it grows. */
@@ -43,6 +46,7 @@ export function entryOf(now: number, record: ClaimRecord): ClaimEntry {
 /** The claims that a process knows, by key and in the order of writing. Logs merge in any order. */
 export class ClaimLog {
   size = 0
+  bytes = 0
   /** The cursor of a reader that has everything. */
   end = 0
   private readonly own: Origin
@@ -99,6 +103,13 @@ export class ClaimLog {
     this.put(now, { key, holder, until, epoch, origin: this.originOf(id), sequence, position })
   }
 
+  /** The memory that those of the entries would take whose keys are new. */
+  bytesToAdd(entries: readonly ClaimEntry[]): number {
+    let bytes = 0
+    for (const [key, , holder] of entries) if (!this.get(key)) bytes += bytesOf(key, holder)
+    return bytes
+  }
+
   /** This log has been given all of a log that had this vector. */
   cover(vector: VersionVector): void {
     for (const [id, sequence] of vector) {
@@ -145,6 +156,7 @@ export class ClaimLog {
     if (!shard.has(record.key)) this.size++
     shard.set(record.key, record)
     record.origin.records++
+    this.bytes += bytesOf(record.key, record.holder)
     const last = this.pages.at(-1)
     if (last !== undefined && last.length < PAGE_SIZE) last.push(record)
     else {
@@ -158,6 +170,7 @@ export class ClaimLog {
   private retain(now: number, record: ClaimRecord): boolean {
     const { key, until, origin } = record
     if (until + CLAIM_RETENTION_MS > now) return true
+    this.bytes -= bytesOf(key, record.holder)
     if (--origin.records === 0 && origin !== this.own) this.origins.delete(origin.id)
     if (this.get(key) !== record) return false
     this.shardOf(key).delete(key)
@@ -179,6 +192,10 @@ export class ClaimLog {
     this.shards[hash] = shard
     return shard
   }
+}
+
+function bytesOf(key: string, holder: string): number {
+  return RECORD_BYTES + textBytes(key) + holder.length
 }
 
 function endOf(page: readonly ClaimRecord[]): number {

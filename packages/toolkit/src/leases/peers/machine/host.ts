@@ -13,17 +13,21 @@ export interface Peer {
   readonly isLeaving: boolean
 }
 
+/** What takes memory: a claim that this leader decides, a copy of one, and a lease or a waiter. */
+export type Growth = 'claim' | 'copy' | 'lease'
+
 /** All that the state machine takes from its surroundings. No call may re-enter the machine. */
 export interface Host {
   readonly self: string
   /** How long the leases of this process last. */
   readonly leaseMs: number
-  readonly maxClaims: number
   /** The monotonic time. Acceptors use it, because it never runs ahead. */
   now(): number
   /** The monotonic time plus any time in suspension. Holders use it, because it never lags. */
   holderNow(): number
   wallNow(): number
+  /** Whether the memory budget allows more of this, and this many bytes beyond the usual. */
+  hasRoom(kind: Growth, bytes?: number): boolean
   /** The fewest acceptors that may decide. */
   minimum(): number
   /** All processes, this one included: the oldest first, and those that are joining last. */

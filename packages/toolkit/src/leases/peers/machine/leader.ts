@@ -51,6 +51,10 @@ export class Leader {
     return this.unspread.size + this.ended.size > 0 || this.expiry.isBusy || this.queues.isBusy
   }
 
+  get bytes(): number {
+    return this.queues.bytes
+  }
+
   onClaim(from: string, { key, holder, ttlMs, ageMs, stamp, isRetry }: Body<'claim'>): void {
     const { host, claims, epoch } = this
     const followers = this.followersUp(from)
@@ -59,7 +63,7 @@ export class Leader {
     if ((this.table.get(key)?.session.owner ?? holder) !== holder) return
     const now = host.now()
     let record = claims.get(key)
-    if (record === undefined && claims.size >= host.maxClaims) {
+    if (record === undefined && !host.hasRoom('claim')) {
       host.send(from, { type: 'full', caller: holder, key })
       return
     }
@@ -84,7 +88,7 @@ export class Leader {
     const lease = table.get(name)
     const isHolder = lease?.session.owner === owner && lease.ticket === ticket
     const waiter = { client: from, request, heardAt: now, since: now - request.waitedMs }
-    const isFull = lease === undefined && table.bytes >= MAX_LEASE_BYTES
+    const isFull = lease === undefined && (table.bytes >= MAX_LEASE_BYTES || !host.hasRoom('lease'))
     // A holder from another lineage asks for its lease again, and names its token.
     const isForeign = !isHolder && owner === from && request.floor > 0
     if (isForeign && lease !== undefined) tokens.addForeign(now, name, request.floor)

@@ -5,6 +5,8 @@ import type { LeaseEntry, OwnerEntry, Snapshot } from './messages.ts'
 const RETENTION_MS = 60_000
 /** The bytes of a lease in a snapshot, apart from its name. */
 const ENTRY_BYTES = 40
+/** The memory that a lease takes beyond those bytes. */
+export const LEASE_BYTES = 180
 
 /** The leases of one owner. They expire together, so one small message renews them all. */
 export interface Session {
@@ -34,6 +36,10 @@ export class LeaseTable {
   /** The size of a snapshot, roughly. */
   bytes = 0
   private readonly leases = new Map<string, LeaseRecord>()
+
+  get heapBytes(): number {
+    return this.bytes + LEASE_BYTES * (this.leases.size + this.sessions.size)
+  }
 
   get(name: string): LeaseRecord | undefined {
     return this.leases.get(name)

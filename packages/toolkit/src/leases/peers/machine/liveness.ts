@@ -1,11 +1,13 @@
 import type { Host, Status } from './host.ts'
 
-/** A process that stood still for this long may have been given up as failed or stuck. */
-export const DOUBT_MS = 4_500
 /** How long a process is waited for, counting only time in which this one was awake. */
 const PATIENCE_MS = 10_000
 /** Gossip calls a process stuck when it has been blocked for this long. */
 const STUCK_AFTER_MS = 2_000
+/** Waiting for a second step of this length could use up the patience, given that news is late. */
+const LONG_STEP_MS = 3_500
+/** If a process that has woken works in steps, gossip calls it stuck again within this time. */
+const NEXT_STEP_MS = 3_000
 /** After a longer gap between two inputs, what this process knows of the others is old news. */
 const ASLEEP_MS = 1_500
 /** The time for fresh news to arrive. */
@@ -13,14 +15,20 @@ const WAKING_MS = 1_000
 /** A process that was heard this lately has not failed, and is about to refute that. */
 const REFUTING_MS = 1_000
 const MAX_DEPARTED = 1_000
+/** How long a departure is remembered, unless it is that of an acceptor. */
+const DEPARTED_MS = 600_000
 
 /** Judges which processes are worth waiting for. It decides about time, and about recovery. */
 export class Liveness {
   private readonly host: Host
   private readonly silentSince = new Map<string, number>()
   private readonly stuckSince = new Map<string, number>()
+  private readonly stuckAt = new Map<string, number>()
   private readonly heardAt = new Map<string, number>()
-  private readonly departed = new Map<string, 'left' | 'failed'>()
+  private readonly departed = new Map<
+    string,
+    { readonly how: 'left' | 'failed'; readonly at: number }
+  >()
   private ranAt: number
   private wokeAt = Number.NEGATIVE_INFINITY
   private sleptMs = 0
@@ -60,6 +68,7 @@ export class Liveness {
     }
     for (const id of ids) {
       const status = this.host.statusOf(id)
+      if (status === 'stuck') this.stuckAt.set(id, now)
       track(this.silentSince, id, status !== 'up' && now)
       track(this.stuckSince, id, isDown(status) && now - (status === 'stuck' ? STUCK_AFTER_MS : 0))
     }
@@ -67,6 +76,7 @@ export class Liveness {
       for (const id of times.keys()) if (!ids.has(id)) times.delete(id)
     }
     for (const [id, at] of this.heardAt) if (now - at >= REFUTING_MS) this.heardAt.delete(id)
+    for (const [id, at] of this.stuckAt) if (now - at >= NEXT_STEP_MS) this.stuckAt.delete(id)
   }
 
   /** A message shows that its sender runs, whatever gossip says. */
@@ -78,9 +88,16 @@ export class Liveness {
 
   depart(id: string, how: 'left' | 'failed'): void {
     const { departed } = this
-    if (!this.hasLeft(id)) departed.set(id, how)
+    if (!this.hasLeft(id)) departed.set(id, { how, at: this.host.now() })
     const [first] = departed.keys()
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
+  }
+
+  sweep(): void {
+    const before = this.host.now() - DEPARTED_MS
+    for (const [id, { at }] of this.departed) {
+      if (at < before && !this.silentSince.has(id)) this.departed.delete(id)
+    }
   }
 
   /** It was running behind a split after all, so gossip gets the time to find it again. */
@@ -98,7 +115,7 @@ export class Liveness {
   }
 
   hasLeft(id: string): boolean {
-    return this.departed.get(id) === 'left'
+    return this.departed.get(id)?.how === 'left'
   }
 
   /** It has gone, or its application has not run for a long time. A cut link is not enough. */
@@ -114,10 +131,14 @@ export class Liveness {
     return this.isLost(id) || this.hasLasted(this.silentSince.get(id))
   }
 
-  /** It is blocked, and will doubt its state when it wakes. */
-  willDoubt(id: string): boolean {
+  /** It may be only between two steps. */
+  wasStuckLately(id: string): boolean {
+    return this.stuckAt.has(id)
+  }
+
+  isInLongStep(id: string): boolean {
     const since = this.host.statusOf(id) === 'stuck' ? this.stuckSince.get(id) : undefined
-    return since !== undefined && this.host.now() - Math.max(since, this.wokeAt) >= DOUBT_MS
+    return since !== undefined && this.host.now() - Math.max(since, this.wokeAt) >= LONG_STEP_MS
   }
 
   /** It was out of reach even before this process last stood still. */

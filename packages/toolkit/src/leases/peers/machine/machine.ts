@@ -6,7 +6,7 @@ import { Followers } from './followers.ts'
 import type { Host } from './host.ts'
 import { Leader } from './leader.ts'
 import { LeaseClient } from './lease-client.ts'
-import { DOUBT_MS, Liveness } from './liveness.ts'
+import { Liveness } from './liveness.ts'
 import { Merging } from './merging.ts'
 import type { Body, Message, Sealed } from './messages.ts'
 import type { Outcome } from './proposer.ts'
@@ -14,6 +14,8 @@ import { Replication } from './replication.ts'
 import { Succession } from './succession.ts'
 import { Tokens } from './tokens.ts'
 
+/** A process that stood still for this long may have been given up as failed or stuck. */
+const DOUBT_MS = 4_500
 const PAGES_PER_SWEEP = 10
 const SWEEP_INTERVAL_MS = 500
 /** These may complete a change of epoch. */
@@ -98,6 +100,12 @@ export class Machine {
     )
   }
 
+  /** The memory that it takes. */
+  get bytes(): number {
+    const waiterBytes = this.leading?.leader.bytes ?? 0
+    return this.log.bytes + this.acceptor.table.heapBytes + this.tokens.bytes + waiterBytes
+  }
+
   /** This process has just stood still. */
   get isWaking(): boolean {
     return this.liveness.isWaking
@@ -125,6 +133,9 @@ export class Machine {
       this.log.sweep(now, PAGES_PER_SWEEP)
       this.acceptor.table.sweep(now)
       this.tokens.sweep(now)
+      this.replication.sweep()
+      // Until the first epoch, any process that has failed may have begun one.
+      if (this.epochs.current !== undefined) this.liveness.sweep()
       if (!this.isWaking) this.acceptor.askAboutDoubt()
     }
     this.reconsider()

@@ -96,7 +96,7 @@ export class Proposer {
   private lacksOnlyBlockedLeader(): boolean {
     const { host, epochs, liveness } = this.parts
     const leader = epochs.current?.acceptors[0]
-    if (leader === undefined || !liveness.willDoubt(leader) || !this.hasAnswered(host.self))
+    if (leader === undefined || !liveness.isInLongStep(leader) || !this.hasAnswered(host.self))
       return false
     const isPair = ({ acceptors }: Epoch): boolean =>
       acceptors.length === 2 && acceptors.includes(leader) && acceptors.includes(host.self)

@@ -51,9 +51,9 @@ export class Replication {
   }
 
   onOffer(from: string, { end }: Body<'offer'>): void {
+    if (from === this.host.self) return
     const progress = this.progressOf(from)
     progress.offered = Math.max(progress.offered, end)
-    if (from === this.host.self) return
     if (progress.fetched >= end) this.host.send(from, { type: 'copied', cursor: progress.fetched })
     else if (this.host.now() >= progress.pulledAt + RETRY_MS) this.pull(from)
   }
@@ -74,6 +74,9 @@ export class Replication {
     const now = this.host.now()
     const progress = this.progressOf(from)
     if (after !== progress.fetched) return
+    // The sender offers its log again, and the copy goes on when claims have expired here.
+    const bytes = this.log.bytesToAdd(claims)
+    if (bytes > 0 && !this.host.hasRoom('copy', bytes)) return
     for (const entry of claims) this.log.merge(now, entry)
     this.log.cover(known)
     const news = tokens.filter(([name, token]) => this.tokens.addForeign(now, name, token))
@@ -92,6 +95,11 @@ export class Replication {
 
   forget(id: string): void {
     this.peers.delete(id)
+  }
+
+  /** A question about a process that has gone brings its entry back. */
+  sweep(): void {
+    for (const id of this.peers.keys()) if (this.host.statusOf(id) === 'absent') this.forget(id)
   }
 
   pull(from: string): void {

@@ -2,6 +2,8 @@ import type { TokenEntry } from './messages.ts'
 
 const MAX_NAMES = 1_000
 const RETENTION_MS = 3_600_000
+/** The memory that an entry with a long name takes. */
+const ENTRY_BYTES = 400
 
 /** The highest token of each of the names that were granted last. */
 class Recent {
@@ -9,6 +11,10 @@ class Recent {
 
   get entries(): TokenEntry[] {
     return Array.from(this.tokens, ([name, { token }]) => [name, token])
+  }
+
+  get size(): number {
+    return this.tokens.size
   }
 
   get(name: string): number {
@@ -47,6 +53,10 @@ export class Tokens {
 
   get entries(): TokenEntry[] {
     return [...this.own.entries, ...this.foreign.entries]
+  }
+
+  get bytes(): number {
+    return ENTRY_BYTES * (this.own.size + this.foreign.size)
   }
 
   /** What another lineage has granted. */

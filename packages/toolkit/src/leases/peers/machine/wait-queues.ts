@@ -1,5 +1,6 @@
 import type { Host } from './host.ts'
 import type { Body } from './messages.ts'
+import { textBytes } from './text-bytes.ts'
 
 /** A request for a lease, as the leader last heard it. */
 export interface Waiter {
@@ -12,6 +13,8 @@ export interface Waiter {
 
 interface Queue {
   readonly waiters: Waiter[]
+  /** When each client last asked for this name. */
+  readonly heardAt: Map<string, number>
   checkedAt: number
 }
 
@@ -19,18 +22,23 @@ interface Queue {
 const SILENT_MS = 3_000
 /** A client that seems unreachable or stuck gets the lease only right after it was heard. */
 const DOUBTED_MS = 50
-/** A silent client's requests are dropped. They get their place back when they are repeated. */
+/**
+ * Requests that are not repeated are dropped, as their release may have been lost. They get their
+ * place back when they are repeated after all.
+ */
 const FORGET_MS = 10_000
 /** How long a request that does not wait is kept while the holder is asked. */
 const CHECK_MS = 1_000
 /** Further requests are dropped, and their clients repeat them. */
 const MAX_WAITERS = 100_000
+/** The memory that a waiter with a queue of its own takes, apart from the name. */
+const WAITER_BYTES = 700
 
 /** The leader's queue for each lease that is wanted, in the order of the calls. */
 export class WaitQueues {
+  bytes = 0
   private readonly host: Host
   private readonly queues = new Map<string, Queue>()
-  private readonly heardAt = new Map<string, number>()
   private count = 0
   private impatient = 0
 
@@ -48,15 +56,20 @@ export class WaitQueues {
 
   add(waiter: Waiter): void {
     const { name, owner, ticket, isRetry } = waiter.request
-    this.heardAt.set(waiter.client, waiter.heardAt)
-    const queue = this.queues.get(name) ?? { waiters: [], checkedAt: waiter.heardAt }
+    const queue: Queue = this.queues.get(name) ?? {
+      waiters: [],
+      heardAt: new Map(),
+      checkedAt: waiter.heardAt,
+    }
+    queue.heardAt.set(waiter.client, waiter.heardAt)
     const { waiters } = queue
     const known = isRetry ? indexOf(waiters, owner, ticket) : -1
     if (known >= 0) waiters[known] = { ...waiter, since: waiters[known].since }
-    if (known >= 0 || this.count >= MAX_WAITERS) return
+    if (known >= 0 || this.count >= MAX_WAITERS || !this.host.hasRoom('lease')) return
     this.queues.set(name, queue)
     waiters.splice(waiters.findLastIndex(({ since }) => since <= waiter.since) + 1, 0, waiter)
     this.count++
+    this.bytes += WAITER_BYTES + textBytes(name)
     if (isImpatient(waiter)) this.impatient++
   }
 
@@ -67,9 +80,10 @@ export class WaitQueues {
 
   /** Removes the first waiter that can take the lease now. Those that do not wait are refused. */
   takeFirst(name: string): Waiter | undefined {
-    const { host, heardAt } = this
-    const waiters = this.queues.get(name)?.waiters
-    if (waiters === undefined) return undefined
+    const { host } = this
+    const queue = this.queues.get(name)
+    if (queue === undefined) return undefined
+    const { waiters, heardAt } = queue
     const now = host.now()
     const index = waiters.findIndex(({ client }) => {
       const silentMs = now - (heardAt.get(client) ?? Number.NEGATIVE_INFINITY)
@@ -103,11 +117,11 @@ export class WaitQueues {
 
   /** Drops what has waited in vain, and returns the names that are still wanted. */
   sweep(): string[] {
-    const { heardAt, queues } = this
+    const { queues } = this
     const now = this.host.now()
-    const { size } = heardAt
-    for (const [client, at] of heardAt) if (now - at > FORGET_MS) heardAt.delete(client)
-    for (const name of queues.keys()) {
+    for (const [name, { heardAt }] of queues) {
+      const { size } = heardAt
+      for (const [client, at] of heardAt) if (now - at > FORGET_MS) heardAt.delete(client)
       if (heardAt.size < size) this.removeAll(name, ({ client }) => !heardAt.has(client))
       this.refuseImpatient(name, now - CHECK_MS)
     }
@@ -126,6 +140,7 @@ export class WaitQueues {
     const [waiter] = waiters.splice(index, 1)
     if (waiters.length === 0) this.queues.delete(name)
     this.count--
+    this.bytes -= WAITER_BYTES + textBytes(name)
     if (isImpatient(waiter)) this.impatient--
     return waiter
   }

@@ -1,0 +1,74 @@
+import { describe, expect, it } from 'vitest'
+import { anHour, deploy, Runs, untilAborted } from './support.ts'
+
+describe('after a heal', () => {
+  it.each([1, 2, 3, 4])('the singleton runs with the highest token, with seed %i', async (seed) => {
+    const { world, all } = await deploy(2, {}, seed)
+    const runs = new Runs()
+    for (const each of all) runs.add(each)
+    await world.advance(1_000)
+    world.partition([all[1]])
+    await world.advance(12_000)
+    world.heal()
+    await world.advance(60_000)
+    const leases = runs.started.map(({ lease }) => lease)
+    const [holder, ...others] = leases.filter(({ signal }) => !signal.aborted)
+    expect([leases.length > 1, others]).toEqual([true, []])
+    expect(leases.filter(({ token }) => token > holder.token)).toEqual([])
+  })
+
+  it.each([0, 1])(
+    'a holder at %i is aborted if a later holder has come and gone',
+    async (index) => {
+      const { world, all } = await deploy(2)
+      const [{ cluster }, other] = [all[index], all[1 - index]]
+      world.partition([all[1]])
+      await world.advance(15_000)
+      const holding = cluster.lock('ledger', untilAborted).catch(({ code }) => code)
+      cluster.lock('uncontested', untilAborted).catch(() => undefined)
+      await world.advance(1_000)
+      await other.cluster.lock('ledger', () => undefined)
+      world.heal()
+      await world.advance(40_000)
+      expect(cluster.stats().locks).toMatchObject({ held: 1, lost: 1 })
+      expect(await holding).toBe('ERR_LEASE_LOST')
+    },
+  )
+
+  it.each([-600_000, 600_000])(
+    'tokens go on above those of a clock that is %i ms off',
+    async (wallOffsetMs) => {
+      const { world, all } = await deploy(0)
+      all.push(await world.join(), await world.join({}, { wallOffsetMs }))
+      const tokens = () =>
+        Promise.all(all.map(({ cluster }) => cluster.lock('a', ({ token }) => Number(token))))
+      world.partition([all[1]])
+      await world.advance(15_000)
+      const before = await tokens()
+      world.heal()
+      await world.advance(40_000)
+      expect(Math.min(...(await tokens()))).toBeGreaterThan(Math.max(...before))
+    },
+  )
+
+  it.each([1, 2, 3])(
+    'the larger side wins none of its own keys again, with seed %i',
+    async (seed) => {
+      const { world, all } = await deploy(5, {}, seed)
+      world.network.change({ delayMs: [5, 5] })
+      world.partition([all[4]])
+      await world.advance(69_000)
+      const keys = Array.from({ length: 300 }, (_, index) => `webhook ${index}`)
+      await Promise.all(keys.map((key) => all[1].cluster.claim(key, anHour)))
+      await world.advance(1_000)
+      world.heal()
+      const again = []
+      for (const key of keys) {
+        again.push(all[3].cluster.claim(key, anHour))
+        await world.advance(10)
+      }
+      expect(await Promise.all(again)).not.toContain(true)
+      expect(all[3].cluster.stats().claims).toMatchObject({ lost: 300, undecided: 0 })
+    },
+  )
+})

@@ -1,0 +1,105 @@
+import { describe, expect, it } from 'vitest'
+import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
+import { deploy, untilAborted, winners } from './support.ts'
+
+/** Works in synchronous steps with one turn of the event loop between them. Returns what ends it. */
+function workInSteps(process: VirtualProcess, stepMs: number) {
+  let isOver = false
+  const work = async () => {
+    while (!isOver) {
+      await process.work(stepMs)
+      await process.turn()
+    }
+  }
+  void work()
+  return () => {
+    isOver = true
+  }
+}
+
+describe('a holder with a lease of a minute', () => {
+  const options = { leaseMs: 60_000 }
+
+  it.each([0, 1])('at %i of two never runs beside the other in steps of 25 s', async (index) => {
+    const { world, all } = await deploy(2, options)
+    const holder = all[index]
+    let intactAt = 0
+    const holding = holder.cluster.lock('batch', async ({ signal }) => {
+      while (!signal.aborted && world.now < 200_000) {
+        intactAt = world.now
+        await holder.work(25_000)
+        await holder.turn()
+      }
+    })
+    await world.advance(100)
+    const next = all[1 - index].cluster.lock('batch', () => world.now)
+    await holding.catch(() => undefined)
+    expect(await next).toBeGreaterThan(intactAt)
+  })
+
+  it.each([
+    [1, 1],
+    [2, 1],
+    [2, 2],
+    [3, 1],
+    [3, 2],
+  ])('keeps it while all of %i take steps of 8 s, with a minimum of %i', async (count, minimum) => {
+    const { world, all } = await deploy(0)
+    all.push(...Array.from({ length: count }, () => world.start({ ...options, minimum })))
+    await world.advance(10_000)
+    const isAborted = await all.at(-1).cluster.lock('batch', async ({ signal }) => {
+      const ends = all.map((each) => workInSteps(each, 8_000))
+      await world.advance(150_000)
+      for (const end of ends) end()
+      return signal.aborted
+    })
+    expect(isAborted).toBe(false)
+  })
+})
+
+describe.each([
+  [2, 0],
+  [2, 1],
+  [3, 0],
+  [3, 2],
+])('among %i, the process at %i', (count, index) => {
+  it.each([2_400, 2_900, 4_000, 5_500, 8_000])(
+    'holds up the others for 10 s at most in steps of %i ms, and costs them no lease',
+    async (stepMs) => {
+      const { world, all } = await deploy(count)
+      const [busy, idle] = [all[index], all[index === 1 ? 0 : 1]]
+      idle.cluster.lock('own', untilAborted).catch(() => undefined)
+      await world.advance(1_000)
+      busy.cluster.lock('invoice', () => undefined).catch(() => undefined)
+      await busy.turn()
+      const end = workInSteps(busy, stepMs)
+      await world.advance(100)
+      const since = world.now
+      await Promise.all([idle.cluster.lock('invoice', () => undefined), winners([idle], 'report')])
+      expect(world.now - since).toBeLessThan(10_000)
+      await world.advance(30_000)
+      end()
+      expect(idle.cluster.stats().locks).toMatchObject({ held: 1, lost: 0 })
+    },
+  )
+
+  it('gets and keeps a lock in steps of 2.4 s', async () => {
+    const { world, all } = await deploy(count)
+    const end = workInSteps(all[index], 2_400)
+    await all[index].turn()
+    const work = ({ signal }) => world.advance(20_000).then(() => signal.aborted)
+    expect(await all[index].cluster.lock('batch', work, { timeoutMs: 20_000 })).toBe(false)
+    end()
+  })
+})
+
+it('a stall that is long over does not slow down the replacement of a busy leader', async () => {
+  const { world, all } = await deploy(3)
+  all[2].block(5_000)
+  await world.advance(10_000)
+  const end = workInSteps(all[0], 8_000)
+  const since = world.now
+  expect(await winners([all[1]], 'report')).toBe(1)
+  expect(world.now - since).toBeLessThan(3_000)
+  end()
+})
