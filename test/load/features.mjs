@@ -5,6 +5,7 @@
 //   use       uses a name once. It rejects if it was refused, and may resolve with a release function
 //   runsAt    where `work` runs: at the `server`, or at the `caller`, who passes it to `use`
 //   refusals  the codes with which the manual lets it refuse
+//   keeps     for what lasts until its time is over: how a flood is kept, and then cleared
 //   hang      what tells that a callback never returns, if anybody waits for it
 //   excused   for each stress that does not apply, why
 import { randomUUID } from 'node:crypto'
@@ -124,6 +125,11 @@ export const features = {
       cluster.map(name).on('change', ({ value }) => (value === undefined ? undefined : work())),
     use: (cluster, name, { data, ttlMs = 60_000 }) =>
       cluster.map(name).set(randomUUID(), data, { ttlMs }),
+    keeps: {
+      ttlMs: 600_000,
+      clear: (cluster, name) =>
+        Promise.all([...cluster.map(name)].map(([key]) => cluster.map(name).delete(key))),
+    },
     refusals: ['ERR_TOO_LARGE', 'ERR_OVERLOAD'],
     excused: { recovery: NO_DEADLINE },
   },
@@ -134,8 +140,9 @@ export const features = {
     serve: () => nothing,
     async use(cluster, name, { work, ttlMs = 60_000 }) {
       await cluster.limiter(name, { limit: 5, windowMs: ttlMs }).take(randomUUID())
-      work()
+      void work()
     },
+    keeps: { ttlMs: 600_000, clear: nothing },
     refusals: [],
     excused: {
       burst: NO_CALLBACK,

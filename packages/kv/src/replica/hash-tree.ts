@@ -40,7 +40,9 @@ export class HashTree {
   }
 
   remove(write: Write): void {
-    this.writes[write.leaf]?.delete(write.key)
+    const writes = this.writes[write.leaf]
+    writes?.delete(write.key)
+    if (writes?.size === 0) this.writes[write.leaf] = undefined
     this.size--
     this.count(write.leaf, MODULUS - write.digest)
   }

@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram'
-import { once } from 'node:events'
-import { afterEach, describe, expect, it } from 'vitest'
+import { getEventListeners, once } from 'node:events'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { codeOf } from '../../src/checks/recorder.ts'
 import { resolveJoinAddress } from '../../src/transport/resolve.ts'
 import { systemResolver } from '../../src/transport/resolver.ts'
@@ -27,6 +27,16 @@ async function create(zone: Zone, lookup?: (name: string) => Promise<string[]>) 
 }
 
 describe('the resolver of this machine', () => {
+  it('leaves nothing on a signal that outlives the lookup', async () => {
+    const { resolve } = await create({ hosts: { 'shop.test': ['10.0.0.1'] }, services: {} })
+    const { signal } = new AbortController()
+    const combine = vi.spyOn(AbortSignal, 'any')
+    closing.push(() => combine.mockRestore())
+    await resolve('shop.test', signal)
+    // Up to Node 22, a signal keeps a record of each combination for ever.
+    expect([combine.mock.calls, getEventListeners(signal, 'abort')]).toEqual([[], []])
+  })
+
   it.each(['shop.ecs.test', '_gossip._tcp.shop'])('finds the SRV records of %s', async (name) => {
     const records = [[1, 1, 32768, 'task.test']] as const
     const services = { 'shop.ecs.test': records, '_gossip._tcp.shop.ns.test': records }

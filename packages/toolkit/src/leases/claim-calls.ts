@@ -1,10 +1,13 @@
+import { Expiring } from '../common/expiring.ts'
+import { afterAbout } from '../common/ticks.ts'
 import { sleep } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 
 /** Asks whether a process has called `claim` with a key. It is part of the wire. */
 const CALLED = 'hearsay:claim-called'
-/** Between this many and twice as many keys are remembered. Forgetting one only costs a warning. */
-const GENERATION_KEYS = 5_000
+/** Forgetting a key only costs a warning. */
+const MAX_KEYS = 10_000
+const SWEEP_MS = 60_000
 /** The others' schedulers may be a little later than ours. A process gets a second at a signal. */
 const PATIENCE_MS = 800
 const POLL_MS = 100
@@ -16,8 +19,8 @@ const POLL_MS = 100
 export class ClaimCalls {
   private readonly node: ClusterNode
   /** When the claim of each key would end. */
-  private recent = new Map<string, number>()
-  private older = new Map<string, number>()
+  private readonly recent = new Expiring(MAX_KEYS)
+  private hasTimer = false
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -27,10 +30,9 @@ export class ClaimCalls {
   }
 
   add(key: string, ttlMs: number): void {
-    if (this.recent.size === GENERATION_KEYS) {
-      ;[this.older, this.recent] = [this.recent, new Map<string, number>()]
-    }
-    this.recent.set(key, this.node.clock.now() + ttlMs)
+    const now = this.node.clock.now()
+    this.recent.set(now, key, { endsAt: now + ttlMs + PATIENCE_MS })
+    this.sweepLater()
   }
 
   /** Whether some process has taken the job on: it runs it, finds it taken, or warns. */
@@ -53,7 +55,17 @@ export class ClaimCalls {
   }
 
   private has(key: string): boolean {
-    const until = this.recent.get(key) ?? this.older.get(key)
-    return until !== undefined && until + PATIENCE_MS > this.node.clock.now()
+    return this.recent.get(this.node.clock.now(), key) !== undefined
+  }
+
+  private sweepLater(): void {
+    const { recent, node } = this
+    if (this.hasTimer || recent.size === 0) return
+    this.hasTimer = true
+    afterAbout(node.clock, SWEEP_MS, () => {
+      this.hasTimer = false
+      recent.sweep(node.clock.now(), MAX_KEYS)
+      this.sweepLater()
+    })
   }
 }

@@ -34,7 +34,7 @@ export interface MapStats {
 }
 
 /** What an entry takes in the store and the index, beyond what counts against `maxBytes`. */
-const ENTRY_BYTES = 220
+const ENTRY_BYTES = 300
 /** Deleted and expired keys may take this part of the share. */
 const TOMBSTONES = 1 / 4
 const TOMBSTONE_BYTES = 400

@@ -26,7 +26,7 @@ export const memoryShares = {
   /** What this process has published lately, for peers that are behind. */
   log: 1 / 8,
   /** The topics that this process and the others subscribe to. */
-  subscriptions: 1 / 4,
+  subscriptions: 5 / 16,
   /** What the members say about themselves: who is online, handlers, and where objects are. */
   members: 1 / 4,
   maps: 1 / 4,

@@ -11,7 +11,7 @@ import type { WaitParts } from './waits.ts'
 
 /** What a subscription takes, with its topic and one listener. */
 function bytesOf(topic: string): number {
-  return 900 + topic.length
+  return 1_200 + topic.length
 }
 
 /** Publishes to all processes, and routes what arrives to the subscription of its topic. */
