@@ -2,26 +2,13 @@
 import { expect, it } from 'vitest'
 import {
   createNetwork,
-  type Environment,
-  type Host,
-  hearsayOf,
-  Process,
   startAgent,
   startMember,
   startPostgres,
   startProgram,
   until,
 } from '../support/index.ts'
-
-/** A shell in a pod has the variables of the process beside it, name and ports included. */
-function shellOn(host: Host, env: Environment) {
-  return async (...words: string[]) => {
-    const command = new Process([...hearsayOf(), ...words, '--timeout', '10s'], { host, env })
-    command.child.stdin?.end()
-    const code = await command.ended
-    return { code, rows: command.events, text: command.output }
-  }
-}
+import { holdImport, shellOn } from './shell.ts'
 
 it('answers each question without an agent, and leaves no trace', async () => {
   const network = await createNetwork()
@@ -34,7 +21,7 @@ it('answers each question without an agent, and leaves no trace', async () => {
   )
   const [first, second, third] = shops
   await Promise.all(shops.map((shop) => shop.call('ready', 3)))
-  const hearsay = shellOn(hosts[0], envOf(0))
+  const hearsay = shellOn({ host: hosts[0], env: envOf(0) })
   const rows = async (...words: string[]) => {
     const { code, rows, text } = await hearsay(...words, '-o', 'ndjson')
     expect(code, text).toBe(0)
@@ -126,19 +113,17 @@ it('finds the processes through PostgreSQL, from behind a firewall that lets onl
   for (const host of hosts)
     host.drop('ct state new meta l4proto { tcp, udp } th dport != { 7946, 8946 }')
   const members = await Promise.all(hosts.map((host) => startMember({ host, env })))
-  const holder = await members[1].run(async (cluster) => {
-    await cluster.ready({ members: 2, timeoutMs: 60_000 })
-    await new Promise((held) => void cluster.lock('import', () => new Promise(() => held(true))))
-    return cluster.self.name
-  })
-  const hearsay = shellOn(hosts[0], env)
+  const holder = await members[1].run(holdImport, 2)
+  const hearsay = shellOn({ host: hosts[0], env })
   expect(await hearsay('locks', '-o', 'ndjson')).toMatchObject({
     code: 0,
     rows: [{ name: 'import', holder }],
   })
   const { code, text } = await hearsay('doctor', '-o', 'table')
   expect([code, text.trim()]).toEqual([0, 'All 2 members are heard.'])
-  const stranger = await shellOn(hosts[0], { ...env, HEARSAY_LABEL: 'blog' })('locks')
+  const stranger = await shellOn({ host: hosts[0], env: { ...env, HEARSAY_LABEL: 'blog' } })(
+    'locks',
+  )
   expect(stranger).toMatchObject({
     code: 3,
     text: expect.stringContaining('No process of "blog" was found'),
@@ -180,7 +165,7 @@ it('asks an agent that answers at the default address, which guards the maps in 
     await put('flags/mode', '"slow"'),
   ]).toEqual([200, 200, 200])
   // Without the key, it could not join by itself.
-  const hearsay = shellOn(host, { HEARSAY_KEY: undefined })
+  const hearsay = shellOn({ host, env: { HEARSAY_KEY: undefined } })
   expect(await hearsay('map', 'del', 'shop:flags', 'on', '-o', 'ndjson')).toMatchObject({
     rows: [{ previous: true }],
   })

@@ -30,12 +30,17 @@ const answerMs = 2_000
  * A command that needs no agent. If none was named and none answers at the default address, it joins
  * the application's cluster for a moment, and asks the API of an agent in its own process.
  */
-export function clusterCommand<Own extends Flags>(
+export function clusterCommand<Own extends Flags, Input = undefined>(
   specification: Omit<Specification<Own>, 'run'> & {
-    readonly run: (invocation: ClusterInvocation<Own>) => ReturnType<Specification<Own>['run']>
+    /** Reads and checks what the user gave, before any cluster is joined for it. */
+    readonly readInput?: (invocation: ClientInvocation<Own>) => Promise<Input>
+    readonly run: (
+      invocation: ClusterInvocation<Own>,
+      input: Input,
+    ) => ReturnType<Specification<Own>['run']>
   },
 ): AnyCommand {
-  const { description = '', flags, run } = specification
+  const { description = '', flags, readInput, run } = specification
   return clientCommand<Own>({
     ...specification,
     description: `${description} Without an agent, it joins the cluster for a moment, by the application's own variables.`,
@@ -43,14 +48,15 @@ export function clusterCommand<Own extends Flags>(
     run: async (invocation) => {
       const { resolved, surroundings, values } = invocation
       const { interrupted } = surroundings
+      const input = (await readInput?.(invocation)) as Input
       const isNamed = resolved.origins.http.source !== 'default'
       if (isNamed || (await isAgent(values.http, interrupted))) {
-        return await run({ ...invocation, visitor: undefined })
+        return await run({ ...invocation, visitor: undefined }, input)
       }
       const { visit } = await import('../agent/visit.ts')
       return await visit(surroundings, Math.max(joinMs, values.timeout), async (visitor) => {
         const client = new ApiClient({ ...visitor, timeout: values.timeout }, interrupted)
-        return await run({ ...invocation, client, visitor })
+        return await run({ ...invocation, client, visitor }, input)
       })
     },
   })

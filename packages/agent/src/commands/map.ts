@@ -1,3 +1,4 @@
+import { addAbortSignal } from 'node:stream'
 import { parseJsonInput } from '@hearsay/input'
 import { kvLimits } from '@hearsay/kv'
 import { namePath } from '../client/api-client.ts'
@@ -54,11 +55,12 @@ export const mapSet = clusterCommand({
     ['hearsay map set flags checkout false', 'turn a flag off in every process'],
     [`hearsay map set flags banner '"Back at noon"' --ttl 2h`, 'a text that expires'],
   ],
-  run: async (invocation) => {
-    const { client, operands, output, surroundings, values } = invocation
-    const [, , operand = ''] = operands
-    const text = operand === '-' ? await readText(surroundings.stdin, kvLimits.valueBytes) : operand
-    checkJson(text)
+  readInput: async ({ operands: [, , operand = ''], surroundings: { interrupted, stdin } }) => {
+    if (operand !== '-') return checkedJson(operand)
+    return checkedJson(await readText(addAbortSignal(interrupted, stdin), kvLimits.valueBytes))
+  },
+  run: async (invocation, text) => {
+    const { client, output, values } = invocation
     const call = keyCall(invocation, { ttl: values.ttl && durationText(values.ttl) })
     const change = await client.call(
       { ...call, method: 'PUT', bytes: Buffer.from(text) },
@@ -96,9 +98,10 @@ function keyCall(
   return askPath(invocation, `/v1/maps/${namePath(map)}/`, { key, ...query })
 }
 
-function checkJson(text: string): void {
+function checkedJson(text: string): string {
   try {
     parseJsonInput(text, 'The value')
+    return text
   } catch (error) {
     const hint = `Nothing was changed. A text needs its quotes, which the shell must not remove: '"slow"'.`
     throw usageFailure((error as Error).message, hint, 'ERR_DATA')
