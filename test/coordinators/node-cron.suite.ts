@@ -90,3 +90,13 @@ it.concurrent('gives a claim up while a background job still waits for it', asyn
   await expect.poll(() => cluster.stats().claims.undecided).toBeGreaterThan(0)
   expect(warnings).toContainEqual(expect.stringContaining('could not be decided'))
 })
+
+it.concurrent.for([
+  ['done', ''],
+  ['failed', 'throw new Error()'],
+  ['lost', 'process.exit(1)'],
+])('records a background run as %s', async ([outcome, work], { expect }) => {
+  const { cluster } = await schedule(work)
+  const oldest = async () => (await cluster.overview()).jobs[0]?.runs.at(-1)?.outcome
+  await expect.poll(oldest).toBe(outcome)
+})

@@ -1,10 +1,12 @@
-import '@nestjs/common'
 import fastifyRateLimit from '@fastify/rate-limit'
+import { Module } from '@nestjs/common'
+import { NestFactory } from '@nestjs/core'
 import { ThrottlerGuard } from '@nestjs/throttler'
 import { rateLimit } from 'express-rate-limit'
 import fastify from 'fastify'
 import { expect, it, onTestFinished } from 'vitest'
 import { HearsayModule } from '../../src/adapters/nestjs/module.ts'
+import { modulesByCluster } from '../../src/adapters/nestjs/throttler-access.ts'
 import { HearsayThrottlerStorage } from '../../src/adapters/nestjs/throttler-storage.ts'
 import { ExpressStore, FastifyStore } from '../../src/adapters/rate-limit.ts'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
@@ -136,4 +138,17 @@ it("finds a client of Nest's throttler by its address, at every route and after 
     [false, false],
     [false, true],
   ])
+})
+
+it('learns the controllers of a real Nest application', async () => {
+  class Orders {}
+  class App {}
+  const options = { app: 'shop', join: [], thread: false, logger: false }
+  Module({ imports: [HearsayModule.forRoot(options)], controllers: [Orders] })(App)
+  const app = await NestFactory.createApplicationContext(App, { logger: false })
+  onTestFinished(() => app.close())
+  const modules = [...modulesByCluster.get(app.get('hearsay:cluster')).values()]
+  expect(
+    modules.flatMap(({ controllers }) => [...controllers.values()].map(({ metatype }) => metatype)),
+  ).toEqual([Orders])
 })

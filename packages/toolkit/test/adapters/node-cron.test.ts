@@ -53,3 +53,22 @@ it('each run of a job happens once, however many schedule it', async () => {
   expect(ran.length).toBeGreaterThan(0)
   expect(skipped.every((each) => each.endsWith('not-elected'))).toBe(true)
 })
+
+it('records how each of many overlapping runs ends, with one listener on their task', async () => {
+  const {
+    members: [cluster],
+  } = await virtualCluster(1)
+  const task = cron.schedule('0 3 1 1 *', () => undefined, { name: 'slow' })
+  onTestFinished(() => task.destroy())
+  const { emitter } = task
+  const { shouldRun, onComplete } = createCoordinator({ cluster })
+  const dates = Array.from({ length: 12 }, (_, second) => new Date(second * 1_000))
+  const keys = dates.map((date) => `slow:${date.toISOString()}`)
+  for (const key of keys) await shouldRun(key, 30_000)
+  expect(emitter.listenerCount('execution:failed')).toBe(1)
+  emitter.emit('execution:failed', { date: dates[10] })
+  for (const key of keys) onComplete(key)
+  expect(emitter.listenerCount('execution:failed')).toBe(0)
+  const [{ runs }] = (await cluster.overview()).jobs
+  expect(runs.map(({ outcome }) => outcome)).toEqual(['done', 'failed', ...Array(8).fill('done')])
+})

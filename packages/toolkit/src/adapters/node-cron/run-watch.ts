@@ -1,4 +1,5 @@
 import { systemClock } from '@hearsay/memberlist/internal'
+import { listen } from './listen.ts'
 import type { Task, TaskEvent } from './tasks.ts'
 
 const STOPS = ['task:stopped', 'task:destroyed']
@@ -53,8 +54,7 @@ export class RunWatch {
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) {
       systemClock.defer(end)
     }
-    child?.on('exit', end)
-    this.stops.push(() => child?.off('exit', end))
+    if (child !== undefined) this.stops.push(listen(child, 'exit', end))
     this.onRun(task, 'execution:skipped', end)
     this.onRun(task, 'execution:started', () => {
       const delayEndsAt = systemClock.now() + (options?.maxRandomDelay ?? 0)
@@ -72,10 +72,7 @@ export class RunWatch {
   }
 
   private on(task: Task, events: readonly string[], listener: (event: TaskEvent) => void): void {
-    for (const event of events) {
-      task.on(event, listener)
-      this.stops.push(() => task.off(event, listener))
-    }
+    for (const event of events) this.stops.push(listen(task, event, listener))
   }
 
   private end(task: Task): void {

@@ -1,0 +1,38 @@
+type Listener = (event: never) => void
+
+interface Source {
+  on(event: string, listener: Listener): unknown
+  off(event: string, listener: Listener): unknown
+}
+
+interface Shared {
+  readonly listeners: Set<Listener>
+  readonly dispatch: Listener
+}
+
+const bySource = new WeakMap<Source, Map<string, Shared>>()
+
+/**
+ * Listens to a task or its process, and returns the function that stops. All runs share one listener
+ * there, because Node warns of a leak as soon as eleven of them overlap.
+ */
+export function listen(source: Source, event: string, listener: Listener): () => void {
+  const events = bySource.get(source) ?? new Map<string, Shared>()
+  bySource.set(source, events)
+  const shared = events.get(event) ?? share()
+  if (shared.listeners.size === 0) source.on(event, shared.dispatch)
+  events.set(event, shared)
+  shared.listeners.add(listener)
+  return () => {
+    shared.listeners.delete(listener)
+    if (shared.listeners.size === 0) source.off(event, shared.dispatch)
+  }
+}
+
+function share(): Shared {
+  const listeners = new Set<Listener>()
+  const dispatch: Listener = (event) => {
+    for (const listener of [...listeners]) listener(event)
+  }
+  return { listeners, dispatch }
+}
