@@ -55,7 +55,7 @@ const cellsOf = (page: Parameters<typeof row>[0], name: string) => () =>
 
 it('lists locks, singletons, jobs and objects, the longest held first', async () => {
   const page = await pages.open(`${agent.url}/#/work`, { viewport: { width: 1280, height: 800 } })
-  const held = expect.stringMatching(/^\d+ (s|min)/)
+  const held: unknown = expect.stringMatching(/^\d+ (s|min)/)
   await expect
     .poll(cellsOf(page, 'invoice:2041'))
     .toEqual(['invoice:2041', 'web-1', held, '2', expect.stringMatching(/^\d+$/)])

@@ -20,7 +20,7 @@ export const limitFlags = {
   limit: defaulted('N', 'list at most this many', wholeNumber(1, maxRows), '1000'),
 }
 
-/** On loopback, an agent that runs answers a health check at once. */
+/** On loopback, an agent that runs answers at once. */
 const probeMs = 2_000
 const joinMs = 10_000
 /** What the agent may need beyond its wait for the processes. */

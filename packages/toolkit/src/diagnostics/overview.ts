@@ -54,7 +54,7 @@ export class Overviews {
     this.node = node
     const turns = new OneAtATime(node.clock)
     node.requests.handle(OVERVIEW, (request: unknown, asking) => {
-      const query = checked(node, request, queryShape)
+      const query = checked<Query>(node, request, queryShape)
       const limit = Math.min(query.limit, overviewLimits.mostRows)
       return turns.run(asking, () => ownReport(node, { ...query, limit }))
     })

@@ -1,4 +1,7 @@
-type Listener = (event: never) => void
+import type { TaskEvent } from './tasks.ts'
+
+/** Those that listen to a process ignore the argument. */
+type Listener = (event: TaskEvent) => void
 
 interface Source {
   on(event: string, listener: Listener): unknown
