@@ -11,6 +11,7 @@ function defineCounters(cluster) {
       add() {
         return `${cluster.self.name} ${++this.count}`
       },
+      fail: () => Promise.reject(Object.assign(new Error('It is full.'), { code: 'FULL' })),
     }),
     close: ({ id, count }) => saved.set(id, count),
   })
@@ -51,4 +52,34 @@ it('keeps objects and streams at the newer processes, beside the oldest and youn
   await leaving.stop()
   expect(await staying.run(addToAll)).toEqual([`${second} 2`])
   expect(await staying.run(readAnswer)).toEqual(['one', 'two'])
+})
+
+it('moves objects and streams from 0.3 and back, with callers of both releases', async () => {
+  const [network, checkout] = await Promise.all([createNetwork(), buildRelease(RELEASES['0.3'])])
+  const hosts = network.publish(network.hosts(5))
+  const all = await Promise.all(
+    [checkout, undefined, checkout, checkout, undefined].map((from, index) =>
+      startMember({ host: hosts[index], checkout: from }),
+    ),
+  )
+  await Promise.all(all.map((each) => each.run((cluster) => cluster.ready({ members: 5 }))))
+  const [homes, callers] = [all.slice(0, 3), all.slice(3)]
+  await homes[0].run((cluster) => cluster.streams('answers').start('chat', () => ['one', 'two']))
+  const causeOf = (cluster) =>
+    cluster
+      .objects('counter')
+      .get('a')
+      .fail()
+      .catch(({ cause: { message, code } }) => [message, code])
+  let count = 0
+  for (const [index, home] of homes.entries()) {
+    const name = await home.run(defineCounters)
+    if (index > 0) await homes[index - 1].stop()
+    for (const caller of callers) {
+      expect(await caller.run(addToAll)).toEqual([`${name} ${++count}`])
+      expect(await caller.run(causeOf)).toEqual(['It is full.', 'FULL'])
+      expect(await caller.run(readAnswer)).toEqual(['one', 'two'])
+    }
+  }
+  expect(homes[1].output).not.toContain('did not confirm')
 })

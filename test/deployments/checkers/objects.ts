@@ -50,7 +50,7 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
   const denied = new Set<number>()
   const pending = new Map<number, Replica>()
   /** The calls that were confirmed since the last fault, with their object. */
-  const confirmed = new Map<number, string>()
+  const confirmed = new Map<number, { readonly key: string; readonly at: number }>()
   let count = 0
 
   const isGraceful = (): boolean => fleet.convergedAt > 0 && fleet.troubles.length === 0
@@ -104,7 +104,7 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
       end: () => life.close(),
       poll: () => {
         life.signal.addEventListener('abort', wake)
-        return poll(25_000)
+        return poll(5_000)
       },
       'deaf poll': () => poll(draws.chance(0.2) ? 25_000 : 1_000),
       relay: () => stubOf(replica, 'room', draws.pick(IDS)).callBack(id, ++count),
@@ -143,8 +143,10 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
     })
     check()
     for (const [number, of] of confirmed) {
-      if (of === key && !moves.includes(number))
-        fail(`${key} opened without confirmed call ${number}`)
+      if (of.key !== key || moves.includes(number)) continue
+      // A map ends with the last process.
+      if (kind.isInMap === true && excuses.wereAllLost(of.at)) confirmed.delete(number)
+      else fail(`${key} opened without confirmed call ${number}`)
     }
     await pause(replica, 20)
     await misbehave(kind)
@@ -165,7 +167,8 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
   const isExpected = ({ code, cause }: HearsayError, { isFaulty }: Kind, deed: Deed): boolean => {
     const isBroken = (cause as { code?: string } | undefined)?.code === 'BROKEN'
     if (isFaulty === true) return isBroken || (deed === 'hang' && code === 'ERR_LEASE_LOST')
-    return deed === 'throw' ? isBroken : deed === 'deaf poll' && code === 'ERR_ABORTED'
+    if (deed === 'deaf poll') return code === 'ERR_ABORTED' || code === 'ERR_TIMEOUT'
+    return deed === 'throw' && isBroken
   }
 
   const call = async (replica: Replica, type: string, id: string): Promise<void> => {
@@ -176,7 +179,8 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
     try {
       const answer = await stubOf(replica, type, id).move(number, deed)
       if (answer !== number) fail(`call ${number} got the answer ${answer}`)
-      if (isGraceful() && kind.isFaulty !== true) confirmed.set(number, `${type} ${id}`)
+      if (isGraceful() && kind.isFaulty !== true)
+        confirmed.set(number, { key: `${type} ${id}`, at: fleet.now })
     } catch (error) {
       const { mayHaveRun, message } = error as HearsayError
       if (mayHaveRun !== true) denied.add(number)
