@@ -7,6 +7,7 @@ export const calls = {
   take: 'One `take` from a limiter',
   ask: 'One `ask`, against `GET`',
   lock: 'One free `lock`, against `SET NX` and a release',
+  reserved: 'One `take` with `exact: false`, on one of 50 busy keys',
 } as const
 
 export type Call = keyof typeof calls

@@ -28,6 +28,7 @@ const MESSAGE = { id: 7, text: 'x'.repeat(80) }
 const ANSWER = { left: 3 }
 const ROOMS = Array.from({ length: 1_000 }, (_, room) => `room${room}`)
 const USERS = 5_000
+const TENANTS = 50
 const WINDOW_MS = 60_000
 const TAKE = `local count = redis.call('incr', KEYS[1])
   if count == 1 then redis.call('pexpire', KEYS[1], ARGV[1]) end
@@ -48,6 +49,7 @@ async function hearsay(seedPort: number): Promise<Driver> {
   for (const room of ROOMS) cluster.topic(room).subscribe(listener)
   cluster.handle('get', () => ANSWER)
   const limiter = cluster.limiter('api', { limit: 1e9, windowMs: WINDOW_MS })
+  const inexact = cluster.limiter('busy', { limit: 1e9, windowMs: WINDOW_MS, exact: false })
   let next = ''
   return {
     gossipPort: cluster.self.port,
@@ -58,6 +60,7 @@ async function hearsay(seedPort: number): Promise<Driver> {
     },
     publish: (serial) => cluster.topic(ROOMS[serial % ROOMS.length]).publish(MESSAGE),
     take: (serial) => limiter.take(`user${serial % USERS}`),
+    reserved: (serial) => inexact.take(`tenant${serial % TENANTS}`),
     ask: () => cluster.ask(next, 'get', 'key'),
     lock: (serial) => cluster.lock(`invoice${serial}`, () => undefined),
   }
@@ -78,6 +81,7 @@ async function redis(port: number, enableAutoPipelining: boolean): Promise<Drive
     ready: () => undefined,
     publish: (serial) => client.publish(ROOMS[serial % ROOMS.length], JSON.stringify(MESSAGE)),
     take: (serial) => client.take(`api:user${serial % USERS}`, WINDOW_MS),
+    reserved: (serial) => client.take(`busy:tenant${serial % TENANTS}`, WINDOW_MS),
     ask: () => client.get('key').then(JSON.parse),
     // The two commands and the renewal timer of redis-semaphore.
     lock: async (serial) => {

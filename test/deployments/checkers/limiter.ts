@@ -2,6 +2,7 @@ import type { Taken } from '../../../packages/toolkit/src/index.ts'
 import { Limiters } from '../../../packages/toolkit/src/limiter/limiters.ts'
 import type { Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
+import { reserves } from './reserves.ts'
 
 const LIMIT = 3
 /** A take waits for 50 ms and three measured round trips, here on a slow clock. */
@@ -11,6 +12,7 @@ const ROUND_TRIPS = 3.1
 /** A limit holds over all processes, counts survive a graceful deploy, and a take never waits long. */
 export function limiter(context: Context): Checker {
   const { fleet, excuses, draws, fail } = context
+  const inexact = reserves(context)
   let counted: string[] = []
   let countedAt = 0
   fleet.on('ended', ([{ state }]) => {
@@ -45,6 +47,7 @@ export function limiter(context: Context): Checker {
     attach: (replica) => {
       const failed = allowing(context)
       fleet.repeat(replica, 4_000, () => take(replica, `client ${draws.below(50)}`).catch(failed))
+      inexact.attach(replica)
     },
     probe: async () => {
       // Over a slow network, each caller counts for itself.
@@ -56,6 +59,7 @@ export function limiter(context: Context): Checker {
       await expectAllowed(`new at ${countedAt}`, LIMIT)
       counted = Array.from({ length: 6 }, (_, index) => `counted at ${countedAt} #${index}`)
       for (const key of counted) await take(draws.pick(fleet.running), key)
+      await inexact.probe()
     },
   }
 }

@@ -1,9 +1,9 @@
 import { HearsayError } from '../common/errors.ts'
 import type { Operation } from '../limiter/counts.ts'
-import { count } from './rate-limit/count.ts'
+import { count, type RateLimitOptions } from './rate-limit/count.ts'
 import { checkHost } from './support/check-host.ts'
-import type { AdapterOptions } from './support/options.ts'
 
+export type { RateLimitOptions } from './rate-limit/count.ts'
 export { FastifyStore, type FastifyStoreOptions } from './rate-limit/fastify-store.ts'
 
 interface Client {
@@ -22,12 +22,12 @@ export class ExpressStore {
   /** express-rate-limit looks at it to find a store that counts one request twice. */
   readonly prefix: string
   private readonly name: string
-  private readonly options: AdapterOptions
+  private readonly options: RateLimitOptions
   private windowMs = 60_000
   private limit: unknown
 
   /** @param name stores with the same name count together, at all processes */
-  constructor(name: string, options: AdapterOptions = {}) {
+  constructor(name: string, options: RateLimitOptions = {}) {
     checkHost('express-rate-limit')
     if (typeof name !== 'string') {
       const text =
@@ -73,7 +73,8 @@ export class ExpressStore {
   private async count(key: string, cost: number, operation: Operation = 'add'): Promise<Client> {
     const { name, windowMs } = this
     const rule = { name: this.prefix, limit: this.limit }
-    const what = { cluster: this.options.cluster, name, key, windowMs, rule }
+    const { cluster, exact } = this.options
+    const what = { cluster, exact, name, key, windowMs, rule }
     const { count: totalHits, resetAfterMs } = await count(what, operation, cost)
     return { totalHits, resetTime: new Date(Date.now() + resetAfterMs) }
   }

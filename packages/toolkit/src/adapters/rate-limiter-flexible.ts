@@ -1,14 +1,13 @@
 import { RateLimiterRes, type RateLimiterStoreAbstract } from 'rate-limiter-flexible'
 import StoreAbstract from 'rate-limiter-flexible/lib/RateLimiterStoreAbstract.js'
 import type { Counted, Operation } from '../limiter/counts.ts'
-import { count } from './rate-limit/count.ts'
+import { count, type RateLimitOptions } from './rate-limit/count.ts'
 import { checkHost } from './support/check-host.ts'
-import type { AdapterOptions } from './support/options.ts'
 
 checkHost('rate-limiter-flexible')
 
 type Options = Omit<ConstructorParameters<typeof RateLimiterStoreAbstract>[0], 'storeClient'> &
-  AdapterOptions
+  RateLimitOptions
 
 /** So that the types of this one name a module that has types. */
 const Store: typeof RateLimiterStoreAbstract = StoreAbstract
@@ -24,11 +23,13 @@ const FOREVER_MS = Number.MAX_SAFE_INTEGER
  * ```
  */
 export class RateLimiterHearsay extends Store {
-  private readonly cluster: AdapterOptions['cluster']
+  private readonly cluster: RateLimitOptions['cluster']
+  private readonly exact: boolean | undefined
 
   constructor(options: Options) {
     super({ ...options, storeClient: undefined })
     this.cluster = options.cluster
+    this.exact = options.exact
   }
 
   // The host calls what follows; its types do not tell of it.
@@ -61,7 +62,7 @@ export class RateLimiterHearsay extends Store {
       keyPrefix: this.getKey(''),
     }
     return count(
-      { cluster: this.cluster, name: 'flexible', key, windowMs, rule },
+      { cluster: this.cluster, exact: this.exact, name: 'flexible', key, windowMs, rule },
       operation,
       points,
     )

@@ -41,6 +41,13 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
     return this.entries.size
   }
 
+  /** Whether a new entry would replace another. */
+  get isFull(): boolean {
+    const { size, budget } = this
+    if (size >= this.bound) return true
+    return budget !== undefined && size >= LEAST_ENTRIES && budget.share.room < budget.entryBytes
+  }
+
   keys(): Iterable<string> {
     return this.entries.keys()
   }
@@ -78,12 +85,6 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
     }
     // An iterator keeps the table that it began with, however much the map has shrunk.
     if (this.size === 0 && count > CHECKED_PER_INSERT) this.cursor = this.entries.entries()
-  }
-
-  private get isFull(): boolean {
-    const { size, budget } = this
-    if (size >= this.bound) return true
-    return budget !== undefined && size >= LEAST_ENTRIES && budget.share.room < budget.entryBytes
   }
 
   private evict(now: number): void {

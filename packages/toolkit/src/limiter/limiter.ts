@@ -1,15 +1,32 @@
 import { createHash } from 'node:crypto'
 import { HearsayError } from '../common/errors.ts'
 import type { Clock } from '../runtime/runtime.ts'
-import { type Counted, type Operation, type Take, type Taken, takenOf } from './counts.ts'
+import {
+  type Counted,
+  type Operation,
+  overwrites,
+  type Take,
+  type Taken,
+  takenOf,
+} from './counts.ts'
 import type { Refusals } from './refusals.ts'
+import type { Reserves } from './reserves.ts'
 
 export interface LimiterOptions {
   /** How much each key may take in one window. */
   readonly limit: number
   /** The length of a window. It starts with the first take of a key. */
   readonly windowMs: number
+  /**
+   * With `false`, each process reserves part of what a key has left, and spends it without asking
+   * the others. The limit still holds, but `remaining` is an estimate, and a key may be refused with
+   * up to a quarter of its limit unused. Default: true.
+   */
+  readonly exact?: boolean | undefined
 }
+
+/** Gets the count, and whether it is the owner's. */
+export type Done = (counted: Counted, isFromOwner: boolean) => void
 
 /** What a limiter needs of its process. */
 export interface LimiterHost {
@@ -17,12 +34,15 @@ export interface LimiterHost {
   readonly totals: { allowed: number; refused: number }
   /** One for all limiters, so that their number does not multiply its size. */
   readonly refusals: Refusals
+  readonly reserves: Reserves
   /** @throws HearsayError ERR_CLOSED */
   checkOpen(): void
   /** Has the take counted by the owner of its key, or here if the owner does not answer in time. */
-  count(take: Take, done: (counted: Counted, isFromOwner: boolean) => void): void
-  /** Drops what this process has counted alone for the key of a take. */
-  forgetFallback(key: string): void
+  count(take: Take, done: Done): void
+  /** Like `count`, and takes a reserve with it if that stays within the limit. */
+  countAndReserve(take: Take, limit: number, done: Done): void
+  /** Forgets what this process knows of the key without asking its owner. */
+  lift(limiter: string, key: string): void
   /** Calls `lift` at every other process. It never rejects. */
   liftElsewhere(limiter: string, key: string): Promise<unknown>
 }
@@ -64,23 +84,31 @@ export class Limiter {
     return new Promise((resolve) => {
       this.check(key, cost)
       host.checkOpen()
-      const take = this.takeOf(key, 'add', cost, this.options.limit)
+      const { limit, exact } = this.options
+      const take = this.takeOf(key, 'add', cost, limit)
       const finish = (taken: Taken): void => {
         host.totals[taken.allowed ? 'allowed' : 'refused']++
         resolve(taken)
       }
-      const refused = refusals.isEmpty ? undefined : refusals.find(host.clock.now(), take)
+      const spent = exact ? undefined : host.reserves.spend(take)
+      if (spent !== undefined) {
+        finish(takenOf(true, limit - spent.count, spent.resetAfterMs))
+        return
+      }
+      const refused = refusals.size === 0 ? undefined : refusals.find(host.clock.now(), take)
       if (refused !== undefined) {
         finish(refused)
         return
       }
       const { lifts } = refusals
-      host.count(take, ({ allowed, count, resetAfterMs }, isFromOwner) => {
-        const taken = takenOf(allowed, Math.max(0, take.limit - count), resetAfterMs)
+      const done: Done = ({ allowed, count, resetAfterMs }, isFromOwner) => {
+        const taken = takenOf(allowed, Math.max(0, limit - count), resetAfterMs)
         if (isFromOwner && !allowed && lifts === refusals.lifts)
           refusals.add(host.clock.now(), take, taken)
         finish(taken)
-      })
+      }
+      if (exact) host.count(take, done)
+      else host.countAndReserve(take, limit, done)
     })
   }
 
@@ -93,10 +121,10 @@ export class Limiter {
     const cost = Math.min(1, limit)
     this.check(key, cost)
     this.host.checkOpen()
-    const { count, resetAfterMs } = await new Promise<Counted>((resolve) => {
-      this.host.count(this.takeOf(key, 'add', 0, limit), resolve)
-    })
-    return takenOf(count + cost <= limit, Math.max(0, limit - count), resetAfterMs)
+    const take = this.takeOf(key, 'add', 0, limit)
+    const counted = await new Promise<Counted>((resolve) => this.host.count(take, resolve))
+    const count = Math.max(0, counted.count - this.host.reserves.left(take.key))
+    return takenOf(count + cost <= limit, Math.max(0, limit - count), counted.resetAfterMs)
   }
 
   /**
@@ -114,18 +142,11 @@ export class Limiter {
     return this.options.limit
   }
 
-  /** @internal Deletes the count at its owner. Other processes may still have cached a refusal. */
+  /** @internal Deletes the count at its owner. Other processes may still have a refusal or a reserve. */
   async resetHere(key: string): Promise<void> {
     this.check(key, this.options.limit)
     await this.count(key, 'delete', 0)
-    this.lift(key)
-  }
-
-  /** @internal Forgets what this process knows of the key without asking its owner. */
-  lift(key: string): void {
-    const whole = this.takeOf(key, 'delete', 0, 0).key
-    this.host.refusals.lift(whole)
-    this.host.forgetFallback(whole)
+    this.host.lift(this.name, key)
   }
 
   /** @internal For adapters, whose hosts compare the count with their own limit. */
@@ -136,10 +157,37 @@ export class Limiter {
     })
   }
 
+  /** @internal Like `count`, with reserves below the host's limit if that is known. */
+  async countInexactly(
+    key: string,
+    operation: Operation,
+    cost: number,
+    limit: number | undefined,
+  ): Promise<Counted> {
+    const { host } = this
+    const take = this.takeOf(key, operation, cost, Number.POSITIVE_INFINITY)
+    host.checkOpen()
+    if (limit !== undefined && cost > 0 && !overwrites(take)) {
+      const spent = host.reserves.spend({ ...take, limit })
+      return spent ?? (await new Promise((resolve) => host.countAndReserve(take, limit, resolve)))
+    }
+    const counted = await this.count(key, operation, cost)
+    if (overwrites(take)) {
+      // A block or a deletion ends the window that the reserves belong to.
+      host.reserves.lift(take.key)
+      await host.liftElsewhere(this.name, key)
+    }
+    return counted
+  }
+
   private takeOf(key: string, operation: Operation, cost: number, limit: number): Take {
-    // Half a character would not reach another process as it is.
-    const whole = `${this.name}\n${shortened(key)}`.toWellFormed()
-    return { key: whole, operation, cost, limit, windowMs: this.options.windowMs }
+    return {
+      key: wholeKey(this.name, key),
+      operation,
+      cost,
+      limit,
+      windowMs: this.options.windowMs,
+    }
   }
 
   private check(key: unknown, cost: number): void {
@@ -153,6 +201,11 @@ export class Limiter {
   }
 }
 
+/** The key of a take. Half a character would not reach another process as it is. */
+export function wholeKey(limiter: string, key: string): string {
+  return `${limiter}\n${shortened(key)}`.toWellFormed()
+}
+
 /**
  * Keys often come from outside, such as the name in a login. Long ones are hashed, so none takes
  * much memory.
@@ -164,7 +217,7 @@ function shortened(key: string): string {
 function checked(name: string, options: LimiterOptions | undefined): LimiterOptions {
   const { limit = 0, windowMs = 0 } = options ?? {}
   if (limit > 0 && windowMs > 0 && Number.isFinite(limit) && Number.isFinite(windowMs)) {
-    return { limit, windowMs }
+    return { limit, windowMs, exact: options?.exact !== false }
   }
   throw new HearsayError(
     'ERR_CONFIG',

@@ -16,9 +16,10 @@ import {
 } from './counts.ts'
 import { Fallback } from './fallback.ts'
 import { Handover } from './handover.ts'
-import { Limiter, type LimiterHost, type LimiterOptions } from './limiter.ts'
+import { type Done, Limiter, type LimiterHost, type LimiterOptions, wholeKey } from './limiter.ts'
 import { Peers } from './peers.ts'
 import { Refusals } from './refusals.ts'
+import { Reserves } from './reserves.ts'
 import { SlowOwners } from './slow-owners.ts'
 import * as wire from './wire.ts'
 
@@ -51,7 +52,7 @@ const WARN_EVERY_MS = 60_000
 export class Limiters implements Feature {
   private readonly node: ClusterNode
   private readonly peers: Peers
-  private readonly counts: Counts
+  readonly counts: Counts
   private readonly fallback: Fallback
   private readonly handover: Handover
   private readonly slowOwners: SlowOwners
@@ -88,14 +89,17 @@ export class Limiters implements Feature {
       clock,
       totals: this.totals,
       refusals: new Refusals(),
+      reserves: new Reserves(clock, share),
       checkOpen: () => node.checkOpen('it cannot count a rate limit'),
       count: (take, done) => this.route(take, this.own, done),
-      forgetFallback: (key) => this.fallback.delete(key),
+      countAndReserve: (take, limit, done) => this.countAndReserve(take, limit, done),
+      lift: (name, key) => this.lift(wholeKey(name, key)),
       liftElsewhere: (name, key) => this.liftElsewhere(name, key),
     }
+    share.track(() => this.host.refusals.size * KEY_BYTES)
     node.requests.handle(LIFT, (request: unknown) => {
       const [name, key] = Array.isArray(request) ? (request as unknown[]) : []
-      if (typeof name === 'string' && typeof key === 'string') this.find(name)?.lift(key)
+      if (typeof name === 'string' && typeof key === 'string') this.host.lift(name, key)
       else node.countMalformed()
     })
     peers.respond(wire.COUNT, wire.decodeCount, ({ view, takes }) => {
@@ -181,11 +185,18 @@ export class Limiters implements Feature {
     if (this.hasWarnedOfOptions) return
     for (const option in options) {
       if (option === 'limit' || option === 'windowMs') continue
+      if (option === 'exact' && typeof (options.exact ?? true) === 'boolean') continue
       this.hasWarnedOfOptions = true
       this.node.logger.warn(
-        `The limiter ${JSON.stringify(name)} ignores the option "${option}"; it has limit, windowMs.`,
+        `The limiter ${JSON.stringify(name)} ignores the option "${option}"; it has limit, windowMs, and exact as true or false.`,
       )
     }
+  }
+
+  private lift(key: string): void {
+    this.host.refusals.lift(key)
+    this.host.reserves.lift(key)
+    this.fallback.delete(key)
   }
 
   private liftElsewhere(name: string, key: string): Promise<unknown> {
@@ -197,7 +208,33 @@ export class Limiters implements Feature {
     return keepAlive.during(Promise.allSettled(lifts))
   }
 
-  private route(take: Take, batcher: Batcher, done: Parameters<LimiterHost['count']>[1]): void {
+  /** A reserve is an ordinary take with a higher cost, so owners of every release grant it. */
+  private countAndReserve(take: Take, limit: number, done: Done): void {
+    const { key, cost } = take
+    const isRemote = this.peers.otherOwner(key) !== undefined
+    const processes = this.node.view.active.length
+    const refill = isRemote ? this.host.reserves.refill({ ...take, limit }, processes) : undefined
+    if (refill === undefined) {
+      this.route(take, this.own, done)
+      return
+    }
+    const { amount } = refill
+    const answered: Done = (counted, isFromOwner) => {
+      if (!isFromOwner) {
+        refill.unanswered()
+        done(counted, false)
+        return
+      }
+      refill.answered(counted)
+      if (counted.allowed) done({ ...counted, count: counted.count - amount }, true)
+      else if (counted.count + cost > take.limit) done(counted, true)
+      else this.route(take, this.own, done)
+    }
+    this.route({ ...take, cost: cost + amount, limit }, this.own, answered, take)
+  }
+
+  /** @param alone what to count here if the owner does not answer */
+  private route(take: Take, batcher: Batcher, done: Done, alone = take): void {
     const { keepAlive, self } = this.node
     const owner = this.peers.otherOwner(take.key)
     if (owner === undefined && this.isSettled && !batcher.has(self.name)) {
@@ -207,8 +244,8 @@ export class Limiters implements Feature {
     keepAlive.began()
     batcher.add(owner ?? self.name, take, this.peers.view, (counted) => {
       keepAlive.finished()
-      if (counted !== undefined) this.fallback.forget(take)
-      done(counted ?? this.countAlone(take), counted !== undefined)
+      if (counted !== undefined) this.fallback.forget(alone)
+      done(counted ?? this.countAlone(alone), counted !== undefined)
     })
   }
 
@@ -271,7 +308,7 @@ export class Limiters implements Feature {
   private upkeep(): void {
     const { windows } = this.counts
     const now = this.node.clock.now()
-    for (const each of [windows, this.fallback, this.host.refusals])
+    for (const each of [windows, this.fallback, this.host.refusals, this.host.reserves])
       each.sweep(now, SWEPT_PER_UPKEEP)
     void this.handover.run()
     const dropped = windows.evicted - this.warned.evicted

@@ -22,8 +22,8 @@ export class Refusals {
     this.byKey = new Expiring(bound)
   }
 
-  get isEmpty(): boolean {
-    return this.byKey.size === 0
+  get size(): number {
+    return this.byKey.size
   }
 
   /** Undefined: the owner has to say. */

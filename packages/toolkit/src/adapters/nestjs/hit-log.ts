@@ -3,8 +3,14 @@ import type { LimitState } from '../../diagnostics/limit-access.ts'
 import type { Share } from '../../node/memory.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
-/** One request, with the rule of its throttler. */
-export type Hit = readonly [key: string, ttlMs: number, limit: number, blockMs: number]
+/** One request, with the rule of its throttler, and how many more hits to reserve if they fit. */
+export type Hit = readonly [
+  key: string,
+  ttlMs: number,
+  limit: number,
+  blockMs: number,
+  reserve?: number,
+]
 
 /** Nest's `ThrottlerStorageRecord`. Its times are in seconds. */
 export interface ThrottlerRecord {
@@ -12,6 +18,11 @@ export interface ThrottlerRecord {
   timeToExpire: number
   isBlocked: boolean
   timeToBlockExpire: number
+}
+
+export interface Recorded extends ThrottlerRecord {
+  /** Whether `totalHits` includes the reserve. */
+  isReserved?: boolean
 }
 
 /** An entry as it travels between processes, with its times relative to now. */
@@ -31,6 +42,16 @@ interface Entry {
 /** A key with a few hits takes about 500 bytes. */
 const KEY_BYTES = 500
 const MAX_KEYS = 1_000_000
+/** Each reserved hit is an entry of the log. */
+export const MAX_RESERVE = 1_000
+
+/**
+ * For how long a reserve can be spent. Its hits count for that much longer than the ttl. It must not
+ * outlast a block, whose end clears the count.
+ */
+export function reserveMs([, ttlMs, , blockMs]: Hit): number {
+  return Math.min(ttlMs / 10, blockMs > 0 ? blockMs : ttlMs)
+}
 
 /**
  * Counts as Nest's own storage does: each hit counts for `ttlMs`, one too many blocks the key, and the
@@ -53,7 +74,8 @@ export class HitLog {
     return this.entries.get(this.clock.now(), key) !== undefined
   }
 
-  add([key, ttlMs, limit, blockMs]: Hit): ThrottlerRecord {
+  add(hit: Hit): Recorded {
+    const [key, ttlMs, limit, blockMs, reserve = 0] = hit
     const now = this.clock.now()
     const entry = this.current(now, key)
     const { hits } = entry
@@ -62,9 +84,12 @@ export class HitLog {
     // Without a block, a request is refused only until the oldest hit stops counting.
     const isFull = blockMs <= 0 && hits.length >= limit
     if (!isFull && entry.blockedUntil === undefined) {
-      hits.splice(hits.findLastIndex((each) => each <= now + ttlMs) + 1, 0, now + ttlMs)
+      insert(hits, now + ttlMs, 1)
       if (hits.length > limit && blockMs > 0) entry.blockedUntil = now + blockMs
     }
+    const fits = reserve > 0 && reserve <= MAX_RESERVE && hits.length + reserve <= limit
+    const isReserved = fits && entry.blockedUntil === undefined
+    if (isReserved) insert(hits, now + ttlMs + reserveMs(hit), reserve)
     this.keep(now, key, entry)
     const refusedUntil = isFull ? (hits.at(0) ?? entry.resetsAt) : entry.blockedUntil
     return {
@@ -72,7 +97,12 @@ export class HitLog {
       timeToExpire: seconds(entry.resetsAt - now),
       isBlocked: refusedUntil !== undefined,
       timeToBlockExpire: seconds((refusedUntil ?? now) - now),
+      ...(isReserved && { isReserved }),
     }
+  }
+
+  sweep(now: number, count: number): void {
+    this.entries.sweep(now, count)
   }
 
   /** Undefined if the key has no hits here. */
@@ -129,7 +159,12 @@ export class HitLog {
   }
 }
 
+function insert(hits: number[], endsAt: number, count: number): void {
+  const added = Array.from({ length: count }, () => endsAt)
+  hits.splice(hits.findLastIndex((each) => each <= endsAt) + 1, 0, ...added)
+}
+
 /** The clock has fractions, whose rounding errors must not add a second. */
-function seconds(ms: number): number {
+export function seconds(ms: number): number {
   return Math.ceil(Math.round(ms) / 1_000)
 }

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { type LimitAccess, strictest, windowState } from '../../diagnostics/limit-access.ts'
+import type { Reserves } from '../../limiter/reserves.ts'
 import { fitName } from '../support/names.ts'
 import type { HitLog } from './hit-log.ts'
 
@@ -23,8 +24,10 @@ export class ThrottlerAccess {
   modules: Modules | undefined
   private readonly limits: LimitAccess
   private readonly logs: readonly HitLog[]
+  private readonly reserves: Reserves
 
-  constructor(limits: LimitAccess, logs: readonly HitLog[]) {
+  constructor(limits: LimitAccess, logs: readonly HitLog[], reserves: Reserves) {
+    this.reserves = reserves
     this.limits = limits
     this.logs = logs
   }
@@ -47,7 +50,11 @@ export class ThrottlerAccess {
         const unused = { ...windowState(0, undefined, 0), allowed: true }
         return strictest(states.filter((state) => state !== undefined)) ?? unused
       },
-      reset: (client) => each(client, (log, key) => log.take(key)),
+      reset: (client) =>
+        each(client, (log, key) => {
+          log.take(key)
+          this.reserves.lift(key)
+        }),
     })
   }
 

@@ -1,8 +1,9 @@
 import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
+import type { RateLimitOptions } from '../rate-limit/count.ts'
 import { checkHost } from '../support/check-host.ts'
 import { internalsOf } from '../support/internals.ts'
-import { type AdapterOptions, clusterOf } from '../support/options.ts'
+import { clusterOf } from '../support/options.ts'
 import type { ThrottlerRecord } from './hit-log.ts'
 import { hitKey, modulesByCluster } from './throttler-access.ts'
 import { Throttling } from './throttling.ts'
@@ -15,12 +16,12 @@ import { Throttling } from './throttling.ts'
  * ```
  */
 export class HearsayThrottlerStorage {
-  private readonly options: AdapterOptions
+  private readonly options: RateLimitOptions
   private throttling: Throttling | undefined
 
-  constructor(options: AdapterOptions = {}) {
+  constructor(options: RateLimitOptions = {}) {
     checkHost('@nestjs/throttler')
-    checkOptionsOf('HearsayThrottlerStorage', options, 'cluster')
+    checkOptionsOf('HearsayThrottlerStorage', options, 'cluster', 'exact')
     this.options = options
   }
 
@@ -44,7 +45,8 @@ export class HearsayThrottlerStorage {
     ] as const
     const throttling = this.throttling ?? (await this.open())
     throttling.access.add(throttlerName)
-    return await throttling.hit([hitKey(throttlerName, key), ...rule])
+    const hit = [hitKey(throttlerName, key), ...rule] as const
+    return await (this.options.exact === false ? throttling.hitInexactly(hit) : throttling.hit(hit))
   }
 
   private async open(): Promise<Throttling> {

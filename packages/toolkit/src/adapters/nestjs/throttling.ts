@@ -1,12 +1,22 @@
 import { createHash } from 'node:crypto'
 import { HearsayError } from '../../common/errors.ts'
-import { within } from '../../common/timing.ts'
+import { every, within } from '../../common/timing.ts'
 import { LimitAccess } from '../../diagnostics/limit-access.ts'
+import { Reserves } from '../../limiter/reserves.ts'
 import type { Feature } from '../../node/feature.ts'
 import type { HealthReason } from '../../node/health.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { HANDLES } from '../../node/view.ts'
-import { type Copy, type Hit, HitLog, type ThrottlerRecord } from './hit-log.ts'
+import {
+  type Copy,
+  type Hit,
+  HitLog,
+  MAX_RESERVE,
+  type Recorded,
+  reserveMs,
+  seconds,
+  type ThrottlerRecord,
+} from './hit-log.ts'
 import { ThrottlerAccess } from './throttler-access.ts'
 
 // These names are part of the wire. HIT takes a Hit, FETCH a key, and STORE a list of copies.
@@ -15,6 +25,8 @@ const FETCH = 'hearsay:throttler:fetch'
 const STORE = 'hearsay:throttler:store'
 /** The member state that names the owners to which a process has sent all that is not its own. */
 const SETTLED = 'throttler:settled'
+/** The member state that says a process takes a Hit with a reserve. */
+const RESERVES = 'throttler:reserves'
 
 /** How long to wait for another process, beyond the round trips. The HTTP client waits, too. */
 const ANSWER_MS = 250
@@ -32,6 +44,8 @@ export class Throttling implements Feature {
   private readonly log: HitLog
   /** Hits that were counted here because their owner did not answer. */
   private readonly fallback: HitLog
+  private readonly reserves: Reserves
+  private readonly cancelSweep: () => void
   private readonly fetching = new Map<string, Promise<unknown>>()
   private moving: Promise<void> = Promise.resolve()
   private movedFor = ''
@@ -42,32 +56,74 @@ export class Throttling implements Feature {
     this.node = node
     this.log = new HitLog(node.clock, node.memory.shares.limiters)
     this.fallback = new HitLog(node.clock, node.memory.shares.limiters)
-    this.access = new ThrottlerAccess(node.use(LimitAccess), [this.log, this.fallback])
+    this.reserves = new Reserves(node.clock, node.memory.shares.limiters)
+    const logs = [this.log, this.fallback]
+    this.access = new ThrottlerAccess(node.use(LimitAccess), logs, this.reserves)
+    this.cancelSweep = every(node.clock, 1_000, () => {
+      for (const each of [...logs, this.reserves]) each.sweep(node.clock.now(), 10_000)
+    })
     node.requests.handle(HIT, (hit: unknown) =>
-      isRow(hit) && hit.length === 4 ? this.count(hit as Hit) : this.refuse(),
+      isRow(hit) && hit.length >= 4 ? this.count(hit as Hit) : this.refuse(),
     )
     node.requests.handle(FETCH, (key: unknown) =>
       typeof key === 'string' ? this.log.take(key) : this.refuse(),
     )
     node.requests.handle(STORE, (copies: unknown) => this.store(copies))
+    node.state.set(RESERVES, true)
     node.state.set(HANDLES + HIT, true)
     node.view.changes.add(() => this.rebalance())
   }
 
   async hit(hit: Hit): Promise<ThrottlerRecord> {
+    return (await this.ask(hit)) ?? this.countAlone(hit)
+  }
+
+  async hitInexactly(hit: Hit): Promise<ThrottlerRecord> {
+    const { node, reserves } = this
+    const [key, ttlMs, limit, blockMs] = hit
+    node.checkOpen('no request can be counted')
+    const wanted = { key, cost: 1, limit, windowMs: reserveMs(hit) }
+    const spent = reserves.spend(wanted)
+    if (spent !== undefined) {
+      const timeToExpire = seconds(spent.resetAfterMs)
+      return { totalHits: spent.count, timeToExpire, isBlocked: false, timeToBlockExpire: 0 }
+    }
+    const owner = node.view.owner(key, HIT) ?? node.self.name
+    const grants = owner !== node.self.name && node.state.get(owner, RESERVES) === true
+    // Unspent hits count for the whole ttl, in which a process can let several reserves expire.
+    const holders = node.view.candidates(HIT).length * (ttlMs / wanted.windowMs + 2)
+    const refill = grants && ttlMs > 0 ? reserves.refill(wanted, holders, MAX_RESERVE) : undefined
+    if (refill === undefined) return await this.hit(hit)
+    const recorded = await this.ask([key, ttlMs, limit, blockMs, refill.amount])
+    if (recorded === undefined) {
+      refill.unanswered()
+      return this.countAlone(hit)
+    }
+    const { isReserved: allowed = false, totalHits: count, ...record } = recorded
+    const resetAfterMs = 1_000 * record.timeToExpire
+    refill.answered({ allowed, existed: true, count, resetAfterMs }, wanted.windowMs)
+    return { ...record, totalHits: count - (allowed ? refill.amount : 0) }
+  }
+
+  stop(): void {
+    this.cancelSweep()
+  }
+
+  /** Undefined if the owner does not answer. */
+  private async ask(hit: Hit): Promise<Recorded | undefined> {
     const { node } = this
     const [key] = hit
     node.checkOpen('no request can be counted')
     const pick = (): string | undefined => node.view.owner(key, HIT)
     const owner = pick()
     if (owner === node.self.name) return await this.count(hit)
-    if (owner === undefined || !node.canReach(owner)) return this.countAlone(hit)
+    if (owner === undefined || !node.canReach(owner)) return undefined
     // The owner may have to fetch first.
     const timeoutMs = 2 * this.timeoutMs(owner)
     const asking = node.requests.request({ key, pick }, HIT, hit, { timeoutMs })
     return await node.keepAlive.during(asking).then(
-      (record) => record as ThrottlerRecord,
-      () => this.countAlone(hit),
+      (record) => record as Recorded,
+      () => undefined,
     )
   }
 
@@ -92,7 +148,7 @@ export class Throttling implements Feature {
     return this.owners.id
   }
 
-  private async count(hit: Hit): Promise<ThrottlerRecord> {
+  private async count(hit: Hit): Promise<Recorded> {
     const [key] = hit
     this.access.addOf(key)
     const fetching = this.fetching.get(key) ?? (this.log.has(key) ? undefined : this.fetch(key))

@@ -9,12 +9,22 @@ import { type AdapterOptions, clusterOf } from '../support/options.ts'
 /** A name travels with each of the takes that share a request. */
 const MAX_NAME_BYTES = 1_024
 
+export interface RateLimitOptions extends AdapterOptions {
+  /**
+   * With `false`, each process reserves part of what a client has left, and spends it without asking
+   * the others. The limit still holds, but a client may be refused early. Default: true.
+   */
+  readonly exact?: boolean | undefined
+}
+
 /** What is counted over all processes. */
-export interface What extends AdapterOptions {
+export interface What extends RateLimitOptions {
   readonly name: string
   readonly key: string
   readonly windowMs: number
   readonly rule: Rule
+  /** The limit for this request, if the host tells it. Default: that of the rule. */
+  readonly limit?: unknown
 }
 
 /** What `hearsay limit` has to know of a host's limiter. */
@@ -41,7 +51,10 @@ export async function count(what: What, operation: Operation, cost: number): Pro
   const internals = internalsOf(await clusterOf(what))
   const limiter = internals.limiter(name, rules)
   internals.limits.add(name + (what.rule.keyPrefix ?? ''), new HostLimit(limiter, what.rule))
-  return await limiter.count(key, operation, amount)
+  if (what.exact !== false) return await limiter.count(key, operation, amount)
+  const { limit = what.rule.limit } = what
+  const known = typeof limit === 'number' && limit > 0 ? limit : undefined
+  return await limiter.countInexactly(key, operation, amount, known)
 }
 
 class HostLimit implements LimitSource {

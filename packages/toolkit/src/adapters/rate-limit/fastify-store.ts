@@ -1,8 +1,7 @@
 import { checkHost } from '../support/check-host.ts'
-import type { AdapterOptions } from '../support/options.ts'
-import { count } from './count.ts'
+import { count, type RateLimitOptions } from './count.ts'
 
-export interface FastifyStoreOptions extends AdapterOptions {
+export interface FastifyStoreOptions extends RateLimitOptions {
   /** Registrations of the plugin with the same name count together, at all processes. */
   readonly name?: string
 }
@@ -35,7 +34,8 @@ let firstRule: string | undefined
  */
 export class FastifyStore {
   private readonly settings: Settings
-  private readonly cluster: AdapterOptions['cluster']
+  private readonly cluster: RateLimitOptions['cluster']
+  private readonly exact: boolean | undefined
   private readonly name: string
   /** The name for `hearsay limit`: as `name`, without the quotes around one that was given. */
   private readonly label: string
@@ -43,10 +43,17 @@ export class FastifyStore {
   private readonly children = new Map<string, number>()
 
   /** Returns a store class with these options, since the plugin calls the constructor itself. */
-  static with({ name, cluster }: FastifyStoreOptions): new (settings?: object) => FastifyStore {
+  static with({
+    name,
+    cluster,
+    exact,
+  }: FastifyStoreOptions): new (
+    settings?: object,
+  ) => FastifyStore {
     checkHost('@fastify/rate-limit')
     const options = {
       cluster,
+      exact,
       ...(name !== undefined && { name: `fastify:${JSON.stringify(name)}` }),
     }
     return class extends FastifyStore {
@@ -60,6 +67,7 @@ export class FastifyStore {
     if (options === undefined) checkHost('@fastify/rate-limit')
     this.settings = settings
     this.cluster = options?.cluster
+    this.exact = options?.exact
     this.name = options?.name ?? registrationName(ruleOf(settings))
     this.label = this.name.replace(/^fastify:"([^"\\]*)"/, '$1')
   }
@@ -90,12 +98,12 @@ export class FastifyStore {
     const earlier = this.children.get(base) ?? 0
     this.children.set(base, earlier + 1)
     const name = `${this.name} ${earlier === 0 ? '' : `#${earlier} `}${base}`
-    return new FastifyStore(settings, { cluster: this.cluster, name })
+    return new FastifyStore(settings, { cluster: this.cluster, exact: this.exact, name })
   }
 
   private async hit(key: string, windowMs: number, max: number | undefined): Promise<Hits> {
     const { continueExceeding = false, exponentialBackoff = false } = this.settings
-    const hits = await this.count(key, 'add', 1, windowMs)
+    const hits = await this.count(key, 'add', 1, windowMs, max)
     const excess = hits.current - (max ?? hits.current)
     if (excess <= 0 || !(continueExceeding || exponentialBackoff)) return hits
     const factor = continueExceeding ? 1 : 2 ** (excess - 1)
@@ -109,10 +117,12 @@ export class FastifyStore {
     operation: 'add' | 'extend',
     cost: number,
     windowMs: number,
+    limit?: number,
   ): Promise<Hits> {
-    const { cluster, name } = this
+    const { cluster, exact, name } = this
     const rule = { name: this.label, limit: this.settings.max }
-    const counted = await count({ cluster, name, key, windowMs, rule }, operation, cost)
+    const what = { cluster, exact, name, key, windowMs, rule, limit }
+    const counted = await count(what, operation, cost)
     return { current: counted.count, ttl: counted.existed || cost > 0 ? counted.resetAfterMs : 0 }
   }
 }

@@ -1,0 +1,57 @@
+// How long a limiter's take waits between regions, with and without reserves. It runs in virtual
+// time, so the figures are the same on every machine.
+//   npm run bench -- regions
+//   npm run bench -- regions --roundtrip 200
+import { createTestNetwork } from '../packages/toolkit/src/testing.ts'
+import { Report, readFlags, whole } from './support/report.mjs'
+
+const TITLE = 'A limiter between regions'
+const PROCESSES = 3
+const WINDOW_MS = 60_000
+const WINDOWS = 2
+const flags = readFlags(TITLE, { roundtrip: [80, 'milliseconds between any two processes'] })
+const report = new Report(TITLE, flags, {
+  setup: `${PROCESSES} processes, ${flags.roundtrip} ms of round trip apart, in virtual time`,
+  load: `one key, whose takes go round the processes at an even rate, for ${WINDOWS} windows of a minute`,
+})
+const rows: string[][] = []
+for (const [limit, takes] of [
+  [100, 10],
+  [100, 50],
+  [1_000, 500],
+  [10_000, 5_000],
+  [10_000, 9_500],
+]) {
+  const name = `${whole(takes)} of ${whole(limit)}`
+  rows.push([name, ...(await measure(limit, takes, true)), ...(await measure(limit, takes, false))])
+}
+const columns = ['takes that wait', 'mean wait, ms']
+const head = ['Exact', 'With reserves'].flatMap((kind) => columns.map((each) => `${kind}: ${each}`))
+report.table(['Takes in a window', ...head], rows)
+report.finish()
+
+async function measure(limit: number, takes: number, exact: boolean): Promise<string[]> {
+  const network = createTestNetwork({ latencyMs: flags.roundtrip / 2 })
+  const limiters = []
+  while (limiters.length < PROCESSES) {
+    limiters.push((await network.join()).limiter('api', { limit, windowMs: WINDOW_MS, exact }))
+  }
+  await network.advance(5_000)
+  const waits: Promise<number>[] = []
+  while (waits.length < WINDOWS * takes) {
+    const askedAt = network.now
+    const taking = limiters[waits.length % PROCESSES].take('tenant')
+    waits.push(
+      taking.then(({ allowed }) => {
+        if (!allowed) throw new Error(`A take was refused, at ${takes} of ${limit}.`)
+        return network.now - askedAt
+      }),
+    )
+    await network.advance(WINDOW_MS / takes)
+  }
+  const waitsMs = await Promise.all(waits)
+  await network.close()
+  const waiting = waitsMs.filter((ms) => ms > 0).length / waitsMs.length
+  const meanMs = waitsMs.reduce((sum, ms) => sum + ms) / waitsMs.length
+  return [`${(100 * waiting).toFixed(1)} %`, meanMs.toFixed(1)]
+}
