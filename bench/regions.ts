@@ -2,7 +2,7 @@
 // time, so the figures are the same on every machine.
 //   npm run bench -- regions
 //   npm run bench -- regions --roundtrip 200
-import { createTestNetwork } from '../packages/toolkit/src/testing.ts'
+import { Deployment } from '../packages/toolkit/src/testing/deployment.ts'
 import { Report, readFlags, whole } from './support/report.mjs'
 
 const TITLE = 'A limiter between regions'
@@ -31,26 +31,27 @@ report.table(['Takes in a window', ...head], rows)
 report.finish()
 
 async function measure(limit: number, takes: number, exact: boolean): Promise<string[]> {
-  const network = createTestNetwork({ latencyMs: flags.roundtrip / 2 })
+  const world = new Deployment(1, flags.roundtrip / 2)
   const limiters = []
   while (limiters.length < PROCESSES) {
-    limiters.push((await network.join()).limiter('api', { limit, windowMs: WINDOW_MS, exact }))
+    const { cluster } = await world.join()
+    limiters.push(cluster.limiter('api', { limit, windowMs: WINDOW_MS, exact }))
   }
-  await network.advance(5_000)
+  await world.advance(5_000)
   const waits: Promise<number>[] = []
   while (waits.length < WINDOWS * takes) {
-    const askedAt = network.now
+    const askedAt = world.now
     const taking = limiters[waits.length % PROCESSES].take('tenant')
     waits.push(
       taking.then(({ allowed }) => {
         if (!allowed) throw new Error(`A take was refused, at ${takes} of ${limit}.`)
-        return network.now - askedAt
+        return world.now - askedAt
       }),
     )
-    await network.advance(WINDOW_MS / takes)
+    await world.advance(WINDOW_MS / takes)
   }
   const waitsMs = await Promise.all(waits)
-  await network.close()
+  await world[Symbol.asyncDispose]()
   const waiting = waitsMs.filter((ms) => ms > 0).length / waitsMs.length
   const meanMs = waitsMs.reduce((sum, ms) => sum + ms) / waitsMs.length
   return [`${(100 * waiting).toFixed(1)} %`, meanMs.toFixed(1)]

@@ -13,6 +13,7 @@ const loader = new URL('../scripts/typescript.mjs', import.meta.url).href
 const all = [
   'throughput',
   'per-request',
+  'regions',
   'growth',
   'calls',
   'locks',
@@ -33,7 +34,7 @@ const all = [
   'simulator',
 ]
 /** Those whose tables in the manual are written by `--publish`. */
-const published = ['throughput', 'per-request', 'locks', 'objects', 'growth']
+const published = ['throughput', 'per-request', 'regions', 'locks', 'objects', 'growth']
 const isPublishing = process.argv.includes('--publish')
 const given = process.argv.slice(2).filter((each) => each !== '--publish')
 const firstFlag = given.findIndex((each) => each.startsWith('-'))
