@@ -190,6 +190,23 @@ describe('a concurrent object in a deploy', () => {
     expect([await calls, await stub.add()]).toEqual([[2, 1], 3])
   })
 
+  it.each([1, 3])('takes the calls that its close leads to, and no others (%i)', async (count) => {
+    const { world, open, scripts, saved, errors } = await setUp(count, { concurrent: true })
+    const { home, away } = await open()
+    const back = (counter) => world.advance(500).then(counter.other('a', 'counter').add)
+    scripts.back = back
+    scripts.close = async (counter) => {
+      if (counter.id !== 'a' || saved.has('a')) return
+      await counter.other('a').add()
+      await counter.other('b', 'serial').run('back')
+      await world.advance(500)
+    }
+    const foreign = away.cluster.objects('serial').get('c').run('back')
+    await world.advance(100)
+    expect(await leaveMs(world, home)).toBeLessThan(3_000)
+    expect([await foreign, errors]).toEqual([4, []])
+  })
+
   it('is not kept from closing by other objects that keep calling it', async () => {
     const { world, all, open, scripts } = await setUp(3, { concurrent: true })
     const { home, away } = await open()

@@ -2,6 +2,7 @@ import { detached } from '@hearsay/memberlist/internal'
 import type { ClusterNode } from '../node/node.ts'
 import type { Slices } from '../node/slices.ts'
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
+import type { Origin } from './protocol.ts'
 import { type Task, Tasks } from './tasks.ts'
 
 export interface Watcher {
@@ -37,8 +38,8 @@ export class Activity {
     return this.running.values().next().value
   }
 
-  begin(name: string): Task {
-    const task = this.tasks.begin(name)
+  begin(name: string, origin: Origin | undefined): Task {
+    const task = this.tasks.begin(name, origin)
     this.running.add(task)
     if (this.cancelTimer === undefined) this.checkAt(Number.POSITIVE_INFINITY)
     return task
@@ -50,8 +51,8 @@ export class Activity {
   }
 
   /** Runs `open` or `close` in a slice, since thousands are due at once in a deploy. */
-  async run(name: string, work: () => unknown): Promise<unknown> {
-    const task = this.begin(name)
+  async run(name: string, work: () => unknown, origin?: Origin): Promise<unknown> {
+    const task = this.begin(name, origin)
     try {
       return await this.slices.call(() => detached(() => task.run(work)))
     } finally {

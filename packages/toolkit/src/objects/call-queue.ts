@@ -13,19 +13,20 @@ import type { CancelTimer } from '../runtime/runtime.ts'
 import type { Activity } from './activity.ts'
 import { Lateness } from './lateness.ts'
 import { bind, isCall } from './methods.ts'
-import { type CallRequest, failure, objectLimits, REFUSED } from './protocol.ts'
+import { type CallRequest, FINISHING, failure, objectLimits, REFUSED } from './protocol.ts'
 import { ObjectCounts } from './stats.ts'
 import type { Task } from './tasks.ts'
 
 export interface Callee {
   readonly name: string
   readonly object: object
+  readonly handler: string
   readonly isConcurrent: boolean
   readonly activity: Activity
   hasLease(): boolean
   /** A call has ended. */
   used(): void
-  /** The running calls may be waiting for nested ones, so callers should bring those to `hold`. */
+  /** The running calls may be waiting for nested ones, so callers should bring those here. */
   finishing(): void
 }
 
@@ -47,7 +48,7 @@ interface Queued extends Unanswered {
 }
 
 export const LEASE_LOST = failure('ERR_LEASE_LOST', 'its lease was lost during the call', true)
-const CUT_OFF = failure('ERR_ABORTED', 'the object closed before the call had ended', true)
+export const CUT_OFF = failure('ERR_ABORTED', 'the object closed before the call had ended', true)
 const MALFORMED = failure('ERR_DATA', 'the call is malformed', false)
 const NO_METHOD = failure('ERR_NO_HANDLER', 'it has no such method', false)
 const TOO_MANY = failure('ERR_OVERLOAD', 'too many calls wait for it already', false)
@@ -76,6 +77,7 @@ export class CallQueue implements Job {
   private passes = 0
   private cutAt = Number.POSITIVE_INFINITY
   private cancelTimer: CancelTimer | undefined
+  private readonly stops: (() => unknown)[]
   private resolveEnded: (() => void) | undefined
 
   constructor(node: ClusterNode, callee: Callee) {
@@ -83,6 +85,7 @@ export class CallQueue implements Job {
     this.counts = node.use(ObjectCounts)
     this.callee = callee
     this.ended = new Promise((resolve) => (this.resolveEnded = resolve))
+    this.stops = [node.requests.respond(callee.handler, this.respond)]
   }
 
   get queued(): number {
@@ -93,12 +96,11 @@ export class CallQueue implements Job {
     return !this.isRunning && this.queue.size === 0
   }
 
-  readonly respond: Responder = (request, caller) =>
+  private readonly respond: Responder = (request, caller) =>
     this.state === 'open' && this.callee.hasLease() ? this.admit(request, caller) : REFUSED
 
   /** Takes a nested call while the object closes. It runs only if closing would hang otherwise. */
-  readonly hold: Responder = (request, caller) =>
-    this.state === 'closing' ? this.admit(request, caller) : REFUSED
+  private readonly hold: Responder = (request, caller) => this.admit(request, caller)
 
   /** Starts the next call, or drops it. */
   step(): boolean {
@@ -126,7 +128,10 @@ export class CallQueue implements Job {
     this.passes = 0
     this.refuseQueued()
     if (!this.isRunning) this.end()
-    else if (this.callee.isConcurrent) this.unblockAfter(FIRST_PAUSE_MS)
+    else if (this.callee.isConcurrent) {
+      this.stops.push(this.node.requests.respond(this.callee.handler + FINISHING, this.hold))
+      this.unblockAfter(FIRST_PAUSE_MS)
+    }
   }
 
   /** Answers the running calls without waiting for them, so that no later result is confirmed. */
@@ -194,7 +199,7 @@ export class CallQueue implements Job {
 
   private run(admitted: Admitted): Answer {
     const { call, caller, bytes } = admitted
-    const task = this.callee.activity.begin(call[0] ?? '')
+    const task = this.callee.activity.begin(call[0] ?? '', call[3])
     try {
       const method = bind(this.callee.object, call)
       if (method === undefined) return this.finish(task, bytes, NO_METHOD)
@@ -256,6 +261,7 @@ export class CallQueue implements Job {
     this.state = 'ended'
     this.cancelTimer?.()
     this.refuseQueued()
+    for (const stop of this.stops) stop()
     this.resolveEnded?.()
   }
 

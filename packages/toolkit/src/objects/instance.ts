@@ -10,10 +10,10 @@ import { watchedSignal } from '../leases/signal.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 import { Activity } from './activity.ts'
-import { CallQueue, LEASE_LOST } from './call-queue.ts'
+import { CallQueue, CUT_OFF, LEASE_LOST } from './call-queue.ts'
 import { ObjectLeases } from './object-leases.ts'
 import { OpenFailures } from './open-failures.ts'
-import { FINISHING, OBJECT, OPENING, type OpenResult } from './protocol.ts'
+import { FINISHING, OBJECT, OPENING, type OpenResult, type Origin } from './protocol.ts'
 import { type ListedObject, ObjectCounts } from './stats.ts'
 import type { Task } from './tasks.ts'
 
@@ -70,6 +70,8 @@ export class Instance {
   private isClosing = false
   /** `life.close()` came during `open`. Without serving a call first, it would open for ever. */
   private closesAfterCall = false
+  /** The calls have ended, and `calls` takes only those that `close` leads to. */
+  private isDrained = false
   private isRemoved = false
   private pins = 0
   private idleAt = 0
@@ -138,7 +140,7 @@ export class Instance {
    * @param cutAt when a concurrent object stops waiting for them
    */
   close(cutAt = this.node.clock.now() + this.definition.timeoutMs): void {
-    this.calls?.close(cutAt)
+    if (!this.isDrained) this.calls?.close(cutAt)
     if (this.isClosing) return
     this.isClosing = true
     this.handler = undefined
@@ -189,8 +191,8 @@ export class Instance {
   }
 
   /** The lease may be lost while the work waits for its slice. */
-  private run(name: string, work: () => unknown): Promise<unknown> {
-    return this.activity.run(name, () => (this.hasLease() ? work() : undefined))
+  private run(name: string, work: () => unknown, origin?: Origin): Promise<unknown> {
+    return this.activity.run(name, () => (this.hasLease() ? work() : undefined), origin)
   }
 
   private life(): ObjectLife {
@@ -209,41 +211,48 @@ export class Instance {
 
   private async serve(object: object, holding: Holding, lease: Lease): Promise<void> {
     const { node, definition } = this
-    if (this.hasLease() && !this.isClosing) await this.takeCalls(object, holding)
+    const handler = RESERVED + holding.held.holder
+    if (this.hasLease() && !this.isClosing) await this.takeCalls(object, handler)
     if (!this.hasLease()) return
+    this.isDrained = true
+    const origin: Origin = [this.key, node.self.name, `${handler}:back`]
+    const callsBack = definition.isConcurrent ? this.listen(object, origin[2]) : undefined
     try {
-      await this.run('close', () => definition.close(object, lease))
+      await this.run('close', () => definition.close(object, lease), callsBack && origin)
     } catch (error) {
       const { name } = definition
       node.failed(`Closing ${labelOf(name, this.id)}`, error, { kind: 'object', name })
     }
+    callsBack?.cut(CUT_OFF)
     await this.release()
   }
 
   /** Resolves when the instance takes no more calls, and the last one has ended or been cut off. */
-  private async takeCalls(object: object, holding: Holding): Promise<void> {
+  private takeCalls(object: object, handler: string): Promise<void> {
+    const { node } = this
+    const { ended } = this.listen(object, handler)
+    this.object = object
+    this.handler = handler
+    node.state.set(OBJECT + this.key, handler)
+    this.idleAt = node.clock.now() + Math.max(this.idleMs, FIRST_CALL_MS)
+    this.checkIdle()
+    return ended
+  }
+
+  private listen(object: object, handler: string): CallQueue {
     const { node, activity } = this
     const { name, isConcurrent } = this.definition
-    const handler = RESERVED + holding.held.holder
-    const calls = new CallQueue(node, {
+    this.calls = new CallQueue(node, {
       name,
       object,
+      handler,
       isConcurrent,
       activity,
       hasLease: () => this.hasLease(),
       used: () => this.used(),
       finishing: () => node.state.set(OBJECT + this.key, handler + FINISHING),
     })
-    this.calls = calls
-    this.object = object
-    this.handler = handler
-    const stops = [node.requests.respond(handler, calls.respond)]
-    if (isConcurrent) stops.push(node.requests.respond(handler + FINISHING, calls.hold))
-    node.state.set(OBJECT + this.key, handler)
-    this.idleAt = node.clock.now() + Math.max(this.idleMs, FIRST_CALL_MS)
-    this.checkIdle()
-    await calls.ended
-    for (const stop of stops) stop()
+    return this.calls
   }
 
   /** The signals abort first, so that no timer of this instance runs beside the next one. */

@@ -13,6 +13,7 @@
  * - No deadlock in closing. A running call of a concurrent object may wait, through other objects, for
  *   a call of this one. So an instance that closes lists a second handler when that seems to be so,
  *   and callers bring it the calls that objects have made. Only those overtake others.
+ *   During `close`, the state may be saved already, so it takes only the calls that `close` has led to.
  * - No error in a deploy. A call that meets a closing connection may have run, so a process leaves
  *   only after its callers have confirmed that none is on its way.
  */
@@ -63,7 +64,15 @@ export type OpenResult =
  * A method, its arguments, and the positions of those that are undefined, which JSON lacks. An empty
  * call only confirms that the instance is open.
  */
-export type CallRequest = readonly [method?: string, given?: unknown[], omitted?: number[]]
+export type CallRequest = readonly [
+  method?: string,
+  given?: unknown[],
+  omitted?: number[],
+  origin?: Origin,
+]
+
+/** The object whose `close` has led to a call, and the handler that takes calls back until that ends. */
+export type Origin = readonly [key: string, member: string, handler: string]
 
 /** What hearsay, and not the method, has to say of a call. */
 export interface CallFailure {

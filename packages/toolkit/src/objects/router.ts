@@ -10,10 +10,10 @@ import { unsent } from '../node/request-errors.ts'
 import { type Asking, headroomOf } from '../node/requests.ts'
 import { tooManyCalls, type Wait, Waits } from '../node/waits.ts'
 import { callError, closed, notOpened, shutOut } from './call-errors.ts'
-import { Directory, type Entry } from './directory.ts'
+import { Directory, Entry } from './directory.ts'
 import { ObjectHost } from './host.ts'
 import { Attempts, type ObjectId, Placement } from './placement.ts'
-import { type CallRequest, LEAVING, objectLimits } from './protocol.ts'
+import { type CallRequest, LEAVING, type Origin, objectLimits } from './protocol.ts'
 import { ObjectCounts } from './stats.ts'
 import { type Task, Tasks } from './tasks.ts'
 
@@ -102,12 +102,15 @@ export class Router implements Feature {
   ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const { node, counts, routes } = this
-      const { form, data } = this.encode(request)
       const { isNested, current: task } = this.tasks
+      const { form, data } = this.encode(request, task?.origin)
       if (this.isShutOut(object, isNested)) throw shutOut(object)
       const [method] = request
       const route = routes.get(object.key) ?? new Route(object)
-      const entry = this.entryFor(route) ?? this.finishingFor(route, { isNested, method })
+      const entry =
+        (method === undefined ? undefined : wayBack(object, task?.origin)) ??
+        this.entryFor(route) ??
+        this.finishingFor(route, { isNested, method })
       const wait = this.admit(
         object,
         data.length,
@@ -154,10 +157,15 @@ export class Router implements Feature {
     throw tooManyCalls(isFull ? 'objects to open' : labelOf(name, id))
   }
 
-  private encode(request: CallRequest): ReturnType<typeof encodeContent> {
+  private encode(
+    request: CallRequest,
+    origin: Origin | undefined,
+  ): ReturnType<typeof encodeContent> {
     if (this.hasStopped || this.node.isClosed) throw closed()
     try {
-      return encodeContent(request)
+      if (origin === undefined || request.length === 0) return encodeContent(request)
+      const [method, given, omitted = []] = request
+      return encodeContent([method, given, omitted, origin])
     } catch (error) {
       throw unsent(error)
     }
@@ -306,6 +314,14 @@ export class Router implements Feature {
       )
     while (!isDone() && asking.isGone !== true) await sleep(clock, LEAVING_POLL_MS)
   }
+}
+
+/** No directory lists the handler of an object whose `close` runs, so its entry serves one call. */
+function wayBack({ key }: ObjectId, origin: Origin | undefined): Entry | undefined {
+  if (origin?.[0] !== key) return undefined
+  const entry = new Entry(origin[1], origin[2])
+  entry.end()
+  return entry
 }
 
 function inOrder({ waiting }: Search): Call[] {

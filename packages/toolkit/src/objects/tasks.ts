@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { ClusterNode } from '../node/node.ts'
 import type { Clock } from '../runtime/runtime.ts'
+import type { Origin } from './protocol.ts'
 
 const storage = new AsyncLocalStorage<Task>()
 
@@ -9,16 +10,18 @@ export class Task {
   readonly name: string
   readonly startedAt: number
   readonly isTracked: boolean
+  readonly origin: Origin | undefined
   isRunning = true
   isStuck = false
   /** Its calls of objects that have no answer yet, and when that number last changed. */
   private unanswered = 0
   private changedAt = 0
 
-  constructor(name: string, startedAt: number, isTracked: boolean) {
+  constructor(name: string, startedAt: number, isTracked: boolean, origin: Origin | undefined) {
     this.name = name
     this.startedAt = startedAt
     this.isTracked = isTracked
+    this.origin = origin
   }
 
   run<Result>(work: () => Result): Result {
@@ -53,7 +56,7 @@ export class Tasks {
 
   /** The task whose code runs now, if it is tracked. */
   get current(): Task | undefined {
-    const task = this.isTracking ? storage.getStore() : undefined
+    const task = storage.getStore()
     return task?.isRunning === true ? task : undefined
   }
 
@@ -62,9 +65,10 @@ export class Tasks {
     return this.current !== undefined || (this.untracked > 0 && this.clock.now() < this.guessUntil)
   }
 
-  begin(name: string): Task {
-    if (!this.isTracking) this.untracked++
-    return new Task(name, this.clock.now(), this.isTracking)
+  begin(name: string, origin: Origin | undefined): Task {
+    const isTracked = this.isTracking || origin !== undefined
+    if (!isTracked) this.untracked++
+    return new Task(name, this.clock.now(), isTracked, origin)
   }
 
   end(task: Task): void {
