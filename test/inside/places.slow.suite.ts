@@ -3,6 +3,8 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { startKubernetes } from '../coordinators/local-kubernetes.ts'
+import { LocalMongodb } from '../coordinators/local-mongodb.ts'
+import { LocalMysql } from '../coordinators/local-mysql.ts'
 import {
   createNetwork,
   hearsayOf,
@@ -94,6 +96,20 @@ it('finds the pods through Kubernetes', async () => {
   const [member] = await Promise.all(hosts.map(start))
   const holder = await member.run(holdImport, 2)
   expect(await locksAt({ host: hosts[1], env })).toMatchObject({
+    code: 0,
+    rows: [{ name: 'import', holder }],
+  })
+})
+
+it.each([
+  ['MariaDB', (host) => LocalMysql.create('MariaDB', host)],
+  ['MongoDB', (host) => LocalMongodb.create(1, host)],
+])('finds the processes through %s', async (_name, start) => {
+  const network = await createNetwork()
+  const host = network.host()
+  const env = { HEARSAY_JOIN: undefined, HEARSAY_COORDINATOR: (await start(network.gateway)).url }
+  const holder = await (await startMember({ host, env })).run(holdImport, 1)
+  expect(await locksAt({ host, env })).toMatchObject({
     code: 0,
     rows: [{ name: 'import', holder }],
   })
