@@ -22,6 +22,19 @@ const topic = {
   excused: { recovery: NO_DEADLINE },
 }
 
+const limiter = {
+  runsAt: 'caller',
+  serve: () => nothing,
+  keeps: { ttlMs: 600_000, clear: nothing },
+  refusals: [],
+  excused: {
+    burst: NO_CALLBACK,
+    throwing: NO_CALLBACK,
+    hanging: NO_CALLBACK,
+    overload: 'A take that its owner does not answer in 50 ms is counted by its caller.',
+  },
+}
+
 export const features = {
   topics: {
     ...topic,
@@ -135,20 +148,23 @@ export const features = {
   },
 
   limiters: {
+    ...limiter,
     covers: ['limiter', 'rate-limit', 'rate-limiter-flexible', 'nestjs'],
-    runsAt: 'caller',
-    serve: () => nothing,
     async use(cluster, name, { work, ttlMs = 60_000 }) {
       await cluster.limiter(name, { limit: 5, windowMs: ttlMs }).take(randomUUID())
       void work()
     },
-    keeps: { ttlMs: 600_000, clear: nothing },
-    refusals: [],
-    excused: {
-      burst: NO_CALLBACK,
-      throwing: NO_CALLBACK,
-      hanging: NO_CALLBACK,
-      overload: 'A take that its owner does not answer in 50 ms is counted by its caller.',
+  },
+
+  'limiters with reserves': {
+    ...limiter,
+    covers: [],
+    async use(cluster, name, { work, ttlMs = 60_000 }) {
+      const api = cluster.limiter(name, { limit: 1_000, windowMs: ttlMs, exact: false })
+      const key = randomUUID()
+      await api.take(key)
+      await api.take(key)
+      void work()
     },
   },
 
