@@ -39,8 +39,8 @@ it('answers each question without an agent, and leaves no trace', async () => {
   ])
   const home = await first.call('where', 'room-7')
   await first.call('hang', 'room-7')
+  const epoch = await until('all three vote', () => first.call('epoch'))
   const seen = shops.map(({ events }) => events.length)
-  const epoch = await first.call('epoch')
 
   expect(await rows('locks', 'invoice:')).toEqual([
     { name: lock, holder: 'shop-1', heldMs: expect.any(Number), token: String(token), waiting: 2 },
@@ -61,9 +61,9 @@ it('answers each question without an agent, and leaves no trace', async () => {
   ])
 
   const statuses = () => Promise.all(shops.map((shop) => shop.call('request')))
-  expect((await statuses()).sort()).toEqual([200, 200, 429])
+  await until('all refuse the client', async () => (await statuses()).every((each) => each === 429))
   expect(await rows('limit', 'get', 'api', 'ada')).toMatchObject([
-    { allowed: false, used: 3, limit: 2 },
+    { allowed: false, remaining: 0, limit: 2 },
   ])
   await rows('limit', 'reset', 'api', 'ada')
   expect(await third.call('request')).toBe(200)

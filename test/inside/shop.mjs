@@ -67,8 +67,9 @@ export function schedule(job, outcome) {
   })
 }
 
-/** The number of the vote's current epoch, which no public call tells. */
+/** The number of the vote's current epoch, once it has three acceptors. No public call tells it. */
 export function epoch() {
   const { features } = globalThis[Symbol.for('hearsay.internals')].get(cluster).node
-  return [...features.values()].find(({ driver }) => driver).driver.machine.epochs.current.number
+  const { current } = [...features.values()].find(({ driver }) => driver).driver.machine.epochs
+  return current?.acceptors.length === 3 && current.number
 }
