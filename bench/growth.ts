@@ -22,8 +22,10 @@ const report = new Report(TITLE, flags, {
   processes: 'one of two fills the feature, then a third joins and uses it; with a key, by TCP',
   figures: 'CPU of all three; peak resident memory and longest event loop delay of the worst one',
   newcomer: 'from the start of its join until it has found or used everything',
-  'CPU ratio': 'without the CPU of a run of size 1, which is that of starting and joining',
-  'cluster sizes': 'frames / bytes on all links, in virtual time, with counts in a limiter',
+  'CPU ratio':
+    'the larger run over the smaller, after subtracting the baseline; empty if too close to it',
+  'cluster sizes':
+    'what all links carry, in virtual time, while a limiter holds 20 keys per process',
 })
 const rows: string[][] = []
 const base = await measure(0, 1)
@@ -37,7 +39,7 @@ for (const [row, { name, size }] of features.entries()) {
   rows.push([label, both('cpuMs'), growth, both('memoryMb'), both('stallMs'), both('newcomerMs')])
 }
 rows.push([
-  'size 1',
+  'baseline: start and join',
   whole(base.cpuMs),
   '',
   ...[base.memoryMb, base.stallMs, base.newcomerMs].map((each) => whole(each)),

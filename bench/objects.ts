@@ -39,7 +39,7 @@ async function compare(inFlight: number, objects: number): Promise<string[]> {
     if (index >= 0) pairs.push({ ask, object })
   }
   return [
-    `${inFlight} in flight, over ${whole(objects)}`,
+    `${inFlight} in flight, to ${objects === 1 ? 'one object' : `${whole(objects)} objects`}`,
     median(pairs.map(({ ask }) => ask.wall)).toFixed(1),
     median(pairs.map(({ object }) => object.wall)).toFixed(1),
     ratio(median(pairs.map(({ ask, object }) => object.wall / ask.wall))),
@@ -48,9 +48,9 @@ async function compare(inFlight: number, objects: number): Promise<string[]> {
 }
 
 const openMs = await caller.call<number>('open', { objects: flags.objects })
-report.table(['first calls at once', 'ms'], [[whole(flags.objects), whole(openMs)]])
+report.table(['objects opened at once', 'ms'], [[whole(flags.objects), whole(openMs)]])
 report.table(
-  ['calls', 'ask, µs', 'object, µs', 'time of ask', 'CPU of ask'],
+  ['calls', 'ask, µs', 'object, µs', 'time, object ÷ ask', 'CPU, object ÷ ask'],
   [await compare(100, 1), await compare(100, flags.objects), await compare(1, flags.objects)],
 )
 report.finish()

@@ -20,7 +20,7 @@ export async function measureSize(size: number, hasDeploy: boolean): Promise<Map
     const { frames, bytes } = sentBy(world)
     rows.set(
       row,
-      `${whole((frames - before.frames) / per)} / ${whole((bytes - before.bytes) / per)}`,
+      `${whole((frames - before.frames) / per)} frames, ${whole((bytes - before.bytes) / per)} bytes`,
     )
   }
   const all = [await world.join()]
@@ -58,7 +58,7 @@ export async function measureSize(size: number, hasDeploy: boolean): Promise<Map
     await added.stop()
     await world.settle()
   })
-  if (hasDeploy) await count('surge deploy', 1, () => deploy(world, all))
+  if (hasDeploy) await count('a rolling deploy, a quarter at a time', 1, () => deploy(world, all))
   await world[Symbol.asyncDispose]()
   return rows
 }
