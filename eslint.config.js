@@ -52,7 +52,7 @@ const toolkitLayer = (files, forbidden, ignores = []) => {
   const globals = ['performance', 'process', 'setTimeout', 'setInterval', 'setImmediate', 'fetch']
   const calls = ['Date.now', 'Math.random', 'AbortSignal.timeout'].map((call) => call.split('.'))
   const patterns = [
-    { regex: '^node:(?!(buffer|crypto|util)$)', message },
+    { regex: '^node:(?!(async_hooks|buffer|crypto|util)$)', message },
     { regex: '^node:crypto$', importNamePattern: '[rR]andom', message },
     { regex: forbidden, message: 'Imports point down: facade -> features -> node -> runtime.' },
   ]

@@ -55,7 +55,7 @@ it('routes WebSockets to one room, which keeps its lines while every home is rep
     const socket = new WebSocket(`ws://${address}/lobby`)
     const client = { socket, lines: [], closed: once(socket, 'close') }
     defer(() => socket.terminate())
-    socket.on('message', (line) => client.lines.push(String(line)))
+    socket.on('message', (line: Buffer) => client.lines.push(line.toString()))
     await once(socket, 'open')
     return client
   }

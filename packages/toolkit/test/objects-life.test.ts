@@ -119,7 +119,9 @@ describe('the life of an object', () => {
     const { world, all, scripts, opened } = await setUp(2)
     const caller = await world.join()
     scripts.open = ({ life: { signal } }) =>
-      new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
+      new Promise((_, reject) =>
+        signal.addEventListener('abort', () => reject(new Error('aborted'))),
+      )
     const adding = caller.cluster.objects('counter').get('a').add()
     await world.advance(100)
     scripts.open = undefined

@@ -39,7 +39,9 @@ describe.each(Object.entries(cases))('the cause of ERR_HANDLER for %s', (_, [mak
   it('is the same directly, and through further requests and objects', async () => {
     const { world, all } = await deploy(2)
     const [{ cluster: caller }, { cluster }] = all
-    const fail = () => Promise.reject(make())
+    const fail = () => {
+      throw make()
+    }
     const rooms = cluster.objects('room', {
       open: (id) =>
         id === 'broken' ? fail() : { fail, via: () => caller.ask(cluster.self, 'via', 0) },

@@ -40,7 +40,7 @@ interface Admitted {
 }
 
 interface Unanswered extends Admitted {
-  resolve(answer: Answer): void
+  readonly resolve: (answer: Answer) => void
 }
 
 interface Queued extends Unanswered {

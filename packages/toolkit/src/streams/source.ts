@@ -1,4 +1,3 @@
-import type { Readable } from 'node:stream'
 import { detached } from '@hearsay/memberlist/internal'
 import type { Slices } from '../node/slices.ts'
 
@@ -29,13 +28,18 @@ export function chunksOf(
   return { [Symbol.asyncIterator]: () => ({ next, return: close }) }
 }
 
+interface NodeStream {
+  readonly pipe: unknown
+  destroy(): unknown
+}
+
 const END: IteratorResult<unknown> = { done: true, value: undefined }
 
 /** The iterators of web and Node streams hold a `return` back until the pending `next` has settled. */
 function iteratorOf(source: unknown): AsyncIterator<unknown> {
   // A string is iterable too, but would be sent letter by letter.
   const given = (typeof source === 'object' && source !== null ? source : {}) as Partial<
-    ReadableStream & Readable & Iterable<unknown>
+    ReadableStream & NodeStream & Iterable<unknown>
   >
   const open = given[Symbol.asyncIterator]
   if (typeof given.getReader === 'function') {
@@ -56,5 +60,5 @@ function iteratorOf(source: unknown): AsyncIterator<unknown> {
 }
 
 async function* fromSync(chunks: Iterable<unknown>): AsyncGenerator {
-  for await (const chunk of chunks) yield chunk
+  for (const chunk of chunks) yield await chunk
 }
