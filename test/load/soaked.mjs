@@ -14,6 +14,7 @@ const served = Object.fromEntries(Object.keys(features).map((name) => [name, 0])
 let isRunning = true
 process.once('SIGTERM', () => {
   isRunning = false
+  void cluster.leave().then(() => process.exit())
 })
 
 /** All processes take the same names from the clock, so that they use each other's. */

@@ -11,11 +11,6 @@ export function heapLimit(): number {
   return limitBytes
 }
 
-/** The cap of something that is kept in memory: a share of the heap limit, up to `mostBytes`. */
-export function heapShare(share: number, mostBytes: number): number {
-  return Math.min(mostBytes, Math.floor(heapLimit() * share))
-}
-
 /** V8's figure includes the young generation, up to 192 MiB in which nothing can stay. */
 function configuredMiB(): number {
   const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')

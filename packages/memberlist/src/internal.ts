@@ -4,7 +4,7 @@ export { type CancelTimer, type Clock, realTimers, systemClock, within } from '.
 export { resolveSettings } from './config.ts'
 export { attached, detached } from './context.ts'
 export { encodingOf } from './encoding.ts'
-export { heapLimit, heapShare } from './heap.ts'
+export { heapLimit } from './heap.ts'
 export { LONGEST_TIMEOUT_MS } from './limits.ts'
 export { SegmentedMap } from './segmented-map.ts'
 export { defaultMemberEnvironment } from './shell/environment.ts'

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import type { GapReason, Messages } from '@hearsay/memberlist/links'
 import { BYTES, decodeValues } from '../codec/values.ts'
-import { Queue } from '../common/queue.ts'
+import { type Place, Queue } from '../common/queue.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import type { Share } from './memory.ts'
 import type { Job, Slices } from './slices.ts'
@@ -17,8 +17,8 @@ export interface Subscription {
 export interface Receiver {
   readonly topic: string
   subscription: Subscription | undefined
-  /** What waits, by publisher. Only the inbox uses it. */
-  backlogs: Map<string, Backlog> | undefined
+  /** The first of its backlogs. Only the inbox uses it. */
+  backlog: Backlog | undefined
 }
 
 export interface InboxHost {
@@ -58,14 +58,30 @@ interface Entry {
   index: number
 }
 
-/** What waits from one publisher on one topic, in order. */
-export interface Backlog extends Job {
+/** What waits from one publisher on one topic, in order. A burst over many topics makes many. */
+export class Backlog extends Queue<Entry> implements Job {
   readonly receiver: Receiver
   readonly from: string
-  readonly entries: Queue<Entry>
-  bytes: number
+  bytes = 0
   /** Messages were dropped, so a gap comes before anything else. */
-  hasDropped: boolean
+  hasDropped = false
+  isScheduled = false
+  /** That of another publisher on the same topic. */
+  sibling: Backlog | undefined
+  /** Its place among all backlogs, until it is empty. */
+  place: Place<Backlog> | undefined
+  private readonly inbox: Inbox
+
+  constructor(inbox: Inbox, receiver: Receiver, from: string) {
+    super()
+    this.inbox = inbox
+    this.receiver = receiver
+    this.from = from
+  }
+
+  step(): boolean {
+    return this.inbox.step(this, true)
+  }
 }
 
 /**
@@ -74,7 +90,7 @@ export interface Backlog extends Job {
  */
 export class Inbox {
   private readonly host: InboxHost
-  private readonly backlogs = new Set<Backlog>()
+  private readonly backlogs = new Queue<Backlog>()
   private readonly bytesByPublisher = new Map<string, number>()
   private warnedAt = Number.NEGATIVE_INFINITY
 
@@ -97,29 +113,30 @@ export class Inbox {
       values: undefined,
       index: 0,
     }
-    if (receiver.backlogs?.has(from) !== true && this.deliver(receiver, from, entry, true)) done?.()
-    else this.enqueue(this.backlogOf(receiver, from), entry)
+    let { backlog } = receiver
+    while (backlog !== undefined && backlog.from !== from) backlog = backlog.sibling
+    if (backlog === undefined && this.deliver(receiver, from, entry, true)) done?.()
+    else this.enqueue(backlog ?? this.open(receiver, from), entry)
   }
 
   /** Delivers everything from that publisher, however long it takes. */
   flush(from: string): void {
-    for (const backlog of this.backlogs) {
+    for (const backlog of this.backlogs.toArray()) {
       while (backlog.from === from && this.step(backlog, false));
     }
   }
 
   /** Drops everything that waits. */
   clear(): void {
-    for (const backlog of this.backlogs) {
+    for (const backlog of this.backlogs.toArray()) {
       backlog.hasDropped = false
-      while (backlog.entries.size > 0) this.removeFirst(backlog)
+      while (backlog.size > 0) this.removeFirst(backlog)
     }
   }
 
   /** Delivers from the first entry. Returns whether more waits. */
-  private step(backlog: Backlog, isSliced: boolean): boolean {
-    const { receiver, from, entries } = backlog
-    const entry = entries.first
+  step(backlog: Backlog, isSliced: boolean): boolean {
+    const { receiver, from, first: entry } = backlog
     if (backlog.hasDropped) {
       backlog.hasDropped = false
       receiver.subscription?.gap(from, 'missed')
@@ -128,11 +145,10 @@ export class Inbox {
       if (waitedMs >= inboxLimits.lateMs) this.warn(receiver, waitedMs)
       // A listener may have flushed the backlog meanwhile.
       const isDone = this.deliver(receiver, from, entry, isSliced)
-      if (isDone && entries.first === entry) this.removeFirst(backlog)
+      if (isDone && backlog.first === entry) this.removeFirst(backlog)
     }
-    if (entries.size > 0 || backlog.hasDropped) return true
-    if (this.backlogs.delete(backlog)) receiver.backlogs?.delete(from)
-    if (receiver.backlogs?.size === 0) receiver.backlogs = undefined
+    if (backlog.size > 0 || backlog.hasDropped) return true
+    this.close(backlog)
     return false
   }
 
@@ -156,23 +172,22 @@ export class Inbox {
     return true
   }
 
-  private backlogOf(receiver: Receiver, from: string): Backlog {
-    const known = receiver.backlogs?.get(from)
-    if (known !== undefined) return known
-    const backlog: Backlog = {
-      receiver,
-      from,
-      entries: new Queue(),
-      bytes: 0,
-      hasDropped: false,
-      isScheduled: false,
-      step: () => this.step(backlog, true),
-    }
-    receiver.backlogs ??= new Map()
-    receiver.backlogs.set(from, backlog)
-    this.backlogs.add(backlog)
+  private open(receiver: Receiver, from: string): Backlog {
+    const backlog = new Backlog(this, receiver, from)
+    backlog.sibling = receiver.backlog
+    receiver.backlog = backlog
+    backlog.place = this.backlogs.push(backlog)
     this.host.slices.schedule(backlog)
     return backlog
+  }
+
+  private close(backlog: Backlog): void {
+    const { receiver, place, sibling } = backlog
+    if (place === undefined || !this.backlogs.remove(place)) return
+    if (receiver.backlog === backlog) receiver.backlog = sibling
+    for (let each = receiver.backlog; each !== undefined; each = each.sibling) {
+      if (each.sibling === backlog) each.sibling = sibling
+    }
   }
 
   private enqueue(backlog: Backlog, entry: Entry): void {
@@ -181,16 +196,16 @@ export class Inbox {
     const isShort = backlog.bytes + entry.bytes <= inboxLimits.backlogBytes
     const fits = isShort && share.admit(entry.bytes, backlog.bytes)
     if (!fits) share.add(entry.bytes)
-    backlog.entries.push(entry)
+    backlog.push(entry)
     this.count(backlog, entry.bytes)
     if (fits) return
-    this.warn(backlog.receiver, entry.since - (backlog.entries.first ?? entry).since)
+    this.warn(backlog.receiver, entry.since - (backlog.first ?? entry).since)
     backlog.hasDropped = true
     for (const half = backlog.bytes / 2; backlog.bytes > half; ) this.removeFirst(backlog)
   }
 
   private removeFirst(backlog: Backlog): void {
-    const entry = backlog.entries.shift()
+    const entry = backlog.shift()
     if (entry === undefined) return
     this.host.share.release(entry.bytes)
     this.count(backlog, -entry.bytes)

@@ -77,7 +77,7 @@ export class PubSub {
       throw new HearsayError('ERR_OVERLOAD', text)
     }
     this.links?.subscribe(topic)
-    this.receivers.set(topic, { topic, subscription, isUrgent, backlogs: undefined })
+    this.receivers.set(topic, { topic, subscription, isUrgent, backlog: undefined })
   }
 
   unsubscribe(topic: string): void {

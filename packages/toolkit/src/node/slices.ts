@@ -6,9 +6,9 @@ import type { Clock } from '../runtime/runtime.ts'
 const SLICE_MS = 10
 /**
  * What follows an `await` runs after the callback has returned, where the clock cannot be checked.
- * So promises get to run after this many asynchronous callbacks.
+ * So promises get to run after this many asynchronous callbacks, which take 50 ms at 1 ms each.
  */
-const BATCH = 32
+const BATCH = 50
 
 /** Work that is done step by step, in turn with other such work. */
 export interface Job {

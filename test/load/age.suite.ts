@@ -1,0 +1,10 @@
+import { it } from 'vitest'
+import { Aging } from './age.ts'
+
+it('no feature keeps anything for names that are no longer used, or peers that crashed', async () => {
+  await using aging = await new Aging().start()
+  await aging.warmUp()
+  const before = await aging.measure()
+  for (let round = 0; round < 2; round++) await aging.round(3, 60_000)
+  await aging.expectNoGrowthSince(before)
+})
