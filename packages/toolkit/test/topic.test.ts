@@ -11,6 +11,7 @@ it('a loop over a topic that falls too far behind is told of each publisher whos
     setListening: () => undefined,
     warn: (text) => warnings.push(text),
     readers: new Set(),
+    totals: { published: 0, received: 0, gaps: 0 },
     slices,
     share: memory.shares.messages,
     failed: () => undefined,
