@@ -73,12 +73,13 @@ export async function checkFailover(url: string, failOver: () => Promise<unknown
 }
 
 /** @param engine as messages name it */
-export function testDatabase(engine: string, server: () => LocalServer, increments = 1_000) {
+export function testDatabase(engine: string, server: () => LocalServer, sizes = {}) {
+  const { increments, batch } = { increments: 1_000, batch: 5_000, ...sizes }
   describe('as a store', () => {
     conforms(() => coordinatorAt(server().url, { leaseMs: 5_000 }))
   })
   describe('for a fence', () => testFence(server))
-  describe('for a connection', () => testConnection(engine, server))
+  describe('for a connection', () => testConnection(engine, server, batch))
   describe('for a cluster', () => testCluster(engine, server, increments))
 }
 
@@ -112,7 +113,8 @@ function testFence(server: () => LocalServer) {
     await expect(client.fence(lease)).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
   })
 
-  it.concurrent('ends the transaction of a frozen holder', async () => {
+  it('ends the transaction of a frozen holder', async () => {
+    await server().limitTransactions?.()
     const { leases, lease, take, client } = await holding(server().url)
     await client.begin()
     await client.fence(lease, { idleTimeoutMs: 1_000 })
@@ -121,13 +123,13 @@ function testFence(server: () => LocalServer) {
     await expect(client.commit()).rejects.toThrow()
   })
 
-  it.concurrent('needs a transaction', async () => {
+  it('needs a transaction', async () => {
     const { lease, client } = await holding(server().url)
     await expect(client.fence(lease)).rejects.toThrow(/needs .*an open transaction/)
   })
 }
 
-function testConnection(engine: string, server: () => LocalServer) {
+function testConnection(engine: string, server: () => LocalServer, batch: number) {
   it('lets 8 start at once on an empty database, without a warning', async () => {
     const [url, warn, ids] = [await server().newDatabase(), vi.fn(), new Set()]
     const results = await Promise.all(
@@ -140,15 +142,15 @@ function testConnection(engine: string, server: () => LocalServer) {
     expect([results.filter(Boolean).length, ids.size, warn.mock.calls]).toEqual([1, 1, []])
   })
 
-  it('takes and renews 5,000 leases in one call each', async () => {
+  it(`takes and renews ${batch} leases in one call each`, async () => {
     const { leases } = await connect(coordinatorAt(await server().newDatabase()))
-    const requests = Array.from({ length: 5_000 }, (_, n) => ({ name: `${n}`, holder: `$${n}` }))
+    const requests = Array.from({ length: batch }, (_, n) => ({ name: `${n}`, holder: `$${n}` }))
     const take = async () => {
       const grants = await leases.acquire(requests, never())
       return grants.flatMap((grant, index) => (grant ? { ...requests[index], ...grant } : []))
     }
     // A busy machine may need several attempts, as a cluster would make them.
-    await expect.poll(async () => (await take()).length).toBe(5_000)
+    await expect.poll(async () => (await take()).length).toBe(batch)
     const held = await vi.waitFor(take, 60_000)
     const renew = () => leases.renew([{ ...held[0], token: 1n }, ...held.slice(1)], never())
     await expect.poll(renew).toEqual(held.map((_, index) => index > 0))

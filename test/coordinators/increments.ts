@@ -10,6 +10,7 @@ const HOUR = 3_600_000
 /** Five processes with wrong clocks increment one row under a lock. */
 async function startCounting(server: LocalServer, isFenced: boolean) {
   const url = await server.newDatabase()
+  await server.limitTransactions?.()
   const once = async <Result>(work: (client: Client) => Promise<Result>) => {
     const client = await openApplicationClient(url)
     return await work(client).finally(() => client.close())
@@ -73,6 +74,7 @@ export async function countUnderFaults(server: LocalServer, total: number) {
     await b.call('setClock', offsetMs)
     await server.crash()
     await server.start()
+    await server.limitTransactions?.()
     await progress(50)
   }
   for (let writes = 1_000; writes <= total; writes += 1_000) await reach(writes)

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Db, MongoClient } from 'mongodb'
 import {
+  defer,
   freePort,
   installConda,
   type Process,
@@ -17,8 +18,6 @@ const LOGIN = 'admin:made-up-password'
 const FLAGS = [
   ...['--wiredTigerCacheSizeGB=0.256', '--nounixsocket', '--quiet'],
   '--setParameter=diagnosticDataCollectionEnabled=false',
-  // The default is a minute. The fence of a frozen holder lasts this long.
-  '--setParameter=transactionLifetimeLimitSeconds=6',
 ]
 
 export async function withDatabase<Result>(
@@ -102,6 +101,15 @@ export class LocalMongodb implements LocalServer {
     for (const { process } of this.members) await process?.kill()
   }
 
+  async limitTransactions(): Promise<void> {
+    const limit = (transactionLifetimeLimitSeconds: number) =>
+      withDatabase(this.url, (db) =>
+        db.admin().command({ setParameter: 1, transactionLifetimeLimitSeconds }),
+      )
+    defer(() => limit(60))
+    await limit(3)
+  }
+
   newDatabase(): Promise<string> {
     return Promise.resolve(this.url.replace('/shop', `/a${randomUUID().slice(0, 8)}`))
   }
@@ -110,6 +118,8 @@ export class LocalMongodb implements LocalServer {
   async copy(): Promise<Mongod> {
     const [{ process, folder }] = this.members
     const copy = new Mongod(this.host, await freePort())
+    // A single server does not replay the oplog, so it has only what a checkpoint has.
+    await withDatabase(this.url, (db) => db.admin().command({ fsync: 1 }))
     if (process !== undefined) snapshot(process, folder, copy.folder)
     await copy.start()
     return copy

@@ -10,6 +10,8 @@ export interface LocalServer {
   crash(): Promise<unknown>
   /** Returns the URL of an empty database. */
   newDatabase(): Promise<string>
+  /** Until the test ends, the server aborts old transactions soon. It is for an engine that must. */
+  limitTransactions?(): Promise<void>
   /** Starts another server from a snapshot of this one's disk. */
   copy(): Promise<Pick<LocalServer, 'port'>>
 }

@@ -6,6 +6,8 @@ export const LIMITED = { maxTimeMS: 2_500 }
 /** For writes that no decision depends on. */
 export const UNREPLICATED = { ...LIMITED, writeConcern: { w: 1, journal: false } }
 export const DUPLICATE_KEY = '11000'
+/** Creating a collection waits for the disk several times. */
+const CREATING = { ...UNREPLICATED, maxTimeMS: 7_000 }
 const NAMES = ['leases', 'guards', 'claims', 'members', 'stores'] as const
 const UNAUTHORIZED = /^(?:13|8000)$/
 
@@ -39,8 +41,8 @@ export async function prepareCollections(
     for (const name of NAMES) {
       const trial = { _id: 'trial' }
       const change = { $set: { isTrial: true } }
-      await collections[name].findOneAndUpdate(trial, change, { ...UNREPLICATED, upsert: true })
-      await collections[name].deleteOne(trial, UNREPLICATED)
+      await collections[name].findOneAndUpdate(trial, change, { ...CREATING, upsert: true })
+      await collections[name].deleteOne(trial, CREATING)
     }
   } catch (error) {
     if (!UNAUTHORIZED.test(failureOf(error).code)) throw error
@@ -59,7 +61,7 @@ async function indexClaims({ claims }: Collections, warn: (text: string) => void
   try {
     await claims
       .findOne({ expiresAt: 0 }, { ...LIMITED, hint: key })
-      .catch(() => claims.createIndex(key, UNREPLICATED))
+      .catch(() => claims.createIndex(key, CREATING))
   } catch (error) {
     if (!UNAUTHORIZED.test(failureOf(error).code)) throw error
     warn(

@@ -23,7 +23,10 @@ export function keepInBackground(client: MongoClient): MongoClient {
       handles.push(at(server, 'monitor', 'monitorId', 'timerId'))
       handles.push(...connections.map((each) => at(each, 'socket')))
     }
-    for (const handle of handles) (handle as { unref?(): void } | undefined)?.unref?.()
+    for (const handle of handles as ({ destroyed?: boolean; unref?(): void } | undefined)[]) {
+      // A closed socket would collect a listener each time.
+      if (handle?.destroyed !== true) handle?.unref?.()
+    }
   }
   for (const event of EVENTS) client.on(event, () => systemClock.defer(unrefAll))
   return client

@@ -18,7 +18,13 @@ export function createDatabase(
       prepare: prepareTables,
       conflicts: [DEADLOCK],
       missingTable: NO_TABLE,
-      harmless: [DEADLOCK, NO_TABLE, 'ER_LOCK_WAIT_TIMEOUT', 'ER_TABLEACCESS_DENIED_ERROR'],
+      harmless: [
+        DEADLOCK,
+        NO_TABLE,
+        'ER_LOCK_WAIT_TIMEOUT',
+        'ER_TABLEACCESS_DENIED_ERROR',
+        'ER_KILL_DENIED_ERROR',
+      ],
       isWrongSetup: (code, text) =>
         /ACCESS_DENIED|BAD_DB|HOST_NOT_PRIV|PASSWORD|ACCOUNT_|AUTH_|SECURE_TRANSPORT|NO_SSL|BINLOG_STMT/.test(
           code,
