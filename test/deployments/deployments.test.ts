@@ -1,11 +1,15 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { sleep } from '../../packages/toolkit/src/common/timing.ts'
+import { Acceptor } from '../../packages/toolkit/src/leases/peers/machine/acceptor.ts'
+import { LeaseClient } from '../../packages/toolkit/src/leases/peers/machine/lease-client.ts'
+import { Merging } from '../../packages/toolkit/src/leases/peers/machine/merging.ts'
 import { Proposer } from '../../packages/toolkit/src/leases/peers/machine/proposer.ts'
+import { Tokens } from '../../packages/toolkit/src/leases/peers/machine/tokens.ts'
 import { PeerStore } from '../../packages/toolkit/src/leases/peers/peer-store.ts'
 import { instanceOf } from '../../packages/toolkit/src/leases/peers/protocol.ts'
 import { Joining } from '../../packages/toolkit/src/node/joining.ts'
 import { Deployment } from '../../packages/toolkit/src/testing/deployment.ts'
-import { checkers } from './checkers/all.ts'
+import { checkers, leaseCheckers } from './checkers/all.ts'
 import { drawPlan } from './draw-plan.ts'
 import { Fleet } from './fleet.ts'
 import keptPlans from './kept-plans.json' with { type: 'json' }
@@ -124,21 +128,74 @@ describe('random deployments', () => {
   })
 })
 
-describe('the seeds that CI runs find the faults of version 0.1, if they are put back', () => {
-  /** Skipping other sizes, and seeds that lack the situation, only saves time. */
+describe('the seeds that CI runs find the faults of earlier versions, if they are put back', {
+  timeout: 120_000,
+}, () => {
+  /** Skipping seeds that lack the situation, and the other checkers, only saves time. */
   async function finds(violation: RegExp, hasSituation: (plan: Plan) => boolean) {
     for (let seed = 1; seed <= 300; seed++) {
       const drawn = drawPlan(seed)
-      if (drawn.size !== 3 || !hasSituation(drawn)) continue
-      if ((await runSeed(seed)).violations.some((text) => violation.test(text))) return true
+      if (drawn.size > 7 || drawn.hasCoordinator || !hasSituation(drawn)) continue
+      const lean = { ...drawn, checkers: [...Object.keys(leaseCheckers), 'health'] }
+      if ((await runSeed(seed, lean)).violations.some((text) => violation.test(text))) return true
     }
     return false
   }
 
+  const hasOnly = ({ episodes }: Plan, name: string) =>
+    episodes.some(({ change, faults }) => [change ?? [], faults].flat().join() === name)
+
   it('a process that finds nobody takes itself for the first', async () => {
     vi.spyOn(Joining.prototype, 'hasEvidence').mockReturnValue(true)
-    const isLate = ({ minimum, hasCoordinator, dnsLagMs }: Plan) =>
-      minimum === 1 && !hasCoordinator && dnsLagMs > 5_000
+    const isLate = ({ size, minimum, dnsLagMs }: Plan) =>
+      size === 3 && minimum === 1 && dnsLagMs > 5_000
     expect(await finds(/^claimsOnce.*cold start/, isLate)).toBe(true)
+  })
+
+  it('a doubtful acceptor confirms its own renewal', async () => {
+    vi.spyOn(LeaseClient.prototype, 'beyondDoubt').mockReturnValue(Infinity)
+    const isLong = (drawn: Plan) => drawn.leasesMs[0] === 60_000 && hasOnly(drawn, 'long steps')
+    expect(await finds(/both hold/, isLong)).toBe(true)
+  })
+
+  it('a busy waiter keeps its grant', async () => {
+    vi.spyOn(LeaseClient.prototype, 'isTooBusy').mockReturnValue(false)
+    const isBusy = (drawn: Plan) => drawn.leasesMs[0] === 6_000 && hasOnly(drawn, 'long steps')
+    expect(await finds(/has waited \d+ ms for a free/, isBusy)).toBe(true)
+  })
+
+  it('an acceptor stays doubtful', async () => {
+    vi.spyOn(Acceptor.prototype, 'askAboutDoubt').mockReturnValue(undefined)
+    const hasTwoStalls = (drawn: Plan) =>
+      drawn.size > 2 && drawn.episodes.length === 2 && hasOnly(drawn, 'long steps')
+    expect(await finds(/^waits/, hasTwoStalls)).toBe(true)
+  })
+
+  it('a recovery waits for a firewalled process', async () => {
+    vi.spyOn(Proposer.prototype, 'canDoWithout').mockReturnValue(false)
+    const isWalled = (drawn: Plan) => hasOnly(drawn, 'crash beside a firewalled host')
+    expect(await finds(/could not decide/, isWalled)).toBe(true)
+  })
+
+  it('the sides of a split do not compare their tokens', async () => {
+    vi.spyOn(Tokens.prototype, 'addForeign').mockReturnValue(false)
+    expect(await finds(/holds the singleton with/, (each) => hasOnly(each, 'isolation'))).toBe(true)
+  })
+
+  it('a side asks for claims before the new leader has its own', async () => {
+    vi.spyOn(Merging.prototype, 'isMerged').mockReturnValue(true)
+    const isLarge = (drawn: Plan) => drawn.size >= 5 && hasOnly(drawn, 'isolation')
+    expect(await finds(/^claimsOnce/, isLarge)).toBe(true)
+  })
+
+  it('a recovery is reported for a minute', async () => {
+    const { conclude } = Proposer.prototype
+    vi.spyOn(Proposer.prototype, 'conclude').mockImplementation(function (proposal) {
+      const outcome = conclude.call(this, proposal)
+      if (outcome.lost.length > 0) outcome.table.incompleteUntil += 30_000
+      return outcome
+    })
+    const isPair = (drawn: Plan) => drawn.size === 2 && hasOnly(drawn, 'crash')
+    expect(await finds(/for a minute/, isPair)).toBe(true)
   })
 })

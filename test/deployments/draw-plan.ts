@@ -18,15 +18,19 @@ const LEASES_MS = [[12_000], [30_000], [60_000], [DEFAULT_LEASE_MS, 20_000]]
 const themes: readonly ((draws: Generator) => Partial<Plan>)[] = [
   (draws) => ({
     ...withoutMinimum(draws.pick([2, 3, 3, 4])),
-    episodes: [draws.pick(['one blocked thread', 'long steps']), 'long steps'].map((fault) => ({
-      faults: [fault],
-    })),
+    episodes: oneByOne(draws.pick(['one blocked thread', 'long steps']), 'long steps'),
   }),
   (draws) => ({
-    ...withoutMinimum(draws.pick([2, 4, 5, 5])),
-    episodes: [{ faults: ['isolation'] }],
+    ...withoutMinimum(draws.pick([2, 2, 3])),
+    leasesMs: [60_000],
+    episodes: oneByOne('long steps'),
   }),
+  (draws) => ({ ...withoutMinimum(draws.pick([2, 5, 5])), episodes: oneByOne('isolation') }),
 ]
+
+function oneByOne(...names: string[]): Episode[] {
+  return names.map((name) => ({ faults: [name] }))
+}
 
 function withoutMinimum(size: number): Partial<Plan> {
   return { size, most: size + 1, minimum: 1, hasCoordinator: false }

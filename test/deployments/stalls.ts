@@ -1,4 +1,5 @@
 import { type Fleet, type Inject, ids, isAlive, type Replica, type Stall } from './fleet.ts'
+import { DEFAULT_LEASE_MS } from './plan.ts'
 
 /** The ways in which processes stand still. Each hits any subset of them at the same moment. */
 export const stalls: Readonly<Record<string, Inject>> = {
@@ -29,7 +30,9 @@ export const stalls: Readonly<Record<string, Inject>> = {
   'long steps': (fleet, victim, durationMs) => {
     const { draws, running } = fleet
     const one = draws.pick([victim, running[0], running[running.length - 1]])
-    const stepMs = draws.pick([2_900, 4_000, 5_500, 8_000, 9_500, 0.4 * one.leaseMs])
+    const stepMs = draws.chance(one.leaseMs > DEFAULT_LEASE_MS ? 0.5 : 0.1)
+      ? 0.4 * one.leaseMs
+      : draws.pick([2_900, 4_000, 5_500, 8_000, 9_500])
     return stepTogether(fleet, draws.chance(0.8) ? [one] : fleet.drawVictims(), stepMs, durationMs)
   },
 }
@@ -74,6 +77,7 @@ async function workInSteps(
 ): Promise<void> {
   await replica.process.turn()
   while (isAlive(replica) && fleet.now + stepMs <= until) {
+    fleet.emit('step', replica)
     fleet.noteStall(replica, 'block', stepMs)
     await replica.process.work(stepMs)
     await replica.process.turn()

@@ -39,6 +39,8 @@ export class Holders {
     this.context = context
     this.name = name
     this.tokens = new Tokens(context, name)
+    // A holder that works in steps looks at its signal only between them.
+    context.fleet.on('step', () => this.check())
   }
 
   /** A stalled holder does not count, but its signal has to be aborted when it wakes. */
@@ -47,7 +49,7 @@ export class Holders {
     return [...this.holders].filter(
       ({ replica, signal, isEnding }) =>
         isAlive(replica) &&
-        replica.stall.until < now &&
+        replica.stall.until <= now &&
         (!signal.aborted || (isEnding && troubles.length === 0)),
     )
   }
