@@ -24,7 +24,10 @@ export function requests(context: Context): Checker {
       (_, key) => cluster.owner(`${key}`, { handles: 'echo' })?.name,
     ).join()
 
-  const failed = allowing(context, 'ERR_TIMEOUT', 'ERR_MEMBER_GONE', 'ERR_NO_HANDLER', 'ERR_CLOSED')
+  const codes = ['ERR_TIMEOUT', 'ERR_MEMBER_GONE', 'ERR_NO_HANDLER', 'ERR_CLOSED']
+  // A process that has stood still refuses the requests that it can no longer answer in time.
+  const failed = (error: unknown): void =>
+    allowing(context, ...codes, ...(fleet.troubles.length > 0 ? ['ERR_OVERLOAD'] : []))(error)
   return {
     attach: (replica) => {
       replica.cluster.handle('echo', (number: number) => {

@@ -61,7 +61,8 @@ export function streams({ fleet, draws, fail }: Context): Checker {
       if (next !== length) fail(`${id} ended at ${replica.id} after ${next} of ${length} chunks`)
     } catch (error) {
       const { code, message } = error as HearsayError
-      if (!['ERR_MEMBER_GONE', 'ERR_TIMEOUT', 'ERR_CLOSED'].includes(code)) fail(message)
+      if (!['ERR_MEMBER_GONE', 'ERR_TIMEOUT', 'ERR_CLOSED', 'ERR_OVERLOAD'].includes(code))
+        fail(message)
       missed(message)
     } finally {
       readers.delete(reader)
