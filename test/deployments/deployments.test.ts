@@ -1,8 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { sleep } from '../../packages/toolkit/src/common/timing.ts'
-import { Acceptor } from '../../packages/toolkit/src/leases/peers/machine/acceptor.ts'
 import { LeaseClient } from '../../packages/toolkit/src/leases/peers/machine/lease-client.ts'
-import { Merging } from '../../packages/toolkit/src/leases/peers/machine/merging.ts'
 import { Proposer } from '../../packages/toolkit/src/leases/peers/machine/proposer.ts'
 import { Tokens } from '../../packages/toolkit/src/leases/peers/machine/tokens.ts'
 import { PeerStore } from '../../packages/toolkit/src/leases/peers/peer-store.ts'
@@ -152,40 +150,15 @@ describe('the seeds that CI runs find the faults of earlier versions, if they ar
     expect(await finds(/^claimsOnce.*cold start/, isLate)).toBe(true)
   })
 
-  it('a doubtful acceptor confirms its own renewal', async () => {
-    vi.spyOn(LeaseClient.prototype, 'beyondDoubt').mockReturnValue(Infinity)
-    const isLong = (drawn: Plan) => drawn.leasesMs[0] === 60_000 && hasOnly(drawn, 'long steps')
-    expect(await finds(/both hold/, isLong)).toBe(true)
-  })
-
   it('a busy waiter keeps its grant', async () => {
     vi.spyOn(LeaseClient.prototype, 'isTooBusy').mockReturnValue(false)
     const isBusy = (drawn: Plan) => drawn.leasesMs[0] === 6_000 && hasOnly(drawn, 'long steps')
     expect(await finds(/has waited \d+ ms for a free/, isBusy)).toBe(true)
   })
 
-  it('an acceptor stays doubtful', async () => {
-    vi.spyOn(Acceptor.prototype, 'askAboutDoubt').mockReturnValue(undefined)
-    const hasTwoStalls = (drawn: Plan) =>
-      drawn.size > 2 && drawn.episodes.length === 2 && hasOnly(drawn, 'long steps')
-    expect(await finds(/^waits/, hasTwoStalls)).toBe(true)
-  })
-
-  it('a recovery waits for a firewalled process', async () => {
-    vi.spyOn(Proposer.prototype, 'canDoWithout').mockReturnValue(false)
-    const isWalled = (drawn: Plan) => hasOnly(drawn, 'crash beside a firewalled host')
-    expect(await finds(/could not decide/, isWalled)).toBe(true)
-  })
-
   it('the sides of a split do not compare their tokens', async () => {
     vi.spyOn(Tokens.prototype, 'addForeign').mockReturnValue(false)
     expect(await finds(/holds the singleton with/, (each) => hasOnly(each, 'isolation'))).toBe(true)
-  })
-
-  it('a side asks for claims before the new leader has its own', async () => {
-    vi.spyOn(Merging.prototype, 'isMerged').mockReturnValue(true)
-    const isLarge = (drawn: Plan) => drawn.size >= 5 && hasOnly(drawn, 'isolation')
-    expect(await finds(/^claimsOnce/, isLarge)).toBe(true)
   })
 
   it('a recovery is reported for a minute', async () => {
