@@ -104,7 +104,7 @@ async function main(): Promise<void> {
   const figures = await compare(contended, flags.hold)
   const best = Math.max(...figures.slice(firstRedis).map(({ handOvers }) => handOvers))
   report.table(
-    ['contended lock', 'hand-overs/s', "of Redis's best", 'turns/s', 'longest wait, ms'],
+    ['contended lock', 'hand-overs/s', 'times the best Redis', 'turns/s', 'longest wait, ms'],
     figures.map(({ handOvers, turns, longestWaitMs }, index) => [
       contended[index].name,
       ...[whole(handOvers), ratio(handOvers / best), whole(turns), whole(longestWaitMs)],
@@ -122,7 +122,7 @@ async function main(): Promise<void> {
   for (const each of free) await measure(each, 0, flags.warmup / flags.contenders)
   const costs = (await compare(free, 0)).map(({ turns }) => 1e6 / turns)
   report.table(
-    ['free lock', 'µs', 'of bare SQL'],
+    ['free lock', 'µs', 'time ÷ bare SQL'],
     costs.map((cost, index) => [free[index].name, whole(cost), ratio(cost / costs[0])]),
   )
   report.finish()
