@@ -23,7 +23,7 @@ const CALLERS_MS = 5_000
 /** The part of the drain time for which a concurrent object waits for calls. `close` gets the rest. */
 const CALLS_SHARE = 0.8
 /** What hearsay keeps for an open object, beside the object itself. */
-const INSTANCE_BYTES = 6_144
+const INSTANCE_BYTES = 8_192
 
 /** The objects that live in this process. */
 export class ObjectHost implements Feature {
