@@ -49,6 +49,31 @@ it.each(['the peers', 'PostgreSQL'])('keeps and moves 5,000 objects on %s', asyn
   expect(await stats(fresh)).toMatchObject({ open: COUNT, lost: 0 })
 })
 
+it('loses no large state that close saves to a map, although any process may open it next', async () => {
+  const network = await createNetwork()
+  const hosts = network.publish(network.hosts(4))
+  const [caller, ...homes] = await Promise.all(hosts.map((host) => startMember({ host })))
+  const define = async (cluster) => {
+    const saved = cluster.map('saved')
+    const open = (id) => {
+      let count = saved.get(id)?.count ?? 0
+      const board = 'x'.repeat(id % 2 === 0 ? 50_000 : 300_000)
+      return { add: () => ++count, save: () => saved.set(id, { count, board }) }
+    }
+    cluster.objects('counter', { open, close: (counter) => counter.save() })
+    await cluster.ready({ members: 4 })
+  }
+  await Promise.all(homes.map((home) => home.run(define)))
+  let count = 0
+  for (const home of homes.slice(1)) {
+    expect(await caller.run(addToAll, 120)).toEqual([++count])
+    const stopping = home.stop()
+    while (home.isRunning) expect(await caller.run(addToAll, 120)).toEqual([++count])
+    await stopping
+  }
+  expect(await caller.run(addToAll, 120)).toEqual([++count])
+})
+
 it('refuses the writes of a frozen holder by fence, and opens the object elsewhere', async () => {
   const [network, server] = await Promise.all([createNetwork(), startPostgres()])
   const url = server.url.replace('127.0.0.1', network.gateway)

@@ -323,6 +323,18 @@ describe('the limits of streams', () => {
     expect(ends.at(-1)).toBe('ERR_OVERLOAD')
   })
 
+  it.each([
+    [700, 'done'],
+    [5_000, 'ERR_OVERLOAD'],
+  ])('let a reader whose pulls are refused for %i ms end with %s', async (durationMs, end) => {
+    const { world, all } = await deploy(2)
+    await answers(all[0]).start('chat', () => ['x'])
+    const { requests } = all[0].node.memory.shares
+    requests.add(requests.maxBytes)
+    world.after(durationMs, () => requests.release(requests.maxBytes))
+    expect((await readAll(all[1], 'chat')).end).toBe(end)
+  })
+
   it('refuse wrong ids, cursors and options, and calls after leaving', async () => {
     const { all } = await deploy(1)
     const streams = answers(all[0])

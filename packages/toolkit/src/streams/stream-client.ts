@@ -47,6 +47,8 @@ export type Found = Holder & Cursor
 export const PATIENCE_MS = 500
 const FIND_MS = 10_000
 const RETRY_MS = 100
+/** The pause after a pull was refused, as it is after a stall or under load. */
+const REFUSED_MS = 500
 const MOST_FAILED_PULLS = 3
 
 /** Finds streams at whichever process has them, and reads them. */
@@ -175,6 +177,10 @@ export class StreamClient {
         continue
       }
       failures++
+      if (page instanceof HearsayError && page.code === 'ERR_OVERLOAD') {
+        if (failures === MOST_FAILED_PULLS) throw tooManyCalls(`the stream ${label} at ${member}`)
+        await this.node.keepAlive.during(sleep(this.node.clock, REFUSED_MS))
+      }
       const found = await this.admit(wanted, () => this.find(wanted))
       if (found === undefined) {
         throw failure({ code: 'ERR_MEMBER_GONE', message: `It has expired, or ${member} is gone.` })
@@ -185,17 +191,17 @@ export class StreamClient {
     throw failure({ code: 'ERR_TIMEOUT', message: `${member} does not send its chunks in time.` })
   }
 
-  /** Gives undefined if there was no answer, or the reader has given up. @throws HearsayError ERR_OVERLOAD */
+  /**
+   * Gives the page, the error of its request, or undefined if the reader has given up.
+   * @throws HearsayError ERR_OVERLOAD
+   */
   private pull(wanted: Wanted, member: string, pull: Pull): Promise<unknown> {
     const { pulls } = this
-    const { signal, label } = wanted
+    const { signal } = wanted
     const work = (wait: Wait): Promise<unknown> =>
-      new Promise((resolve, reject) => {
+      new Promise((resolve) => {
         if (signal !== undefined) wait.watch(signal, () => resolve(undefined))
-        pulls.request(member, pull).then(resolve, (error: unknown) => {
-          if ((error as HearsayError).code !== 'ERR_OVERLOAD') resolve(undefined)
-          else reject(tooManyCalls(`the stream ${label} at ${member}`))
-        })
+        pulls.request(member, pull).then(resolve, resolve)
       })
     return this.admit(wanted, work, pulls.bytesOf(member, pull))
   }
