@@ -1,6 +1,8 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { sleep } from '../../packages/toolkit/src/common/timing.ts'
+import { Acceptor } from '../../packages/toolkit/src/leases/peers/machine/acceptor.ts'
 import { LeaseClient } from '../../packages/toolkit/src/leases/peers/machine/lease-client.ts'
+import { Merging } from '../../packages/toolkit/src/leases/peers/machine/merging.ts'
 import { Proposer } from '../../packages/toolkit/src/leases/peers/machine/proposer.ts'
 import { Tokens } from '../../packages/toolkit/src/leases/peers/machine/tokens.ts'
 import { PeerStore } from '../../packages/toolkit/src/leases/peers/peer-store.ts'
@@ -170,5 +172,61 @@ describe('the seeds that CI runs find the faults of earlier versions, if they ar
     })
     const isPair = (drawn: Plan) => drawn.size === 2 && hasOnly(drawn, 'crash')
     expect(await finds(/for a minute/, isPair)).toBe(true)
+  })
+})
+
+describe('plans with the situation find the rarer faults, if they are put back', {
+  timeout: 120_000,
+}, () => {
+  const oneByOne = (...names: string[]) => names.map((name) => ({ faults: [name] }))
+
+  it.each([
+    {
+      name: 'a doubtful acceptor confirms its own renewal',
+      mock: () => vi.spyOn(LeaseClient.prototype, 'beyondDoubt').mockReturnValue(Infinity),
+      situation: {
+        size: 2,
+        leasesMs: [60_000],
+        checkers: ['locks'],
+        episodes: oneByOne('long steps'),
+      },
+      first: 7,
+    },
+    {
+      name: 'an acceptor stays doubtful',
+      mock: () => vi.spyOn(Acceptor.prototype, 'askAboutDoubt').mockReturnValue(undefined),
+      situation: { checkers: ['waits'], episodes: oneByOne('one blocked thread', 'long steps') },
+      first: 32,
+    },
+    {
+      name: 'a recovery waits for a firewalled process',
+      mock: () => vi.spyOn(Proposer.prototype, 'canDoWithout').mockReturnValue(false),
+      situation: {
+        checkers: ['waits'],
+        episodes: [{ change: 'crash beside a firewalled host', faults: [] }],
+      },
+      first: 1,
+    },
+    {
+      name: 'a side asks for claims before the new leader has its own',
+      mock: () => vi.spyOn(Merging.prototype, 'isMerged').mockReturnValue(true),
+      situation: {
+        size: 5,
+        most: 5,
+        roundTripMs: 10,
+        checkers: ['claimsOnce'],
+        episodes: oneByOne('isolation'),
+      },
+      first: 10,
+    },
+  ])('$name', async ({ mock, situation, first }) => {
+    const passes = async (seed: number) =>
+      (await runSeed(seed, { ...plan, ...situation })).violations.length === 0
+    const fault = mock()
+    // Beginning with a seed that has found it only saves time.
+    let seed = first
+    while (seed < first + 100 && (await passes(seed))) seed++
+    fault.mockRestore()
+    expect([seed < first + 100, await passes(seed)]).toEqual([true, true])
   })
 })

@@ -52,6 +52,8 @@ interface Events {
   recovery: [replica: Replica, isFounded: boolean]
   /** It runs again after a stall, which began for all its victims at that time. */
   woke: [replica: Replica, stalledAt: number]
+  /** It is about to work in steps for this long, for which it has a long lease. */
+  batch: [replica: Replica, durationMs: number]
   /** It is about to begin a synchronous step. */
   step: [replica: Replica]
   /** A crash loop is over, in which these were started and crashed. */

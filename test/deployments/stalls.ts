@@ -1,6 +1,9 @@
 import { type Fleet, type Inject, ids, isAlive, type Replica, type Stall } from './fleet.ts'
 import { DEFAULT_LEASE_MS } from './plan.ts'
 
+/** The time that a process has to get the lock for its steps. */
+const BATCH_MS = 1_000
+
 /** The ways in which processes stand still. Each hits any subset of them at the same moment. */
 export const stalls: Readonly<Record<string, Inject>> = {
   'blocked threads': stallTogether('block'),
@@ -33,7 +36,10 @@ export const stalls: Readonly<Record<string, Inject>> = {
     const stepMs = draws.chance(one.leaseMs > DEFAULT_LEASE_MS ? 0.5 : 0.1)
       ? 0.4 * one.leaseMs
       : draws.pick([2_900, 4_000, 5_500, 8_000, 9_500])
-    return stepTogether(fleet, draws.chance(0.8) ? [one] : fleet.drawVictims(), stepMs, durationMs)
+    if (one.leaseMs > DEFAULT_LEASE_MS) fleet.emit('batch', one, durationMs)
+    const victims = draws.chance(0.8) ? [one] : fleet.drawVictims()
+    fleet.world.after(BATCH_MS, () => stepTogether(fleet, victims, stepMs, durationMs - BATCH_MS))
+    return undefined
   },
 }
 

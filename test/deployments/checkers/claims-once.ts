@@ -9,12 +9,14 @@ const TTL_MS = 3_600_000
 /** Without a fault, every acceptor has a claim after this time. */
 const SPREAD_MS = 5_000
 /** After a heal, a process repeats the latest jobs, as a queue does with its redeliveries. */
-const REDELIVERY = { count: 12, intervalMs: 60 }
+const REDELIVERY = { count: 40, intervalMs: 25, latest: 10 }
 
 /** At most one call wins a claim, whether the others come at the same moment or much later. */
 export function claimsOnce(context: Context): Checker {
   const { fleet, excuses, draws, fail } = context
   const wins = new Map<number, Win[]>()
+  /** The jobs that only one process was given, during an outage. */
+  const deliveries: number[] = []
   let lookedAt = 0
 
   const noteKnowers = (job: number, { doneAt, knownSince }: Win): void => {
@@ -35,9 +37,8 @@ export function claimsOnce(context: Context): Checker {
   }
 
   const redeliver = (replica: Replica, left: number): void => {
-    if (left === 0 || replica.state !== 'running') return
-    const job = Math.floor(fleet.now / JOB_INTERVAL_MS) - 1 - (left % 4)
-    claim(replica, job).catch(allowing(context))
+    if (left === 0 || deliveries.length === 0 || replica.state !== 'running') return
+    claim(replica, draws.pick(deliveries.slice(-REDELIVERY.latest))).catch(allowing(context))
     replica.process.runtime.clock.after(REDELIVERY.intervalMs, () => redeliver(replica, left - 1))
   }
 
@@ -58,6 +59,10 @@ export function claimsOnce(context: Context): Checker {
     const job = Math.round(fleet.now / JOB_INTERVAL_MS)
     if (fleet.isUnderLoad) {
       claim(replica, draws.chance(0.8) ? job : draws.whole(0, job)).catch(allowing(context))
+      if (excuses.outages.open?.isLongSplit && draws.chance(0.3)) {
+        deliveries.push(-deliveries.length - 1)
+        claim(replica, -deliveries.length).catch(allowing(context))
+      }
     }
     const delayMs = (job + 1) * JOB_INTERVAL_MS - fleet.now
     replica.process.runtime.clock.after(delayMs, () => attach(replica))

@@ -1,3 +1,4 @@
+import type { Lease } from '../../../packages/toolkit/src/index.ts'
 import { ids, type Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 import { Holders } from './holders.ts'
@@ -9,6 +10,7 @@ const SAME_TIME_MS = 20
 export function locks(context: Context): Checker {
   const { fleet, draws, fail } = context
   const holders = new Holders(context, 'lock')
+  const batches = new Holders(context, 'lock')
   const waiting = new Map<Replica, number>()
   const busy = new Set<Replica>()
 
@@ -44,6 +46,16 @@ export function locks(context: Context): Checker {
 
   fleet.on('woke', (replica) => {
     if (replica.state === 'running') void lock(replica)
+  })
+  fleet.on('batch', (first, durationMs) => {
+    const batch = ({ cluster }: Replica, work: (lease: Lease) => unknown): void =>
+      void cluster.lock('batch', work).catch(allowing(context, 'ERR_LEASE_LOST', 'ERR_CLOSED'))
+    const next = fleet.running.find((each) => each !== first)
+    const until = fleet.now + durationMs
+    batch(first, (lease) => {
+      if (next) batch(next, (own) => batches.hold(next, own, Math.max(0, until - fleet.now)))
+      return batches.hold(first, lease, Math.max(0, until - fleet.now))
+    })
   })
   return {
     attach: (replica) => fleet.repeat(replica, 4_000, () => lock(replica)),

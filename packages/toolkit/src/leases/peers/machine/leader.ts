@@ -162,7 +162,10 @@ export class Leader {
     this.comparedAt = host.now()
     for (const [name, token] of this.tokens.foreignEntries) {
       const lease = table.get(name)
-      if (lease !== undefined && lease.token < token) this.check(lease.session.owner, [lease])
+      if (lease === undefined || lease.token === token) continue
+      // An earlier merge may have raised the token here, and only the holder knows that of its work.
+      if (lease.token > token && !this.tokens.isNews(host.now(), name)) continue
+      host.send(lease.session.owner, { type: 'check', leases: [[name, lease.ticket, token]] })
     }
   }
 

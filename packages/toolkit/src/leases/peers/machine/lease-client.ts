@@ -17,6 +17,8 @@ export class Ticket {
   readonly leaseMs: number
   /** It is 0 until the lease is granted. */
   token = 0
+  /** The token that the work was given. Asking another lineage again raises only `token`. */
+  firstToken = 0
   /** The lease lasts from this time of the holder on. */
   stamp = Number.NEGATIVE_INFINITY
   /** The lineage in which it was granted. */
@@ -148,6 +150,7 @@ export class LeaseClient {
     } else if (ticket.token > 0 && !ticket.isValid(now)) this.settle(ticket, 'refused')
     else {
       ticket.token = token
+      ticket.firstToken ||= token
       ticket.stamp = Math.max(ticket.stamp, confirmed)
       ticket.lineage = epochs.current.lineage
       this.settle(ticket, 'granted')
@@ -165,7 +168,8 @@ export class LeaseClient {
       const known = this.tickets.get(ticket)
       if (known !== undefined && this.held.has(known)) {
         // The answer to a question may raise the token.
-        known.isOvertaken ||= token > known.token && known.question === undefined
+        const isOwn = token === known.token || known.question !== undefined
+        known.isOvertaken ||= token > known.firstToken && !isOwn
         this.dropIfOver(known, host.holderNow())
       }
       if (!this.tickets.has(ticket))

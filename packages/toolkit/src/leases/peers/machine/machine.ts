@@ -180,6 +180,7 @@ export class Machine {
     // The other side of a split does not know what was won on this side, nor what is held.
     if (current.lineage !== former?.lineage) {
       if (former !== undefined && acceptor.promised !== current.lineage) {
+        this.tokens.makeForeign(host.now())
         this.merging.begin(former, current)
         this.leases.holdBack()
       }

@@ -103,7 +103,7 @@ export interface Bodies {
   release: Pick<Acquire, 'name' | 'owner' | 'ticket'>
   /**
    * Asks an owner whether it still wants these leases. It answers with `release` or `held`. A token
-   * above the owner's means that the other side of a split has granted the name since.
+   * above that of the work means that the other side of a split has granted the name since.
    */
   check: { readonly leases: readonly LeaseEntry[] }
   held: { readonly name: string; readonly ticket: number }

@@ -32,7 +32,7 @@ export class Replication {
     this.tokens = tokens
   }
 
-  /** Makes the tokens part of the log, so that they are offered and pulled with it. */
+  /** Makes the foreign tokens part of the log, so that they are offered and pulled with it. */
   shareTokens(): void {
     this.tokensAt = ++this.log.end
   }
@@ -65,7 +65,7 @@ export class Replication {
     this.onCopied(from, { cursor })
     const vector = page.isLast ? this.log.known : []
     const hasTokens = cursor < this.tokensAt && this.tokensAt <= page.cursor
-    const tokens = hasTokens ? this.tokens.entries : []
+    const tokens = hasTokens ? this.tokens.foreignEntries : []
     this.host.send(from, { type: 'page', after: cursor, ...page, known: vector, tokens })
   }
 

@@ -1,5 +1,6 @@
 import type { TokenEntry } from './messages.ts'
 
+const NEWS_MS = 15_000
 const MAX_NAMES = 1_000
 const RETENTION_MS = 3_600_000
 /** The memory that an entry with a long name takes. */
@@ -11,6 +12,10 @@ class Recent {
 
   get entries(): TokenEntry[] {
     return Array.from(this.tokens, ([name, { token }]) => [name, token])
+  }
+
+  addedAt(name: string): number {
+    return this.tokens.get(name)?.at ?? Number.NEGATIVE_INFINITY
   }
 
   get size(): number {
@@ -51,10 +56,6 @@ export class Tokens {
   private readonly own = new Recent()
   private readonly foreign = new Recent()
 
-  get entries(): TokenEntry[] {
-    return [...this.own.entries, ...this.foreign.entries]
-  }
-
   get bytes(): number {
     return ENTRY_BYTES * (this.own.size + this.foreign.size)
   }
@@ -66,6 +67,11 @@ export class Tokens {
 
   foreignOf(name: string): number {
     return this.foreign.get(name)
+  }
+
+  /** Whether the foreign token of this name has only just become known. */
+  isNews(now: number, name: string): boolean {
+    return now < this.foreign.addedAt(name) + NEWS_MS
   }
 
   isOvertaken(name: string, token: number): boolean {
@@ -80,6 +86,11 @@ export class Tokens {
   addForeign(now: number, name: string, token: number): boolean {
     this.highestForeign = Math.max(this.highestForeign, token)
     return this.foreign.add(now, name, token)
+  }
+
+  /** This process has left its lineage for another. */
+  makeForeign(now: number): void {
+    for (const [name, token] of this.own.entries) this.addForeign(now, name, token)
   }
 
   sweep(now: number): void {
