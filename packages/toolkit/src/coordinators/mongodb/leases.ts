@@ -166,11 +166,13 @@ async function passGuards(collections: Collections, leases: readonly Won[]): Pro
   } catch (error) {
     if (failureOf(error).code !== TIME_LIMIT_EXCEEDED) throw error
   }
-  // The server goes by id, so the first guard that it has not written is the one that it waited for.
-  const written = new Set(await guards.distinct('_id', { _id: { $in: ids }, attempt }, LIMITED))
-  const [locked, ...rest] = leases
-    .filter(({ _id }) => !written.has(_id))
-    .sort((one, other) => (one._id < other._id ? -1 : 1))
+  // The server goes by id, and new guards come last. So it waited for the first that it has not written.
+  const found = await guards.find({ _id: { $in: ids } }, LIMITED).sort({ _id: 1 }).toArray()
+  const written = new Set(found.filter((each) => each['attempt'] === attempt).map(({ _id }) => _id))
+  const unwritten = leases.filter(({ _id }) => !written.has(_id))
+  const next = found.find(({ _id }) => !written.has(_id))
+  const locked = unwritten.find(({ _id }) => _id === next?._id) ?? unwritten.at(0)
+  const rest = unwritten.filter((each) => each !== locked)
   if (locked !== undefined) await free(collections, locked)
   return [...leases.filter(({ _id }) => written.has(_id)), ...(await passGuards(collections, rest))]
 }
