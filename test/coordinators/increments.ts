@@ -77,7 +77,7 @@ export async function countUnderFaults(server: LocalServer, total: number) {
     await server.limitTransactions?.()
     await progress(50)
   }
-  for (let writes = 1_000; writes <= total; writes += 1_000) await reach(writes)
+  for (let writes = 500; writes <= total; writes += 500) await reach(writes)
   const { value, writes } = await row()
   expect(value).toBe(writes)
 }
