@@ -167,7 +167,10 @@ async function passGuards(collections: Collections, leases: readonly Won[]): Pro
     if (failureOf(error).code !== TIME_LIMIT_EXCEEDED) throw error
   }
   // The server goes by id, and new guards come last. So it waited for the first that it has not written.
-  const found = await guards.find({ _id: { $in: ids } }, LIMITED).sort({ _id: 1 }).toArray()
+  const found = await guards
+    .find({ _id: { $in: ids } }, LIMITED)
+    .sort({ _id: 1 })
+    .toArray()
   const written = new Set(found.filter((each) => each['attempt'] === attempt).map(({ _id }) => _id))
   const unwritten = leases.filter(({ _id }) => !written.has(_id))
   const next = found.find(({ _id }) => !written.has(_id))
