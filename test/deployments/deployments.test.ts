@@ -45,7 +45,10 @@ function sabotage(cluster) {
   replace(cluster, 'lock', () => new Promise(() => undefined))
   replace(cluster, 'ask', () => Promise.resolve(0))
   replace(cluster, 'health', () => ({ ready: true, status: 'degraded', reasons: [] }))
-  replace(cluster, 'limiter', () => ({ take: () => Promise.resolve({ allowed: true }) }))
+  replace(cluster, 'limiter', () => ({
+    take: async () => ({ allowed: true }),
+    reset: async () => undefined,
+  }))
   replace(cluster.topic('news'), 'publish', () => Promise.resolve())
   replace(cluster.presence('room'), 'track', () => undefined)
   const local = new Map([[cluster.self.name, 1]])
