@@ -27,6 +27,8 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
   private readonly bound: number
   private readonly budget: EntryBudget | undefined
   private readonly sizeByName = new Map<string, number>()
+  /** What some entries take beyond the budget's `entryBytes`. */
+  private readonly extraBytes = new Map<string, number>()
   private cursor = this.entries.entries()
 
   /** @param bound beyond it or the budget, a new entry replaces the one of a sample that ends first */
@@ -57,20 +59,25 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
     return entry !== undefined && entry.endsAt > now ? entry : undefined
   }
 
-  set(now: number, key: string, entry: Entry): void {
+  set(now: number, key: string, entry: Entry, extraBytes = 0): void {
     if (!this.entries.has(key)) {
       this.sweep(now, CHECKED_PER_INSERT)
       if (this.isFull) this.evict(now)
       this.count(key, 1)
     }
     this.entries.set(key, entry)
+    if (this.resize(key, extraBytes) > 0 && this.size > 1 && this.budget?.share.room === 0) {
+      this.evict(now)
+    }
   }
 
   delete(key: string): void {
     if (this.entries.delete(key)) this.count(key, -1)
+    this.resize(key, 0)
   }
 
   clear(): void {
+    for (const key of this.extraBytes.keys()) this.resize(key, 0)
     this.budget?.share.release(this.size * this.budget.entryBytes)
     this.entries.clear()
     this.sizeByName.clear()
@@ -97,6 +104,16 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
     if (first[1].endsAt <= now) return
     this.evicted++
     this.budget?.share.refuse()
+  }
+
+  /** Returns by how much the entry has grown. */
+  private resize(key: string, bytes: number): number {
+    const grown = bytes - (this.extraBytes.get(key) ?? 0)
+    if (grown === 0) return 0
+    this.budget?.share.add(grown)
+    if (bytes > 0) this.extraBytes.set(key, bytes)
+    else this.extraBytes.delete(key)
+    return grown
   }
 
   private count(key: string, added: 1 | -1): void {

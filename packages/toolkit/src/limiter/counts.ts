@@ -72,7 +72,7 @@ const TOMBSTONE_MS = 3_600_000
  * Refused takes do not count.
  */
 export class Counts {
-  readonly windows: Expiring<Window>
+  readonly entries: Expiring<Window>
   private readonly clock: Pick<Clock, 'now' | 'wallNow'>
 
   constructor(
@@ -81,13 +81,13 @@ export class Counts {
     budget?: EntryBudget,
   ) {
     this.clock = clock
-    this.windows = new Expiring(bound, budget)
+    this.entries = new Expiring(bound, budget)
   }
 
   take(take: Take): Counted {
     const { key, operation, cost, limit, windowMs } = take
     const now = this.clock.now()
-    const known = this.windows.get(now, key)
+    const known = this.entries.get(now, key)
     const existed = known !== undefined && known.resetsAt > now
     const continues = existed && !overwrites(take)
     const before = continues ? known.count : 0
@@ -108,7 +108,7 @@ export class Counts {
         window.endsAt = now + TOMBSTONE_MS
       }
       window.endsAt = Math.max(window.endsAt, window.resetsAt)
-      if (known === undefined) this.windows.set(now, key, window)
+      if (known === undefined) this.entries.set(now, key, window)
     }
     return {
       allowed,
@@ -120,7 +120,7 @@ export class Counts {
 
   copy(key: string): Copy | undefined {
     const now = this.clock.now()
-    const window = this.windows.get(now, key)
+    const window = this.entries.get(now, key)
     if (window === undefined) return undefined
     const { count, resetsAt, endsAt, setAt, version } = window
     return { key, count, resetAfterMs: resetsAt - now, keepMs: endsAt - now, setAt, version }
@@ -136,14 +136,14 @@ export class Counts {
     const now = this.clock.now()
     const { key, count, resetAfterMs, keepMs, setAt, version } = copy
     const window = { count, resetsAt: now + resetAfterMs, endsAt: now + keepMs, setAt, version }
-    this.windows.set(now, key, window)
+    this.entries.set(now, key, window)
   }
 
   /** Forgets a window that its owner has now. Returns false if it has changed since it was copied. */
   release({ key, setAt, version }: Copy): boolean {
     const own = this.copy(key)
     if (own !== undefined && (own.setAt !== setAt || own.version !== version)) return false
-    this.windows.delete(key)
+    this.entries.delete(key)
     return true
   }
 }

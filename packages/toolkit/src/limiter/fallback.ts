@@ -25,16 +25,16 @@ export class Fallback {
   }
 
   sweep(now: number, count: number): void {
-    this.counts.windows.sweep(now, count)
+    this.counts.entries.sweep(now, count)
   }
 
   delete(key: string): void {
-    this.counts.windows.delete(key)
+    this.counts.entries.delete(key)
   }
 
   /** The owner answers again. The hits here would be outdated by the next time that it does not. */
   forget({ key, limit }: Take): void {
-    const { windows } = this.counts
-    if (windows.size > 0 && limit === Number.POSITIVE_INFINITY) windows.delete(key)
+    const { entries } = this.counts
+    if (entries.size > 0 && limit === Number.POSITIVE_INFINITY) entries.delete(key)
   }
 }

@@ -38,7 +38,7 @@ export interface Refill {
   /** How much to take on top of the cost. */
   readonly amount: number
   /** The owner has answered. `allowed` says whether it has counted the amount. */
-  answered(counted: Counted, validMs?: number): void
+  answered(counted: Omit<Counted, 'existed'>, validMs?: number): void
   unanswered(): void
 }
 

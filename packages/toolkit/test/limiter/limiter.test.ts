@@ -4,6 +4,7 @@ import { Expiring } from '../../src/common/expiring.ts'
 import { Counts, type Take } from '../../src/limiter/counts.ts'
 import { Fallback } from '../../src/limiter/fallback.ts'
 import { Limiter, type LimiterOptions } from '../../src/limiter/limiter.ts'
+import { decode, decodeCount, encode } from '../../src/limiter/owned/wire.ts'
 import { Refusals } from '../../src/limiter/refusals.ts'
 import * as wire from '../../src/limiter/wire.ts'
 import { virtualCluster } from '../adapters/virtual.ts'
@@ -191,7 +192,7 @@ describe('takes that travel together', () => {
     fc.assert(
       fc.property(take, fc.nat(24), (one, cut) => {
         expect(
-          wire.decodeCount(wire.encodeCount('view', [one]).subarray(0, -1 - cut)),
+          decodeCount(wire.takes, encode(wire.takes, [one], 'view').subarray(0, -1 - cut)),
         ).toBeUndefined()
       }),
     )
@@ -200,14 +201,17 @@ describe('takes that travel together', () => {
   it('arrive as they are, in their order, and so do the results', () => {
     fc.assert(
       fc.property(fc.array(take), (takes) => {
-        expect(wire.decodeCount(wire.encodeCount('view', takes))).toEqual({ view: 'view', takes })
+        expect(decodeCount(wire.takes, encode(wire.takes, takes, 'view'))).toEqual({
+          view: 'view',
+          takes,
+        })
         const results = takes.map(({ cost }, index) => ({
           allowed: index % 2 === 0,
           existed: index % 3 === 0,
           count: cost,
           resetAfterMs: index,
         }))
-        expect(wire.decodeResults(wire.encodeResults(results))).toEqual(results)
+        expect(decode(wire.results, encode(wire.results, results))).toEqual(results)
       }),
     )
   })

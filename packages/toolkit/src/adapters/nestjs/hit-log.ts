@@ -3,14 +3,15 @@ import type { LimitState } from '../../diagnostics/limit-access.ts'
 import type { Share } from '../../node/memory.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
-/** One request, with the rule of its throttler, and how many more hits to reserve if they fit. */
-export type Hit = readonly [
-  key: string,
-  ttlMs: number,
-  limit: number,
-  blockMs: number,
-  reserve?: number,
-]
+/** One request, with the rule of its throttler. */
+export interface Hit {
+  readonly key: string
+  readonly ttlMs: number
+  readonly limit: number
+  readonly blockMs: number
+  /** How many more hits to reserve, if they fit. */
+  readonly reserve: number
+}
 
 /** Nest's `ThrottlerStorageRecord`. Its times are in seconds. */
 export interface ThrottlerRecord {
@@ -21,26 +22,38 @@ export interface ThrottlerRecord {
 }
 
 export interface Recorded extends ThrottlerRecord {
-  /** Whether `totalHits` includes the reserve. */
-  isReserved?: boolean
+  /** How many of `totalHits` are the reserve. */
+  reserved?: number
 }
 
 /** An entry as it travels between processes, with its times relative to now. */
-export type Copy = readonly [key: string, resetsMs: number, blockedMs: number, ...hitsMs: number[]]
+export interface Copy {
+  readonly key: string
+  readonly version: number
+  readonly resetsMs: number
+  readonly blockedMs: number
+  readonly hitsMs: readonly number[]
+}
 
-interface Entry {
+export interface Entry {
   /** When each hit stops counting, the earliest first. */
   hits: number[]
   /** The time that the header `X-RateLimit-Reset` names. It has no effect on the count. */
   resetsAt: number
   blockedUntil: number | undefined
   endsAt: number
+  /** Grows with each hit, so an entry always wins over an earlier copy of itself. */
+  version: number
   /** That of the last hit here. It does not move with the entry. */
   limit?: number
 }
 
 /** A key with a few hits takes about 500 bytes. */
 const KEY_BYTES = 500
+const FEW_HITS = 8
+/** With the room that an array keeps for growing. */
+const HIT_BYTES = 12
+const HITS_PER_WEIGHT = 20
 const MAX_KEYS = 1_000_000
 /** Each reserved hit is an entry of the log. */
 export const MAX_RESERVE = 1_000
@@ -49,7 +62,7 @@ export const MAX_RESERVE = 1_000
  * For how long a reserve can be spent. Its hits count for that much longer than the ttl. It must not
  * outlast a block, whose end clears the count.
  */
-export function reserveMs([, ttlMs, , blockMs]: Hit): number {
+export function reserveMs({ ttlMs, blockMs }: Hit): number {
   return Math.min(ttlMs / 10, blockMs > 0 ? blockMs : ttlMs)
 }
 
@@ -58,7 +71,9 @@ export function reserveMs([, ttlMs, , blockMs]: Hit): number {
  * end of a block clears the count. The fixed windows of `limiter` would let twice the limit through.
  */
 export class HitLog {
-  private readonly entries: Expiring<Entry>
+  /** Called for each key that gets an entry. */
+  onKey: ((key: string) => void) | undefined
+  readonly entries: Expiring<Entry>
   private readonly clock: Pick<Clock, 'now'>
 
   constructor(clock: Pick<Clock, 'now'>, share: Share) {
@@ -66,20 +81,13 @@ export class HitLog {
     this.clock = clock
   }
 
-  keys(): string[] {
-    return [...this.entries.keys()]
-  }
-
-  has(key: string): boolean {
-    return this.entries.get(this.clock.now(), key) !== undefined
-  }
-
-  add(hit: Hit): Recorded {
-    const [key, ttlMs, limit, blockMs, reserve = 0] = hit
+  take(hit: Hit): Recorded {
+    const { key, ttlMs, limit, blockMs, reserve } = hit
     const now = this.clock.now()
     const entry = this.current(now, key)
     const { hits } = entry
     entry.limit = limit
+    entry.version++
     if (entry.resetsAt <= now) entry.resetsAt = now + ttlMs
     // Without a block, a request is refused only until the oldest hit stops counting.
     const isFull = blockMs <= 0 && hits.length >= limit
@@ -88,8 +96,8 @@ export class HitLog {
       if (hits.length > limit && blockMs > 0) entry.blockedUntil = now + blockMs
     }
     const fits = reserve > 0 && reserve <= MAX_RESERVE && hits.length + reserve <= limit
-    const isReserved = fits && entry.blockedUntil === undefined
-    if (isReserved) insert(hits, now + ttlMs + reserveMs(hit), reserve)
+    const reserved = fits && entry.blockedUntil === undefined ? reserve : 0
+    if (reserved > 0) insert(hits, now + ttlMs + reserveMs(hit), reserved)
     this.keep(now, key, entry)
     const refusedUntil = isFull ? (hits.at(0) ?? entry.resetsAt) : entry.blockedUntil
     return {
@@ -97,18 +105,14 @@ export class HitLog {
       timeToExpire: seconds(entry.resetsAt - now),
       isBlocked: refusedUntil !== undefined,
       timeToBlockExpire: seconds((refusedUntil ?? now) - now),
-      ...(isReserved && { isReserved }),
+      reserved,
     }
-  }
-
-  sweep(now: number, count: number): void {
-    this.entries.sweep(now, count)
   }
 
   /** Undefined if the key has no hits here. */
   stateOf(key: string): LimitState | undefined {
-    if (!this.has(key)) return undefined
     const now = this.clock.now()
+    if (this.entries.get(now, key) === undefined) return undefined
     const { hits, limit, blockedUntil, endsAt } = this.current(now, key)
     const isFull = hits.length >= (limit ?? Number.POSITIVE_INFINITY)
     const refusedUntil = blockedUntil ?? (isFull ? (hits.at(0) ?? endsAt) : undefined)
@@ -122,28 +126,41 @@ export class HitLog {
     }
   }
 
-  /** Removes the key, so that its hits never count at two processes. */
-  take(key: string): Copy[] {
+  copy(key: string): Copy | undefined {
     const now = this.clock.now()
-    const { hits, resetsAt, blockedUntil = now, endsAt } = this.current(now, key)
-    this.entries.delete(key)
-    if (endsAt <= now) return []
-    return [[key, resetsAt - now, blockedUntil - now, ...hits.map((each) => each - now)]]
+    if (this.entries.get(now, key) === undefined) return undefined
+    const { version, hits, resetsAt, blockedUntil = now } = this.current(now, key)
+    const hitsMs = hits.map((each) => each - now)
+    return { key, version, resetsMs: resetsAt - now, blockedMs: blockedUntil - now, hitsMs }
   }
 
-  merge([key, resetsMs, blockedMs, ...hitsMs]: Copy): void {
+  /** Keeps the newer hits, and the longer block. */
+  merge({ key, version, resetsMs, blockedMs, hitsMs }: Copy): void {
     const now = this.clock.now()
     const entry = this.current(now, key)
-    entry.hits = entry.hits.concat(hitsMs.map((ms) => now + ms)).sort((one, other) => one - other)
+    if (version > entry.version) entry.hits = hitsMs.map((ms) => now + ms)
+    entry.version = Math.max(entry.version, version)
     entry.resetsAt = Math.max(entry.resetsAt, now + resetsMs)
     if (blockedMs > 0) entry.blockedUntil = Math.max(entry.blockedUntil ?? now, now + blockedMs)
     this.keep(now, key, entry)
   }
 
+  release({ key, version }: Copy): boolean {
+    if ((this.entries.get(this.clock.now(), key)?.version ?? version) !== version) return false
+    this.entries.delete(key)
+    return true
+  }
+
+  weightOf(key: string): number {
+    return 1 + (this.entries.get(this.clock.now(), key)?.hits.length ?? 0) / HITS_PER_WEIGHT
+  }
+
   private current(now: number, key: string): Entry {
     const entry = this.entries.get(now, key)
-    if (entry === undefined)
-      return { hits: [], resetsAt: now, blockedUntil: undefined, endsAt: now }
+    if (entry === undefined) {
+      this.onKey?.(key)
+      return { hits: [], resetsAt: now, blockedUntil: undefined, endsAt: now, version: 0 }
+    }
     if (entry.blockedUntil !== undefined && entry.blockedUntil <= now) {
       entry.blockedUntil = undefined
       entry.hits = []
@@ -155,7 +172,7 @@ export class HitLog {
 
   private keep(now: number, key: string, entry: Entry): void {
     entry.endsAt = Math.max(entry.resetsAt, entry.blockedUntil ?? now, entry.hits.at(-1) ?? now)
-    this.entries.set(now, key, entry)
+    this.entries.set(now, key, entry, HIT_BYTES * Math.max(0, entry.hits.length - FEW_HITS))
   }
 }
 

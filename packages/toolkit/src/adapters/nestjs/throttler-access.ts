@@ -52,7 +52,7 @@ export class ThrottlerAccess {
       },
       reset: (client) =>
         each(client, (log, key) => {
-          log.take(key)
+          log.entries.delete(key)
           this.reserves.lift(key)
         }),
     })

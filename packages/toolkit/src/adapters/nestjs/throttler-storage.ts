@@ -38,15 +38,16 @@ export class HearsayThrottlerStorage {
     blockDuration: number,
     throttlerName: string,
   ): Promise<ThrottlerRecord> {
-    const rule = [
-      finite('ttl', ttl),
-      finite('limit', limit),
-      finite('blockDuration', blockDuration),
-    ] as const
+    const hit = {
+      key: hitKey(throttlerName, key),
+      ttlMs: finite('ttl', ttl),
+      limit: finite('limit', limit),
+      blockMs: finite('blockDuration', blockDuration),
+      reserve: 0,
+    }
     const throttling = this.throttling ?? (await this.open())
     throttling.access.add(throttlerName)
-    const hit = [hitKey(throttlerName, key), ...rule] as const
-    return await (this.options.exact === false ? throttling.hitInexactly(hit) : throttling.hit(hit))
+    return await throttling.hit(hit, this.options.exact !== false)
   }
 
   private async open(): Promise<Throttling> {

@@ -1,5 +1,5 @@
-import { BYTES } from '../codec/values.ts'
-import type { ClusterNode } from '../node/node.ts'
+import { BYTES } from '../../codec/values.ts'
+import type { ClusterNode } from '../../node/node.ts'
 
 /** The median of this many ignores a single pause, and follows a new route after three answers. */
 const SAMPLES = 5

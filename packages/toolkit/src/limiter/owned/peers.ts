@@ -1,30 +1,40 @@
 import { createHash } from 'node:crypto'
 import type { OutgoingResponse } from '@hearsay/memberlist/links'
-import { BYTES } from '../codec/values.ts'
-import type { ClusterNode } from '../node/node.ts'
-import { PROGRESS, Progress } from './progress.ts'
+import { BYTES } from '../../codec/values.ts'
+import type { ClusterNode } from '../../node/node.ts'
+import type { Scope } from './kind.ts'
+import { Progress } from './progress.ts'
 import { RoundTrips } from './round-trips.ts'
 
-/** The limiters of the other processes: what they have announced, and requests to them. */
+/** The other processes that hold one kind of state: what they have announced, and requests to them. */
 export class Peers {
   readonly progress: Progress
   readonly roundTrips: RoundTrips
+  readonly handlers: Readonly<Record<'count' | 'fetch' | 'store', string>>
   private readonly node: ClusterNode
-  private owners: readonly string[] | undefined
+  private readonly scope: Scope
+  private digested: readonly string[] | undefined
   private digest = ''
 
-  constructor(node: ClusterNode) {
+  constructor(node: ClusterNode, scope: Scope) {
+    const prefix = `hearsay:${scope.name}`
+    this.handlers = { count: `${prefix}:count`, fetch: `${prefix}:fetch`, store: `${prefix}:store` }
+    this.scope = scope
     this.node = node
-    this.roundTrips = new RoundTrips(node)
-    this.progress = new Progress(node, () => this.view)
+    this.roundTrips = node.use(RoundTrips)
+    this.progress = new Progress(node, scope, () => this.view)
+  }
+
+  get owners(): readonly string[] {
+    return this.node.view.candidates(this.scope.handler)
   }
 
   /** Processes with the same digest agree on the owner of every key. */
   get view(): string {
     const { view } = this.node
-    const owners = view.candidates()
-    if (owners !== this.owners) {
-      this.owners = owners
+    const { owners } = this
+    if (owners !== this.digested) {
+      this.digested = owners
       const names = JSON.stringify(view.hasMinimum ? owners.toSorted() : [])
       this.digest = createHash('sha256').update(names).digest('base64').slice(0, 8)
     }
@@ -33,12 +43,12 @@ export class Peers {
 
   /** Returns undefined if this process counts the key: as its owner, or because it has none. */
   otherOwner(key: string): string | undefined {
-    const owner = this.node.view.owner(key)
+    const owner = this.node.view.owner(key, this.scope.handler)
     return owner === this.node.self.name ? undefined : owner
   }
 
   isLegacy(member: string): boolean {
-    return this.node.state.get(member, PROGRESS) === undefined
+    return this.node.state.get(member, this.scope.name) === undefined
   }
 
   /** Resolves with undefined if no answer comes in time. */

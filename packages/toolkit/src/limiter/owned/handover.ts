@@ -1,38 +1,31 @@
-import { Condition, nextTurn } from '../common/timing.ts'
-import type { ClusterNode } from '../node/node.ts'
+import { Condition, nextTurn } from '../../common/timing.ts'
+import type { ClusterNode } from '../../node/node.ts'
 import { MAX_BATCH } from './batcher.ts'
-import type { Copy, Counts, Take } from './counts.ts'
+import type { Keyed, Kind, Legacy, Table } from './kind.ts'
 import type { Peers } from './peers.ts'
-import {
-  decodeCopies,
-  decodeKeys,
-  encodeCopies,
-  encodeKeys,
-  encodeLegacyTakes,
-  FETCH,
-  STORE,
-  TAKE,
-} from './wire.ts'
+import { decode, encode, keyCodec } from './wire.ts'
 
-/** The wait beyond the round trip. A take waits for this, so it is less than its caller allows. */
-const FETCH_MS = 30
+/** A take waits for a fetch, so that gets only this part of the time for an answer. */
+const FETCH_PART = 0.6
 const STORE_MS = 2_000
 /** A leaving process gives up when no owner has taken anything for this long. */
 const STALLED_MS = 4_000
 
 /**
- * Moves windows to the owners of their keys.
+ * Moves entries to the owners of their keys.
  *
- * When the owners change, each process sends away the windows that are no longer its own, and
+ * When the owners change, each process sends away the entries that are no longer its own, and
  * forgets them once they are acknowledged. Until all have, which `Progress` keeps track of, an owner
- * fetches the window of a key before it counts, so a block holds during the move, too.
+ * fetches the entry of a key before it counts, so a block holds during the move, too.
  */
-export class Handover {
-  /** The number of windows that other processes have taken over. */
+export class Handover<Copy extends Keyed> {
+  /** The number of entries that other processes have taken over. */
   moved = 0
   private readonly node: ClusterNode
   private readonly peers: Peers
-  private readonly counts: Counts
+  private readonly kind: Kind<unknown, unknown, Copy>
+  private readonly table: Table<unknown, unknown, Copy>
+  private readonly legacy: () => Legacy<never, unknown, Copy>
   private readonly progress: Condition
   /** The view for which every key here was checked. */
   private checkedView: string | undefined
@@ -40,29 +33,46 @@ export class Handover {
   private pending = new Set<string>()
   private isRunning = false
 
-  constructor(node: ClusterNode, peers: Peers, counts: Counts) {
+  constructor(
+    node: ClusterNode,
+    peers: Peers,
+    kind: Kind<unknown, unknown, Copy>,
+    legacy: () => Legacy<never, unknown, Copy>,
+  ) {
+    const { table, copies: codec } = kind
     this.node = node
     this.peers = peers
-    this.counts = counts
+    this.kind = kind
+    this.table = table
+    this.legacy = legacy
     this.progress = new Condition(node.clock)
-    peers.respond(FETCH, decodeKeys, (keys) =>
-      encodeCopies(keys.flatMap((key) => counts.copy(key) ?? [])),
+    const copiesOf = (keys: string[]): Copy[] => keys.flatMap((key) => table.copy(key) ?? [])
+    peers.respond(
+      peers.handlers.fetch,
+      (data) => decode(keyCodec, data),
+      (keys) => encode(codec, copiesOf(keys)),
     )
-    peers.respond(STORE, decodeCopies, (copies) => {
-      for (const copy of copies) counts.merge(copy)
-      this.check(copies)
-      return new Uint8Array(0)
-    })
+    peers.respond(
+      peers.handlers.store,
+      (data) => decode(codec, data),
+      (copies) => {
+        for (const copy of copies) table.merge(copy)
+        this.check(copies)
+        return new Uint8Array(0)
+      },
+    )
   }
 
-  /** Gets the windows of these keys from the processes that may still have them. */
-  async fetch(takes: readonly Take[]): Promise<void> {
-    const { node, peers } = this
-    const keys = encodeKeys(takes)
+  /** Gets the entries of these keys from the processes that may still have them. */
+  async fetch(takes: readonly Keyed[]): Promise<void> {
+    const { kind, node, peers } = this
+    const keys = [...new Set(takes.map(({ key }) => key))]
+    const data = encode(keyCodec, keys)
     const fetchFrom = async (member: string): Promise<void> => {
-      const timeoutMs = FETCH_MS + 1.5 * peers.roundTrips.msTo(member)
-      const answer = await peers.request(member, FETCH, keys, timeoutMs)
-      for (const copy of (answer && decodeCopies(answer)) ?? []) this.counts.merge(copy)
+      const timeoutMs = FETCH_PART * kind.answerMs + 1.5 * peers.roundTrips.msTo(member)
+      if (peers.isLegacy(member)) return void (await this.legacy().fetch?.(member, keys, timeoutMs))
+      const answer = await peers.request(member, peers.handlers.fetch, data, timeoutMs)
+      for (const copy of (answer && decode(kind.copies, answer)) ?? []) this.table.merge(copy)
     }
     await Promise.all(
       peers.progress.unsettled.filter((member) => node.canReach(member)).map(fetchFrom),
@@ -70,7 +80,7 @@ export class Handover {
   }
 
   /** These keys were written here, although some may belong to another process. */
-  check(written: readonly { readonly key: string }[]): void {
+  check(written: readonly Keyed[]): void {
     for (const { key } of written) {
       if (this.peers.otherOwner(key) !== undefined) this.pending.add(key)
     }
@@ -80,7 +90,7 @@ export class Handover {
   announce(): void {
     const { progress } = this.peers
     // So a change of members costs no message in an application without limiters.
-    if (this.counts.windows.size === 0) progress.report('empty')
+    if (this.table.entries.size === 0) progress.report('empty')
     else if (this.pending.size > 0) progress.report('left over')
     else progress.report(this.isDone ? 'done' : 'sending')
   }
@@ -92,7 +102,7 @@ export class Handover {
     this.isRunning = true
     do {
       const { view } = this.peers
-      const keys = view === this.checkedView ? this.pending : this.counts.windows.keys()
+      const keys = view === this.checkedView ? this.pending : this.table.entries.keys()
       this.pending = new Set()
       this.checkedView = view
       this.announce()
@@ -106,15 +116,15 @@ export class Handover {
   /** Resolves when this leaving process has nothing left that another one could take. */
   async finish(deadline: number): Promise<void> {
     const { clock, logger } = this.node
-    const { windows } = this.counts
-    const isFinished = (): boolean => windows.size === 0 || this.isDone || !this.hasSuccessor
+    const { entries } = this.table
+    const isFinished = (): boolean => entries.size === 0 || this.isDone || !this.hasSuccessor
     while (!isFinished()) {
       void this.run()
       const { moved } = this
       const waitMs = Math.min(STALLED_MS, deadline - clock.now())
       if (await this.progress.until(() => isFinished() || this.moved > moved, waitMs)) continue
       logger.warn(
-        `The rate limit counts of ${windows.size} keys could not be handed over, and start again from zero.`,
+        `The rate limit counts of ${entries.size} keys could not be handed over, and start again from zero.`,
       )
       return
     }
@@ -123,7 +133,10 @@ export class Handover {
   /** The last process to leave has nobody to hand over to, which is no fault. */
   get hasSuccessor(): boolean {
     const { view, self } = this.node
-    return view.active.some(({ name, isLeaving }) => name !== self.name && !isLeaving)
+    const { owners } = this.peers
+    return view.active.some(
+      ({ name, isLeaving }) => name !== self.name && !isLeaving && owners.includes(name),
+    )
   }
 
   private get isDone(): boolean {
@@ -134,11 +147,15 @@ export class Handover {
   private async send(keys: Iterable<string>): Promise<void> {
     const silent = new Set<string>()
     let slice: string[] = []
+    let weight = 0
     for (const key of keys) {
-      if (slice.push(key) < MAX_BATCH) continue
+      slice.push(key)
+      weight += this.table.weightOf?.(key) ?? 1
+      if (weight < MAX_BATCH) continue
       await this.sendSlice(slice, silent)
       await nextTurn(this.node.clock)
       slice = []
+      weight = 0
       if (this.checkedView === this.peers.view && !this.node.isClosed) continue
       this.checkedView = undefined
       return
@@ -151,21 +168,21 @@ export class Handover {
     const byOwner = new Map<string, Copy[]>()
     for (const key of keys) {
       const owner = this.peers.otherOwner(key)
-      const copy = owner === undefined ? undefined : this.counts.copy(key)
+      const copy = owner === undefined ? undefined : this.table.copy(key)
       if (owner === undefined || copy === undefined) continue
       const copies = byOwner.get(owner) ?? []
       byOwner.set(owner, copies)
       copies.push(copy)
     }
     const sendTo = async ([owner, copies]: [string, Copy[]]): Promise<void> => {
-      if (!silent.has(owner) && (await this.store(owner, copies)) === undefined) silent.add(owner)
+      if (!silent.has(owner) && !(await this.store(owner, copies))) silent.add(owner)
       for (const copy of copies) {
-        // If the receiver sees other owners, it may have sent the window back in the meantime.
+        // If the receiver sees other owners, it may have sent the entry back in the meantime.
         const isSafe =
           !silent.has(owner) &&
           !this.pending.has(copy.key) &&
           this.peers.otherOwner(copy.key) === owner
-        if (isSafe && this.counts.release(copy)) this.moved++
+        if (isSafe && this.table.release(copy)) this.moved++
         else this.pending.add(copy.key)
       }
       this.progress.notify()
@@ -173,18 +190,10 @@ export class Handover {
     await Promise.all(Array.from(byOwner, sendTo))
   }
 
-  private store(owner: string, copies: readonly Copy[]): Promise<Uint8Array | undefined> {
+  private async store(owner: string, copies: readonly Copy[]): Promise<boolean> {
     const { peers } = this
-    if (!peers.isLegacy(owner)) return peers.request(owner, STORE, encodeCopies(copies), STORE_MS)
-    const takes = copies.map(
-      ({ key, count, resetAfterMs }): Take => ({
-        key,
-        operation: 'set',
-        cost: resetAfterMs > 0 ? count : 0,
-        limit: Number.POSITIVE_INFINITY,
-        windowMs: Math.max(1, resetAfterMs),
-      }),
-    )
-    return peers.request(owner, TAKE, encodeLegacyTakes(takes), STORE_MS)
+    if (peers.isLegacy(owner)) return await this.legacy().store(owner, copies, STORE_MS)
+    const data = encode(this.kind.copies, copies)
+    return (await peers.request(owner, peers.handlers.store, data, STORE_MS)) !== undefined
   }
 }

@@ -1,5 +1,6 @@
-import { type HealthReason, listNames } from '../node/health.ts'
-import type { ClusterNode } from '../node/node.ts'
+import type { Feature } from '../../node/feature.ts'
+import { type HealthReason, listNames } from '../../node/health.ts'
+import type { ClusterNode } from '../../node/node.ts'
 
 /** Fewer or briefer timeouts than these are a pause or a restart, which is normal. */
 const LASTING = { timeouts: 3, ms: 3_000 }
@@ -13,7 +14,7 @@ interface Trouble {
 }
 
 /** The owners whose keys this process keeps having to count alone. Bound: the present members. */
-export class SlowOwners {
+export class SlowOwners implements Feature {
   private readonly node: ClusterNode
   private readonly troubles = new Map<string, Trouble>()
 

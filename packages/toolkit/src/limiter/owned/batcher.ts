@@ -1,33 +1,32 @@
-import type { Clock } from '../runtime/runtime.ts'
-import type { Counted, Take } from './counts.ts'
+import type { Clock } from '../../runtime/runtime.ts'
 
 /** Keeps a request far below the size that it may have. */
 export const MAX_BATCH = 1_000
 
 /** Gets undefined if the owner did not answer in time. */
-type Answered = (result: Counted | undefined) => void
-type Send = (
+export type Answered<Result> = (result: Result | undefined) => void
+type Send<Take, Result> = (
   member: string,
   takes: readonly Take[],
   view: string,
-) => Promise<readonly Counted[] | undefined>
+) => Promise<readonly Result[] | undefined>
 
-interface Batch {
+interface Batch<Take, Result> {
   /** The view by which the first take was routed. */
   readonly view: string
   readonly takes: Take[]
-  readonly callbacks: Answered[]
+  readonly callbacks: Answered<Result>[]
 }
 
 /** Sends a single take at once. The busier a server is, the more takes share a request. */
-export class Batcher {
+export class Batcher<Take, Result> {
   private readonly clock: Clock
-  private readonly send: Send
+  private readonly send: Send<Take, Result>
   private underWay = 0
   /** What goes out when this turn of the event loop ends, by owner. */
-  private waiting = new Map<string, Batch>()
+  private waiting = new Map<string, Batch<Take, Result>>()
 
-  constructor(clock: Clock, send: Send) {
+  constructor(clock: Clock, send: Send<Take, Result>) {
     this.clock = clock
     this.send = send
   }
@@ -36,7 +35,7 @@ export class Batcher {
     return this.waiting.has(member)
   }
 
-  add(member: string, take: Take, view: string, answered: Answered): void {
+  add(member: string, take: Take, view: string, answered: Answered<Result>): void {
     if (this.underWay + this.waiting.size === 0) {
       void this.run(member, { view, takes: [take], callbacks: [answered] })
       return
@@ -54,7 +53,10 @@ export class Batcher {
     for (const [member, batch] of waiting) void this.run(member, batch)
   }
 
-  private async run(member: string, { view, takes, callbacks }: Batch): Promise<void> {
+  private async run(
+    member: string,
+    { view, takes, callbacks }: Batch<Take, Result>,
+  ): Promise<void> {
     this.underWay++
     const results = await this.send(member, takes, view)
     this.underWay--

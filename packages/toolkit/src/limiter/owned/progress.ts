@@ -1,16 +1,12 @@
-import { Condition } from '../common/timing.ts'
-import type { ClusterNode } from '../node/node.ts'
+import { Condition } from '../../common/timing.ts'
+import type { ClusterNode } from '../../node/node.ts'
+import { HANDLES } from '../../node/view.ts'
+import type { Scope } from './kind.ts'
 
-/**
- * The id in the member state. Its value is the digest of a view in which the process had only its
- * own keys, or one of the two below. Release 0.1 does not set it.
- */
-export const PROGRESS = 'limiter'
+// The member state has, under the name of the kind, the digest of a view in which the process had only
+// its own keys, or one of these. Releases with a legacy protocol do not set it.
 const EMPTY = 'empty'
 const MOVING = 'moving'
-/** The id that says a process answers `SETTLED`, and asks it. Release 0.2 reads only `PROGRESS`. */
-const ASKS = 'limiter-asks'
-const SETTLED = 'hearsay:limiter:settled'
 /** How long a request waits for the move to end before it is answered with no. */
 const WAIT_MS = 500
 const NOBODY: readonly string[] = []
@@ -19,14 +15,18 @@ const NOBODY: readonly string[] = []
 export type Stage = 'empty' | 'done' | 'sending' | 'left over'
 
 /**
- * Which processes may still have windows of keys that this one owns.
+ * Which processes may still have entries of keys that this one owns.
  *
  * Of two processes, the same one wins a key whoever else comes or goes. So once another process has
- * sent its windows away in a view that has both, it stays settled for this one. Only a newcomer has
+ * sent its entries away in a view that has both, it stays settled for this one. Only a newcomer has
  * to ask, and a change of members costs a few messages for each process instead of each pair.
  */
 export class Progress {
   private readonly node: ClusterNode
+  private readonly scope: Scope
+  /** The id that says a process answers `handler`, and asks it. Release 0.2 only announces digests. */
+  private readonly asks: string
+  private readonly handler: string
   private readonly digest: () => string
   private readonly advanced: Condition
   private readonly settled = new Set<string>()
@@ -40,22 +40,25 @@ export class Progress {
   private cached: readonly string[] | undefined
 
   /** @param digest tells views apart in which keys have different owners */
-  constructor(node: ClusterNode, digest: () => string) {
+  constructor(node: ClusterNode, scope: Scope, digest: () => string) {
     this.node = node
+    this.scope = scope
+    this.asks = `${scope.name}-asks`
+    this.handler = `hearsay:${scope.name}:settled`
     this.digest = digest
     this.advanced = new Condition(node.clock)
-    node.requests.handle(SETTLED, (_: unknown, { from }) =>
+    node.requests.handle(this.handler, (_: unknown, { from }) =>
       this.advanced.until(() => this.isSettledFor(from), WAIT_MS),
     )
-    node.state.watch(PROGRESS, (member, id, value, former) => {
+    node.state.watch(scope.name, (member, id, value, former) => {
       this.cached = undefined
-      if (id !== PROGRESS || former === undefined || member === node.self.name) return
+      if (id !== scope.name || former === undefined || member === node.self.name) return
       if (this.areBothOwners(member) && value === digest()) this.settled.add(member)
     })
     node.departures.add((member) => this.forget(member))
   }
 
-  /** The processes that may still have windows of keys that this one owns. */
+  /** The processes that may still have entries of keys that this one owns. */
   get unsettled(): readonly string[] {
     this.followView()
     const { view, self } = this.node
@@ -73,12 +76,12 @@ export class Progress {
     this.stage = stage
     this.stageView = this.digest()
     this.advanced.notify()
-    state.set(ASKS, true)
-    const announced = state.get(this.node.self.name, PROGRESS)
-    if (stage === 'empty') state.set(PROGRESS, EMPTY)
-    else if (stage === 'left over') state.set(PROGRESS, MOVING)
+    state.set(this.asks, true)
+    const announced = state.get(this.node.self.name, this.scope.name)
+    if (stage === 'empty') state.set(this.scope.name, EMPTY)
+    else if (stage === 'left over') state.set(this.scope.name, MOVING)
     else if (announced === EMPTY || announced === MOVING || this.hasOlderPeers) {
-      state.set(PROGRESS, stage === 'done' ? this.stageView : MOVING)
+      state.set(this.scope.name, stage === 'done' ? this.stageView : MOVING)
     }
   }
 
@@ -87,14 +90,14 @@ export class Progress {
     const { state } = this.node
     for (const member of this.unsettled) {
       if (this.asked.has(member) || this.settled.has(member)) continue
-      if (state.get(member, ASKS) === true && this.areBothOwners(member)) void this.ask(member)
+      if (state.get(member, this.asks) === true && this.areBothOwners(member)) void this.ask(member)
     }
   }
 
   private async ask(member: string): Promise<void> {
     const { resets } = this
     this.asked.add(member)
-    const answer = await this.node.requests.request(member, SETTLED, null).catch(() => false)
+    const answer = await this.node.requests.request(member, this.handler, null).catch(() => false)
     this.asked.delete(member)
     this.followView()
     if (answer !== true) return
@@ -105,9 +108,15 @@ export class Progress {
 
   private isSettled(member: string): boolean {
     const { state } = this.node
-    const progress = state.get(member, PROGRESS) ?? EMPTY
+    const { name, handler } = this.scope
+    const progress = state.get(member, name)
+    // A process that has the handler without announcing its progress may have entries at any time.
+    if (progress === undefined)
+      return !handler || state.get(member, HANDLES + handler) === undefined
     if (progress === EMPTY || progress === MOVING) return progress === EMPTY
-    return state.get(member, ASKS) === true ? this.settled.has(member) : progress === this.digest()
+    return state.get(member, this.asks) === true
+      ? this.settled.has(member)
+      : progress === this.digest()
   }
 
   private isSettledFor(member: string): boolean {
@@ -123,7 +132,7 @@ export class Progress {
   /** While one of two processes is no owner, the other takes over keys that it will have to return. */
   private followView(): void {
     const { view, self } = this.node
-    const owners = view.hasMinimum ? view.candidates() : NOBODY
+    const owners = view.hasMinimum ? view.candidates(this.scope.handler) : NOBODY
     if (owners === this.owners) return
     const staying = new Set(owners.includes(self.name) ? owners : [])
     for (const member of this.owners) if (!staying.has(member)) this.forget(member)
@@ -140,7 +149,8 @@ export class Progress {
   private get hasOlderPeers(): boolean {
     const { view, state } = this.node
     return view.joined.some(
-      ({ name }) => state.get(name, PROGRESS) !== undefined && state.get(name, ASKS) !== true,
+      ({ name }) =>
+        state.get(name, this.scope.name) !== undefined && state.get(name, this.asks) !== true,
     )
   }
 }

@@ -1,0 +1,77 @@
+import { HearsayError } from '../../../common/errors.ts'
+import { within } from '../../../common/timing.ts'
+import type { Legacy } from '../../../limiter/owned/kind.ts'
+import type { OwnedState } from '../../../limiter/owned/owned-state.ts'
+import type { Copy, Hit, HitLog, Recorded } from '../hit-log.ts'
+import type { Row } from '../throttler-wire.ts'
+
+const HIT = 'hearsay:throttler:hit'
+const FETCH = 'hearsay:throttler:fetch'
+const STORE = 'hearsay:throttler:store'
+
+/**
+ * Release 0.3 sends JSON rows. It adds up the hits that it receives, so an entry leaves the log
+ * before it is sent. Neither release learns that the other has settled, so both keep fetching.
+ */
+export function legacyHits(
+  state: OwnedState<Hit, Recorded, Copy>,
+  log: HitLog,
+): Legacy<Hit, Recorded, Copy> {
+  const { node } = state
+  const { requests } = node
+  const refuse = (): never => {
+    node.countMalformed()
+    throw new HearsayError('ERR_DATA', 'The request is malformed.')
+  }
+  const remove = (key: string): Row[] => {
+    const copy = log.copy(key)
+    log.entries.delete(key)
+    return copy ? [[key, copy.resetsMs, copy.blockedMs, ...copy.hitsMs]] : []
+  }
+  const add = (rows: unknown): void => {
+    if (!Array.isArray(rows) || !rows.every(isRow)) refuse()
+    for (const [key, resetsMs, blockedMs, ...more] of rows as Row[]) {
+      const { version = 0, hitsMs = [] } = log.copy(key) ?? {}
+      const all = hitsMs.concat(more).sort((one, other) => one - other)
+      log.merge({ key, version: version + 1 + more.length, resetsMs, blockedMs, hitsMs: all })
+    }
+    state.handover.check((rows as Row[]).map(([key]) => ({ key })))
+  }
+  requests.handle(HIT, async (row: unknown) => {
+    const [key, ttlMs, limit, blockMs] = isRow(row) && row.length === 4 ? row : refuse()
+    const [{ reserved: _, ...record }] = await state.forward([
+      { key, ttlMs, limit, blockMs, reserve: 0 },
+    ])
+    return record
+  })
+  requests.handle(FETCH, (key: unknown) => (typeof key === 'string' ? remove(key) : refuse()))
+  requests.handle(STORE, add)
+  return {
+    count(member, hits, timeoutMs) {
+      const ask = ({ key, ttlMs, limit, blockMs }: Hit) =>
+        requests.request(member, HIT, [key, ttlMs, limit, blockMs], { timeoutMs })
+      return Promise.all(hits.map(ask) as Promise<Recorded>[]).catch(() => undefined)
+    },
+    fetch(member, keys, timeoutMs) {
+      // A late answer is the only copy, so it is still added after the hit has stopped waiting.
+      const answers = keys.map((key) => requests.request(member, FETCH, key).then(add))
+      return within(node.clock, timeoutMs, Promise.allSettled(answers))
+    },
+    async store(member, copies, timeoutMs) {
+      const rows = copies.flatMap(({ key }) => remove(key))
+      try {
+        await requests.request(member, STORE, rows, { timeoutMs })
+        return true
+      } catch (error) {
+        // Hits that count twice would block a client that did nothing wrong.
+        if (!(error as HearsayError).mayHaveRun) add(rows)
+        return false
+      }
+    },
+  }
+}
+
+function isRow(row: unknown): row is Row {
+  if (!Array.isArray(row) || row.length < 3) return false
+  return row.every((each, at) => (at === 0 ? typeof each === 'string' : Number.isFinite(each)))
+}

@@ -1,0 +1,47 @@
+import type { Codec } from '../../limiter/owned/wire.ts'
+import type { Copy, Hit, Recorded } from './hit-log.ts'
+
+/** An item travels as a text and finite numbers. */
+export type Row = readonly [text: string, ...numbers: number[]]
+
+function rows<Item>(least: number, of: (item: Item) => Row, from: (row: Row) => Item): Codec<Item> {
+  return {
+    write(writer, item) {
+      const [text, ...numbers] = of(item)
+      writer.text(text).uint(numbers.length)
+      for (const number of numbers) writer.double(number)
+    },
+    read(reader) {
+      const text = reader.text(reader.left)
+      const numbers = Array.from({ length: reader.count(8) }, () => reader.double())
+      const isValid = numbers.length >= least && numbers.every(Number.isFinite)
+      return isValid ? from([text, ...numbers]) : undefined
+    },
+  }
+}
+
+export const takes = rows<Hit>(
+  4,
+  ({ key, ttlMs, limit, blockMs, reserve }) => [key, ttlMs, limit, blockMs, reserve],
+  ([key, ttlMs, limit, blockMs, reserve]) => ({ key, ttlMs, limit, blockMs, reserve }),
+)
+
+export const results = rows<Recorded>(
+  5,
+  (r) => ['', r.totalHits, r.timeToExpire, +r.isBlocked, r.timeToBlockExpire, r.reserved ?? 0],
+  ([, totalHits, timeToExpire, blocked, timeToBlockExpire, reserved]) => {
+    return { totalHits, timeToExpire, isBlocked: blocked > 0, timeToBlockExpire, reserved }
+  },
+)
+
+export const copies = rows<Copy>(
+  3,
+  ({ key, version, resetsMs, blockedMs, hitsMs }) => [key, version, resetsMs, blockedMs, ...hitsMs],
+  ([key, version, resetsMs, blockedMs, ...hitsMs]) => ({
+    key,
+    version,
+    resetsMs,
+    blockedMs,
+    hitsMs,
+  }),
+)

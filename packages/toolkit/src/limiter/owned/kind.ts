@@ -1,0 +1,45 @@
+import type { Expiring } from '../../common/expiring.ts'
+import type { Codec } from './wire.ts'
+
+export interface Keyed {
+  readonly key: string
+}
+
+/** The entries that one process holds. A copy is an entry on its way to another process. */
+export interface Table<Take, Result, Copy> {
+  readonly entries: Expiring<{ readonly endsAt: number }>
+  take(take: Take): Result
+  copy(key: string): Copy | undefined
+  /** A copy may arrive twice, or after a newer one. */
+  merge(copy: Copy): void
+  /** Forgets an entry that its owner has now. Returns false if it has changed since it was copied. */
+  release(copy: Copy): boolean
+  /** How many small copies this one is worth in a request. Default: 1. */
+  weightOf?(key: string): number
+}
+
+export interface Scope {
+  /** Names the handlers and the member state, so it is part of the wire. */
+  readonly name: string
+  /** Only the processes that announce this handler own keys. Default: all. */
+  readonly handler?: string
+}
+
+/** One kind of state that the owners of its keys hold. */
+export interface Kind<Take, Result, Copy> extends Scope {
+  /** How long an owner may take, beyond the way there. */
+  readonly answerMs: number
+  readonly table: Table<Take, Result, Copy>
+  readonly takes: Codec<Take>
+  readonly results: Codec<Result>
+  readonly copies: Codec<Copy>
+}
+
+/** The requests to a process of a release that had its own protocol for a kind. */
+export interface Legacy<Take, Result, Copy> {
+  count(member: string, takes: readonly Take[], timeoutMs: number): Promise<Result[] | undefined>
+  /** Resolves with whether the copies have arrived. */
+  store(member: string, copies: readonly Copy[], timeoutMs: number): Promise<boolean>
+  /** Brings the member's entries of these keys into the table. */
+  fetch?(member: string, keys: readonly string[], timeoutMs: number): Promise<unknown>
+}

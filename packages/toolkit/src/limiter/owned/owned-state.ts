@@ -1,0 +1,173 @@
+import { every, sleep } from '../../common/timing.ts'
+import type { Feature } from '../../node/feature.ts'
+import type { ClusterNode } from '../../node/node.ts'
+import type { CancelTimer } from '../../runtime/runtime.ts'
+import { type Answered, Batcher } from './batcher.ts'
+import { Handover } from './handover.ts'
+import type { Keyed, Kind, Legacy } from './kind.ts'
+import { Peers } from './peers.ts'
+import { SlowOwners } from './slow-owners.ts'
+import { decode, decodeCount, encode, FORWARDED } from './wire.ts'
+
+/** The shortest wait for an owner, beyond the way there. The caller's own client waits, too. */
+export const ANSWER_MS = 50
+/** While counts move, the owner has to ask another process, which may be further away. */
+const ROUND_TRIPS = 3
+const UPKEEP_MS = 1_000
+const SWEPT_PER_UPKEEP = 10_000
+const WARN_EVERY_MS = 60_000
+
+/** State that the owner of each key holds for all processes, and that moves when the owners change. */
+export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
+  implements Feature
+{
+  readonly node: ClusterNode
+  readonly peers: Peers
+  readonly handover: Handover<Copy>
+  protected abstract readonly legacy: Legacy<Take, Result, Copy>
+  /** What else expires, beside the table. */
+  protected abstract readonly caches: readonly { sweep(now: number, count: number): void }[]
+  private readonly kind: Kind<Take, Result, Copy>
+  private readonly slowOwners: SlowOwners
+  private readonly own: Batcher<Take, Result>
+  private readonly forwarded: Batcher<Take, Result>
+  /** The last takes that wait for a fetch. Later ones queue behind them, to keep their order. */
+  private queue: Promise<unknown> | undefined
+  private warned = { evicted: 0, at: Number.NEGATIVE_INFINITY }
+  private cancelUpkeep: CancelTimer | undefined
+
+  constructor(node: ClusterNode, kind: Kind<Take, Result, Copy>) {
+    const peers = new Peers(node, kind)
+    this.node = node
+    this.kind = kind
+    this.peers = peers
+    this.handover = new Handover(node, peers, kind, () => this.legacy)
+    this.slowOwners = node.use(SlowOwners)
+    this.own = new Batcher(node.clock, (...batch) => this.send(...batch, false))
+    this.forwarded = new Batcher(node.clock, (...batch) => this.send(...batch, true))
+    const encoded = (results: readonly Result[]): Uint8Array => encode(kind.results, results)
+    const decoded = (data: Uint8Array) => decodeCount(kind.takes, data)
+    peers.respond(peers.handlers.count, decoded, ({ view, takes }) => {
+      if (view === peers.view && this.isSettled) return encoded(takes.map((t) => this.countHere(t)))
+      const isForUs = view === peers.view || view === FORWARDED
+      return (isForUs ? this.fetchAndCount(takes, peers.view) : this.forward(takes)).then(encoded)
+    })
+  }
+
+  /** Counts a take that its owner did not answer. */
+  protected abstract countAlone(take: Take): Result
+
+  get longestRoundTripMs(): number {
+    return Math.max(0, ...this.node.view.joined.map(({ name }) => this.peers.roundTrips.msTo(name)))
+  }
+
+  start(): void {
+    this.handover.announce()
+    this.node.view.changes.add(() => this.handover.run())
+    this.cancelUpkeep = every(this.node.clock, UPKEEP_MS, () => this.upkeep())
+  }
+
+  async handOver(_graceMs: number, deadline: number): Promise<void> {
+    const { clock, view } = this.node
+    // Takes that were sent before the others learned of our leaving still have to be forwarded.
+    if (this.kind.table.entries.size > 0 && view.active.length > 1) {
+      await sleep(clock, 2 * ANSWER_MS + this.longestRoundTripMs)
+    }
+    await this.handover.finish(deadline)
+  }
+
+  losses(): string[] {
+    const { entries } = this.kind.table
+    entries.sweep(this.node.clock.now(), entries.size)
+    const isLost = entries.size > 0 && this.handover.hasSuccessor
+    return isLost
+      ? [`the rate limit counts of ${entries.size} keys, which start again from zero`]
+      : []
+  }
+
+  stop(): void {
+    this.cancelUpkeep?.()
+  }
+
+  /** The sender sees other owners than we do, so the entries may have moved on from here. */
+  forward(takes: readonly Take[]): Promise<Result[]> {
+    const count = (take: Take): Promise<Result> =>
+      new Promise((resolve) => {
+        this.route(take, (result) => resolve(result ?? this.countAlone(take)), this.forwarded)
+      })
+    return Promise.all(takes.map(count))
+  }
+
+  /** Has the take counted by the owner of its key. */
+  protected route(take: Take, answered: Answered<Result>, batcher = this.own): void {
+    const { keepAlive, self } = this.node
+    const owner = this.peers.otherOwner(take.key)
+    if (owner === undefined && this.isSettled && !batcher.has(self.name)) {
+      answered(this.countHere(take))
+      return
+    }
+    keepAlive.began()
+    batcher.add(owner ?? self.name, take, this.peers.view, (result) => {
+      keepAlive.finished()
+      answered(result)
+    })
+  }
+
+  private get isSettled(): boolean {
+    return this.queue === undefined && this.peers.progress.unsettled.length === 0
+  }
+
+  private async send(
+    member: string,
+    takes: readonly Take[],
+    view: string,
+    isForwarded: boolean,
+  ): Promise<Result[] | undefined> {
+    const { kind, node, peers } = this
+    if (member === node.self.name) return await this.fetchAndCount(takes, view)
+    const answerMs = node.canReach(member) ? kind.answerMs : ANSWER_MS
+    const timeoutMs = answerMs + ROUND_TRIPS * peers.roundTrips.msTo(member)
+    let results: Result[] | undefined
+    if (peers.isLegacy(member)) results = await this.legacy.count(member, takes, timeoutMs)
+    else {
+      const data = encode(kind.takes, takes, isForwarded ? FORWARDED : view)
+      const answer = await peers.request(member, peers.handlers.count, data, timeoutMs)
+      results = answer && decode(kind.results, answer)
+    }
+    if (results === undefined) this.slowOwners.timedOut(member)
+    return results
+  }
+
+  private countHere(take: Take): Result {
+    const { table } = this.kind
+    const wasEmpty = table.entries.size === 0
+    const result = table.take(take)
+    if (wasEmpty) this.handover.announce()
+    return result
+  }
+
+  /** @param view the view in which these keys are ours */
+  private async fetchAndCount(takes: readonly Take[], view: string): Promise<Result[]> {
+    const fetched = Promise.all([this.queue, this.handover.fetch(takes)]).then(() => undefined)
+    this.queue = fetched
+    await fetched
+    if (this.queue === fetched) this.queue = undefined
+    if (view !== this.peers.view) return await this.forward(takes)
+    const results = takes.map((take) => this.kind.table.take(take))
+    this.handover.check(takes)
+    return results
+  }
+
+  private upkeep(): void {
+    const { entries } = this.kind.table
+    const now = this.node.clock.now()
+    for (const each of [entries, ...this.caches]) each.sweep(now, SWEPT_PER_UPKEEP)
+    void this.handover.run()
+    const dropped = entries.evicted - this.warned.evicted
+    if (dropped === 0 || now < this.warned.at + WARN_EVERY_MS) return
+    this.warned = { evicted: entries.evicted, at: now }
+    this.node.logger.warn(
+      `Rate limiters dropped ${dropped} counts early, because this process has room for only ${entries.size} keys: use shorter windows, more processes or a larger heap.`,
+    )
+  }
+}

@@ -1,0 +1,54 @@
+import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
+
+// The requests between owners. They are not JSON, since a busy server makes one for each of its own.
+//
+//   hearsay:KIND:count   view text | takes   results
+//   hearsay:KIND:fetch   keys                copies
+//   hearsay:KIND:store   copies              nothing
+
+/** Stands for the view in a request that must not be forwarded again. */
+export const FORWARDED = ''
+
+export interface Codec<Item> {
+  write(writer: ByteWriter, item: Item): void
+  /** Undefined if it is malformed. */
+  read(reader: ByteReader): Item | undefined
+}
+
+export const keyCodec: Codec<string> = {
+  write: (writer, key) => void writer.text(key),
+  read: (reader) => reader.text(reader.left),
+}
+
+const writer = new ByteWriter(8_192)
+
+export function encode<Item>(codec: Codec<Item>, items: Iterable<Item>, view?: string): Uint8Array {
+  if (view !== undefined) writer.text(view)
+  for (const item of items) codec.write(writer, item)
+  return writer.take()
+}
+
+/** Undefined if the data is malformed. */
+export function decode<Item>(
+  codec: Codec<Item>,
+  data: Uint8Array | ByteReader,
+): Item[] | undefined {
+  const reader = data instanceof ByteReader ? data : new ByteReader(data)
+  const items: Item[] = []
+  while (reader.left > 0 && !reader.failed) {
+    const item = codec.read(reader)
+    if (item === undefined) return undefined
+    items.push(item)
+  }
+  return reader.failed ? undefined : items
+}
+
+export function decodeCount<Take>(
+  codec: Codec<Take>,
+  data: Uint8Array,
+): { view: string; takes: Take[] } | undefined {
+  const reader = new ByteReader(data)
+  const view = reader.text(data.length)
+  const takes = decode(codec, reader)
+  return takes && { view, takes }
+}

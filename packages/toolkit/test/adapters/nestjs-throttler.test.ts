@@ -1,0 +1,75 @@
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { HearsayThrottlerStorage } from '../../src/adapters/nestjs/throttler-storage.ts'
+import * as wire from '../../src/adapters/nestjs/throttler-wire.ts'
+import { decode, encode } from '../../src/limiter/owned/wire.ts'
+import { virtualCluster } from './virtual.ts'
+
+const TTL_MS = 60_000
+const keys = Array.from({ length: 20 }, (_, index) => `key ${index}`)
+const bytesAt = (cluster) => cluster.stats().memory.shares.limiters.bytes
+
+/** Returns a function that hits each key once, and resolves with the distinct counts. */
+async function throttlerAt(cluster) {
+  const storage = new HearsayThrottlerStorage({ cluster })
+  await storage.onModuleInit()
+  const hit = async (key) => (await storage.increment(key, TTL_MS, 1_000, 1, 'api')).totalHits
+  return async () => [...new Set(await Promise.all(keys.map(hit)))]
+}
+
+async function start(size, throttlers = size) {
+  const started = await virtualCluster(size)
+  const hits = await Promise.all(started.members.slice(0, throttlers).map(throttlerAt))
+  await started.network.advance(100)
+  return { ...started, hits }
+}
+
+it('warns of counts that it cannot hand over', async () => {
+  const { network, members, warnings, hits } = await start(2)
+  await hits[0]()
+  network.partition([members[0]])
+  await members[0].leave()
+  expect(warnings).toContainEqual(expect.stringMatching(/counts of \d+ keys could not be handed/))
+})
+
+it('leaves quietly beside a process without a throttler', async () => {
+  const { members, warnings, hits } = await start(2, 1)
+  expect([await hits[0](), await hits[0]()]).toEqual([[1], [2]])
+  expect(bytesAt(members[1])).toBe(0)
+  await members[0].leave()
+  expect(warnings).toEqual([])
+})
+
+it('repeats a move that got no answer, and counts no hit twice', async () => {
+  const { network, members, hits } = await start(2, 1)
+  await hits[0]()
+  const hitLater = await throttlerAt(members[1])
+  await network.advance(0.1)
+  network.pause(members[1], 2_500)
+  await network.advance(8_000)
+  expect(members.map(bytesAt).reduce((sum, bytes) => sum + bytes)).toBe(500 * keys.length)
+  expect(bytesAt(members[1])).toBeGreaterThan(0)
+  expect(await hitLater()).toEqual([2])
+})
+
+it('counts long logs in the memory budget, moves them, and sweeps them', async () => {
+  const { network, members, hits } = await start(2)
+  await Promise.all(Array.from({ length: 208 }, hits[0]))
+  await members[0].leave()
+  expect(bytesAt(members[1])).toBe(keys.length * (500 + 200 * 12))
+  expect(await hits[1]()).toEqual([209])
+  await network.advance(TTL_MS + 2_000)
+  expect(bytesAt(members[1])).toBe(0)
+})
+
+it('reads the copies that it writes, and refuses those that are cut off', () => {
+  const number = fc.double({ noNaN: true, noDefaultInfinity: true })
+  const numbers = { version: number, resetsMs: number, blockedMs: number }
+  const copy = fc.record({ key: fc.string(), ...numbers, hitsMs: fc.array(number) })
+  const property = fc.property(copy, fc.nat(24), (one, cut) => {
+    const data = encode(wire.copies, [one])
+    expect(decode(wire.copies, data)).toEqual([one])
+    expect(decode(wire.copies, data.subarray(0, -1 - cut))).toBeUndefined()
+  })
+  fc.assert(property, { seed: 1 })
+})

@@ -1,0 +1,52 @@
+import { expect, it } from 'vitest'
+import { createNetwork, eventually, root, startMember } from '../support/index.ts'
+import { buildRelease, RELEASES } from './release.ts'
+
+/** Gives the process functions that count each key once, in a limiter and in Nest's throttler. */
+async function prepare(cluster, checkout) {
+  const { createRequire } = process.getBuiltinModule('node:module')
+  const require = createRequire(`${checkout}/packages/toolkit/package.json`)
+  const storage = new (require('hearsay/nestjs').HearsayThrottlerStorage)({ cluster })
+  await storage.onModuleInit()
+  const store = new (require('hearsay/rate-limit').ExpressStore)('api', { cluster })
+  store.init({ windowMs: 600_000 })
+  const keys = Array.from({ length: 24 }, (_, index) => `key ${index}`)
+  const distinct = async (count) => [...new Set(await Promise.all(keys.map(count)))]
+  const hit = (key, limit) => storage.increment(key, 600_000, limit, 600_000, `limit ${limit}`)
+  globalThis.take = () => distinct((key) => store.increment(key).then(() => 0))
+  globalThis.taken = () => distinct(async (key) => (await store.get(key)).totalHits)
+  globalThis.hit = async () => ({
+    hits: await distinct(async (key) => (await hit(key, 100)).totalHits),
+    blocked: await distinct(async (key) => (await hit(key, 1)).isBlocked),
+  })
+}
+
+it('keeps counts and blocks in a rolling deploy from 0.3, and back', async () => {
+  const [network, old] = await Promise.all([createNetwork(), buildRelease(RELEASES['0.3'])])
+  const start = async (checkout: string) => {
+    const member = await startMember({ host: network.publish(network.hosts(1))[0], checkout })
+    await member.run(prepare, checkout)
+    return member
+  }
+  const all = [await start(old), await start(old)]
+  let count = 0
+  const countEverywhere = async () => {
+    for (const member of all) {
+      // On a busy machine, a read that waits for 50 ms is answered by the caller.
+      await eventually('the counts', async () => {
+        expect(await member.run(() => globalThis.taken())).toEqual([count])
+      })
+      await member.run(() => globalThis.take())
+      count++
+      const expected = { hits: [count], blocked: [count > 1] }
+      expect(await member.run(() => globalThis.hit())).toEqual(expected)
+    }
+  }
+  await countEverywhere()
+  for (const checkout of [root, root, old, old]) {
+    all.push(await start(checkout))
+    await countEverywhere()
+    await all.shift().stop()
+    await countEverywhere()
+  }
+})
