@@ -50,3 +50,25 @@ it('keeps counts and blocks in a rolling deploy from 0.3, and back', async () =>
     await countEverywhere()
   }
 })
+
+it('shares counts with a process of 0.1, and hands them over to it', async () => {
+  const [network, checkout] = await Promise.all([createNetwork(), buildRelease(RELEASES['0.1'])])
+  const [one, other] = network.publish(network.hosts(2))
+  const [old, current] = [
+    await startMember({ host: one, checkout }),
+    await startMember({ host: other }),
+  ]
+  const take = async (cluster, round) => {
+    const limiter = cluster.limiter('api', { limit: 100, windowMs: 600_000 })
+    const takes = [...'abcdefghijklmnop'].map((key) => limiter.take(key + round))
+    return [...new Set((await Promise.all(takes)).map(({ remaining }) => remaining))]
+  }
+  let round = 0
+  // On a busy machine, a take that waits for 50 ms is counted by its caller.
+  await eventually('one count for both', async () => {
+    round++
+    expect([await old.run(take, round), await current.run(take, round)]).toEqual([[99], [98]])
+  })
+  await current.stop()
+  expect(await old.run(take, round)).toEqual([97])
+})
