@@ -159,9 +159,14 @@ export class Excuses {
     const { open } = this.outages
     const isLeavingInFault = (each: Replica): boolean =>
       each !== observer && each.state === 'leaving' && troubles.length > 0
+    // The others stop counting an observer that stalls for long, and then fewer crashes are enough.
+    const isLost = (each: Replica): boolean =>
+      each === observer
+        ? replicas.some((other) => open?.lost.has(other, observer))
+        : open?.lost.has(observer, each) === true
     return replicas.filter((each) =>
       isAlive(each)
-        ? open?.lost.has(observer, each) === true || isLeavingInFault(each)
+        ? isLost(each) || isLeavingInFault(each)
         : each.endedAt >= convergedAt && (each.state === 'crashed' || each.endedInFault),
     )
   }

@@ -209,3 +209,18 @@ it('malformed messages to an acceptor are counted and dropped', async () => {
   }
   expect([all[0].cluster.stats().malformed, await winners(all, 'job')]).toEqual([12, 1])
 })
+
+it('a claim lasts its time although the wall clock jumped while it was being decided', async () => {
+  const { world, all } = await deploy(3)
+  const [leader, caller, other] = all
+  leader.powerOff()
+  let isWon
+  void caller.cluster.claim('report', anHour).then((result) => (isWon = result))
+  while (isWon === undefined) {
+    caller.clockError.epochMs += 2 * anHour.ttlMs
+    await world.advance(100)
+  }
+  expect(isWon).toBe(true)
+  await world.advance(5_000)
+  expect(await world.during(other.cluster.claim('report', anHour))).toBe(false)
+})

@@ -12,6 +12,8 @@ export type ClaimOutcome = 'won' | 'taken' | 'full'
 interface Call {
   readonly request: ClaimRequest
   readonly pending: Pending
+  /** On the monotonic clock. */
+  readonly calledAt: number
   readonly done: (outcome: ClaimOutcome) => void
 }
 
@@ -37,7 +39,8 @@ export class ClaimClient {
 
   /** Returns a function that gives the call up. */
   claim(request: ClaimRequest, done: Call['done']): () => void {
-    const call = { request, pending: new Pending(this.host.holderNow()), done }
+    const { host } = this
+    const call = { request, pending: new Pending(host.holderNow()), calledAt: host.now(), done }
     const id = idOf(request.holder, request.name)
     this.calls.set(id, call)
     this.send(call)
@@ -79,7 +82,7 @@ export class ClaimClient {
     for (const call of this.calls.values()) if (call.pending.isDue(now)) this.send(call)
   }
 
-  private send({ request, pending }: Call): void {
+  private send({ request, pending, calledAt }: Call): void {
     const leader = this.epochs.current?.acceptors[0]
     if (leader === undefined || this.merging.holdsBack(request.name)) return
     const now = this.host.holderNow()
@@ -88,7 +91,8 @@ export class ClaimClient {
       type: 'claim',
       key: request.name,
       holder: request.holder,
-      ttlMs: Math.max(1, request.ttlMs - waitedMs),
+      // A jump of the wall clock must not shorten the claim.
+      ttlMs: Math.max(1, request.ttlMs - Math.floor(this.host.now() - calledAt)),
       ageMs: request.ageMs + waitedMs,
       stamp: now,
       isRetry: pending.isRetry,
