@@ -16,6 +16,8 @@ const TICK_MS = 250
 const RELEASE_RETRY_MS = 500
 /** The longest step of work that a holder may block for, with a lease of the default length. */
 const STEP_MS = 2_500
+/** On the peers, a longer lease allows steps of this part of its length. */
+const STEP_SHARE = 0.4
 
 /** @throws HearsayError ERR_OVERLOAD if a process with this many locks or singletons gets no more */
 export function checkRoom(count: number, what: string): void {
@@ -30,8 +32,9 @@ export function checkRoom(count: number, what: string): void {
  * A busy holder sends a renewal after one step and reads the answer after the next, so two steps
  * have to fit between the time at which it is due and the deadline.
  */
-function renewalIntervalMs(leaseMs: number): number {
-  const slackMs = SAFE_SHARE * leaseMs - 2 * STEP_MS - TICK_MS
+function renewalIntervalMs({ leaseMs, queue }: Backend): number {
+  const stepMs = queue === undefined ? STEP_MS : Math.max(STEP_MS, STEP_SHARE * leaseMs)
+  const slackMs = SAFE_SHARE * leaseMs - 2 * stepMs - TICK_MS
   return slackMs > 0 ? Math.min(slackMs, leaseMs / 4) : leaseMs / 4
 }
 
@@ -157,7 +160,7 @@ export class Leases implements Feature, Holder {
     if (deadline < now + TICK_MS) {
       this.cancelDeadline = this.node.clock.after(deadline - now, () => this.check())
     }
-    const isDue = isUrgent || now >= since + renewalIntervalMs(this.backend.leaseMs)
+    const isDue = isUrgent || now >= since + renewalIntervalMs(this.backend)
     if (isDue && live.length > 0 && !this.isRenewing) void this.renew(live)
   }
 

@@ -17,6 +17,21 @@ function workInSteps(process: VirtualProcess, stepMs: number) {
   }
 }
 
+it.each([0, 700, 1_400, 2_100])(
+  'a holder keeps a lease of 12 s in steps of 40 percent, which begin after %i ms',
+  async (delayMs) => {
+    const { world, all } = await deploy(3, { leaseMs: 12_000 })
+    const isAborted = await all[1].cluster.lock('batch', async ({ signal }) => {
+      await world.advance(3_000 + delayMs)
+      const stop = workInSteps(all[1], 4_800)
+      await world.advance(30_000)
+      stop()
+      return signal.aborted
+    })
+    expect(isAborted).toBe(false)
+  },
+)
+
 describe('a holder with a lease of a minute', () => {
   const options = { leaseMs: 60_000 }
 
