@@ -42,7 +42,7 @@ describe('the memory budget', () => {
     )
     await expect(more.at(-1)).rejects.toMatchObject({ code: 'ERR_OVERLOAD' })
     stop.abort()
-    await world.during(Promise.allSettled([...calls, ...more]))
+    await world.during(Promise.allSettled(calls.concat(more)))
     await world.advance(6_000)
     expect([codesOf(all[0]), cluster.stats().memory.shares.calls.bytes]).toEqual([[], 0])
   })

@@ -1,5 +1,3 @@
-import type { Share } from '../node/memory.ts'
-
 /** Checking more than one entry for each new one keeps the expired ones a fraction of the map. */
 const CHECKED_PER_INSERT = 3
 const EVICTION_SAMPLE = 8
@@ -8,7 +6,13 @@ const LEAST_ENTRIES = 256
 
 /** Where the entries are counted. */
 export interface EntryBudget {
-  readonly share: Share
+  readonly share: {
+    readonly maxBytes: number
+    readonly room: number
+    add(bytes: number): void
+    release(bytes: number): void
+    refuse(): void
+  }
   readonly entryBytes: number
   /** The part of the share that this map may fill. */
   readonly part: number

@@ -41,7 +41,7 @@ async function start(host = hosts.limiter, latencyMs = 2) {
   const network = createTestNetwork({ latencyMs })
   onTestFinished(() => network.close())
   const members = [await network.join(), await network.join(), await network.join()]
-  const passes = await Promise.all(members.map(async (each) => await host(each)))
+  const passes = await Promise.all(members.map((each) => Promise.resolve(host(each))))
   await network.advance(1_000)
   /** How many requests in a row pass, up to `tries`. */
   const run = async (pass, key, tries = Number.POSITIVE_INFINITY) => {
