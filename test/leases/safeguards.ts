@@ -92,7 +92,7 @@ export const safeguards = [
   },
   {
     name: 'a proposer copies the leases',
-    where: 'two start',
+    where: 'four restarts',
     remove: around(LeaseTable, 'merge', (_, original, now, snapshot) =>
       original(now, snapshot, false),
     ),

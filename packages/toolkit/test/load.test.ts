@@ -28,7 +28,8 @@ describe('the memory budget', () => {
   it('reports pressure before it refuses a lock, and recovers', async () => {
     const { world, all } = await withHeaps(16)
     const [{ cluster }] = all
-    const [codes, calls, stop] = [[], [], new AbortController()]
+    const [codes, stop] = [[], new AbortController()]
+    const calls: Promise<unknown>[] = []
     void cluster.lock('slow', () => new Promise(() => undefined))
     await world.advance(100)
     while (!codesOf(all[0]).includes('memory-pressure')) {
@@ -42,7 +43,7 @@ describe('the memory budget', () => {
     )
     await expect(more.at(-1)).rejects.toMatchObject({ code: 'ERR_OVERLOAD' })
     stop.abort()
-    await world.during(Promise.allSettled(calls.concat(more)))
+    await world.during(Promise.allSettled([...calls, ...more]))
     await world.advance(6_000)
     expect([codesOf(all[0]), cluster.stats().memory.shares.calls.bytes]).toEqual([[], 0])
   })

@@ -214,7 +214,7 @@ it('a claim lasts its time although the wall clock jumped while it was being dec
   const { world, all } = await deploy(3)
   const [leader, caller, other] = all
   leader.powerOff()
-  let isWon
+  let isWon: boolean | undefined
   void caller.cluster.claim('report', anHour).then((result) => (isWon = result))
   while (isWon === undefined) {
     caller.clockError.epochMs += 2 * anHour.ttlMs
