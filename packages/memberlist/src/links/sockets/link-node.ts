@@ -114,7 +114,7 @@ export class LinkNode {
           const { host, port } = this.addresses.get(peer) ?? { host: '', port: 0 }
           options.warn('links-blocked', stallingText(peer, host), host, port)
         },
-        crowded: () => options.warn('links-crowded', CROWDED),
+        crowded: () => options.warn('links-crowded', crowdedText()),
         outgrown: (peer) => options.warn('links-crowded', outgrownText(peer)),
       },
     )
@@ -317,10 +317,14 @@ export class LinkNode {
   }
 }
 
-const MOST = linkLimits.links.toLocaleString('en')
-const CROWDED =
-  `This cluster has more members than the ${MOST} connections that each one keeps, so these take turns: ` +
-  `messages may come 10 s late, and requests may time out. Split it into clusters of up to ${MOST} members.`
+/** It is no constant, because the first `toLocaleString` of a process loads 5 MiB of locale data. */
+function crowdedText(): string {
+  const most = linkLimits.links.toLocaleString('en')
+  return (
+    `This cluster has more members than the ${most} connections that each one keeps, so these take turns: ` +
+    `messages may come 10 s late, and requests may time out. Split it into clusters of up to ${most} members.`
+  )
+}
 
 function outgrownText(peer: string): string {
   const most = linkLimits.firstVersionSubscriptions.toLocaleString('en')
