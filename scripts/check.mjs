@@ -10,6 +10,9 @@ const { values, positionals: names } = parseArgs({
   allowPositionals: true,
 })
 const checks = [...prelude.flat(), ...lint, ...sensitive, ...patient, ...untimed, ...alone]
+// A suite is named after its folder, and would never run if another check had that name.
+const twin = checks.find((one) => checks.find(({ name }) => name === one.name) !== one)
+if (twin !== undefined) throw new Error(`Two checks are called "${twin.name}". Rename one.`)
 
 if (values.run !== undefined) {
   const counts = await checks.find(({ name }) => name === values.run).run()
