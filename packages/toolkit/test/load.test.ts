@@ -36,7 +36,8 @@ describe('the memory budget', () => {
       const call = cluster.lock('slow', () => undefined, { signal: stop.signal })
       calls.push(call.catch(({ code }) => codes.push(code)))
     }
-    await world.advance(100)
+    await world.advance(60_000)
+    expect(codesOf(all[0])).toEqual(['memory-pressure'])
     expect([codes, getEventListeners(stop.signal, 'abort').length]).toEqual([[], 1])
     const more = range(calls.length).map(() =>
       cluster.lock('slow', () => undefined, { timeoutMs: 1 }),

@@ -74,6 +74,8 @@ export class Share {
   private readonly pool: Pool
   private readonly meters: { readonly read: () => number; bytes: number }[] = []
   private pressedAt = Number.NEGATIVE_INFINITY
+  /** What all other names held when one came near its allowance, for as long as it may still be. */
+  private othersBytes: number | undefined
 
   constructor(name: ShareName, maxBytes: number, pool: Pool) {
     this.name = name
@@ -90,7 +92,9 @@ export class Share {
   }
 
   get isUnderPressure(): boolean {
-    const { room, bytes } = this
+    const { room, bytes, othersBytes = bytes } = this
+    if (isNearAllowance(bytes - othersBytes, room)) return true
+    this.othersBytes = undefined
     return (
       bytes >= PRESSURE * (bytes + room) || this.pool.clock.now() < this.pressedAt + PRESSURE_MS
     )
@@ -109,8 +113,11 @@ export class Share {
    */
   admit(bytes: number, heldBytes: number): boolean {
     const { room } = this
+    if (isNearAllowance(heldBytes, room)) {
+      this.pressedAt = this.pool.clock.now()
+      this.othersBytes = this.bytes - heldBytes
+    }
     if (heldBytes >= room) return this.refuse()
-    if (2 * heldBytes >= PRESSURE * (heldBytes + room)) this.pressedAt = this.pool.clock.now()
     this.add(bytes)
     return true
   }
@@ -206,8 +213,13 @@ export class Memory {
   }
 }
 
+function isNearAllowance(heldBytes: number, room: number): boolean {
+  return 2 * heldBytes >= PRESSURE * (heldBytes + room)
+}
+
 const ADVICE = 'Reduce the load, add processes, or raise the heap limit with --max-old-space-size.'
 
-function describe({ name, bytes }: Share): string {
-  return `${name} (${Math.ceil(bytes / 2 ** 20)} MiB in use)`
+function describe({ name, bytes, maxBytes }: Share): string {
+  const [used, most] = [bytes, maxBytes].map((each) => Math.ceil(each / 2 ** 20))
+  return `${name} (${used} of ${most} MiB in use; one name can get half)`
 }
