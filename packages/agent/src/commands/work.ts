@@ -46,6 +46,11 @@ function listOr<Row>(
   else output.list(rows, headings, cells)
 }
 
+/** A silent member may have what was asked for. */
+function absence(sentence: string, silent: readonly string[]): string {
+  return silent.length === 0 ? sentence : 'The members that answered have none.'
+}
+
 export const locks = clusterCommand({
   description: 'The longest held come first.',
   operands: [{ form: '[prefix]', meaning: 'only locks whose name begins with this' }],
@@ -55,9 +60,9 @@ export const locks = clusterCommand({
     ['hearsay locks invoice: -o ndjson', 'some of them, an object a line'],
   ],
   run: async (invocation) => {
-    const { locks } = await readOverview(invocation, ['locks'], invocation.operands[0])
+    const { locks, silent } = await readOverview(invocation, ['locks'], invocation.operands[0])
     const headings = ['NAME', 'HOLDER', 'HELD FOR', 'WAITING', 'TOKEN']
-    listOr(invocation.output, 'No such lock is held.', locks, headings, (lock) => [
+    listOr(invocation.output, absence('No such lock is held.', silent), locks, headings, (lock) => [
       lock.name,
       lock.holder ?? { text: 'unknown', hue: 'dim' },
       lock.holder === null ? '' : spanText(lock.heldMs),
@@ -83,14 +88,20 @@ export const objects = clusterCommand({
     const all = await readOverview(invocation, ['objects'], type && `${type}/${id}`)
     const objects = all.objects.filter((object) => object.type === (type ?? object.type))
     const headings = ['TYPE', 'ID', 'MEMBER', 'STATE', 'RUNNING FOR', 'QUEUED']
-    listOr(invocation.output, 'No such object is open.', objects, headings, (object) => [
-      object.type,
-      object.id,
-      object.member,
-      object.stuck ? { text: '✗ stuck', hue: 'red' } : object.runningMs > 0 ? 'busy' : 'idle',
-      object.runningMs > 0 ? spanText(object.runningMs) : '',
-      String(object.queued),
-    ])
+    listOr(
+      invocation.output,
+      absence('No such object is open.', all.silent),
+      objects,
+      headings,
+      (object) => [
+        object.type,
+        object.id,
+        object.member,
+        object.stuck ? { text: '✗ stuck', hue: 'red' } : object.runningMs > 0 ? 'busy' : 'idle',
+        object.runningMs > 0 ? spanText(object.runningMs) : '',
+        String(object.queued),
+      ],
+    )
   },
 })
 
@@ -114,11 +125,15 @@ export const jobs = clusterCommand({
   run: async (invocation) => {
     const { output } = invocation
     const [name] = invocation.operands
-    const { jobs, singletons } = await readOverview(invocation, ['jobs', 'singletons'], name)
+    const { jobs, singletons, silent } = await readOverview(
+      invocation,
+      ['jobs', 'singletons'],
+      name,
+    )
     if (output.format !== 'table' || jobs.length + singletons.length === 0) {
       listOr(
         output,
-        'No such job has run, and no such singleton runs.',
+        absence('No such job has run, and no such singleton runs.', silent),
         [...jobs, ...singletons],
         [],
         () => [],
@@ -177,9 +192,12 @@ export const topics = clusterCommand({
     noteSilent(output, rates.silent, 'what is published there is missing.')
     if (rates.truncated) output.narrate(`There are more topics than these ${rates.topics.length}.`)
     const headings = ['TOPIC', 'PER SECOND', 'PUBLISHED', 'SUBSCRIBERS']
-    listOr(output, 'No topic is in use.', rates.topics, headings, (topic) => [
-      topic.name,
-      ...[topic.perSecond, topic.published, topic.subscribers].map(String),
-    ])
+    listOr(
+      output,
+      absence('No topic is in use.', rates.silent),
+      rates.topics,
+      headings,
+      (topic) => [topic.name, ...[topic.perSecond, topic.published, topic.subscribers].map(String)],
+    )
   },
 })

@@ -54,6 +54,13 @@ test('a script gets every field of every row, and what is missing is said on std
   expect(stderr).toMatch(/^No answer from web-3 .*\nThere are more locks than these 2\./)
 })
 
+test('an empty list claims no more than the members that answered know', async () => {
+  const { askOnTerminal, inspector } = await listening()
+  Object.assign(inspector.overview, { silent: ['web-3'] })
+  const { stdout } = await askOnTerminal(['objects', 'cha'])
+  expect(stdout).toBe('The members that answered have none.\n')
+})
+
 test('limit says why a key is refused, and which limiters there are', async () => {
   const { askOnTerminal, inspector } = await listening()
   expect((await askOnTerminal(['limit', 'get', 'logins', '::1'])).stdout).toBe(
