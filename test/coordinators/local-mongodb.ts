@@ -79,7 +79,8 @@ export class LocalMongodb implements LocalServer {
           (await db.command({ hello: 1 })).isWritablePrimary
         await until('MongoDB has a primary', isPrimary)
         const [createUser, pwd] = LOGIN.split(':')
-        await db.command({ createUser, pwd, roles: ['root'] })
+        // A member that is still copying the data would refuse the password.
+        await db.command({ createUser, pwd, roles: ['root'], writeConcern: { w: size } })
       },
     )
     return new LocalMongodb(host, members)

@@ -35,12 +35,12 @@ let resume = () => {}
 cluster.topic('news').subscribe((data) => void heard.push(data))
 cluster.handle('name', () => cluster.self.name)
 
-/** Reads and writes in two statements, so only the lock keeps increments from being lost. */
+/** It reads before the transaction, whose isolation could otherwise do the work of the lock. */
 async function incrementOnce(client: Client, lease: Lease | undefined) {
+  const { value } = await client.read()
   await atStep?.('before the fence')
   await client.begin()
   if (lease !== undefined) await client.fence(lease)
-  const { value } = await client.read()
   await atStep?.('before the write')
   await client.write(value + 1)
   await client.commit()
