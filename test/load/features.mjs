@@ -4,6 +4,9 @@
 //   serve     makes a process call `work` for each use of a name, and returns what ends that
 //   use       uses a name once. It rejects if it was refused, and may resolve with a release function
 //   runsAt    where `work` runs: at the `server`, or at the `caller`, who passes it to `use`
+//   isAwaited false if hearsay does not wait for the promise of `work`
+//   isBatched one call of `work` stands for many uses
+//   capacity  for the overload, where 10 ms of `work` do not set it
 //   refusals  the codes with which the manual lets it refuse
 //   keeps     for what lasts until its time is over: how a flood is kept, and then cleared
 //   hang      what tells that a callback never returns, if anybody waits for it
@@ -38,6 +41,7 @@ const limiter = {
 export const features = {
   topics: {
     ...topic,
+    isAwaited: false,
     covers: ['topic', 'bentocache', 'cacheable', 'crossws', 'mqemitter', 'socket.io'],
     serve(cluster, name, work) {
       const ended = new AbortController()
@@ -126,6 +130,7 @@ export const features = {
     runsAt: 'server',
     serve: (cluster, name, work) => cluster.presence(name).on('change', work),
     use: async (cluster, name, { data }) => cluster.presence(name).track(randomUUID(), data),
+    isAwaited: false,
     isBatched: true,
     refusals: ['ERR_OVERLOAD'],
     excused: { overload: 'A listener gets all changes of a turn in one call.' },
@@ -133,6 +138,7 @@ export const features = {
 
   maps: {
     covers: ['map', 'next'],
+    isAwaited: false,
     runsAt: 'server',
     serve: (cluster, name, work) =>
       cluster.map(name).on('change', ({ value }) => (value === undefined ? undefined : work())),

@@ -19,7 +19,8 @@ let baseBytes = 0
 function work() {
   if (!isSlow) return undefined
   if (feature.runsAt === 'server') Atomics.wait(cell, 0, 0, 0.5)
-  return gate
+  // A promise that nobody waits for would only collect the handlers for its errors.
+  return feature.isAwaited === false ? undefined : gate
 }
 
 function use(name, timeoutMs) {

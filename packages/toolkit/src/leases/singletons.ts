@@ -24,6 +24,8 @@ const FIRST_POLL_MS = 10
 const LONGEST_POLL_MS = 400
 
 const FORMER_NAMES = 1_000
+/** What a singleton takes while it runs, with its lease and signal. */
+const SINGLETON_BYTES = 6_000
 
 /** The singletons that this process takes part in. One call asks for all leases that are due. */
 export class Singletons implements Feature {
@@ -69,7 +71,7 @@ export class Singletons implements Feature {
       throw new HearsayError('ERR_CONFIG', `The singleton "${name}" needs a function to run.`)
     }
     const known = this.byName.get(name)
-    if (known === undefined) checkRoom(this.byName.size, 'singletons')
+    if (known === undefined) this.admit(name)
     const singleton = known ?? new Singleton(node, name)
     this.byName.set(name, singleton)
     singleton.starts += this.formerStarts.get(name) ?? 0
@@ -107,8 +109,17 @@ export class Singletons implements Feature {
     return within(clock, Math.max(0, deadline - clock.now()), Promise.all(this.runs))
   }
 
+  private admit(name: string): void {
+    const { size } = this.byName
+    checkRoom(size, 'singletons')
+    if (this.node.memory.shares.objects.admit(SINGLETON_BYTES, size * SINGLETON_BYTES)) return
+    const text = `There is no memory for the singleton "${name}". Stop others first.`
+    throw new HearsayError('ERR_OVERLOAD', text)
+  }
+
   private forget({ name, starts }: Singleton): void {
     const { formerStarts } = this
+    this.node.memory.shares.objects.release(SINGLETON_BYTES)
     this.byName.delete(name)
     if (starts > 0) formerStarts.set(name, starts)
     if (formerStarts.size > FORMER_NAMES)

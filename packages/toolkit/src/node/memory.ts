@@ -33,6 +33,7 @@ export const memoryShares = {
   limiters: 1 / 4,
   /** The claims and leases that the peers remember. */
   leases: 1 / 8,
+  /** Open objects and singletons. */
   objects: 1 / 16,
   streams: 1 / 8,
   adapters: 1 / 8,
