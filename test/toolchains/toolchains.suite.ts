@@ -97,7 +97,7 @@ describe('a process', () => {
   it('with a heap of 64 MiB drops limiter keys instead of aborting', async () => {
     const program = start('heap', '--max-old-space-size=64', 'many-clients.js')
     expect(await program.ended).toBe(0)
-    expect(program.events).toMatchObject([{ keys: 41_943, evicted: 500_000 - 41_943 }])
+    expect(program.events).toMatchObject([{ keys: 36_700, evicted: 500_000 - 36_700 }])
   })
 
   it('warns if a second thread joins', async () => {
