@@ -5,11 +5,15 @@ import type { Clock } from '../runtime/runtime.ts'
 import { Backend } from './backend.ts'
 import type { Holding } from './holding.ts'
 import { Leases } from './leases.ts'
+import { TICKET } from './lock-queue.ts'
 import type { LockOrder, Waiter } from './lock-waiter.ts'
+import { OlderReleases } from './peers/older-releases.ts'
 import { PeerStore } from './peers/peer-store.ts'
 
 const FIRST_RETRY_MS = 10
 const LONGEST_RETRY_MS = 500
+/** Version 0.2 polls twice a second, and gets a lock only if it then finds nobody in the queue. */
+const GIVE_WAY_MS = 1_200
 
 /** Locks on the peers. The leader's queue is in the order of the calls, wherever they waited. */
 export class QueuedLocks implements LockOrder {
@@ -18,6 +22,7 @@ export class QueuedLocks implements LockOrder {
   private readonly backend: Backend
   private readonly leases: Leases
   private readonly peers: PeerStore
+  private readonly older: OlderReleases
   private readonly pause: Condition
   /** The locks whose work runs here, with or without its lease. */
   private readonly running = new Set<string>()
@@ -27,14 +32,20 @@ export class QueuedLocks implements LockOrder {
     this.backend = node.use(Backend)
     this.leases = node.use(Leases)
     this.peers = node.use(PeerStore)
+    this.older = node.use(OlderReleases)
     this.pause = new Condition(node.clock)
     node.view.changes.add(() => this.pause.notify())
+    node.state.watch(TICKET, () => this.pause.notify())
   }
 
   async acquire(waiter: Waiter): Promise<Holding | undefined> {
     const { backend, leases, peers, running } = this
     const { name, request, ifAvailable } = waiter
     const isOver = (): boolean => waiter.isCancelled
+    if (!ifAvailable && this.older.waitsFor(name)) {
+      waiter.interrupt = () => this.pause.notify()
+      await this.pause.until(() => isOver() || !this.older.waitsFor(name), GIVE_WAY_MS)
+    }
     for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, LONGEST_RETRY_MS)) {
       if (isOver()) return undefined
       // A request that has failed goes to the back of the queue.

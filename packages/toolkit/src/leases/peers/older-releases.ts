@@ -9,6 +9,7 @@ import type { Feature } from '../../node/feature.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import type { ClaimRequest } from '../lease-store.ts'
+import { TICKET } from '../lock-queue.ts'
 import { Driver } from './driver.ts'
 import { ClaimsFullError, noQuorum, UnconfirmedClaimError } from './errors.ts'
 import type { ClaimOutcome } from './machine/claim-client.ts'
@@ -127,6 +128,11 @@ export class OlderReleases implements Feature {
 
   get arePresent(): boolean {
     return this.names.length > 0
+  }
+
+  /** Whether an older process waits for this lock. It polls, and joins no queue at the leader. */
+  waitsFor(lock: string): boolean {
+    return this.names.some((name) => this.node.state.get(name, TICKET + lock) !== undefined)
   }
 
   get leaseMs(): number {
