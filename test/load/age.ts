@@ -4,7 +4,8 @@ import { Deployment } from '../../packages/toolkit/src/testing/deployment.ts'
 import { features } from './features.mjs'
 import { census, dropIdleNames } from './heap.mjs'
 
-const HEAP_BYTES = 2 ** 27
+/** Idle objects and the singletons of a batch have to fit together. */
+const HEAP_BYTES = 2 ** 28
 /** A publisher remembers this many topics. It is lowered, so that the first rounds reach it. */
 const TOPICS = 500
 const BATCH = 100
