@@ -5,6 +5,6 @@ it('no feature keeps anything for names that are no longer used, or peers that c
   await using aging = await new Aging().start()
   await aging.warmUp()
   const before = await aging.measure()
-  for (let round = 0; round < 2; round++) await aging.round(3, 60_000)
+  for (let round = 0; round < 4; round++) await aging.round(3, 60_000)
   await aging.expectNoGrowthSince(before)
 })

@@ -5,8 +5,8 @@ import type { Write } from './write.ts'
  * its place there, so removing it needs no search.
  */
 export class Deadlines {
-  private readonly times: number[] = []
-  private readonly writes: Write[] = []
+  private times: number[] = []
+  private writes: Write[] = []
 
   get size(): number {
     return this.writes.length
@@ -32,6 +32,10 @@ export class Deadlines {
     const at = this.times.pop() ?? 0
     const last = this.writes.pop() ?? write
     if (last !== write) this.settle(place, at, last)
+    if (this.size > 0) return
+    // An array keeps the room that it once needed.
+    this.times = []
+    this.writes = []
   }
 
   /** Moves the free place up or down until the write fits there. */

@@ -153,6 +153,8 @@ export class Publisher {
   trim(now: number): void {
     this.log.trim(now)
     this.log.ring.shrink()
+    // An iterator that rests would keep every table that its map has had since.
+    this.sweep?.next()
     this.forgetIdle(Math.min(SWEEP_PER_TRIM, this.topics.size))
   }
 
