@@ -7,7 +7,6 @@ import { Backend } from './backend.ts'
 import type { Holding } from './holding.ts'
 import type { Lease, LeaseRequest } from './lease-store.ts'
 import { Leases } from './leases.ts'
-import { STORE } from './peers/protocol.ts'
 
 /** Does the work until the lease's signal aborts. */
 export type Run = (lease: Lease) => unknown
@@ -195,7 +194,7 @@ export class Singleton {
   }
 
   private isLegacy({ name }: Process): boolean {
-    return this.node.state.get(name, STORE) === undefined
+    return !this.node.capabilities.has(name, 'leases')
   }
 
   private roleOf({ name }: Process): unknown {

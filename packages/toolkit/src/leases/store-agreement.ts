@@ -23,8 +23,6 @@ interface Announcement {
   readonly location: string
   /** The process wins nothing, because others were there first with another store. */
   readonly yields: boolean
-  /** Version 0.3 does not announce it. */
-  readonly answersTrials?: boolean
 }
 
 interface Announcer extends Announcement {
@@ -166,15 +164,16 @@ export class StoreAgreement {
   /** Each process compares its store with that of one who comes first, so the checks form a tree. */
   private chooseReferences(self: Announcer, others: readonly Announcer[]): void {
     const related = others.filter(({ id }) => id === self.id || id === self.id + COPY)
+    const answersTrials = (name: string): boolean => this.node.capabilities.has(name, 'storeTrials')
     // A process of version 0.3 cannot notice a copy, so it comes first. Its listing ends when it leaves.
-    const older = related.find(({ answersTrials, yields }) => answersTrials !== true && !yields)
+    const older = related.find(({ name, yields }) => !answersTrials(name) && !yields)
     const isWatched =
       older !== undefined &&
       older.location !== self.location &&
       this.registry.listedUntil !== undefined &&
       this.node.view.active.some(({ name }) => name === older.name)
     const ahead = related.filter((each) => byPrecedence(each, self) < 0)
-    const asked = ahead.filter(({ id, answersTrials }) => id === self.id && answersTrials === true)
+    const asked = ahead.filter(({ id, name }) => id === self.id && answersTrials(name))
     this.references = isWatched
       ? [{ name: older.name, answersTrials: false }]
       : asked.map(({ name }) => ({ name, answersTrials: true }))

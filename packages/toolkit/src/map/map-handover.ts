@@ -1,5 +1,4 @@
 import type { EmbeddedStore } from '@hearsay/kv/internal'
-import { HearsayError } from '../common/errors.ts'
 import { listNames } from '../node/health.ts'
 import type { ClusterNode } from '../node/node.ts'
 
@@ -83,14 +82,14 @@ export class MapHandover {
    */
   private async transferTo(name: string): Promise<Outcome> {
     if (!(await this.store.handOver(name))) return 'stalled'
+    if (this.node.capabilities.lacks(name, 'mapStays')) return 'kept'
     try {
       const stays = await this.node.requests.request(name, STAYS, undefined, {
         timeoutMs: STAYS_TIMEOUT_MS,
       })
       return stays === true ? 'kept' : 'leaving'
-    } catch (error) {
-      // Agents and earlier releases do not know this request.
-      return error instanceof HearsayError && error.code === 'ERR_NO_HANDLER' ? 'kept' : 'silent'
+    } catch {
+      return 'silent'
     }
   }
 }

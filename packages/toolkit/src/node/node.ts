@@ -11,6 +11,7 @@ import { Condition, every, within } from '../common/timing.ts'
 import { defaultTimeouts, type Logger } from '../config/settings.ts'
 import type { OpenRequest, PlainMember } from '../runtime/member/messages.ts'
 import type { CancelTimer, Clock, Runtime } from '../runtime/runtime.ts'
+import { Capabilities } from './capabilities.ts'
 import { Failures, type Source } from './failures.ts'
 import type { Feature } from './feature.ts'
 import { type Health, HealthChanges, healthOf, type Phase } from './health.ts'
@@ -70,6 +71,7 @@ export class ClusterNode {
   readonly pubsub: PubSub
   readonly requests: Requests
   readonly state: MemberState
+  readonly capabilities: Capabilities
   readonly view: View
   /** Is notified when the view or the phase has changed. */
   readonly changed: Condition
@@ -123,6 +125,7 @@ export class ClusterNode {
       owns: (key, handler) => this.view.owner(key, handler) === this.self.name,
     })
     this.state = connectMemberState(this, (member) => this.view.reset(member))
+    this.capabilities = new Capabilities(this.state)
     this.view = new View(this)
     this.view.changes.add(() => this.changed.notify())
     this.membership.present.add((member) => this.connect(member))

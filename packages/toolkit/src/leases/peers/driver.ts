@@ -12,7 +12,6 @@ import { isHistory } from './machine/validate.ts'
 import { Mailbox } from './mailbox.ts'
 import {
   ANNOUNCEMENT,
-  HAS_EPOCHS,
   instanceOf,
   MERGED,
   nameOf,
@@ -65,8 +64,8 @@ export class Driver implements Feature, Host {
 
   start(): void {
     const { node } = this
-    const { state } = node
-    state.set(HAS_EPOCHS, true)
+    const { capabilities, state } = node
+    capabilities.announce('epochs')
     this.mailbox.listen((from, messages) =>
       this.run((machine) => {
         for (const message of messages) machine.receive(from, message)
@@ -81,7 +80,7 @@ export class Driver implements Feature, Host {
     for (const { member, id, value } of state.list(ANNOUNCEMENT)) announced(member, id, value)
     const reconsider = (): void => this.run((machine) => machine.reconsider())
     const reconsiderSoon = oncePerTurn(node.clock, reconsider)
-    state.watch(HAS_EPOCHS, () => {
+    capabilities.watch('epochs', () => {
       this.cachedPeers = undefined
       reconsiderSoon()
     })
@@ -218,12 +217,11 @@ export class Driver implements Feature, Host {
 
   /** A member whose state has not arrived may be a process, so it is listed too. */
   private listPeers(): Peer[] {
-    const { view, state, membership, self } = this.node
+    const { capabilities, view, state, membership, self } = this.node
     const joined = new Map(view.joined.map((each) => [each.name, each]))
     const others = membership.peers.map(({ name }) => name).sort()
     const names = [...new Set([...joined.keys(), ...others, self.name])]
-    const hasEpochs = (name: string): boolean =>
-      state.instanceOf(name) === undefined || state.get(name, HAS_EPOCHS) !== undefined
+    const hasEpochs = (name: string): boolean => !capabilities.lacks(name, 'epochs')
     this.older = names.filter((name) => joined.has(name) && !hasEpochs(name))
     return names.filter(hasEpochs).map((name) => ({
       id: processId(name, state.instanceOf(name) ?? UNKNOWN_INSTANCE),

@@ -16,7 +16,7 @@ import type { ClaimOutcome } from './machine/claim-client.ts'
 import { TRAVEL_MS } from './machine/claim-log.ts'
 import { type LeaseOutcome, Ticket } from './machine/lease-client.ts'
 import { fields, integer, list, number, optional, text, tuple } from './machine/validate.ts'
-import { instanceOf, isProcessId, STORE } from './protocol.ts'
+import { instanceOf, isProcessId } from './protocol.ts'
 
 export const VOTE = 'hearsay:claim'
 export const PULL = 'hearsay:claim-pull'
@@ -237,7 +237,7 @@ export class OlderReleases implements Feature {
   }
 
   private isFirstRelease(name: string): boolean {
-    return this.node.state.get(name, STORE) === undefined
+    return !this.node.capabilities.has(name, 'leases')
   }
 
   /** A newer acceptor counts as agreeing, since it refuses older callers what the epoch has granted. */

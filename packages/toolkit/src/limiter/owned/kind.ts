@@ -19,8 +19,8 @@ export interface Table<Take, Result, Copy> {
 }
 
 export interface Scope {
-  /** Names the handlers and the member state, so it is part of the wire. */
-  readonly name: string
+  /** Names the handlers, the member state and the capabilities, so it is part of the wire. */
+  readonly name: 'limiter' | 'throttling'
   /** Only the processes that announce this handler own keys. Default: all. */
   readonly handler?: string
 }

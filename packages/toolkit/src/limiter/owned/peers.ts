@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { OutgoingResponse } from '@hearsay/memberlist/links'
 import { BYTES } from '../../codec/values.ts'
+import type { Capability } from '../../node/capabilities.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Scope } from './kind.ts'
 import { Progress } from './progress.ts'
@@ -13,6 +14,7 @@ export class Peers {
   readonly handlers: Readonly<Record<'count' | 'fetch' | 'store', string>>
   private readonly node: ClusterNode
   private readonly scope: Scope
+  private readonly batches: Capability
   private digested: readonly string[] | undefined
   private digest = ''
 
@@ -20,6 +22,7 @@ export class Peers {
     const prefix = `hearsay:${scope.name}`
     this.handlers = { count: `${prefix}:count`, fetch: `${prefix}:fetch`, store: `${prefix}:store` }
     this.scope = scope
+    this.batches = `${scope.name}Batches`
     this.node = node
     this.roundTrips = node.use(RoundTrips)
     this.progress = new Progress(node, scope, () => this.view)
@@ -48,7 +51,7 @@ export class Peers {
   }
 
   isLegacy(member: string): boolean {
-    return this.node.state.get(member, this.scope.name) === undefined
+    return !this.node.capabilities.has(member, this.batches)
   }
 
   /** Resolves with undefined if no answer comes in time. */

@@ -1,4 +1,5 @@
 import { Condition } from '../../common/timing.ts'
+import type { Capability } from '../../node/capabilities.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { HANDLES } from '../../node/view.ts'
 import type { Scope } from './kind.ts'
@@ -24,8 +25,8 @@ export type Stage = 'empty' | 'done' | 'sending' | 'left over'
 export class Progress {
   private readonly node: ClusterNode
   private readonly scope: Scope
-  /** The id that says a process answers `handler`, and asks it. Release 0.2 only announces digests. */
-  private readonly asks: string
+  /** A process that lacks it only announces digests. */
+  private readonly asks: Capability
   private readonly handler: string
   private readonly digest: () => string
   private readonly advanced: Condition
@@ -43,7 +44,7 @@ export class Progress {
   constructor(node: ClusterNode, scope: Scope, digest: () => string) {
     this.node = node
     this.scope = scope
-    this.asks = `${scope.name}-asks`
+    this.asks = `${scope.name}Asks`
     this.handler = `hearsay:${scope.name}:settled`
     this.digest = digest
     this.advanced = new Condition(node.clock)
@@ -72,11 +73,11 @@ export class Progress {
 
   /** Notes how far this process is, and tells everyone only what they cannot know otherwise. */
   report(stage: Stage): void {
-    const { state } = this.node
+    const { capabilities, state } = this.node
     this.stage = stage
     this.stageView = this.digest()
     this.advanced.notify()
-    state.set(this.asks, true)
+    capabilities.announce(this.asks)
     const announced = state.get(this.node.self.name, this.scope.name)
     if (stage === 'empty') state.set(this.scope.name, EMPTY)
     else if (stage === 'left over') state.set(this.scope.name, MOVING)
@@ -87,10 +88,10 @@ export class Progress {
 
   /** Asks the owners that are not known to be settled. */
   inquire(): void {
-    const { state } = this.node
+    const { capabilities } = this.node
     for (const member of this.unsettled) {
       if (this.asked.has(member) || this.settled.has(member)) continue
-      if (state.get(member, this.asks) === true && this.areBothOwners(member)) void this.ask(member)
+      if (capabilities.has(member, this.asks) && this.areBothOwners(member)) void this.ask(member)
     }
   }
 
@@ -107,14 +108,14 @@ export class Progress {
   }
 
   private isSettled(member: string): boolean {
-    const { state } = this.node
+    const { capabilities, state } = this.node
     const { name, handler } = this.scope
     const progress = state.get(member, name)
     // A process that has the handler without announcing its progress may have entries at any time.
     if (progress === undefined)
       return !handler || state.get(member, HANDLES + handler) === undefined
     if (progress === EMPTY || progress === MOVING) return progress === EMPTY
-    return state.get(member, this.asks) === true
+    return capabilities.has(member, this.asks)
       ? this.settled.has(member)
       : progress === this.digest()
   }
@@ -147,10 +148,10 @@ export class Progress {
   }
 
   private get hasOlderPeers(): boolean {
-    const { view, state } = this.node
+    const { capabilities, view } = this.node
+    const batches = `${this.scope.name}Batches` as const
     return view.joined.some(
-      ({ name }) =>
-        state.get(name, this.scope.name) !== undefined && state.get(name, this.asks) !== true,
+      ({ name }) => capabilities.has(name, batches) && !capabilities.has(name, this.asks),
     )
   }
 }
