@@ -1,14 +1,16 @@
 // One call for each HTTP request, as servers make them: hearsay with a key beside Redis.
 //   npm run bench -- per-request
-//   npm run bench -- per-request --row 2 --turns 3
+//   npm run bench -- per-request --row 2 --turns 20
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { type About, type Call, calls, REPLICAS } from './per-request/calls.ts'
 import { type Child, cpuOf, startChild } from './support/child.mjs'
 import { installPeers, type Server, startRedis } from './support/peers.mjs'
-import { median, Report, ratio, readFlags, whole } from './support/report.mjs'
+import { progress, Report, ratio, readFlags, whole } from './support/report.mjs'
+import { compare, mean } from './support/turns.ts'
 
 interface Contender {
+  readonly name: string
   readonly server: Server | undefined
   readonly replicas: Child[]
   readonly clients: Socket[]
@@ -18,27 +20,41 @@ interface Contender {
 const TITLE = 'One call for each HTTP request'
 const flags = readFlags(TITLE, {
   clients: [48, 'connections, each with one request at a time'],
-  warmup: [24_000, 'requests of each kind before it is measured'],
-  requests: [6_000, 'requests in one measurement'],
-  turns: [5, 'measurements of each contender, in turn'],
-  row: [0, 'only this row of the table, from 1'],
+  requests: [1_500, 'requests in one turn'],
+  warmup: [16, 'turns before the measured ones'],
+  turns: [40, 'measured turns of each contender'],
+  row: [0, `only this row of the table (${Object.keys(calls).join(', ')}), from 1`],
 })
 const contenders: Contender[] = []
 let serial = 0
 installPeers()
 const report = new Report(TITLE, flags, {
   setup: `${REPLICAS} replicas and ${flags.clients} clients; hearsay with a key, Redis without TLS`,
-  figures: `medians of ${flags.turns} turns of ${whole(flags.requests)} requests, after ${whole(flags.warmup)} to warm up`,
+  figures: `means of ${flags.turns} turns of ${whole(flags.requests)} requests, after ${flags.warmup} turns to warm up`,
 })
 try {
-  await start('hearsay')
-  for (const mode of ['plain', 'pipelined']) await start(mode, await startRedis())
+  await start('hearsay', 'hearsay')
+  for (const name of ['Redis', 'Redis again']) {
+    for (const mode of ['plain', 'pipelined']) await start(name, mode, await startRedis())
+  }
   const rows: string[][] = []
   for (const [row, [call, name]] of Object.entries(calls).entries()) {
-    if (flags.row === 0 || flags.row === row + 1)
-      rows.push([name, ...(await compare(call as Call))])
+    if (flags.row !== 0 && flags.row !== row + 1) continue
+    const turn = (each: Contender): Promise<number> => measure(each, call as Call)
+    const results = await compare(name, contenders, flags, turn, mean)
+    const [ours, redis, again] = [...results.values()].map(mean)
+    rows.push([name, ours.toFixed(1), redis.toFixed(1), ratio(redis / ours), ratio(redis / again)])
   }
-  report.table(['The request makes', 'hearsay, µs of CPU', 'Redis, µs of CPU', 'Times Redis'], rows)
+  report.table(
+    [
+      'The request makes',
+      'hearsay, µs of CPU',
+      'Redis, µs of CPU',
+      'Times Redis',
+      'Redis against Redis',
+    ],
+    rows,
+  )
   report.finish()
 } finally {
   for (const { clients } of contenders) for (const socket of clients) socket.destroy()
@@ -46,9 +62,10 @@ try {
   for (const { server } of contenders) server?.stop()
 }
 
-async function start(kind: string, server?: Server): Promise<void> {
+async function start(name: string, kind: string, server?: Server): Promise<void> {
+  progress(`starting ${name}`)
   const program = new URL('./per-request/replica.ts', import.meta.url)
-  const contender: Contender = { server, replicas: [], clients: [], published: 0 }
+  const contender: Contender = { name, server, replicas: [], clients: [], published: 0 }
   const { replicas, clients } = contender
   const about = (index: number): About => replicas[index].about as About
   contenders.push(contender)
@@ -63,23 +80,10 @@ async function start(kind: string, server?: Server): Promise<void> {
   }
 }
 
-/** The contenders take turns, so that noise hits all alike. Redis counts at its better setting. */
-async function compare(call: Call): Promise<string[]> {
-  for (const each of contenders) await measure(each, call, flags.warmup)
-  const series = contenders.map((): number[] => [])
-  for (let turn = 0; turn < flags.turns; turn++) {
-    for (const [index, each] of contenders.entries()) {
-      series[index].push(await measure(each, call, flags.requests))
-    }
-  }
-  const [ours, ...theirs] = series.map(median)
-  const best = Math.min(...theirs)
-  return [ours.toFixed(1), best.toFixed(1), ratio(best / ours)]
-}
-
 /** Returns the CPU time of the replicas and of Redis, in microseconds for each request. */
-async function measure(contender: Contender, call: Call, requests: number): Promise<number> {
+async function measure(contender: Contender, call: Call): Promise<number> {
   const { server, replicas, clients } = contender
+  const { requests } = flags
   const cpu = async (): Promise<number> => (await cpuOf(replicas)) + (server?.cpu() ?? 0)
   const before = await cpu()
   const end = serial + requests

@@ -1,12 +1,11 @@
 // What we are measured against: clients from npm, Redis from Debian, and NATS built with Go.
 import { execFileSync, spawn } from 'node:child_process'
-import { copyFileSync, existsSync, mkdirSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { find, install } from '../../scripts/debian.mjs'
 import { freePort } from '../../scripts/free-port.mjs'
-import { cpuMs } from './agents.mjs'
 
 const NATS = 'github.com/nats-io/nats-server/v2@v2.10.29'
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -49,7 +48,13 @@ async function startServer(path, flags) {
   process.once('exit', stop)
   await sleep(500)
   if (child.exitCode !== null) throw new Error(`${path} ended at its start (${child.exitCode})`)
-  return { port, stop, cpu: () => cpuMs(child.pid) / 1_000 }
+  return { port, stop, cpu: () => cpuSeconds(child.pid) }
+}
+
+/** The scheduler counts nanoseconds. The ticks of /proc/PID/stat are too coarse for a short turn. */
+function cpuSeconds(pid) {
+  const ofThread = (id) => Number.parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`), 10)
+  return readdirSync(`/proc/${pid}/task`).reduce((sum, id) => sum + ofThread(id), 0) / 1e9
 }
 
 export { freePort }

@@ -2,6 +2,7 @@ export function readFlags<Name extends string>(
   title: string,
   numbers: Record<Name, [value: number, meaning: string]>,
 ): Record<Name, number>
+export function progress(text: string): void
 export class Report {
   constructor(title: string, flags: object, settings: Record<string, string>)
   table(head: readonly string[], rows: readonly (readonly string[])[]): void

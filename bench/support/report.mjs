@@ -35,6 +35,18 @@ export function readFlags(title, numbers = {}) {
   return values
 }
 
+const PROGRESS_MS = 5_000
+let step = 'running'
+let shownAtMs = 0
+
+/** Names what the benchmark does now. It is printed every few seconds, apart from the results. */
+export function progress(text = step) {
+  step = text
+  if (performance.now() < shownAtMs + PROGRESS_MS) return
+  shownAtMs = performance.now()
+  console.error(`${whole(shownAtMs / 1_000).padStart(5)} s  ${step}`)
+}
+
 export class Report {
   #flags
   #figures
@@ -43,6 +55,7 @@ export class Report {
   /** @param settings what the reader must know of how it was measured, as name and text */
   constructor(title, flags, settings) {
     this.#flags = flags
+    setInterval(progress, 1_000).unref()
     this.#figures = { title, ...machine(), settings, tables: [], results: {} }
     const { date, commit, processor, cores, memoryGiB, system } = this.#figures
     const { node, go, memberlist, loadAtStart } = this.#figures
