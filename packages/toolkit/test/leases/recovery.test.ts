@@ -11,6 +11,11 @@ import {
   winners,
 } from './support.ts'
 
+function firewall({ machine }) {
+  for (const ports of [machine.filteredPorts, machine.filteredOutboundPorts]) ports.add(LINK_PORT)
+  machine.forgetConnections()
+}
+
 describe('among nine processes', () => {
   it('the loss of the two oldest costs no lock and needs no recovery', async () => {
     const { world, all } = await deploy(9)
@@ -95,6 +100,50 @@ describe('with a minimum, a process that restarts on the other side of a split',
   })
 })
 
+describe('newcomers that have heard of no epoch warn, and wait out a lease,', () => {
+  const options = { minimum: 3 }
+
+  async function expectRecovery(world, newcomers) {
+    expect(await winners(newcomers, 'report')).toBe(1)
+    expect(newcomers.flatMap(recoveriesOf)).toHaveLength(1)
+    const since = world.now
+    await newcomers[0].cluster.lock('ledger', () => undefined)
+    expect(world.now - since).toBeGreaterThan(5_000)
+  }
+
+  /** Two newcomers hear of a process by gossip alone, so they never learn its instance. */
+  async function besideUnknown() {
+    const { world, all } = await deploy(3, options)
+    expect(await winners(all, 'report')).toBe(1)
+    for (const each of all.slice(0, 2)) each.crash()
+    await world.advance(60_000)
+    firewall(all[2])
+    const newcomers = [world.start(options), world.start(options)]
+    await world.advance(1_000)
+    return { world, last: all[2], newcomers }
+  }
+
+  it('if the last acceptor is out of reach', async () => {
+    const { world, newcomers } = await besideUnknown()
+    await expectRecovery(world, [...newcomers, world.start(options)])
+  })
+
+  it('if it failed before its state arrived', async () => {
+    const { world, last, newcomers } = await besideUnknown()
+    last.crash()
+    await world.advance(70_000)
+    await expectRecovery(world, [...newcomers, world.start(options)])
+  })
+
+  it('if the one that proposes came after that', async () => {
+    const { world, last, newcomers } = await besideUnknown()
+    last.crash()
+    await world.advance(70_000)
+    for (const { node } of newcomers) node.use(Driver).machine.succession.giveWay(10_000)
+    await expectRecovery(world, [await world.join(options), ...newcomers])
+  })
+})
+
 it('when a split heals, both sides keep their claims and the locks that only one side holds', async () => {
   const { world, all } = await deploy(3)
   world.partition([all[2]])
@@ -124,11 +173,6 @@ it('cut links never shrink a majority, however long they last', async () => {
 })
 
 describe('a process that no link reaches', () => {
-  function firewall({ machine }) {
-    for (const ports of [machine.filteredPorts, machine.filteredOutboundPorts]) ports.add(LINK_PORT)
-    machine.forgetConnections()
-  }
-
   describe.each(['a newcomer', 'an acceptor'])('and was %s', (role) => {
     async function walled() {
       const { world, all } = await deploy(role === 'a newcomer' ? 2 : 3)

@@ -86,7 +86,10 @@ export class Driver implements Feature, Host {
     })
     node.view.changes.add(reconsider)
     node.departures.add((name, instanceId, how) => {
-      if (instanceId) this.call((machine) => machine.onDeparture(processId(name, instanceId), how))
+      // A goodbye without the instance would also count for the next process of that name.
+      if (instanceId === undefined && how === 'left') return
+      const id = processId(name, instanceId ?? UNKNOWN_INSTANCE)
+      this.call((machine) => machine.onDeparture(id, how))
     })
     this.cancelTicks = every(node.clock, TICK_MS, () => this.tick())
   }

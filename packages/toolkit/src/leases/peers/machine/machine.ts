@@ -246,6 +246,7 @@ export class Machine {
       left: this.epochs.open.flatMap(({ acceptors }) =>
         acceptors.filter((id) => this.liveness.hasLeft(id)),
       ),
+      ...(this.epochs.current === undefined && { failed: this.liveness.failed }),
       ...(isSealed && { sealed: this.sealed() }),
     })
   }

@@ -82,6 +82,8 @@ interface State {
   readonly end: number
   /** The acceptors whose goodbye it has heard. */
   readonly left: readonly string[]
+  /** The processes that it has seen fail, while it knows no epoch. Version 0.3 sends none. */
+  readonly failed?: readonly string[] | undefined
   readonly sealed?: Sealed | undefined
 }
 

@@ -244,16 +244,17 @@ export class Proposer {
   /** Fewer than the minimum vouch for the past, so the other side of a split may have a holder. */
   private mustWaitOut(proposal: Epoch): boolean {
     if (proposal.minimum === 1) return false
-    if (this.earlier.length === 0) return this.possibleFounders().length > 0
-    return !this.hasQuorums((id) => this.agrees(id))
+    if (this.possibleFounders().length > 0) return true
+    return this.earlier.length > 0 && !this.hasQuorums((id) => this.agrees(id))
   }
 
-  /** Processes that are stuck or have failed may have begun an epoch of which nobody here has heard. */
+  /** Processes that are silent or have failed may have begun an epoch of which nobody here has heard. */
   private possibleFounders(): string[] {
-    const { host, liveness } = this.parts
-    if (this.earlier.length > 0) return []
-    const stuck = host.peers().flatMap(({ id }) => (liveness.isLost(id) ? [id] : []))
-    return [...stuck, ...liveness.failed]
+    const { host, epochs, liveness } = this.parts
+    if (epochs.current !== undefined) return []
+    const silent = host.peers().flatMap(({ id }) => (liveness.isOverdue(id) ? [id] : []))
+    const failed = [...this.answers.values()].flatMap(({ failed = [] }) => failed)
+    return [...silent, ...failed].filter((id) => !this.hasAnswered(id) && !liveness.hasLeft(id))
   }
 
   /** An acceptor that leaves hands its claims over, or warns by itself. The leader has them all. */

@@ -77,6 +77,7 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
     objects: flag,
     isDoubtful: flag,
     left: list(text),
+    failed: optional(list(text)),
     end: integer,
     sealed: optional(
       fields({ installed: integer, isLeader: flag, snapshot, leaseMs: number, held: leases }),
