@@ -1,7 +1,6 @@
 import { checkName, checkOptionsOf } from '../common/checks.ts'
 import { Emitter } from '../common/emitter.ts'
 import { HearsayError, messageOf } from '../common/errors.ts'
-import { Condition } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import { Joining } from '../node/joining.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -68,7 +67,6 @@ export class Claims implements Feature {
   private readonly calls: ClaimCalls
   private readonly inFlight = new Semaphore(MAX_IN_FLIGHT)
   private readonly waits: Waits
-  private readonly settled: Condition
   private readonly counts = { won: 0, lost: 0, undecided: 0 }
   /** How long the latest decision took. */
   private decisionMs = 0
@@ -79,7 +77,6 @@ export class Claims implements Feature {
     this.backend = node.use(Backend)
     this.calls = node.use(ClaimCalls)
     this.waits = new Waits(node)
-    this.settled = new Condition(node.clock)
   }
 
   async claim(key: string, options: ClaimOptions): Promise<boolean> {
@@ -101,7 +98,7 @@ export class Claims implements Feature {
       return false
     } finally {
       wait?.end()
-      this.settled.notify()
+      node.leaving.idle.notify()
     }
   }
 
@@ -109,11 +106,11 @@ export class Claims implements Feature {
     return { ...this.counts, waiting: this.waits.size }
   }
 
-  drain(graceMs: number): Promise<unknown> {
-    return this.settled.until(() => this.waits.size === 0, graceMs)
+  drain(deadline: number): Promise<unknown> {
+    return this.node.leaving.until(() => this.waits.size === 0, deadline)
   }
 
-  flush(): void {
+  exit(): undefined {
     const waiting = this.waits.size
     if (waiting === 0) return
     this.node.logger.warn(

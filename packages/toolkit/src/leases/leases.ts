@@ -127,7 +127,7 @@ export class Leases implements Feature, Holder {
     this.holdings.clear()
   }
 
-  flush(): void {
+  exit(): undefined {
     for (const holding of this.holdings) holding.onLost = undefined
     this.stop()
   }

@@ -1,7 +1,6 @@
 import { checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
-import { Condition } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { tooManyCalls, Waits } from '../node/waits.ts'
@@ -42,7 +41,6 @@ export class Locks implements Feature {
   /** The locks that calls of this process hold or wait for. */
   private readonly byName = new Map<string, LockCalls>()
   private readonly waiters = new Set<{ readonly name: string; reject(error: Error): void }>()
-  private readonly released: Condition
   private readonly counts = { held: 0, acquired: 0, lost: 0 }
   private hasStopped = false
 
@@ -52,7 +50,6 @@ export class Locks implements Feature {
     this.node = node
     this.backend = backend
     this.waits = new Waits(node)
-    this.released = new Condition(node.clock)
     this.host = {
       clock: node.clock,
       get order() {
@@ -88,7 +85,7 @@ export class Locks implements Feature {
     } finally {
       await node.keepAlive.during(calls.release(holding))
       counts.held--
-      this.released.notify()
+      node.leaving.idle.notify()
     }
   }
 
@@ -102,15 +99,15 @@ export class Locks implements Feature {
   }
 
   /** A process that is leaving may still take locks, to finish the requests that it has accepted. */
-  handOver(_graceMs: number, deadline: number): Promise<unknown> {
-    return this.released.until(() => this.counts.held === 0, deadline - this.node.clock.now())
+  handOver(deadline: number): Promise<unknown> {
+    return this.node.leaving.until(() => this.counts.held === 0, deadline)
   }
 
   /** A waiter may have got its lock while other features were handing over. */
   completeWork(deadline: number): Promise<unknown> {
     this.hasStopped = true
     for (const waiter of this.waiters) waiter.reject(closed())
-    return this.handOver(0, deadline)
+    return this.handOver(deadline)
   }
 
   private async run<Result>(

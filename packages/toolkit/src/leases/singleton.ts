@@ -100,9 +100,10 @@ export class Singleton {
     const all = node.view.joined.filter((each) => this.roleOf(each) !== undefined)
     const heard = all.filter((each) => this.isHeard(each))
     if (vacantMs < OVERSTAY_MS && heard.some((each) => this.roleOf(each) !== 'waits')) return false
-    const fit = heard.filter(({ isStuck, isLeaving }) => !isStuck && !isLeaving)
+    const fit = heard.flatMap(({ name, isStuck }) => (isStuck ? [] : name))
     const hasSilentHolder = all.some((each) => this.roleOf(each) === 'runs')
-    const preferred = fit.at(this.followsCrash || hasSilentHolder ? 0 : -1)?.name ?? node.self.name
+    const order = node.view.successors(this.followsCrash || hasSilentHolder ? 'oldest' : 'youngest')
+    const preferred = order.find((name) => fit.includes(name)) ?? node.self.name
     return preferred === node.self.name || vacantMs >= this.backend.leaseMs + HEAD_START_MS
   }
 

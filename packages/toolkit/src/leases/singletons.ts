@@ -1,6 +1,6 @@
 import { checkName } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
-import { oncePerTurn, within } from '../common/timing.ts'
+import { oncePerTurn } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
@@ -36,8 +36,8 @@ export class Singletons implements Feature {
   private readonly stops = new Map<string, () => Promise<void>>()
   /** The `starts` of those that have ended, the oldest first, so that a name counts on. */
   private readonly formerStarts = new Map<string, number>()
-  private readonly runs = new Set<Promise<unknown>>()
   private readonly pollSoon: () => void
+  private runs = 0
   private cancelPoll: CancelTimer | undefined
   private pollMs = FIRST_POLL_MS
   private isAcquiring = false
@@ -98,15 +98,14 @@ export class Singletons implements Feature {
     })
   }
 
-  drain(graceMs: number): Promise<unknown> {
+  drain(deadline: number): Promise<unknown> {
     for (const singleton of this.byName.values()) void singleton.setWork(undefined)
-    return within(this.node.clock, graceMs, Promise.all(this.runs))
+    return this.handOver(deadline)
   }
 
   /** A slow run keeps its lease, while the other features hand over what they have. */
-  handOver(_graceMs: number, deadline: number): Promise<unknown> {
-    const { clock } = this.node
-    return within(clock, Math.max(0, deadline - clock.now()), Promise.all(this.runs))
+  handOver(deadline: number): Promise<unknown> {
+    return this.node.leaving.until(() => this.runs === 0, deadline)
   }
 
   private admit(name: string): void {
@@ -138,8 +137,8 @@ export class Singletons implements Feature {
     this.pollMs = due.length > 0 ? Math.min(2 * this.pollMs, LONGEST_POLL_MS) : LONGEST_POLL_MS
     this.cancelPoll = node.clock.after(this.pollMs, () => this.poll())
     if (due.length === 0 || this.isAcquiring) return
-    const running = this.acquireAndRun(due).finally(() => this.runs.delete(running))
-    this.runs.add(running)
+    this.runs++
+    void this.acquireAndRun(due).finally(() => this.runs--)
   }
 
   private async acquireAndRun(due: readonly Singleton[]): Promise<void> {

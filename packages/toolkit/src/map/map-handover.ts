@@ -35,7 +35,7 @@ export class MapHandover {
   }
 
   private async handOver(deadline: number): Promise<void> {
-    const { changed, clock, logger, membership } = this.node
+    const { leaving, membership } = this.node
     const { bytes, keys } = this.store.stats()
     if (bytes === 0) return
     this.isRunning = true
@@ -44,17 +44,17 @@ export class MapHandover {
     const begin = async (name: string): Promise<void> => {
       outcomes.set(name, 'running')
       outcomes.set(name, await this.transferTo(name))
-      changed.notify()
     }
     const failed: string[] = []
     const stopWatching = membership.absent.add((name, how) => {
       if (how === 'failed') failed.push(name)
     })
-    await changed.until(() => {
+    // The store ends each transfer that makes no progress.
+    await leaving.until(() => {
       if (has('kept')) return true
       for (const name of this.successors) if (!outcomes.has(name)) void begin(name)
       return !has('running')
-    }, deadline - clock.now())
+    }, deadline)
     stopWatching()
     this.isRunning = false
     // A peer that has left does not count: when all stop, the maps are meant to end.
@@ -66,14 +66,14 @@ export class MapHandover {
     const why = has('running')
       ? 'ran out of time. Raise drainTimeoutMs'
       : 'stalled. Check the network, and that they have room'
-    logger.warn(
+    leaving.warn(
       `Some of the ${keys} keys of the maps may be lost with this process: their transfer to ${listNames(lacking)} ${why}.`,
     )
   }
 
   private get successors(): string[] {
     const names = this.store.peers.map(({ name }) => name)
-    return names.filter((name) => this.node.view.standingOf(name)?.isLeaving !== true)
+    return this.node.view.successors().filter((name) => names.includes(name))
   }
 
   /**

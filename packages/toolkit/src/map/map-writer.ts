@@ -1,6 +1,5 @@
 import { type EmbeddedStore, kvLimits } from '@hearsay/kv/internal'
 import { HearsayError } from '../common/errors.ts'
-import { Condition } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { tooManyCalls, type Wait, Waits } from '../node/waits.ts'
 import type { SetOptions } from './replicated-map.ts'
@@ -20,7 +19,6 @@ export class MapWriter {
   private readonly node: ClusterNode
   private readonly store: EmbeddedStore
   private readonly waits: Waits
-  private readonly idle: Condition
   private isClosed = false
   private nextWarningAt = Number.NEGATIVE_INFINITY
   private hasWarnedOfTtl = false
@@ -31,7 +29,6 @@ export class MapWriter {
     this.node = node
     this.store = store
     this.waits = new Waits(node)
-    this.idle = new Condition(node.clock)
     node.membership.absent.add((_name, how) => {
       this.mayBeCutOff = how === 'failed'
     })
@@ -63,7 +60,7 @@ export class MapWriter {
     } finally {
       wait?.end()
       node.keepAlive.finished()
-      if (--this.waiting === 0) this.idle.notify()
+      this.waiting--
     }
     this.counts.writes++
     if (options.acks === undefined) {
@@ -81,7 +78,10 @@ export class MapWriter {
   /** Refuses further writes, and gives the earlier ones a moment to be confirmed. */
   async close(): Promise<void> {
     this.isClosed = true
-    await this.idle.until(() => this.waiting === 0, DEFAULT_TIMEOUT_MS)
+    await this.node.leaving.until(
+      () => this.waiting === 0,
+      this.node.clock.now() + DEFAULT_TIMEOUT_MS,
+    )
   }
 
   /** Returns undefined for a write that does not wait. @throws HearsayError ERR_OVERLOAD */

@@ -81,11 +81,11 @@ export class Maps implements Feature {
     this.handover = new MapHandover(node, this.store)
     replicate(node, this.store)
     node.use(SharedWrites).barrier = this.store.barrier
-    node.use(Joining).watchCopy(() => (this.isSynced() ? 0 : this.stats().bytes))
+    node.use(Joining).waitForCopy(() => (this.isSynced() ? undefined : this.stats().bytes))
   }
 
   /** A full store cannot catch up, and says so in `reasons`. */
-  isSynced(): boolean {
+  private isSynced(): boolean {
     const { store, node } = this
     if (store === undefined || store.stats().full) return true
     return store.peers.every(({ name, isCaughtUpWith }) => isCaughtUpWith || node.isLost(name))
@@ -142,18 +142,15 @@ export class Maps implements Feature {
     return map
   }
 
-  async handOver(_graceMs: number, deadline: number): Promise<void> {
+  async handOver(deadline: number): Promise<void> {
     await this.handover?.run(deadline)
   }
 
-  flush(): void {
+  exit(): string | undefined {
     this.store?.flush()
-  }
-
-  losses(): string[] {
     const waiting = this.writer?.waiting ?? 0
-    if (this.handover?.isUnfinished === true) return ['the maps, which may lose keys']
-    return waiting > 0 ? [`${waiting} writes to maps that no other process has confirmed`] : []
+    if (this.handover?.isUnfinished === true) return 'the maps, which may lose keys'
+    return waiting > 0 ? `${waiting} writes to maps that no other process has confirmed` : undefined
   }
 
   async stop(): Promise<void> {

@@ -4,24 +4,22 @@ import type { HealthReason } from './health.ts'
 export interface Feature {
   /** The member is open, and the search for the others is about to begin. Agents skip this. */
   start?(): void | Promise<void>
-  /** Whether the feature has the state of the others. The node is `joining` until all have. */
-  isSynced?(): boolean
   /** What is wrong at the moment, for `health()`. */
   reasons?(): readonly HealthReason[]
   /**
-   * The process is leaving, and still owns its keys. The application's own work gets `graceMs`. A
-   * transfer of state may go on while it makes progress, until `deadline` on the node's clock.
-   * It is called at SIGTERM, and again at `leave()`.
+   * At SIGTERM, and again at `leave()`. The feature winds down the application's work, while the
+   * process still owns its keys. The node waits for that only during the grace period.
    */
-  drain?(graceMs: number, deadline: number): Promise<unknown>
-  /** Like `drain`, but the others have been told that this process no longer owns anything. */
-  handOver?(graceMs: number, deadline: number): Promise<unknown>
+  drain?(deadline: number): Promise<unknown>
+  /** The others now know that this process owns nothing. Calls get `graceMs`, the rest `deadline`. */
+  handOver?(deadline: number, graceMs: number): Promise<unknown>
   /** At `leave()`, after all hand-overs. The feature refuses new work, and waits for what has begun. */
   completeWork?(deadline: number): unknown
   /** The links close next. The feature refuses further calls and cancels its timers. */
   stop?(): void | Promise<void>
-  /** The process exits within this turn, so only synchronous work has an effect. */
-  flush?(): void
-  /** The process exits now. Names what only it has and others would need, as in "12 counts". */
-  losses?(): readonly string[]
+  /**
+   * The process exits without `stop`, so only synchronous work has an effect. Returns what is lost
+   * with it although others would need it, as in "12 counts".
+   */
+  exit?(): string | undefined
 }

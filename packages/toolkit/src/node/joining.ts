@@ -30,7 +30,7 @@ export class Joining implements Feature {
   looksForOthers = false
   private readonly node: ClusterNode
   private readonly createdAt: number
-  private readonly copies: { readonly measure: () => number; size: number }[] = []
+  private readonly copies: { readonly measure: () => number | undefined; size: number }[] = []
   private progressAt = Number.NEGATIVE_INFINITY
   /** What remains of `bootstrapTimeoutMs`. */
   private leftMs = 0
@@ -86,10 +86,11 @@ export class Joining implements Feature {
   }
 
   /**
-   * Joining outlasts its timeout while this size grows. A deploy takes readiness as the sign that it
-   * may stop the processes from which the state is being copied.
+   * The process is joining until it has this copy of the others' state, beyond the timeout while the
+   * copy grows. A deploy takes readiness as the sign that it may stop those that have the original.
+   * @param measure gives the size so far, or undefined once the copy is complete
    */
-  watchCopy(measure: () => number): void {
+  waitForCopy(measure: () => number | undefined): void {
     this.copies.push({ measure, size: 0 })
   }
 
@@ -123,7 +124,7 @@ export class Joining implements Feature {
     await this.search?.stop()
   }
 
-  flush(): void {
+  exit(): undefined {
     void this.stop()
   }
 
@@ -135,7 +136,7 @@ export class Joining implements Feature {
       await sleep(node.clock, SLOW_POLL_MS)
       const { peers } = node.membership
       const known = peers.length + peers.filter(({ name }) => node.state.instanceOf(name)).length
-      const arrived = this.copies.reduce((sum, { measure }) => sum + measure(), known)
+      const arrived = this.copies.reduce((sum, { measure }) => sum + (measure() ?? 0), known)
       quietMs = arrived > most ? 0 : quietMs + SLOW_POLL_MS
       most = Math.max(most, arrived)
     }
@@ -170,7 +171,7 @@ export class Joining implements Feature {
   private isCopying(): boolean {
     const now = this.node.clock.now()
     for (const copy of this.copies) {
-      const size = copy.measure()
+      const size = copy.measure() ?? 0
       if (size > copy.size) this.progressAt = now
       copy.size = Math.max(size, copy.size)
     }
@@ -186,7 +187,8 @@ export class Joining implements Feature {
     const hasStates = node.membership.peers.every(
       ({ name, isStuck }) => isStuck || !isAwaited(name),
     )
-    return this.hasEvidence() && hasStates && node.isSynced
+    if (!this.hasEvidence() || !hasStates) return false
+    return this.copies.every(({ measure }) => measure() === undefined)
   }
 
   /** Meeting an agent, or a process that is joining too, does not show that nobody else is there. */

@@ -17,6 +17,7 @@ import type { Feature } from './feature.ts'
 import { type Health, HealthChanges, healthOf, type Phase } from './health.ts'
 import { KeepAlive } from './keep-alive.ts'
 import { Lag } from './lag.ts'
+import { Leaving } from './leaving.ts'
 import type { MemberState } from './member-state.ts'
 import { connectMemberState } from './member-state-wire.ts'
 import { type Member, Membership } from './membership.ts'
@@ -65,6 +66,7 @@ export class ClusterNode {
   readonly instanceId: string
   readonly keepAlive: KeepAlive
   readonly lag: Lag
+  readonly leaving: Leaving
   readonly memory: Memory
   readonly slices: Slices
   readonly membership: Membership
@@ -110,6 +112,7 @@ export class ClusterNode {
     this.instanceId = Array.from({ length: 16 }, digit).join('')
     this.keepAlive = new KeepAlive((activity) => runtime.setActivity(activity), options.isTest)
     this.lag = new Lag(clock)
+    this.leaving = new Leaving(clock, this.logger)
     this.memory = new Memory(runtime.heapBytes, clock, this.logger)
     this.slices = new Slices(clock)
     this.changed = new Condition(clock)
@@ -239,10 +242,6 @@ export class ClusterNode {
     this.updateHealth()
   }
 
-  get isSynced(): boolean {
-    return this.all.every((each) => each.isSynced?.() ?? true)
-  }
-
   becomeReady(): void {
     if (this.phase !== 'joining') return
     this.view.enter()
@@ -255,13 +254,13 @@ export class ClusterNode {
     this.setPhase('leaving')
     if (this.links === undefined) return
     const deadline = this.clock.now() + Math.max(graceMs, this.drainTimeoutMs)
-    // A feature needs a moment after the deadline to warn of what it could not hand over.
-    const leftMs = (): number => Math.max(graceMs, deadline - this.clock.now()) + CLOSE_STEP_MS
     this.keepAlive.began()
-    await this.callAll(leftMs(), (each) => each.drain?.(graceMs, deadline))
+    await this.callAll(graceMs, (each) => each.drain?.(deadline))
     this.view.retire()
     this.state.flush()
-    await this.callAll(leftMs(), (each) => each.handOver?.(graceMs, deadline))
+    // A feature needs a moment after the deadline to warn of what it could not hand over.
+    const leftMs = Math.max(graceMs, deadline - this.clock.now()) + CLOSE_STEP_MS
+    await this.callAll(leftMs, (each) => each.handOver?.(deadline, graceMs))
     this.keepAlive.finished()
   }
 
@@ -274,10 +273,9 @@ export class ClusterNode {
   /** Says goodbye while the process exits, and blocks for at most the given time. */
   stopNow(timeoutMs: number): void {
     if (this.isClosed) return
-    for (const each of this.all) each.flush?.()
+    const losses = this.all.flatMap((each) => each.exit?.() ?? [])
     this.pubsub.end()
     this.membership.leaveNow(timeoutMs, this.links?.leaveNow() ?? [])
-    const losses = this.all.flatMap((each) => each.losses?.() ?? [])
     if (losses.length === 0) return
     this.logger.warn(
       `This process exits before it has handed over ${losses.join(', and ')}. ` +

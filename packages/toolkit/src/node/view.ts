@@ -85,6 +85,19 @@ export class View {
     return this.active.length >= this.node.minimum
   }
 
+  /**
+   * The members that stay, in the order in which they take over from one that goes. With the youngest
+   * first, a rolling deploy moves everything once. Those that have not joined come last: a deploy may
+   * end a process while its replacement is still joining.
+   */
+  successors(first: 'youngest' | 'oldest' = 'youngest'): string[] {
+    const joined = first === 'oldest' ? this.joined : this.joined.toReversed()
+    const names = new Set([...joined, ...this.node.membership.peers].map(({ name }) => name))
+    return [...names].filter(
+      (name) => merged(this.standingOf(name), this.relayed.get(name))?.isLeaving !== true,
+    )
+  }
+
   /** Makes this process the youngest of those that have joined. */
   enter(): void {
     this.node.state.set(RANK, (this.joined.at(-1)?.rank ?? 0) + 1)

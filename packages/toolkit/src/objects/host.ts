@@ -1,5 +1,5 @@
 import { keyOf } from '../common/ids.ts'
-import { Condition, oncePerTurn } from '../common/timing.ts'
+import { oncePerTurn } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { HealthReason } from '../node/health.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -32,7 +32,6 @@ export class ObjectHost implements Feature {
   private readonly stuck = new Set<Instance>()
   private readonly counts: ObjectCounts
   private readonly definitions = new Map<string, Definition>()
-  private readonly emptied: Condition
   private readonly warnSoon: () => void
   /** Why leases were lost in this turn. They usually go all at once. */
   private causes: string[] = []
@@ -41,7 +40,6 @@ export class ObjectHost implements Feature {
   constructor(node: ClusterNode) {
     this.node = node
     this.counts = node.use(ObjectCounts)
-    this.emptied = new Condition(node.clock)
     this.warnSoon = oncePerTurn(node.clock, () => {
       const { causes } = this
       this.causes = []
@@ -76,7 +74,7 @@ export class ObjectHost implements Feature {
   }
 
   /** Most objects close here, while `close` can still use the other features. */
-  drain(graceMs: number, deadline: number): Promise<unknown> {
+  drain(deadline: number): Promise<unknown> {
     const { state, clock } = this.node
     const cutAt = clock.now() + CALLS_SHARE * (deadline - clock.now())
     const tasks = this.node.use(Tasks)
@@ -87,10 +85,10 @@ export class ObjectHost implements Feature {
     // Each aborts a signal, whose listeners are the application's.
     const closings = new TaskQueue(this.node.slices)
     for (const instance of this.instances.values()) closings.run(() => instance.close(cutAt))
-    return this.untilEmpty(graceMs)
+    return this.untilEmpty(deadline)
   }
 
-  async handOver(_graceMs: number, deadline: number): Promise<void> {
+  async handOver(deadline: number): Promise<void> {
     const { node } = this
     await this.completeWork(deadline)
     if (this.counts.opened === 0) return
@@ -104,17 +102,17 @@ export class ObjectHost implements Feature {
   /** A call that was on its way may have opened an object again during the handover. */
   async completeWork(deadline: number): Promise<void> {
     const { node, instances } = this
-    if (await this.untilEmpty(deadline - node.clock.now())) return
-    node.logger.warn(
+    if (await this.untilEmpty(deadline)) return
+    node.leaving.warn(
       `${instances.size} objects were dropped, because a call, \`open\` or \`close\` outlasted \`drainTimeoutMs\`.`,
     )
     this.counts.lost += instances.size
     this.stop()
   }
 
-  losses(): string[] {
+  exit(): string | undefined {
     const { size } = this.instances
-    return size > 0 ? [`${size} objects that were not closed`] : []
+    return size > 0 ? `${size} objects that were not closed` : undefined
   }
 
   stop(): void {
@@ -126,8 +124,8 @@ export class ObjectHost implements Feature {
     for (const instance of this.instances.values()) yield instance.status
   }
 
-  private untilEmpty(timeoutMs: number): Promise<boolean> {
-    return this.emptied.until(() => this.instances.size === 0, timeoutMs)
+  private untilEmpty(deadline: number): Promise<boolean> {
+    return this.node.leaving.until(() => this.instances.size === 0, deadline)
   }
 
   private open(request: OpenRequest, from: string): OpenResult | Promise<OpenResult> {
@@ -161,7 +159,7 @@ export class ObjectHost implements Feature {
       node.memory.shares.objects.release(INSTANCE_BYTES)
       this.stuck.delete(instance)
       counts.open = instances.size
-      if (instances.size === 0) this.emptied.notify()
+      if (instances.size === 0) node.leaving.idle.notify()
     }
     const lost = (reason: string): void => {
       counts.lost++

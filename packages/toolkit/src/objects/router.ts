@@ -69,7 +69,6 @@ export class Router implements Feature {
   private readonly counts: ObjectCounts
   private readonly tasks: Tasks
   private readonly routes = new Map<string, Route>()
-  private readonly idle: Condition
   private readonly waits: Waits
   private searches = 0
   private lastNumber = 0
@@ -81,7 +80,6 @@ export class Router implements Feature {
     this.counts = node.use(ObjectCounts)
     this.tasks = node.use(Tasks)
     this.waits = new Waits(node)
-    this.idle = new Condition(node.clock)
     node.use(Directory).changes.add((key) => {
       const route = this.routes.get(key)
       route?.search?.changed.notify()
@@ -139,8 +137,8 @@ export class Router implements Feature {
     })
   }
 
-  handOver(graceMs: number): Promise<unknown> {
-    return this.idle.until(() => this.counts.waiting === 0, graceMs)
+  handOver(_deadline: number, graceMs: number): Promise<unknown> {
+    return this.node.leaving.until(() => this.counts.waiting === 0, this.node.clock.now() + graceMs)
   }
 
   stop(): void {
@@ -294,7 +292,7 @@ export class Router implements Feature {
     this.forgetIfUnused(route)
     if (--this.counts.waiting > 0) return
     this.node.keepAlive.finished()
-    this.idle.notify()
+    this.node.leaving.idle.notify()
   }
 
   private forgetIfUnused(route: Route): void {

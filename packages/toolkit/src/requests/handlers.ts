@@ -85,7 +85,7 @@ export class Handlers implements Feature {
     return { handlers: [...this.names], asked: this.asked, handled: this.handled }
   }
 
-  handOver(graceMs: number): Promise<unknown> {
+  handOver(_deadline: number, graceMs: number): Promise<unknown> {
     return this.node.requests.untilIdle(graceMs)
   }
 }

@@ -1,5 +1,4 @@
 import { HearsayError } from '../common/errors.ts'
-import { Condition } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { Share } from '../node/memory.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -37,8 +36,6 @@ export class StreamStore implements Feature {
   readonly share: Share
   readonly logs = new Map<string, StreamLog>()
   readonly counts = { producing: 0, started: 0, failed: 0 }
-  /** Is notified when a producer has ended. */
-  readonly ended: Condition
   private readonly node: ClusterNode
   private readonly expiries = new Map<StreamLog, CancelTimer>()
   private usualBytes = 0
@@ -49,7 +46,6 @@ export class StreamStore implements Feature {
   constructor(node: ClusterNode) {
     this.node = node
     this.share = node.memory.shares.streams
-    this.ended = new Condition(node.clock)
     const { requests, state } = node
     requests.handle(FIND, (key: string) => {
       const log = this.logs.get(key)
@@ -120,7 +116,7 @@ export class StreamStore implements Feature {
     if (end === 'done') this.usualBytes += WEIGHT * (log.memoryBytes - this.usualBytes)
     this.node.keepAlive.release()
     this.keep(log, end)
-    this.ended.notify()
+    this.node.leaving.idle.notify()
     return true
   }
 
@@ -128,7 +124,7 @@ export class StreamStore implements Feature {
     for (const log of this.logs.values()) this.finish(log, LEFT)
   }
 
-  handOver(_graceMs: number, deadline: number): Promise<void> {
+  handOver(deadline: number): Promise<void> {
     this.startedAtHandOver = this.counts.started
     return handOverStreams(this.node, this, deadline)
   }
@@ -136,12 +132,12 @@ export class StreamStore implements Feature {
   /** A stream may have started while other features were handing over. */
   async completeWork(deadline: number): Promise<void> {
     this.isClosing = true
-    if (this.counts.started > this.startedAtHandOver) await this.handOver(0, deadline)
+    if (this.counts.started > this.startedAtHandOver) await this.handOver(deadline)
   }
 
-  losses(): string[] {
+  exit(): string | undefined {
     const { length } = [...this.logs.values()].filter((log) => !log.isHandedOver)
-    return length > 0 ? [`${length} streams`] : []
+    return length > 0 ? `${length} streams` : undefined
   }
 
   stop(): void {

@@ -1,10 +1,10 @@
-import { sleep } from '../../common/timing.ts'
 import type { Feature } from '../../node/feature.ts'
 import { Joining } from '../../node/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { Driver } from './driver.ts'
 import { acceptorCount } from './machine/choose.ts'
 import { OlderReleases } from './older-releases.ts'
+import { nameOf } from './protocol.ts'
 
 /** How long a leaving acceptor whose claims are safe waits for successors that do not answer. */
 const SILENT_MS = 700
@@ -12,8 +12,9 @@ const SILENT_MS = 700
 const CHANGE_MS = 3_000
 /** A leaving process with the only copy of a claim sits out an outage that gossip would not notice. */
 const OUTAGE_MS = 10_000
-const POLL_MS = 5
 const OFFER_INTERVAL_MS = 250
+const WARNING =
+  'This process leaves with claims that it could not hand over. They may be won again.'
 
 /** Keeps a deploy from outrunning the copying of claims, as a process joins and as it leaves. */
 export class HandOver implements Feature {
@@ -22,7 +23,6 @@ export class HandOver implements Feature {
   private readonly older: OlderReleases
   private expectedSince: number | undefined
   private retiredAt: number | undefined
-  private hasWarned = false
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -31,15 +31,13 @@ export class HandOver implements Feature {
   }
 
   start(): void {
-    this.node
-      .use(Joining)
-      .watchCopy(() =>
-        this.isSynced() && this.older.isSynced() ? 0 : this.driver.machine.log.size,
-      )
+    const { node, driver, older } = this
+    const isSynced = (): boolean => this.isSynced() && older.isSynced()
+    node.use(Joining).waitForCopy(() => (isSynced() ? undefined : driver.machine.log.size))
   }
 
   /** A process that will be an acceptor has the claims before it is ready and others may leave. */
-  isSynced(): boolean {
+  private isSynced(): boolean {
     const { driver } = this
     const { epochs, acceptor, replication } = driver.machine
     const [leader] = epochs.current?.acceptors ?? []
@@ -53,63 +51,65 @@ export class HandOver implements Feature {
     return driver.now() >= this.expectedSince + CHANGE_MS
   }
 
-  async handOver(_graceMs: number, deadline: number): Promise<void> {
+  async handOver(deadline: number): Promise<void> {
     const { node, driver, older } = this
     if (!node.isStarted) return
-    const { clock } = node
     const { machine } = driver
-    this.retiredAt ??= clock.now()
+    this.retiredAt ??= driver.now()
     const since = this.retiredAt
-    for (let offeredAt = since; machine.isNeeded; await sleep(clock, POLL_MS)) {
-      const now = clock.now()
-      const successors = driver.peers().filter(({ isLeaving }) => !isLeaving)
-      const up = successors.filter(({ id }) => driver.statusOf(id) === 'up')
-      const isAlone = successors.length + older.successors.length === 0
+    let offeredAt = since
+    const isAlone = (): boolean => this.successors.length + older.successors.length === 0
+    const isDone = (): boolean => {
+      const now = driver.now()
       // Successors that vanish at once are leaving too, as in a shutdown of all. Later ones failed.
-      if (isAlone && now < since + SILENT_MS) return
-      const isSafe = this.hasCopy(successors.map(({ id }) => id))
-      const waitMs = isSafe ? this.patienceMs(successors.length, since) : OUTAGE_MS
-      const progressAt = Math.max(since, machine.replication.progressAt, older.progressAt)
-      if (isAlone || now >= Math.min(deadline, progressAt + waitMs)) {
-        if (!isSafe) this.warn()
-        return
-      }
-      if (isSafe || up.length === 0 || now < offeredAt + OFFER_INTERVAL_MS) continue
+      if (!machine.isNeeded || (isAlone() && now < since + SILENT_MS)) return true
+      const taker = this.successors.find((id) => driver.statusOf(id) === 'up')
+      if (taker === undefined || this.isSafe || now < offeredAt + OFFER_INTERVAL_MS) return false
       offeredAt = now
-      driver.run(({ replication }) => replication.offer(up[0].id))
+      driver.run(({ replication }) => replication.offer(taker))
+      return false
     }
+    const progressAt = (): number =>
+      Math.max(since, machine.replication.progressAt, older.progressAt)
+    const stallsAt = (): number => (isAlone() ? since : progressAt() + this.patienceMs(since))
+    const hasFinished = await node.leaving.until(isDone, deadline, stallsAt)
+    if (!hasFinished && !this.isSafe) node.leaving.warn(WARNING)
   }
 
   /** The process that has the copy may have been leaving too, behind a broken link. */
   completeWork(): void {
     const { node, driver } = this
     if (!node.isStarted || !driver.machine.isNeeded) return
-    const staying = driver.peers().flatMap(({ id, isLeaving }) => (isLeaving ? [] : [id]))
-    if (staying.length > 0 && !this.hasCopy(staying)) this.warn()
+    if (this.successors.length > 0 && !this.isSafe) node.leaving.warn(WARNING)
+  }
+
+  /** Sends the releases and answers that wait for the end of the turn. */
+  exit(): undefined {
+    this.driver.flush()
+  }
+
+  /** The ids of the successors that have epochs. The oldest are the likeliest acceptors. */
+  private get successors(): string[] {
+    const ids = new Map(this.driver.peers().map(({ id }) => [nameOf(id), id]))
+    return this.node.view.successors('oldest').flatMap((name) => ids.get(name) ?? [])
   }
 
   /** Whether a process that stays has all the claims of this one. */
-  private hasCopy(successors: readonly string[]): boolean {
+  private get isSafe(): boolean {
     const { log, replication, epochs, merging } = this.driver.machine
     const leader = epochs.current?.acceptors[0]
     const hasAll = (id: string): boolean =>
       replication.hasDelivered(id) || (id === leader && !merging.hasUnoffered)
-    return log.size === 0 || successors.some(hasAll) || this.older.hasCopy
+    return log.size === 0 || this.successors.some(hasAll) || this.older.hasCopy
   }
 
-  /** Below the minimum, no epoch without this process can begin. */
-  private patienceMs(successors: number, since: number): number {
+  private patienceMs(since: number): number {
+    if (!this.isSafe) return OUTAGE_MS
     const { driver } = this
+    const { length } = this.successors
     const isLeader = driver.machine.epochs.current?.acceptors[0] === driver.self
-    if (successors === 0 || (successors < driver.minimum() && !isLeader)) return 0
+    // Below the minimum, no epoch without this process can begin.
+    if (length === 0 || (length < driver.minimum() && !isLeader)) return 0
     return driver.machine.changingAt >= since ? CHANGE_MS : SILENT_MS
-  }
-
-  private warn(): void {
-    if (this.hasWarned) return
-    this.hasWarned = true
-    this.node.logger.warn(
-      'This process leaves with claims that it could not hand over. They may be won again.',
-    )
   }
 }

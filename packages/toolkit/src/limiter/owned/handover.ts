@@ -1,4 +1,4 @@
-import { Condition, nextTurn } from '../../common/timing.ts'
+import { nextTurn } from '../../common/timing.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { MAX_BATCH } from './batcher.ts'
 import type { Keyed, Kind, Legacy, Table } from './kind.ts'
@@ -26,12 +26,12 @@ export class Handover<Copy extends Keyed> {
   private readonly kind: Kind<unknown, unknown, Copy>
   private readonly table: Table<unknown, unknown, Copy>
   private readonly legacy: () => Legacy<never, unknown, Copy>
-  private readonly progress: Condition
   /** The view for which every key here was checked. */
   private checkedView: string | undefined
   /** Keys that have to be checked again, because they were written since or could not be sent. */
   private pending = new Set<string>()
   private isRunning = false
+  private progressAt = 0
 
   constructor(
     node: ClusterNode,
@@ -45,7 +45,6 @@ export class Handover<Copy extends Keyed> {
     this.kind = kind
     this.table = table
     this.legacy = legacy
-    this.progress = new Condition(node.clock)
     const copiesOf = (keys: string[]): Copy[] => keys.flatMap((key) => table.copy(key) ?? [])
     peers.respond(
       peers.handlers.fetch,
@@ -110,33 +109,26 @@ export class Handover<Copy extends Keyed> {
     } while (this.checkedView !== this.peers.view && !this.node.isClosed)
     this.isRunning = false
     this.announce()
-    this.progress.notify()
   }
 
   /** Resolves when this leaving process has nothing left that another one could take. */
   async finish(deadline: number): Promise<void> {
-    const { clock, logger } = this.node
+    const { clock, leaving } = this.node
     const { entries } = this.table
     const isFinished = (): boolean => entries.size === 0 || this.isDone || !this.hasSuccessor
-    while (!isFinished()) {
-      void this.run()
-      const { moved } = this
-      const waitMs = Math.min(STALLED_MS, deadline - clock.now())
-      if (await this.progress.until(() => isFinished() || this.moved > moved, waitMs)) continue
-      logger.warn(
-        `The rate limit counts of ${entries.size} keys could not be handed over, and start again from zero.`,
-      )
-      return
-    }
+    this.progressAt = clock.now()
+    if (!isFinished()) void this.run()
+    if (await leaving.until(isFinished, deadline, () => this.progressAt + STALLED_MS)) return
+    leaving.warn(
+      `The rate limit counts of ${entries.size} keys could not be handed over, and start again from zero.`,
+    )
   }
 
   /** The last process to leave has nobody to hand over to, which is no fault. */
   get hasSuccessor(): boolean {
     const { view, self } = this.node
     const { owners } = this.peers
-    return view.active.some(
-      ({ name, isLeaving }) => name !== self.name && !isLeaving && owners.includes(name),
-    )
+    return view.successors().some((name) => name !== self.name && owners.includes(name))
   }
 
   private get isDone(): boolean {
@@ -176,6 +168,7 @@ export class Handover<Copy extends Keyed> {
     }
     const sendTo = async ([owner, copies]: [string, Copy[]]): Promise<void> => {
       if (!silent.has(owner) && !(await this.store(owner, copies))) silent.add(owner)
+      const { moved } = this
       for (const copy of copies) {
         // If the receiver sees other owners, it may have sent the entry back in the meantime.
         const isSafe =
@@ -185,7 +178,7 @@ export class Handover<Copy extends Keyed> {
         if (isSafe && this.table.release(copy)) this.moved++
         else this.pending.add(copy.key)
       }
-      this.progress.notify()
+      if (this.moved > moved) this.progressAt = this.node.clock.now()
     }
     await Promise.all(Array.from(byOwner, sendTo))
   }

@@ -67,7 +67,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     this.cancelUpkeep = every(this.node.clock, UPKEEP_MS, () => this.upkeep())
   }
 
-  async handOver(_graceMs: number, deadline: number): Promise<void> {
+  async handOver(deadline: number): Promise<void> {
     const { clock, view } = this.node
     // Takes that were sent before the others learned of our leaving still have to be forwarded.
     if (this.kind.table.entries.size > 0 && view.active.length > 1) {
@@ -76,13 +76,11 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     await this.handover.finish(deadline)
   }
 
-  losses(): string[] {
+  exit(): string | undefined {
     const { entries } = this.kind.table
     entries.sweep(this.node.clock.now(), entries.size)
-    const isLost = entries.size > 0 && this.handover.hasSuccessor
-    return isLost
-      ? [`the rate limit counts of ${entries.size} keys, which start again from zero`]
-      : []
+    if (entries.size === 0 || !this.handover.hasSuccessor) return undefined
+    return `the rate limit counts of ${entries.size} keys, which start again from zero`
   }
 
   stop(): void {
