@@ -1,4 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { anything } from '../src/common/shapes.ts'
 import { type Change, type Listing, MemberState } from '../src/node/member-state.ts'
 import { fakeClock } from './fake-clock.ts'
 import { nodeParts } from './node-parts.ts'
@@ -49,7 +50,7 @@ class Wires {
       },
     })
     directory.start(name)
-    directory.watch('', (member, id, value, former) => {
+    directory.watch('', anything, (member, id, value, former) => {
       if (name === 'a') this.told.push(`${member} ${id} ${String(former)}>${String(value)}`)
     })
     const others = [...this.directories]

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { createCoordinator } from '../src/adapters/node-cron.ts'
 import { internalsOf } from '../src/adapters/support/internals.ts'
+import { anything } from '../src/common/shapes.ts'
 import { Inspector } from '../src/diagnostics/inspector.ts'
 import { jobLimits } from '../src/diagnostics/job-runs.ts'
 import { virtualCluster } from './adapters/virtual.ts'
@@ -120,8 +121,8 @@ it('says where an object lives and whether it is stuck, and tells doctor only of
 
 it('names a member that is too old, or answers nonsense', async () => {
   const { world, all } = await deploy(3)
-  all[1].node.requests.handle('hearsay:overview', () => undefined)()
-  all[2].node.requests.handle('hearsay:overview', () => ({ locks: [{ name: 7 }] }))
+  all[1].node.requests.handle('hearsay:overview', anything, () => undefined)()
+  all[2].node.requests.handle('hearsay:overview', anything, () => ({ locks: [{ name: 7 }] }))
   const { silent } = await world.during(all[0].cluster.overview())
   expect(silent).toEqual([all[1].name, all[2].name])
   expect(all[0].cluster.stats().malformed).toBe(1)

@@ -2,6 +2,7 @@ import { LONGEST_TIMEOUT_MS, systemClock } from '@hearsay/memberlist/internal'
 import type { RequestResult } from '@hearsay/memberlist/links'
 import { describe, expect, it, vi } from 'vitest'
 import { encodeOne } from '../src/codec/values.ts'
+import { anything } from '../src/common/shapes.ts'
 import { Requests } from '../src/node/requests.ts'
 import { nodeParts } from './node-parts.ts'
 
@@ -62,7 +63,7 @@ describe('a question to the owner of a key', () => {
 
 it('a process that ends does not wait for a handler that never answers once its caller gave up', async () => {
   const requests = new Requests(host)
-  requests.handle('stuck', () => new Promise(() => undefined))
+  requests.handle('stuck', anything, () => new Promise(() => undefined))
   const { form, data } = encodeOne(1)
   const asked = {
     id: 1,
@@ -84,7 +85,7 @@ it('a process that ends does not wait for a handler that never answers once its 
 describe('a question to this process', () => {
   function askOurselves(handler: () => unknown, options = {}) {
     const requests = new Requests(host)
-    requests.handle('h', handler)
+    requests.handle('h', anything, handler)
     return requests.request('self', 'h', 1, options)
   }
 

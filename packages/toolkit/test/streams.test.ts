@@ -1,6 +1,7 @@
 import { EventEmitter, on } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { describe, expect, it, vi } from 'vitest'
+import { anything } from '../src/common/shapes.ts'
 import { FIND, streamLimits } from '../src/streams/protocol.ts'
 import { createTestNetwork } from '../src/testing.ts'
 import { deploy } from './leases/support.ts'
@@ -178,7 +179,8 @@ describe('streams under faults', () => {
 
   it('move past a process that has no streams, as those of older releases', async () => {
     const { all } = await deploy(3)
-    for (const name of [FIND, 'hearsay:stream-adopt']) all[2].node.requests.handle(name, () => 0)()
+    for (const name of [FIND, 'hearsay:stream-adopt'])
+      all[2].node.requests.handle(name, anything, () => 0)()
     await answers(all[0]).start('chat', () => ['x'])
     await all[0].stop()
     expect(all[1].cluster.stats().streams.count).toBe(1)

@@ -1,8 +1,9 @@
 import { RESERVED } from '../common/checks.ts'
+import { amount, fields, flag, list, optional, text } from '../common/shapes.ts'
 import type { Limiter } from '../limiter/limiter.ts'
 import { Limiters } from '../limiter/limiters.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { askEveryone, checked, hasShape, type Shape } from './survey.ts'
+import { askEveryone } from './survey.ts'
 
 /** How one key stands with one limiter. */
 export interface LimitState {
@@ -41,15 +42,16 @@ interface Request {
 const LIMIT = 'hearsay:limit'
 const MAX_SOURCES = 1_000
 const MAX_KNOWN = 20
-const requestShape: Shape<Request> = { limiter: 'string', key: 'string', reset: 'boolean' }
-const stateShape: Shape<LimitState> = {
-  allowed: 'boolean?',
-  used: 'number',
-  limit: 'number?',
-  remaining: 'number?',
-  retryAfterMs: 'number',
-  resetAfterMs: 'number',
-}
+const isRequest = fields<Request>({ limiter: text, key: text, reset: flag })
+const isState = fields<LimitState>({
+  allowed: optional(flag),
+  used: amount,
+  limit: optional(amount),
+  remaining: optional(amount),
+  retryAfterMs: amount,
+  resetAfterMs: amount,
+})
+const isAnswer = fields({ state: optional(isState), known: list(text) })
 
 /** Lets an operator read and reset a key. Only the processes that use a limiter know its rule. */
 export class LimitAccess {
@@ -58,9 +60,7 @@ export class LimitAccess {
 
   constructor(node: ClusterNode) {
     this.node = node
-    node.requests.handle(LIMIT, (request: unknown) =>
-      this.answer(checked(node, request, requestShape)),
-    )
+    node.requests.handle(LIMIT, isRequest, (request) => this.answer(request))
   }
 
   has(id: string): boolean {
@@ -147,10 +147,4 @@ function sourceOf(limiter: Limiter): LimitSource {
     },
     reset: (key) => limiter.resetHere(key),
   }
-}
-
-function isAnswer(value: unknown): value is Omit<LimitAnswer, 'silent'> {
-  const { state, known } = Object(value) as LimitAnswer
-  const hasNames = Array.isArray(known) && known.every((name) => typeof name === 'string')
-  return hasNames && (state === undefined || hasShape(state, stateShape))
 }

@@ -1,11 +1,12 @@
 import { checkName } from '../common/checks.ts'
 import { errorCodes, HearsayError } from '../common/errors.ts'
+import { amount, anything, fields, flag, oneOf, optional, text } from '../common/shapes.ts'
 import { Maps } from '../map/maps.ts'
 import type { ReplicatedMap } from '../map/replicated-map.ts'
 import { encodeStored } from '../map/stored-value.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { compareText, eachInSlices, FirstItems, OneAtATime } from './listing.ts'
-import { askEveryone, checked, hasShape, type Shape } from './survey.ts'
+import { askEveryone } from './survey.ts'
 
 /** The fields are part of the wire. */
 export interface MapRequest {
@@ -35,13 +36,14 @@ const STANDING = 'hearsay:map-standing'
 const MAX_ENTRIES = 5_000
 /** A list ends with the value that brings it over this size. */
 const MAX_LIST_BYTES = 1_048_576
-const requestShape: Shape<Omit<MapRequest, 'value'>> = {
-  action: 'string',
-  map: 'string',
-  key: 'string',
-  ttlMs: 'number?',
-  limit: 'number?',
-}
+const isRequest = fields<MapRequest>({
+  action: oneOf('list', 'get', 'set', 'delete'),
+  map: text,
+  key: text,
+  value: anything,
+  ttlMs: optional(amount),
+  limit: optional(amount),
+})
 
 /** Lets an operator read and write the maps through one process, without copying them. */
 export class MapAccess {
@@ -50,12 +52,11 @@ export class MapAccess {
   constructor(node: ClusterNode) {
     this.node = node
     const turns = new OneAtATime(node.clock)
-    node.requests.handle(STANDING, (name: unknown): Standing => {
-      const isOpen = typeof name === 'string' && node.use(Maps).isOpen(name.toWellFormed())
+    node.requests.handle(STANDING, text, (name): Standing => {
+      const isOpen = node.use(Maps).isOpen(name.toWellFormed())
       return { hasMaps: node.isStarted && node.phase === 'ready', isOpen }
     })
-    node.requests.handle(MAP, (given: unknown, asking) => {
-      const request: MapRequest = checked<Omit<MapRequest, 'value'>>(node, given, requestShape)
+    node.requests.handle(MAP, isRequest, (request, asking) => {
       checkName(request.map)
       const map = node.use(Maps).get(request.map)
       if (request.action !== 'list') return this.change(map, request)
@@ -71,9 +72,9 @@ export class MapAccess {
     checkName(request.map)
     const member = await this.find(request.map, timeoutMs, ({ hasMaps }) => hasMaps)
     if (member === undefined) {
-      const text =
+      const message =
         'No process of the application answered, so the maps were neither read nor changed. Releases before 0.4 do not know this request.'
-      throw new HearsayError('ERR_NO_HANDLER', text)
+      throw new HearsayError('ERR_NO_HANDLER', message)
     }
     // A write waits up to a second for another process to confirm it.
     const asking = this.node.requests.ask(member, MAP, request, { timeoutMs: timeoutMs + 1_000 })
@@ -100,7 +101,7 @@ export class MapAccess {
         handler: STANDING,
         request: map,
         timeoutMs,
-        isAnswer: (value) => hasShape<Standing>(value, { hasMaps: 'boolean', isOpen: 'boolean' }),
+        isAnswer: fields<Standing>({ hasMaps: flag, isOpen: flag }),
         take: (member, standing) => fits(standing) && resolve(member),
       }).then(() => resolve(undefined))
     })

@@ -1,6 +1,16 @@
+import {
+  amount,
+  type Check,
+  fields,
+  flag,
+  list,
+  oneOf,
+  optional,
+  text,
+  where,
+} from '../common/shapes.ts'
 import { type JobOverview, type JobRun, jobOutcomes } from './job-runs.ts'
 import { compareText } from './listing.ts'
-import { areRows, hasShape } from './survey.ts'
 
 export interface LockOverview {
   readonly name: string
@@ -88,41 +98,40 @@ export function byName(one: { readonly name: string }, other: { readonly name: s
   return compareText(one.name, other.name)
 }
 
-export function isReport(value: unknown): value is Report {
-  const { locks, singletons, objects, jobs, waiting, truncated, knowsJobs } = Object(
-    value,
-  ) as Report
-  const held = { name: 'string', holder: 'string?', heldMs: 'number' } as const
-  return (
-    typeof knowsJobs === 'boolean' &&
-    Array.isArray(truncated) &&
-    areRows(waiting, { name: 'string', waiting: 'number' }) &&
-    areRows(locks, { ...held, token: 'string' }) &&
-    locks.every(({ token = '' }) => /^\d+$/.test(token)) &&
-    areRows(singletons, held) &&
-    areRows<ObjectOverview>(objects, {
-      type: 'string',
-      id: 'string',
-      member: 'string',
-      queued: 'number',
-      runningMs: 'number',
-      stuck: 'boolean',
-    }) &&
-    Array.isArray(jobs) &&
-    jobs.every(isJob)
-  )
-}
+export const isQuery = fields<Query>({
+  locks: flag,
+  singletons: flag,
+  objects: flag,
+  jobs: flag,
+  prefix: text,
+  search: text,
+  limit: amount,
+  troubled: flag,
+})
 
-function isJob(job: unknown): boolean {
-  const { runs } = Object(job) as JobOverview
-  return (
-    hasShape(job, { name: 'string' }) &&
-    areRows<JobRun>(runs, {
-      scheduledAt: 'string',
-      member: 'string',
-      durationMs: 'number?',
-      outcome: 'string',
-    }) &&
-    runs.every((run) => jobOutcomes.includes(run.outcome) && Date.parse(run.scheduledAt) >= 0)
-  )
-}
+const held = { name: text, holder: optional(text), heldMs: amount }
+const isRun = fields<JobRun>({
+  scheduledAt: where(text, (time) => Date.parse(time) >= 0),
+  member: text,
+  durationMs: optional(amount),
+  outcome: oneOf(...jobOutcomes),
+})
+const isObject = fields<ObjectOverview>({
+  type: text,
+  id: text,
+  member: text,
+  queued: amount,
+  runningMs: amount,
+  stuck: flag,
+})
+
+export const isReport = fields<Report>({
+  locks: list(fields({ ...held, token: where(text, (token) => /^\d+$/.test(token)) })),
+  waiting: list(fields({ name: text, waiting: amount })),
+  singletons: list(fields(held)),
+  objects: list(isObject),
+  jobs: list(fields({ name: text, runs: list(isRun) })),
+  // A later release may have more lists.
+  truncated: list(text as Check<ListName>),
+  knowsJobs: flag,
+})

@@ -4,6 +4,7 @@ import type { ClusterNode } from '../node/node.ts'
 import { eachInSlices, FirstItems, OneAtATime } from './listing.ts'
 import {
   type HeldLock,
+  isQuery,
   isReport,
   type ListName,
   listNames,
@@ -16,7 +17,7 @@ import {
   type SingletonOverview,
 } from './overview-rows.ts'
 import { ownReport } from './own-report.ts'
-import { askEveryone, askOne, checked, type Shape } from './survey.ts'
+import { askEveryone, askOne } from './survey.ts'
 
 export interface OverviewOptions {
   /** Only names that begin with this text. An object's name is its type, a slash, and its id. */
@@ -35,16 +36,6 @@ export interface OverviewFilter extends Partial<Pick<Query, 'search' | 'troubled
 export const overviewLimits = { rows: 1_000, mostRows: 5_000, timeoutMs: 2_000 } as const
 
 const OVERVIEW = 'hearsay:overview'
-const queryShape: Shape<Query> = {
-  locks: 'boolean',
-  singletons: 'boolean',
-  objects: 'boolean',
-  jobs: 'boolean',
-  prefix: 'string',
-  search: 'string',
-  limit: 'number',
-  troubled: 'boolean',
-}
 
 /** Asks each process what it holds, which works the same with every store. */
 export class Overviews {
@@ -53,8 +44,7 @@ export class Overviews {
   constructor(node: ClusterNode) {
     this.node = node
     const turns = new OneAtATime(node.clock)
-    node.requests.handle(OVERVIEW, (request: unknown, asking) => {
-      const query = checked<Query>(node, request, queryShape)
+    node.requests.handle(OVERVIEW, isQuery, (query, asking) => {
       const limit = Math.min(query.limit, overviewLimits.mostRows)
       return turns.run(asking, () => ownReport(node, { ...query, limit }))
     })

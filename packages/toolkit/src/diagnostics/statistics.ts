@@ -1,4 +1,5 @@
 import type { LinkState } from '@hearsay/memberlist/links'
+import { anything } from '../common/shapes.ts'
 import { type ClaimStats, Claims } from '../leases/claims.ts'
 import { type LockStats, Locks } from '../leases/locks.ts'
 import { type SingletonStats, Singletons } from '../leases/singletons.ts'
@@ -51,7 +52,9 @@ export class Statistics {
     this.node = node
     reportVisibility(node)
     const traffic = node.use(TopicTraffic)
-    node.requests.handle(STATISTICS, async () => this.read(await traffic.busiest(TOPICS_TOLD)))
+    node.requests.handle(STATISTICS, anything, async () =>
+      this.read(await traffic.busiest(TOPICS_TOLD)),
+    )
   }
 
   read(topics = this.node.use(Topics).stats()): ClusterStats {

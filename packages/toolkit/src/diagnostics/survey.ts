@@ -1,47 +1,12 @@
-import { HearsayError } from '../common/errors.ts'
+import type { HearsayError } from '../common/errors.ts'
+import type { Check } from '../common/shapes.ts'
 import type { ClusterNode } from '../node/node.ts'
-
-/** The type of each field, as `typeof` names it. With `?`, it may also be missing. */
-export type Shape<Row> = Readonly<
-  Record<keyof Row, `${'string' | 'number' | 'boolean'}${'' | '?'}`>
->
-
-/** Numbers here are counts and times, so none is negative or infinite. */
-export function areRows<Row>(value: unknown, shape: Shape<Row>): value is Row[] {
-  if (!Array.isArray(value) || !value.every((row) => typeof row === 'object' && row !== null))
-    return false
-  return Object.entries<string>(shape).every(([name, given]) => {
-    const type = given.replace('?', '')
-    return (value as Record<string, unknown>[]).every(({ [name]: field }) => {
-      if (field === undefined) return type !== given
-      return (
-        typeof field === type &&
-        (typeof field !== 'number' || (field >= 0 && field < Number.POSITIVE_INFINITY))
-      )
-    })
-  })
-}
-
-export function hasShape<Row>(value: unknown, shape: Shape<Row>): value is Row {
-  return areRows([value], shape)
-}
-
-/** @throws HearsayError ERR_DATA, after counting the request as malformed */
-export function checked<Request>(
-  node: ClusterNode,
-  request: unknown,
-  shape: Shape<Request>,
-): Request {
-  if (hasShape(request, shape)) return request
-  node.countMalformed()
-  throw new HearsayError('ERR_DATA', 'The request is malformed.')
-}
 
 export interface Survey<Answer> {
   readonly handler: string
   readonly request: unknown
   readonly timeoutMs: number
-  isAnswer(value: unknown): value is Answer
+  readonly isAnswer: Check<Answer>
   /** Gets each answer as it arrives, so that merging them is spread over turns of the event loop. */
   take(member: string, answer: Answer): void
 }

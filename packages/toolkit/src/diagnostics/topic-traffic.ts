@@ -1,9 +1,10 @@
+import { amount, anything, fields, flag, list, text } from '../common/shapes.ts'
 import { sleep } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { TopicStats } from '../topics/topic.ts'
 import { Topics } from '../topics/topics.ts'
 import { compareText, eachInSlices, FirstItems } from './listing.ts'
-import { areRows, askEveryone } from './survey.ts'
+import { askEveryone } from './survey.ts'
 
 const TOPIC_RATES = 'hearsay:topic-rates'
 /** How long a process watches its topics to measure their rates. */
@@ -30,6 +31,10 @@ export interface TopicRates {
 
 /** One member's share of each figure. */
 type Measured = Omit<TopicRates, 'silent'>
+const isMeasured = fields<Measured>({
+  topics: list(fields({ name: text, perSecond: amount, published: amount, subscribers: amount })),
+  isTruncated: flag,
+})
 
 /** The counters at an earlier moment. A topic that is let go takes its entry with it. */
 type Sample = WeakMap<object, Pick<TopicStats, 'published' | 'received'>>
@@ -50,7 +55,7 @@ export class TopicTraffic {
 
   constructor(node: ClusterNode) {
     this.node = node
-    node.requests.handle(TOPIC_RATES, () => {
+    node.requests.handle(TOPIC_RATES, anything, () => {
       this.measuring ??= this.measure().finally(() => (this.measuring = undefined))
       return this.measuring
     })
@@ -124,14 +129,6 @@ export class TopicTraffic {
     })
     return busiest
   }
-}
-
-function isMeasured(value: unknown): value is Measured {
-  const { topics, isTruncated } = Object(value) as Measured
-  const counts = { perSecond: 'number', published: 'number', subscribers: 'number' } as const
-  return (
-    typeof isTruncated === 'boolean' && areRows<TopicRate>(topics, { name: 'string', ...counts })
-  )
 }
 
 function byRate(one: TopicRate, other: TopicRate): number {

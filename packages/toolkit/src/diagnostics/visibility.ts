@@ -1,3 +1,4 @@
+import { anything } from '../common/shapes.ts'
 import type { ClusterNode } from '../node/node.ts'
 
 /** Agents send this request to every member, to find out who sees whom. */
@@ -19,7 +20,7 @@ export function reportVisibility(node: ClusterNode): void {
     if (lost.size > MAX_LOST && first !== undefined) lost.delete(first)
   })
   membership.on('join', ({ member }) => lost.delete(member.name))
-  requests.handle(SEES, () => {
+  requests.handle(SEES, anything, () => {
     const now = clock.now()
     const sees = [...lost].map(([name, { since, at }]) => {
       return { name, state: 'failed', sinceMs: now - since, at }

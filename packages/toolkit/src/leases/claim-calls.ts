@@ -1,4 +1,5 @@
 import { Expiring } from '../common/expiring.ts'
+import { text } from '../common/shapes.ts'
 import { afterAbout } from '../common/ticks.ts'
 import { sleep } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -24,9 +25,7 @@ export class ClaimCalls {
 
   constructor(node: ClusterNode) {
     this.node = node
-    node.requests.handle(CALLED, (key: unknown) =>
-      typeof key === 'string' ? this.has(key) : node.countMalformed(),
-    )
+    node.requests.handle(CALLED, text, (key) => this.has(key))
   }
 
   add(key: string, ttlMs: number): void {

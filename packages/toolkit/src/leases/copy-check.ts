@@ -1,5 +1,6 @@
 import { endpointText } from '@hearsay/memberlist/internal'
 import { RESERVED } from '../common/checks.ts'
+import { text, where } from '../common/shapes.ts'
 import { sleep, within } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { attempt } from './attempt.ts'
@@ -19,6 +20,7 @@ const RETRY_MS = 5_000
 /** A listed process renews its row every 5 s, so this covers two renewals. */
 const LISTING_POLLS = 24
 const LISTING_POLL_MS = 500
+const isTrialKey = where(text, ({ length }) => length <= 100)
 
 /** A process whose store has the same record as ours, and decides if the two differ. */
 export interface Reference {
@@ -57,9 +59,7 @@ export class CopyCheck {
     const { node } = parts
     this.parts = parts
     this.node = node
-    node.requests.handle(TRIAL, async (key: unknown) =>
-      typeof key === 'string' && key.length <= 100 ? await this.claim(key) : node.countMalformed(),
-    )
+    node.requests.handle(TRIAL, isTrialKey, (key) => this.claim(key))
   }
 
   /** Starts a check if one is due. */

@@ -63,8 +63,8 @@ export class LockQueue {
     this.isWanted = false
   }
 
-  update(member: string, ticket: unknown): void {
-    if (typeof ticket === 'number') this.tickets.set(member, ticket)
+  update(member: string, ticket: number | undefined): void {
+    if (ticket !== undefined) this.tickets.set(member, ticket)
     else if (this.tickets.delete(member)) this.moves++
     // A holder needs a ticket only to wake the others with.
     if (this.isHeld) this.drawTicket()

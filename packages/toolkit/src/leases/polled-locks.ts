@@ -1,4 +1,5 @@
 import { messageOf } from '../common/errors.ts'
+import { number } from '../common/shapes.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { Backend } from './backend.ts'
 import type { Holding } from './holding.ts'
@@ -26,7 +27,7 @@ export class PolledLocks implements LockOrder {
     this.node = node
     this.backend = node.use(Backend)
     this.leases = node.use(Leases)
-    node.state.watch(TICKET, (member, id, ticket) => {
+    node.state.watch(TICKET, number, (member, id, ticket) => {
       const name = id.slice(TICKET.length)
       const queue = this.queueOf(name)
       queue.update(member, ticket)

@@ -1,4 +1,5 @@
 import { messageOf } from '../common/errors.ts'
+import { anything } from '../common/shapes.ts'
 import { Condition } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { Clock } from '../runtime/runtime.ts'
@@ -35,7 +36,7 @@ export class QueuedLocks implements LockOrder {
     this.older = node.use(OlderReleases)
     this.pause = new Condition(node.clock)
     node.view.changes.add(() => this.pause.notify())
-    node.state.watch(TICKET, () => this.pause.notify())
+    node.state.watch(TICKET, anything, () => this.pause.notify())
   }
 
   async acquire(waiter: Waiter): Promise<Holding | undefined> {

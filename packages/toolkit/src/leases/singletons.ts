@@ -1,5 +1,6 @@
 import { checkName } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
+import { text } from '../common/shapes.ts'
 import { oncePerTurn } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -55,7 +56,7 @@ export class Singletons implements Feature {
     node.departures.add((name, _instanceId, how) => {
       this.lastFailed = how === 'failed' ? name : undefined
     })
-    node.state.watch(SINGLETON, (member, id, role, former) => {
+    node.state.watch(SINGLETON, text, (member, id, role, former) => {
       const hasFailed = role === undefined && member === this.lastFailed
       this.byName.get(id.slice(SINGLETON.length))?.noteRole(role, former, hasFailed)
       this.pollSoon()
@@ -112,8 +113,8 @@ export class Singletons implements Feature {
     const { size } = this.byName
     checkRoom(size, 'singletons')
     if (this.node.memory.shares.objects.admit(SINGLETON_BYTES, size * SINGLETON_BYTES)) return
-    const text = `There is no memory for the singleton "${name}". Stop others first.`
-    throw new HearsayError('ERR_OVERLOAD', text)
+    const message = `There is no memory for the singleton "${name}". Stop others first.`
+    throw new HearsayError('ERR_OVERLOAD', message)
   }
 
   private forget({ name, starts }: Singleton): void {

@@ -1,3 +1,4 @@
+import { fields, flag, text } from '../common/shapes.ts'
 import { every, oncePerTurn, sleep } from '../common/timing.ts'
 import { type HealthReason, listNames } from '../node/health.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -24,6 +25,8 @@ interface Announcement {
   /** The process wins nothing, because others were there first with another store. */
   readonly yields: boolean
 }
+
+const isAnnouncement = fields<Announcement>({ id: text, location: text, yields: flag })
 
 interface Announcer extends Announcement {
   readonly name: string
@@ -63,7 +66,7 @@ export class StoreAgreement {
     const references = (): readonly Reference[] => this.references
     this.copyCheck = new CopyCheck({ node, leases, registry, references, found })
     const compare = oncePerTurn(node.clock, () => this.compare())
-    node.state.watch(IDENTITY, compare)
+    node.state.watch(IDENTITY, isAnnouncement, compare)
     node.view.changes.add(() => this.compare())
     this.stop = every(node.clock, TICK_MS, () => this.refresh())
   }
@@ -188,13 +191,13 @@ export class StoreAgreement {
   private describe(own: Announcement): string {
     const [first] = this.strangers
     const names = this.strangers.filter(({ id }) => id === first.id).map(({ name }) => name)
-    const text = ({ location, id }: Announcement): string => `${location} (store ${id})`
+    const shown = ({ location, id }: Announcement): string => `${location} (store ${id})`
     const outcome = own.yields ? 'this process wins' : 'they win'
     const isCopied = own.id === first.id + COPY || first.id === own.id + COPY
     const cause = isCopied
       ? " The two have one origin, as a database and its restored snapshot do, but do not see each other's writes."
       : ''
-    return `This process uses ${text(own)}, unlike ${listNames(names)} with ${text(first)}, so ${outcome} no claim, singleton or lock.${cause} Give all processes the same database and schema, or the same namespace.`
+    return `This process uses ${shown(own)}, unlike ${listNames(names)} with ${shown(first)}, so ${outcome} no claim, singleton or lock.${cause} Give all processes the same database and schema, or the same namespace.`
   }
 }
 
@@ -203,9 +206,4 @@ function byPrecedence(one: Announcer, other: Announcer): number {
   const byYielding = Number(one.yields) - Number(other.yields)
   const isFirst = one.id === other.id ? one.name < other.name : one.id < other.id
   return byYielding || one.rank - other.rank || (isFirst ? -1 : 1)
-}
-
-function isAnnouncement(value: unknown): value is Announcement {
-  const { id, location, yields } = (value ?? {}) as Partial<Announcement>
-  return typeof id === 'string' && typeof location === 'string' && typeof yields === 'boolean'
 }

@@ -1,4 +1,5 @@
 import { Named } from '../common/named.ts'
+import { text, tuple } from '../common/shapes.ts'
 import type { ClusterNode } from '../node/node.ts'
 import {
   type Copy,
@@ -69,11 +70,7 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     }
     this.caches = [this.fallback, this.host.refusals, this.host.reserves]
     share.track(() => this.host.refusals.size * KEY_BYTES)
-    node.requests.handle(LIFT, (request: unknown) => {
-      const [name, key] = Array.isArray(request) ? (request as unknown[]) : []
-      if (typeof name === 'string' && typeof key === 'string') this.host.lift(name, key)
-      else node.countMalformed()
-    })
+    node.requests.handle(LIFT, tuple(text, text), ([name, key]) => this.host.lift(name, key))
   }
 
   get(name: string, options: LimiterOptions): Limiter {

@@ -1,4 +1,5 @@
 import type { EmbeddedStore } from '@hearsay/kv/internal'
+import { anything } from '../common/shapes.ts'
 import { listNames } from '../node/health.ts'
 import type { ClusterNode } from '../node/node.ts'
 
@@ -18,7 +19,7 @@ export class MapHandover {
   constructor(node: ClusterNode, store: EmbeddedStore) {
     this.node = node
     this.store = store
-    node.requests.handle(STAYS, () => node.phase !== 'leaving')
+    node.requests.handle(STAYS, anything, () => node.phase !== 'leaving')
   }
 
   /** A `leave()` that comes during the handover after SIGTERM waits for that one first. */

@@ -1,9 +1,12 @@
 import { type EmbeddedStore, MAP_QUESTION } from '@hearsay/kv/internal'
+import type { Content } from '@hearsay/memberlist/links'
 import { BYTES } from '../codec/values.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { PlainMember } from '../runtime/member/messages.ts'
 
 const RECEIVED = { outcome: 'value', form: BYTES, data: new Uint8Array() } as const
+const bytesOf = ({ form, data }: Content): Uint8Array | undefined =>
+  form === BYTES ? data : undefined
 
 /** Connects the store to the node. Each message is a request, whose response paces the sender. */
 export function replicate({ requests, membership, self }: ClusterNode, store: EmbeddedStore): void {
@@ -13,7 +16,8 @@ export function replicate({ requests, membership, self }: ClusterNode, store: Em
     const request = { handler: MAP_QUESTION, key: undefined, timeoutMs, form: BYTES, data }
     return new Promise((resolve) => requests.requestBytes(member, request, resolve))
   })
-  requests.respond(MAP_QUESTION, ({ data }, { from }) => {
+  // The replica decodes its messages, and counts those that it refuses.
+  requests.respond(MAP_QUESTION, bytesOf, (data, { from }) => {
     replica.heard(from, data)
     return RECEIVED
   })

@@ -1,3 +1,4 @@
+import { anything } from '../common/shapes.ts'
 import type { MemberState } from './member-state.ts'
 
 interface Sign {
@@ -65,6 +66,6 @@ export class Capabilities {
 
   /** Calls the listener when the answer of `has` may have changed for any member. */
   watch(capability: Capability, listener: () => void): void {
-    this.state.watch(CAPABILITIES[capability].entry, listener)
+    this.state.watch(CAPABILITIES[capability].entry, anything, listener)
   }
 }

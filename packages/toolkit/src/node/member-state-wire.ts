@@ -1,8 +1,9 @@
 import { endpointText } from '@hearsay/memberlist/internal'
 import { share } from '../codec/values.ts'
 import { HearsayError } from '../common/errors.ts'
+import { anything, fields, list, number, optional, text } from '../common/shapes.ts'
 import type { Clock } from '../runtime/runtime.ts'
-import { type Change, type Entry, type Listing, MemberState } from './member-state.ts'
+import { type Change, type Listing, MemberState } from './member-state.ts'
 import type { Membership } from './membership.ts'
 import type { Memory } from './memory.ts'
 import type { PubSub } from './pubsub.ts'
@@ -38,6 +39,7 @@ export function connectMemberState(node: Parts, synced: (member: string) => void
     share: node.memory.shares.members,
     instanceId,
     synced,
+    countMalformed: () => node.countMalformed(),
     publish: (change) => void pubsub.publish(NAME, change, false),
     fetch: (member, after) =>
       requests.request(member, NAME, after).then(checked, (error: unknown) => {
@@ -58,13 +60,12 @@ export function connectMemberState(node: Parts, synced: (member: string) => void
     },
     gap: (from) => state.missed(from),
   })
-  requests.handle(NAME, (after: string) => state.listing(after))
+  requests.handle(NAME, optional(text), (after) => state.listing(after))
   return state
 }
 
-export function isChange(value: unknown): value is Change {
-  const { life, version, entries } = (value ?? {}) as Partial<Change>
-  const isEntry = (entry: Entry | null): boolean => typeof entry?.id === 'string'
-  const hasEntries = Array.isArray(entries) && entries.every(isEntry)
-  return typeof life === 'string' && typeof version === 'number' && hasEntries
-}
+export const isChange = fields<Change>({
+  life: text,
+  version: number,
+  entries: list(fields({ id: text, value: anything })),
+})

@@ -1,4 +1,5 @@
 import { Emitter } from '../common/emitter.ts'
+import type { Check } from '../common/shapes.ts'
 import { oncePerTurn, sleep } from '../common/timing.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import type { Share } from './memory.ts'
@@ -45,9 +46,15 @@ export interface MemberStateHost {
   synced(member: string): void
   addressOf(member: string): string | undefined
   failed(error: unknown): void
+  countMalformed(): void
 }
 
-type EntryEvent = [member: string, id: string, value: unknown, former: unknown]
+type EntryEvent<Value = unknown> = [
+  member: string,
+  id: string,
+  value: Value | undefined,
+  former: Value | undefined,
+]
 
 class Replica {
   instanceId: string | undefined
@@ -123,10 +130,22 @@ export class MemberState {
     return this.members.get(member)?.instanceId
   }
 
-  /** Reports each entry with this prefix that any process, this one included, sets or removes. */
-  watch(prefix: string, listener: (...event: EntryEvent) => void): void {
-    this.events.add((member, id, value, former) => {
-      if (id.startsWith(prefix)) listener(member, id, value, former)
+  /**
+   * Reports each entry with this prefix that any process, this one included, sets or removes. A value
+   * that is not accepted is counted, and reported as none.
+   */
+  watch<Value>(
+    prefix: string,
+    accepts: Check<Value>,
+    listener: (...event: EntryEvent<NoInfer<Value>>) => void,
+  ): void {
+    const accepted = (value: unknown) => (value !== undefined && accepts(value) ? value : undefined)
+    this.events.add((member, id, given, givenBefore) => {
+      if (!id.startsWith(prefix)) return
+      const value = accepted(given)
+      const former = accepted(givenBefore)
+      if (value !== given) this.host.countMalformed()
+      if (value !== former) listener(member, id, value, former)
     })
   }
 

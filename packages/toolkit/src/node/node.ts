@@ -125,6 +125,7 @@ export class ClusterNode {
       keepAlive: this.keepAlive,
       self: () => this.self.name,
       links: () => this.links,
+      countMalformed: () => this.countMalformed(),
       owns: (key, handler) => this.view.owner(key, handler) === this.self.name,
     })
     this.state = connectMemberState(this, (member) => this.view.reset(member))

@@ -1,3 +1,4 @@
+import { list, text } from '../common/shapes.ts'
 import { every } from '../common/timing.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 import type { Feature } from './feature.ts'
@@ -20,7 +21,7 @@ export class Reachability implements Feature {
 
   constructor(node: ClusterNode) {
     this.node = node
-    node.requests.handle(STANDING, (names: readonly string[]) =>
+    node.requests.handle(STANDING, list(text), (names) =>
       names.map((name) => (node.canReach(name) && node.view.standingOf(name)) || null),
     )
   }

@@ -9,6 +9,7 @@ import type {
 } from '@hearsay/memberlist/links'
 import { asReceived, encodeContent } from '../codec/content.ts'
 import { decodeOne } from '../codec/values.ts'
+import { anything, type Check } from '../common/shapes.ts'
 import { Condition } from '../common/timing.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import { type AskOptions, Call, type Route } from './call.ts'
@@ -27,9 +28,9 @@ export type Handler<Data = never, Result = unknown> = (
   asking: Asking,
 ) => Result | Promise<Result>
 
-/** A handler that decodes and encodes the content itself. It neither throws nor rejects. */
-export type Responder = (
-  request: Content,
+/** A handler that encodes its response itself. It neither throws nor rejects. */
+export type Responder<Request = Content> = (
+  request: Request,
   caller: Caller,
 ) => OutgoingResponse | Promise<OutgoingResponse>
 
@@ -39,8 +40,14 @@ export interface RequestHost extends WaitParts {
   /** Undefined until the links are open. */
   links(): Pick<LinkNode, 'request' | 'send' | 'respond'> | undefined
   owns(key: string, handler: string): boolean
+  countMalformed(): void
 }
 
+const MALFORMED = threw({
+  name: 'HearsayError',
+  code: 'ERR_DATA',
+  message: 'The request is malformed.',
+})
 const NOT_OWNER = { ...NO_HANDLER, outcome: 'not-owner' } as const
 
 /** hearsay's own requests may exceed the links' limits by this factor, so a flood cannot stop them. */
@@ -86,36 +93,46 @@ export class Requests {
 
   /**
    * A second handler of a name replaces the first. Returns a function that removes it, if it is
-   * still there.
+   * still there. A request that the handler does not accept is counted and refused.
    */
+  handle<Data, Result>(
+    name: string,
+    accepts: Check<Data>,
+    handler: Handler<NoInfer<Data>, Result>,
+    options?: HandlerOptions,
+  ): () => boolean
   handle<Data, Result>(
     name: string,
     handler: Handler<Data, Result>,
     options?: HandlerOptions,
-  ): () => boolean {
+  ): () => boolean
+  handle(name: string, ...rest: unknown[]): () => boolean {
+    if (typeof rest[1] !== 'function') rest.unshift(anything)
+    const [accepts, handler, options] = rest as [Check, Handler<unknown>, HandlerOptions?]
     const responder: Responder = (request, asking) => {
       try {
-        const result = handler(decodeOne(request) as Data, asking)
+        const data = decodeOne(request)
+        if (!accepts(data)) return this.refuse()
+        const result = handler(data, asking)
         if (!isThenable(result)) return returned(result)
         return Promise.resolve(result).then(returned).catch(threw)
       } catch (error) {
         return threw(error)
       }
     }
-    return this.respond(name, responder, options)
+    return this.register(name, responder, options)
   }
 
-  /** As `handle`, for those with an encoding of their own. */
-  respond(
+  /** As `handle`, for those with an encoding of their own. Undefined from `decode` means malformed. */
+  respond<Request>(
     name: string,
-    responder: Responder,
-    { isSliced = false }: HandlerOptions = {},
+    decode: (content: Content) => Request | undefined,
+    responder: Responder<Request>,
   ): () => boolean {
-    const { handlers } = this
-    // The requests that wait for a handler keep their order when it is replaced.
-    const queue = isSliced ? (handlers.get(name)?.queue ?? new HandlerQueue(this.host)) : undefined
-    handlers.set(name, { responder, queue })
-    return () => handlers.get(name)?.responder === responder && handlers.delete(name)
+    return this.register(name, (content, caller) => {
+      const request = decode(content)
+      return request === undefined ? this.refuse() : responder(request, caller)
+    })
   }
 
   /**
@@ -210,6 +227,23 @@ export class Requests {
   /** Resolves when no other process waits for a handler, or after the timeout. */
   untilIdle(timeoutMs: number): Promise<boolean> {
     return this.idle.until(() => this.running === 0, timeoutMs)
+  }
+
+  private register(
+    name: string,
+    responder: Responder,
+    { isSliced = false }: HandlerOptions = {},
+  ): () => boolean {
+    const { handlers } = this
+    // The requests that wait for a handler keep their order when it is replaced.
+    const queue = isSliced ? (handlers.get(name)?.queue ?? new HandlerQueue(this.host)) : undefined
+    handlers.set(name, { responder, queue })
+    return () => handlers.get(name)?.responder === responder && handlers.delete(name)
+  }
+
+  private refuse(): OutgoingResponse {
+    this.host.countMalformed()
+    return MALFORMED
   }
 
   private reply(request: IncomingRequest, caller: Caller, response: OutgoingResponse): void {

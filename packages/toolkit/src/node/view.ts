@@ -1,4 +1,5 @@
 import { Emitter } from '../common/emitter.ts'
+import { anything } from '../common/shapes.ts'
 import { oncePerTurn } from '../common/timing.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import type { Lag } from './lag.ts'
@@ -60,7 +61,7 @@ export class View {
       if (node.membership.isOpen) this.changes.emit()
     })
     const invalidate = (): void => this.invalidate()
-    for (const prefix of [RANK, LEAVING, HANDLES]) node.state.watch(prefix, invalidate)
+    for (const prefix of [RANK, LEAVING, HANDLES]) node.state.watch(prefix, anything, invalidate)
     node.lag.changed = invalidate
     node.membership.present.add(invalidate)
     node.membership.absent.add((name) => this.reset(name))

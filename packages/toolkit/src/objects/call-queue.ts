@@ -32,11 +32,14 @@ export interface Callee {
 
 type Answer = OutgoingResponse | Promise<OutgoingResponse>
 
-/** A call whose memory is counted, until it is dropped or its method has ended. */
-interface Admitted {
+interface Decoded {
   readonly call: CallRequest
-  readonly caller: Caller
   readonly bytes: number
+}
+
+/** A call whose memory is counted, until it is dropped or its method has ended. */
+interface Admitted extends Decoded {
+  readonly caller: Caller
 }
 
 interface Unanswered extends Admitted {
@@ -49,7 +52,6 @@ interface Queued extends Unanswered {
 
 export const LEASE_LOST = failure('ERR_LEASE_LOST', 'its lease was lost during the call', true)
 export const CUT_OFF = failure('ERR_ABORTED', 'the object closed before the call had ended', true)
-const MALFORMED = failure('ERR_DATA', 'the call is malformed', false)
 const NO_METHOD = failure('ERR_NO_HANDLER', 'it has no such method', false)
 const TOO_MANY = failure('ERR_OVERLOAD', 'too many calls wait for it already', false)
 const TOO_LATE = failure('ERR_OVERLOAD', 'its turn came too late to answer in time', false)
@@ -85,7 +87,7 @@ export class CallQueue implements Job {
     this.counts = node.use(ObjectCounts)
     this.callee = callee
     this.ended = new Promise((resolve) => (this.resolveEnded = resolve))
-    this.stops = [node.requests.respond(callee.handler, this.respond)]
+    this.stops = [node.requests.respond(callee.handler, decodeCall, this.respond)]
   }
 
   get queued(): number {
@@ -96,11 +98,11 @@ export class CallQueue implements Job {
     return !this.isRunning && this.queue.size === 0
   }
 
-  private readonly respond: Responder = (request, caller) =>
+  private readonly respond: Responder<Decoded> = (request, caller) =>
     this.state === 'open' && this.callee.hasLease() ? this.admit(request, caller) : REFUSED
 
   /** Takes a nested call while the object closes. It runs only if closing would hang otherwise. */
-  private readonly hold: Responder = (request, caller) => this.admit(request, caller)
+  private readonly hold: Responder<Decoded> = (request, caller) => this.admit(request, caller)
 
   /** Starts the next call, or drops it. */
   step(): boolean {
@@ -129,7 +131,9 @@ export class CallQueue implements Job {
     this.refuseQueued()
     if (!this.isRunning) this.end()
     else if (this.callee.isConcurrent) {
-      this.stops.push(this.node.requests.respond(this.callee.handler + FINISHING, this.hold))
+      this.stops.push(
+        this.node.requests.respond(this.callee.handler + FINISHING, decodeCall, this.hold),
+      )
       this.unblockAfter(FIRST_PAUSE_MS)
     }
   }
@@ -152,15 +156,9 @@ export class CallQueue implements Job {
     return this.state === 'open' ? this.callee.isConcurrent || !this.isRunning : this.passes > 0
   }
 
-  private admit(request: Content, caller: Caller): Answer {
+  private admit({ call, bytes }: Decoded, caller: Caller): Answer {
     const { node, queue } = this
-    const call = decodeOne(request)
-    if (!isCall(call)) {
-      node.countMalformed()
-      return MALFORMED
-    }
     if (call.length === 0) return this.confirmOpen()
-    const bytes = REQUEST_BYTES + request.data.length
     if (queue.size >= objectLimits.queued) return TOO_MANY
     if (!node.memory.shares.requests.admit(bytes, this.bytes)) return TOO_MANY
     this.bytes += bytes
@@ -290,4 +288,9 @@ export class CallQueue implements Job {
     const context = { member: this.node.self.name, name, from, headers: decodeHeaders(headers) }
     return trace(channels.handle, context, work)
   }
+}
+
+function decodeCall(content: Content): Decoded | undefined {
+  const call = decodeOne(content)
+  return isCall(call) ? { call, bytes: REQUEST_BYTES + content.data.length } : undefined
 }

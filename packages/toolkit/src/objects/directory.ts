@@ -1,5 +1,6 @@
 import { detached } from '@hearsay/memberlist/internal'
 import { Emitter } from '../common/emitter.ts'
+import { text } from '../common/shapes.ts'
 import { sharedController } from '../common/shared-signal.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { FINISHING, OBJECT, OPENING } from './protocol.ts'
@@ -47,7 +48,7 @@ export class Directory {
     node.memory.shares.members.track(() => this.entries.size * ENTRY_BYTES)
     this.changes = new Emitter((error) => node.failed('Finding an object', error))
     for (const { member, id, value } of node.state.list(OBJECT)) this.update(member, id, value)
-    node.state.watch(OBJECT, (member, id, value) => this.update(member, id, value))
+    node.state.watch(OBJECT, text, (member, id, value) => this.update(member, id, value))
   }
 
   /** The latest comes first. A process that has crashed or is frozen may still list the object. */

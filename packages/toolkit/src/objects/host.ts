@@ -9,6 +9,7 @@ import { type Definition, Instance } from './instance.ts'
 import { OpenFailures } from './open-failures.ts'
 import {
   DEFINES,
+  isOpenRequest,
   LEAVING,
   OPEN,
   type OpenRequest,
@@ -45,7 +46,7 @@ export class ObjectHost implements Feature {
       this.causes = []
       node.logger.warn(`${causes.length} objects were dropped without \`close\`. ${causes[0]}`)
     })
-    node.requests.handle(OPEN, (request: OpenRequest, { from }) => this.open(request, from))
+    node.requests.handle(OPEN, isOpenRequest, (request, { from }) => this.open(request, from))
     node.use(ObjectListing).list = () => this.list()
     node.keepAlive.hold()
   }

@@ -1,25 +1,25 @@
 import { fitsName } from '../common/checks.ts'
+import {
+  anything,
+  type Check,
+  integer,
+  list,
+  optional,
+  text,
+  tuple,
+  where,
+} from '../common/shapes.ts'
 import type { CallRequest } from './protocol.ts'
 
 type Method = (...given: unknown[]) => unknown
 
-export function isCall(value: unknown): value is CallRequest {
-  if (!Array.isArray(value)) return false
-  const [method = '', given = [], omitted = [], origin] = value as unknown[]
-  if (origin !== undefined && !isOrigin(origin)) return false
-  return typeof method === 'string' && Array.isArray(given) && Array.isArray(omitted)
-}
-
-function isOrigin(value: unknown): boolean {
-  if (!Array.isArray(value) || value.length !== 3) return false
-  const [key, member, handler] = value as unknown[]
-  return (
-    typeof key === 'string' &&
-    typeof member === 'string' &&
-    typeof handler === 'string' &&
-    fitsName(handler)
-  )
-}
+const isOrigin = tuple(text, text, where(text, fitsName))
+export const isCall = tuple(
+  optional(text),
+  optional(list(anything)),
+  optional(list(integer)),
+  optional(isOrigin),
+) as Check<CallRequest>
 
 /** Returns a function that makes the call, or undefined if the object has no such method. */
 export function bind(object: object, call: CallRequest): (() => unknown) | undefined {

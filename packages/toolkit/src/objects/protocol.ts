@@ -17,12 +17,14 @@
  * - No error in a deploy. A call that meets a closing connection may have run, so a process leaves
  *   only after its callers have confirmed that none is on its way.
  */
+
 import { Buffer } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import type { OutgoingResponse } from '@hearsay/memberlist/links'
 import { encodeOne } from '../codec/values.ts'
 import { RESERVED } from '../common/checks.ts'
 import type { ErrorCode } from '../common/errors.ts'
+import { fields, flag, optional, text } from '../common/shapes.ts'
 
 // The names of the requests, and the prefixes in the member state. They are part of the wire.
 export const OPEN = 'hearsay:object-open'
@@ -51,6 +53,12 @@ export interface OpenRequest {
   /** Another process could open it instead. */
   readonly mayDecline?: boolean
 }
+
+export const isOpenRequest = fields<OpenRequest>({
+  name: text,
+  id: text,
+  mayDecline: optional(flag),
+})
 
 /** If `open` throws, the request fails instead. */
 export type OpenResult =

@@ -3,6 +3,7 @@ import type { RequestResult } from '@hearsay/memberlist/links'
 import { encodeContent } from '../codec/content.ts'
 import { decodeOne } from '../codec/values.ts'
 import { labelOf } from '../common/ids.ts'
+import { anything } from '../common/shapes.ts'
 import { Condition, sleep } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -88,7 +89,7 @@ export class Router implements Feature {
     node.view.changes.add(() => {
       for (const { search } of this.routes.values()) search?.changed.notify()
     })
-    node.requests.handle(LEAVING, (_, asking) => this.untilDoneWith(asking))
+    node.requests.handle(LEAVING, anything, (_, asking) => this.untilDoneWith(asking))
   }
 
   /** The arguments are encoded at once, so that the caller may change them afterwards. */

@@ -1,5 +1,6 @@
 import { checkKey } from '../common/checks.ts'
 import { Emitter } from '../common/emitter.ts'
+import { anything } from '../common/shapes.ts'
 import type { Member } from '../node/membership.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { HANDLES } from '../node/view.ts'
@@ -19,7 +20,7 @@ export class Ownership {
   constructor(node: ClusterNode) {
     this.node = node
     this.rebalances = new Emitter((error) => node.failed('A listener for `rebalance`', error))
-    node.state.watch(HANDLES, () => {
+    node.state.watch(HANDLES, anything, () => {
       this.haveHandlersChanged = true
     })
     node.view.changes.add(() => this.compare())

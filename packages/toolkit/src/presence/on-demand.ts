@@ -1,4 +1,5 @@
 import { share } from '../codec/values.ts'
+import { anything, either, number, oneOf, text, tuple } from '../common/shapes.ts'
 import { Condition, sleep } from '../common/timing.ts'
 import { type Change, type Listing, MemberState } from '../node/member-state.ts'
 import { isChange } from '../node/member-state-wire.ts'
@@ -10,16 +11,20 @@ const ROOM = 'room:'
 const READ = 'hearsay:presence:read'
 /** Brings a reader a change. Without one, it says that a change may have been lost. */
 const CHANGED = 'hearsay:presence:changed'
+const isChanged = tuple(text, either(isChange, oneOf(null)))
 const RETRY_MS = 1_000
 /** `ready` does not wait longer for a process that is stuck or out of reach. */
 const READY_MS = 2_000
+
+export type Tracked = readonly [presence: string, key: string, meta: unknown]
+export const isTracked = tuple(text, text, anything)
 
 export interface OnDemandHost {
   isOpen(name: string): boolean
   /** Whether a key of another process can be kept. */
   hasRoom(value: unknown): boolean
   /** A call of `track` at any process has begun or ended. The values are those of `set`. */
-  update(by: string, value: unknown, former: unknown): void
+  update(by: string, value: Tracked | undefined, former: Tracked | undefined): void
 }
 
 /** What this process tracks in one presence, and the processes that read it. */
@@ -49,23 +54,22 @@ export class OnDemand {
     this.node = node
     this.host = host
     this.synced = new Condition(node.clock)
-    node.state.watch(ROOM, (member, id, value) => {
+    node.state.watch(ROOM, number, (member, id, value) => {
       if (member !== node.self.name) this.announced(id.slice(ROOM.length), member, value)
     })
     node.departures.add((member) => {
       for (const { readers } of this.rooms.values()) readers.delete(member)
     })
-    node.requests.handle(READ, ([name, after]: [string, string], { from }) => {
+    node.requests.handle(READ, tuple(text, text), ([name, after], { from }) => {
       const room = this.rooms.get(name)
       const listing = room?.state.listing(after)
       room?.readers.add(from)
       return listing ?? null
     })
-    node.requests.handle(CHANGED, ([name, content]: [string, unknown], { from }) => {
-      const change = share(content)
+    node.requests.handle(CHANGED, isChanged, ([name, change], { from }) => {
       const copy = this.copies.get(name)
-      if (isChange(change)) copy?.receive(from, change)
-      else copy?.missed(from)
+      if (change === null) copy?.missed(from)
+      else copy?.receive(from, share(change) as Change)
     })
   }
 
@@ -151,11 +155,12 @@ export class OnDemand {
       // The node's own member state notices a restart, and announces the room anew.
       restarted: () => undefined,
       addressOf: () => undefined,
+      countMalformed: () => node.countMalformed(),
       synced: () => this.synced.notify(),
       failed: (error) => node.failed(`Reading the presence "${name}"`, error),
     })
     state.limit('', (value) => this.host.hasRoom(value))
-    state.watch('', (member, id, value, former) =>
+    state.watch('', isTracked, (member, id, value, former) =>
       this.host.update(`${member} ${id}`, value, former),
     )
     return state

@@ -5,7 +5,7 @@ import { Named } from '../common/named.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { TaskQueue } from '../node/slices.ts'
-import { OnDemand } from './on-demand.ts'
+import { isTracked, OnDemand, type Tracked } from './on-demand.ts'
 import { OnlineKeys } from './online-keys.ts'
 import { Presence, type PresenceOptions } from './presence.ts'
 
@@ -35,7 +35,7 @@ export class Presences implements Feature {
       isOpen: (name) => this.byName.get(name) !== undefined,
       update: (by, value, former) => this.update(by, value, former),
     })
-    node.state.watch(TRACKS, (member, id, value, former) =>
+    node.state.watch(TRACKS, isTracked, (member, id, value, former) =>
       this.update(`${member} ${id}`, value, former),
     )
   }
@@ -92,13 +92,10 @@ export class Presences implements Feature {
     return share.admit(0, weight * Math.max(bytes, share.bytes / 4))
   }
 
-  private update(by: string, value: unknown, former: unknown): void {
+  private update(by: string, value: Tracked | undefined, former: Tracked | undefined): void {
     const entry = value ?? former
-    const [name, key, meta] = Array.isArray(entry) ? (entry as unknown[]) : []
-    if (typeof name !== 'string' || typeof key !== 'string') {
-      this.node.countMalformed()
-      return
-    }
+    if (entry === undefined) return
+    const [name, key, meta] = entry
     const presence = this.byName.get(name)
     if (presence === undefined) this.note(name, key, by, value === undefined ? undefined : { meta })
     else if (value === undefined) presence.went(key, by)

@@ -1,5 +1,6 @@
 import { checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction, type Stop } from '../common/emitter.ts'
+import { anything, type Check } from '../common/shapes.ts'
 import { channels, decodeHeaders, encodeHeaders, trace } from '../common/tracing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -44,7 +45,7 @@ export class Handlers implements Feature {
       }
       return trace(channels.handle, context, () => handler(data, asking))
     }
-    const remove = node.requests.handle(name, counted, { isSliced: true })
+    const remove = node.requests.handle(name, anything as Check<Data>, counted, { isSliced: true })
     names.add(name)
     node.state.set(HANDLES + name, true)
     return node.keepAlive.until(() => {

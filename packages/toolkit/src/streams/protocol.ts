@@ -10,11 +10,13 @@
  *   spread. So whoever finds no entry asks all processes.
  * - One stream per id. Generations are ordered, and a process that learns of a later one drops its own.
  */
+
 import { Buffer } from 'node:buffer'
 import { inspect } from 'node:util'
 import { linkLimits } from '@hearsay/memberlist/links'
 import { decodeOne, encodeValue } from '../codec/values.ts'
 import { type ErrorCode, errorCodes, HearsayError } from '../common/errors.ts'
+import { amount, fields, integer, optional, text, where } from '../common/shapes.ts'
 import type { Thrown } from '../node/responses.ts'
 
 // The names of the requests, and the prefix of the member state. They are part of the wire.
@@ -132,6 +134,20 @@ export function memoryOf(chunk: Chunk): number {
   const size = sizeOf(chunk)
   if (typeof chunk !== 'string') return size + BINARY_CHUNK_BYTES
   return (size === chunk.length ? size : 2 * chunk.length) + streamLimits.chunkOverheadBytes
+}
+
+const streamId = { key: text, generation: isGeneration }
+export const isStreamId = fields<StreamId>(streamId)
+export const isPull = fields<Pull>({
+  ...streamId,
+  from: where(integer, amount),
+  maxBytes: optional(amount),
+})
+
+export function isTransfer(value: unknown): value is Transfer & { readonly end: End } {
+  if (!isStreamId(value) || !isPage(value) || value.end === undefined) return false
+  const { keepMs } = value as Partial<Transfer>
+  return typeof keepMs === 'number' && keepMs >= 0
 }
 
 export function isPage(value: unknown): value is Page {

@@ -1,4 +1,5 @@
 import { HearsayError } from '../common/errors.ts'
+import { text } from '../common/shapes.ts'
 import type { Feature } from '../node/feature.ts'
 import type { Share } from '../node/memory.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -12,10 +13,11 @@ import {
   FIND,
   generationAfter,
   isGeneration,
-  isPage,
+  isPull,
+  isStreamId,
+  isTransfer,
   memoryOf,
   PULL,
-  type Pull,
   REPLACE,
   STREAM,
   type StreamId,
@@ -47,23 +49,20 @@ export class StreamStore implements Feature {
     this.node = node
     this.share = node.memory.shares.streams
     const { requests, state } = node
-    requests.handle(FIND, (key: string) => {
+    requests.handle(FIND, text, (key) => {
       const log = this.logs.get(key)
       return log && { generation: log.generation, count: log.chunks.length }
     })
-    const page = (pull: Pull): unknown => {
-      if (Number.isSafeInteger(pull.from) && pull.from >= 0) return this.get(pull)?.page(pull)
-      node.countMalformed()
-      return undefined
-    }
-    requests.handle(PULL, page, { isSliced: true })
-    requests.handle(CANCEL, (id: StreamId) => {
+    requests.handle(PULL, isPull, (pull) => this.get(pull)?.page(pull), { isSliced: true })
+    requests.handle(CANCEL, isStreamId, (id) => {
       const log = this.get(id)
       return log !== undefined && this.finish(log, CANCELLED)
     })
-    requests.handle(REPLACE, ({ key, generation }: StreamId) => this.dropBefore(key, generation))
-    requests.handle(ADOPT, (transfer: Transfer) => this.adopt(transfer))
-    state.watch(STREAM, (_, id, generation) => this.dropBefore(id.slice(STREAM.length), generation))
+    requests.handle(REPLACE, isStreamId, ({ key, generation }) => this.dropBefore(key, generation))
+    requests.handle(ADOPT, isTransfer, (transfer) => this.adopt(transfer))
+    state.watch(STREAM, isGeneration, (_, id, generation) =>
+      this.dropBefore(id.slice(STREAM.length), generation),
+    )
   }
 
   /**
@@ -103,8 +102,8 @@ export class StreamStore implements Feature {
       throw new HearsayError('ERR_TOO_LARGE', `A stream may have ${streamBytes} bytes.`)
     }
     if (!this.share.reserve(memoryOf(chunk))) {
-      const text = `The streams of a process may have ${this.share.maxBytes} bytes. Lower \`keepMs\`.`
-      throw new HearsayError('ERR_OVERLOAD', text)
+      const message = `The streams of a process may have ${this.share.maxBytes} bytes. Lower \`keepMs\`.`
+      throw new HearsayError('ERR_OVERLOAD', message)
     }
     log.append(chunk)
   }
@@ -178,13 +177,8 @@ export class StreamStore implements Feature {
     log.finish(end)
   }
 
-  private adopt(transfer: Transfer): boolean {
+  private adopt(transfer: Transfer & { readonly end: End }): boolean {
     const { key, generation, chunks, end, keepMs } = transfer
-    const isValid = typeof key === 'string' && isGeneration(generation) && isPage(transfer)
-    if (!isValid || end === undefined || !(keepMs >= 0)) {
-      this.node.countMalformed()
-      return false
-    }
     if (this.node.phase === 'leaving') return false
     if ((this.logs.get(key)?.generation ?? '') >= generation) return true
     const log = new StreamLog(this.node.clock, transfer, keepMs)
@@ -195,9 +189,9 @@ export class StreamStore implements Feature {
     return true
   }
 
-  private dropBefore(key: string, generation: unknown): void {
+  private dropBefore(key: string, generation = ''): void {
     const log = this.logs.get(key)
-    if (log !== undefined && isGeneration(generation) && log.generation < generation) this.drop(log)
+    if (log !== undefined && log.generation < generation) this.drop(log)
   }
 
   private drop(log: StreamLog): void {

@@ -205,7 +205,7 @@ it('malformed messages to an acceptor are counted and dropped', async () => {
   const bad = [null, { lend: null }, { lend: { key: 'job', id: 1 } }, { taken: [['job', '9']] }]
   for (const handler of [VOTE, PULL, MESSAGES]) {
     for (const data of bad)
-      await world.during(all[1].node.requests.request(all[0].name, handler, data))
+      await world.during(all[1].node.requests.request(all[0].name, handler, data).catch(String))
   }
   expect([all[0].cluster.stats().malformed, await winners(all, 'job')]).toEqual([12, 1])
 })

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
+import { anything } from '../../src/common/shapes.ts'
 import type { Cluster } from '../../src/index.ts'
 import { Limiters } from '../../src/limiter/limiters.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
@@ -107,7 +108,7 @@ it('a join makes the other processes talk to the newcomer, and not to each other
   await each(200, (user) => logins.take(`${user}`))
   await world.advance(2_000)
   let announcements = 0
-  all[0].node.state.watch('limiter', (member) => {
+  all[0].node.state.watch('limiter', anything, (member) => {
     if (all.some(({ name }) => name === member)) announcements++
   })
   const newcomer = await world.join()

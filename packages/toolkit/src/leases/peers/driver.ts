@@ -71,13 +71,13 @@ export class Driver implements Feature, Host {
         for (const message of messages) machine.receive(from, message)
       }),
     )
-    const announced = (member: string, _id: string, value: unknown): void => {
-      if (member === node.self.name || value === undefined) return
-      if (isHistory(value)) this.call((machine) => machine.learn(value))
-      else node.countMalformed()
+    const announced = (member: string, _id: string, history: History | undefined): void => {
+      if (member !== node.self.name && history) this.call((machine) => machine.learn(history))
     }
-    state.watch(ANNOUNCEMENT, announced)
-    for (const { member, id, value } of state.list(ANNOUNCEMENT)) announced(member, id, value)
+    state.watch(ANNOUNCEMENT, isHistory, announced)
+    for (const { member, id, value } of state.list(ANNOUNCEMENT)) {
+      if (isHistory(value)) announced(member, id, value)
+    }
     const reconsider = (): void => this.run((machine) => machine.reconsider())
     const reconsiderSoon = oncePerTurn(node.clock, reconsider)
     capabilities.watch('epochs', () => {

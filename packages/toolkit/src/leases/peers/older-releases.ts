@@ -4,6 +4,17 @@
 // If that majority has a newer process in it, that one votes only for what the present epoch has
 // granted. To cover majorities without one, newer callers also reserve each name at the older
 // processes. Claims are copied both ways, so that they outlast a deploy or a rollback.
+import {
+  either,
+  fields,
+  flag,
+  integer,
+  list,
+  number,
+  optional,
+  text,
+  tuple,
+} from '../../common/shapes.ts'
 import { every, sleep, within } from '../../common/timing.ts'
 import type { Feature } from '../../node/feature.ts'
 import type { ClusterNode } from '../../node/node.ts'
@@ -15,7 +26,6 @@ import { ClaimsFullError, noQuorum, UnconfirmedClaimError } from './errors.ts'
 import type { ClaimOutcome } from './machine/claim-client.ts'
 import { TRAVEL_MS } from './machine/claim-log.ts'
 import { type LeaseOutcome, Ticket } from './machine/lease-client.ts'
-import { fields, integer, list, number, optional, text, tuple } from './machine/validate.ts'
 import { instanceOf, isProcessId } from './protocol.ts'
 
 export const VOTE = 'hearsay:claim'
@@ -41,7 +51,7 @@ interface Reserve {
   readonly instance?: string
   readonly token?: number
 }
-type Claim = readonly [key: string, leftMs: number, holder?: string]
+type Claim = readonly [key: string, leftMs: number, holder?: string | undefined]
 type Reservation = readonly [key: string, leftMs: number, id: string, instance: string]
 type VoteRequest =
   | { readonly lend: Reserve }
@@ -67,14 +77,31 @@ interface Page extends Pick<Pull, 'cursor' | 'instance'> {
   readonly token: number
 }
 
-const claims = list(tuple(text, number, optional(text)))
-const isLend = fields({
-  lend: fields({ key: text, id: text, agoMs: number, token: optional(integer) }),
+const claims = list<Claim>(tuple(text, number, optional(text)))
+const isReserve = fields<Reserve>({
+  key: text,
+  id: text,
+  agoMs: number,
+  view: optional(text),
+  instance: optional(text),
+  token: optional(integer),
 })
+const isLend = fields({ lend: isReserve })
 const isBack = fields({ back: fields({ key: text, id: text }) })
-const isTaken = fields({ taken: claims })
-const isPull = fields({ cursor: number, copies: list(tuple(text, number, text)) })
-const isPage = fields({ cursor: number, instance: text, token: integer, claims })
+const isVoteRequest = either(isLend, isBack, fields({ taken: claims }))
+const isPull = fields<Pull>({
+  cursor: number,
+  instance: text,
+  wantsReservations: flag,
+  copies: list(tuple(text, number, text, text)),
+})
+const isPage = fields<Page>({
+  cursor: number,
+  instance: text,
+  token: integer,
+  claims,
+  isLast: flag,
+})
 
 /** How far claims have been copied between this process and an older one. */
 class Transfer {
@@ -102,15 +129,13 @@ export class OlderReleases implements Feature {
 
   start(): void {
     const { node } = this
-    node.requests.handle(VOTE, (request: VoteRequest): unknown => {
-      if (isLend(request) && 'lend' in request) return this.lend(request.lend)
-      if (isBack(request) && 'back' in request) return this.back(request.back.key, request.back.id)
-      if (isTaken(request) && 'taken' in request) return this.take(request.taken)
-      return node.countMalformed()
+    node.requests.handle(VOTE, isVoteRequest, (request): unknown => {
+      if (isLend(request)) return this.lend(request.lend)
+      return isBack(request)
+        ? this.back(request.back.key, request.back.id)
+        : this.take(request.taken)
     })
-    node.requests.handle(PULL, (request: Pull, { from }) =>
-      isPull(request) ? this.serve(from, request) : node.countMalformed(),
-    )
+    node.requests.handle(PULL, isPull, (request, { from }) => this.serve(from, request))
     node.departures.add((name, instanceId, how) => {
       this.transfers.delete(name)
       for (const [key, { ticket }] of this.proxied) {
@@ -404,12 +429,11 @@ export class OlderReleases implements Feature {
   private async pull(name: string, transfer: Transfer): Promise<boolean> {
     const { cursor, instance } = transfer
     const request: Pull = { cursor, instance, wantsReservations: false, copies: [] }
-    const answer = await this.ask(name, PULL, request)
-    if (!isPage(answer)) {
-      if (answer !== undefined) this.node.countMalformed()
+    const page = await this.ask(name, PULL, request)
+    if (!isPage(page)) {
+      if (page !== undefined) this.node.countMalformed()
       return false
     }
-    const page = answer as Page
     const { table } = this.driver.machine.acceptor
     if (page.claims.length > 0 && !this.driver.hasRoom('copy')) return false
     for (const entry of page.claims) this.import(entry)

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { OutgoingResponse } from '@hearsay/memberlist/links'
+import type { Content, OutgoingResponse } from '@hearsay/memberlist/links'
 import { BYTES } from '../../codec/values.ts'
 import type { Capability } from '../../node/capabilities.ts'
 import type { ClusterNode } from '../../node/node.ts'
@@ -86,12 +86,9 @@ export class Peers {
     answer: (request: Request) => Uint8Array | Promise<Uint8Array>,
   ): void {
     const given = (data: Uint8Array): OutgoingResponse => ({ outcome: 'value', form: BYTES, data })
-    this.node.requests.respond(handler, ({ data }) => {
-      const request = decode(data)
-      if (request === undefined) {
-        this.node.countMalformed()
-        return { outcome: 'no-handler', form: BYTES, data: new Uint8Array(0) }
-      }
+    const decodeData = ({ form, data }: Content): Request | undefined =>
+      form === BYTES ? decode(data) : undefined
+    this.node.requests.respond(handler, decodeData, (request) => {
       const result = answer(request)
       return result instanceof Promise ? result.then(given) : given(result)
     })

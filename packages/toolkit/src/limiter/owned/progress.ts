@@ -1,3 +1,4 @@
+import { anything } from '../../common/shapes.ts'
 import { Condition } from '../../common/timing.ts'
 import type { Capability } from '../../node/capabilities.ts'
 import type { ClusterNode } from '../../node/node.ts'
@@ -48,10 +49,10 @@ export class Progress {
     this.handler = `hearsay:${scope.name}:settled`
     this.digest = digest
     this.advanced = new Condition(node.clock)
-    node.requests.handle(this.handler, (_: unknown, { from }) =>
+    node.requests.handle(this.handler, anything, (_, { from }) =>
       this.advanced.until(() => this.isSettledFor(from), WAIT_MS),
     )
-    node.state.watch(scope.name, (member, id, value, former) => {
+    node.state.watch(scope.name, anything, (member, id, value, former) => {
       this.cached = undefined
       if (id !== scope.name || former === undefined || member === node.self.name) return
       if (this.areBothOwners(member) && value === digest()) this.settled.add(member)

@@ -1,4 +1,5 @@
-import { HearsayError } from '../../../common/errors.ts'
+import type { HearsayError } from '../../../common/errors.ts'
+import { list, number, text, tuple } from '../../../common/shapes.ts'
 import { within } from '../../../common/timing.ts'
 import type { Legacy } from '../../../limiter/owned/kind.ts'
 import type { OwnedState } from '../../../limiter/owned/owned-state.ts'
@@ -8,6 +9,8 @@ import type { Row } from '../throttler-wire.ts'
 const HIT = 'hearsay:throttler:hit'
 const FETCH = 'hearsay:throttler:fetch'
 const STORE = 'hearsay:throttler:store'
+const isHit = tuple(text, number, number, number)
+const areRows = list(isRow)
 
 /**
  * Release 0.3 sends JSON rows. It adds up the hits that it receives, so an entry leaves the log
@@ -19,33 +22,28 @@ export function legacyHits(
 ): Legacy<Hit, Recorded, Copy> {
   const { node } = state
   const { requests } = node
-  const refuse = (): never => {
-    node.countMalformed()
-    throw new HearsayError('ERR_DATA', 'The request is malformed.')
-  }
   const remove = (key: string): Row[] => {
     const copy = log.copy(key)
     log.entries.delete(key)
     return copy ? [[key, copy.resetsMs, copy.blockedMs, ...copy.hitsMs]] : []
   }
-  const add = (rows: unknown): void => {
-    if (!Array.isArray(rows) || !rows.every(isRow)) refuse()
-    for (const [key, resetsMs, blockedMs, ...more] of rows as Row[]) {
+  const add = (rows: readonly Row[]): void => {
+    for (const [key, resetsMs, blockedMs, ...more] of rows) {
       const { version = 0, hitsMs = [] } = log.copy(key) ?? {}
       const all = hitsMs.concat(more).sort((one, other) => one - other)
       log.merge({ key, version: version + 1 + more.length, resetsMs, blockedMs, hitsMs: all })
     }
-    state.handover.check((rows as Row[]).map(([key]) => ({ key })))
+    state.handover.check(rows.map(([key]) => ({ key })))
   }
-  requests.handle(HIT, async (row: unknown) => {
-    const [key, ttlMs, limit, blockMs] = isRow(row) && row.length === 4 ? row : refuse()
+  const addFetched = (rows: unknown): void => (areRows(rows) ? add(rows) : node.countMalformed())
+  requests.handle(HIT, isHit, async ([key, ttlMs, limit, blockMs]) => {
     const [{ reserved: _, ...record }] = await state.forward([
       { key, ttlMs, limit, blockMs, reserve: 0 },
     ])
     return record
   })
-  requests.handle(FETCH, (key: unknown) => (typeof key === 'string' ? remove(key) : refuse()))
-  requests.handle(STORE, add)
+  requests.handle(FETCH, text, remove)
+  requests.handle(STORE, areRows, add)
   return {
     count(member, hits, timeoutMs) {
       const ask = ({ key, ttlMs, limit, blockMs }: Hit) =>
@@ -54,7 +52,7 @@ export function legacyHits(
     },
     fetch(member, keys, timeoutMs) {
       // A late answer is the only copy, so it is still added after the hit has stopped waiting.
-      const answers = keys.map((key) => requests.request(member, FETCH, key).then(add))
+      const answers = keys.map((key) => requests.request(member, FETCH, key).then(addFetched))
       return within(node.clock, timeoutMs, Promise.allSettled(answers))
     },
     async store(member, copies, timeoutMs) {

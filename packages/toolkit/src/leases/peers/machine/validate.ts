@@ -1,39 +1,21 @@
+import {
+  type Check,
+  fields,
+  flag,
+  integer,
+  list,
+  number,
+  optional,
+  text,
+  tuple,
+  where,
+} from '../../../common/shapes.ts'
 import type { History } from './epochs.ts'
 import type { Bodies, Message } from './messages.ts'
 
-export type Check = (value: unknown) => boolean
-
-export const text: Check = (value) => typeof value === 'string'
-export const number: Check = Number.isFinite
-export const integer: Check = Number.isSafeInteger
-const flag: Check = (value) => typeof value === 'boolean'
-
-export function optional(check: Check): Check {
-  return (value) => value === undefined || check(value)
-}
-
-export function list(check: Check): Check {
-  return (value) => Array.isArray(value) && value.every(check)
-}
-
-export function tuple(...checks: Check[]): Check {
-  return (value) => Array.isArray(value) && checks.every((check, index) => check(value[index]))
-}
-
-export function fields(checks: Readonly<Record<string, Check>>): Check {
-  const entries = Object.entries(checks)
-  return (value) => {
-    if (typeof value !== 'object' || value === null) return false
-    for (const [name, check] of entries) {
-      if (!check((value as Record<string, unknown>)[name])) return false
-    }
-    return true
-  }
-}
-
 const epoch = fields({
   number: integer,
-  acceptors: (value) => list(text)(value) && (value as unknown[]).length > 0,
+  acceptors: where(list(text), ({ length }) => length > 0),
   minimum: integer,
   lineage: integer,
 })
@@ -97,11 +79,11 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
   copied: { cursor: integer },
 }
 const checks = new Map<unknown, Check>(
-  Object.entries(bodies).map(([type, each]) => [type, fields(each)]),
+  Object.entries(bodies).map(([type, each]) => [type, fields<object>(each)]),
 )
 
 export function isMessage(value: unknown): value is Message {
   return checks.get((value as Partial<Message> | null | undefined)?.type)?.(value) ?? false
 }
 
-export const isHistory = history as (value: unknown) => value is History
+export const isHistory = history as Check<History>
