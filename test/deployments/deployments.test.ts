@@ -81,7 +81,7 @@ describe('random deployments', () => {
     })
     const { violations } = await runSeed(1, plan)
     const expected = Object.keys(checkers).filter(
-      (name) => !['failover', 'waits', 'recovery'].includes(name),
+      (name) => !['failover', 'recovery'].includes(name),
     )
     expect(violations.map((text) => text.split(':')[0]).sort()).toEqual(expected.sort())
   })

@@ -122,8 +122,9 @@ export class Outages {
         if (!reached.has(to) || isWalled) open.cut.add(from, to)
         // A newcomer gets no event for a process that fails before the two have met.
         const hasFailed = (): boolean => alive.some((each) => open.lost.has(each, to))
-        const isNeverSeen =
-          !reached.has(to) && (now - from.startedAt >= BOOTSTRAP_MS - TICK_MS || hasFailed())
+        const hasWaited = !reached.has(to) && now - from.startedAt >= BOOTSTRAP_MS - TICK_MS
+        const isNeverSeen = hasWaited || (!reached.has(to) && hasFailed())
+        open.isLongSplit ||= hasWaited && from.process.node.phase === 'joining'
         if (from !== to && (stuck.includes(to) || (isNeverSeen && !knows(from, to)))) {
           open.lost.add(from, to)
         }

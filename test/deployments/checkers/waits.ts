@@ -46,5 +46,21 @@ export function waits(context: Context): Checker {
       if (!isWon) fail(`${caller.id} could not decide a claim within ${withinMs} ms`)
     }, failed)
   })
-  return { attach: (replica) => fleet.repeat(replica, 6_000, () => call(replica).catch(failed)) }
+
+  /** After a heal or a recovery, new locks may wait for one lease. */
+  const probe = async (): Promise<void> => {
+    const limitMs = fleet.longestLeaseMs + CALM_MS + ROUND_TRIPS * fleet.plan.roundTripMs
+    const locks = fleet.running.map(({ cluster }) =>
+      cluster.lock(`free ${++count}`, () => undefined).catch(allowing(context)),
+    )
+    const late = new Promise((resolve) => fleet.world.after(limitMs, () => resolve('late')))
+    if ((await Promise.race([Promise.all(locks), late])) === 'late') {
+      fail(`afterwards, a free lock took more than ${limitMs} ms`)
+    }
+  }
+
+  return {
+    attach: (replica) => fleet.repeat(replica, 6_000, () => call(replica).catch(failed)),
+    probe,
+  }
 }
