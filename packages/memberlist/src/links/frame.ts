@@ -56,6 +56,8 @@ interface Bodies {
   requests: { requests: readonly Request[] }
   responses: { responses: readonly ReceivedResponse[] }
   cancel: { id: number }
+  /** A one-way message in the application's own encoding. From version 4 on. */
+  direct: { data: Uint8Array }
   /** A piece of a large frame. */
   part: {
     /** The parts of one lane arrive in order. */
@@ -154,6 +156,8 @@ function writeBody(out: ByteWriter, frame: OutgoingFrame): ByteWriter {
       return out.byte(13)
     case 'backlog':
       return out.byte(15).byte(Number(frame.hasBacklog))
+    case 'direct':
+      return out.byte(19).raw(frame.data)
     case 'bye':
       return out.byte(14).byte(byeReasons.indexOf(frame.reason))
   }
@@ -222,6 +226,8 @@ function readBody(from: ByteReader, type: number): Frame | undefined {
       return { type: 'bye', reason: byeReasons.at(from.byte()) ?? 'protocol' }
     case 15:
       return { type: 'backlog', hasBacklog: from.byte() === 1 }
+    case 19:
+      return { type: 'direct', data: from.rest() }
     default:
       return undefined
   }

@@ -253,6 +253,7 @@ export class Links {
       case 'response':
       case 'responses':
       case 'cancel':
+      case 'direct':
         this.requests.received(now, link, frame)
         return true
       case 'part':

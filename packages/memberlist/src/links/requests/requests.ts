@@ -24,7 +24,7 @@ export interface RequestEffects extends ResponderEffects {
 /** Cancels a request. Returns true if it was never sent, so that it cannot have run. */
 export type CancelRequest = (now: number) => boolean
 
-type RequestFrame = FrameOf<'request' | 'requests' | 'response' | 'responses' | 'cancel'>
+type RequestFrame = FrameOf<'request' | 'requests' | 'response' | 'responses' | 'cancel' | 'direct'>
 
 /** Connects the sending and the receiving side of requests to the links of a member. */
 export class Requests {
@@ -87,6 +87,21 @@ export class Requests {
     this.connector.dialIfNeeded(now, peer)
   }
 
+  /**
+   * Writes a one-way message straight to the link, in order with requests. Returns false, and sends
+   * nothing, unless a link of version 4 is open to that instance of the member and has room.
+   */
+  sendDirect(now: number, name: string, instanceId: string, data: Uint8Array): boolean {
+    const { limits } = this
+    const link = this.connector.peers.get(name)?.link
+    if (link?.instanceId !== instanceId || link.version < 4) return false
+    if (data.length > limits.requestBytes || link.lanes.unsentBytes > limits.inFlightBytes)
+      return false
+    this.flush(now)
+    link.send(now, { type: 'direct', data })
+    return true
+  }
+
   respond(now: number, request: IncomingRequest, response: OutgoingResponse): void {
     const { responder } = request as LinkedRequest
     if (!responder.respond(now, request, response)) {
@@ -120,6 +135,9 @@ export class Requests {
         for (const response of frame.responses) requester?.received(response)
         return
       }
+      case 'direct':
+        this.effects.direct?.(link.peer.name, link.instanceId, frame.data)
+        return
       case 'cancel':
         this.responders.get(link)?.cancel(frame.id)
     }

@@ -15,6 +15,8 @@ import {
 export interface ResponderEffects {
   /** A peer's request, for `Links.respond`. */
   requested(request: IncomingRequest): void
+  /** What that instance of a peer has sent with `sendDirect`. */
+  direct?(from: string, instanceId: string, data: Uint8Array): void
 }
 
 /** An incoming request, as only the links know it. */

@@ -15,7 +15,7 @@ import { LinkPort } from './link-port.ts'
 import { LinkSecrets, type LinkSecurity } from './secrets.ts'
 import { type AddressedTail, decodeTail, TAIL_TYPE } from './tail.ts'
 
-/** `deliver` and `requested` get views of the socket's bytes, and must copy what they keep. */
+/** `deliver`, `requested` and `direct` get views of the socket's bytes, and must copy what they keep. */
 export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
   /** The member's name in the cluster. */
   readonly name: string
@@ -208,6 +208,11 @@ export class LinkNode {
   /** Sends a one-way message. @throws MemberlistError ERR_TOO_LARGE */
   send(name: string, handler: string, content: OutgoingContent): void {
     this.links.requests.send(this.clock.now(), name, handler, content)
+  }
+
+  /** Like `send` for bytes, but cheaper. Returns false if the message has to go by `send` instead. */
+  sendDirect(name: string, instanceId: string, data: Uint8Array): boolean {
+    return this.links.requests.sendDirect(this.clock.now(), name, instanceId, data)
   }
 
   /** Writes what waits for these members at once. After a block, that otherwise takes a few turns. */
