@@ -31,6 +31,7 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
     hasMore: fc.boolean(),
   }),
   fc.record({ type: fc.constant('backlog' as const), hasBacklog: fc.boolean() }),
+  fc.record({ type: fc.constant('direct' as const), data }),
   fc.record({ type: fc.constant('subscribe' as const), announcement }),
   fc.record({ type: fc.constant('unsubscribe' as const), subscriptionId: uint }),
   fc.record({

@@ -82,6 +82,10 @@ export class ClusterNode {
   readonly departures = new Emitter<
     [name: string, instanceId: string | undefined, how: 'left' | 'failed']
   >((error) => this.failed('Removing a member', error))
+  /** Emits what a peer has sent with `sendDirect`. The data is valid only during the call. */
+  readonly direct = new Emitter<[from: string, instanceId: string, data: Uint8Array]>((error) =>
+    this.failed('Reading a message', error),
+  )
   /** Emits when `stop` is first called. */
   readonly stopping = new Emitter<[]>((error) => this.failed('Leaving', error))
   /** Emits when `stop` has handed everything over, and only the goodbye is left. */
@@ -169,6 +173,11 @@ export class ClusterNode {
     return this.links?.incompatibility(name)
   }
 
+  /** Writes a one-way message straight to the link, and returns false if there is none that can take it. */
+  sendDirect(name: string, instanceId: string, data: Uint8Array): boolean {
+    return this.links?.sendDirect(name, instanceId, data) === true
+  }
+
   /** Sends what waits for these members before the application can block again. */
   writeNow(names: readonly string[]): void {
     this.links?.writeNow(names)
@@ -220,6 +229,7 @@ export class ClusterNode {
       deliver: (topic, from, run) => this.pubsub.deliver(topic, from, run),
       gap: (topic, from, reason) => this.pubsub.gap(topic, from, reason),
       warn: (_code, text) => this.logger.warn(text),
+      direct: (from, instanceId, data) => this.direct.emit(from, instanceId, data),
       requested: (incoming) => {
         if (messages?.take(incoming) !== true) this.requests.receive(incoming)
       },

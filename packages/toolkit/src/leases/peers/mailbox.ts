@@ -1,4 +1,5 @@
 import type { ClusterNode } from '../../node/node.ts'
+import { decodeLockFrame, encodeLockFrame } from './lock-frames.ts'
 import type { Message } from './machine/messages.ts'
 import { isMessage } from './machine/validate.ts'
 import { instanceOf, MESSAGES, nameOf, processId } from './protocol.ts'
@@ -14,7 +15,10 @@ type Envelope = readonly [
 /** A burst of requests stays in order, and does not stall the event loop that receives it. */
 const PER_ENVELOPE = 200
 
-/** Carries the state machine's messages, in one envelope for each recipient and turn. */
+/**
+ * Carries the state machine's messages, in one envelope for each recipient and turn. Those of locks go
+ * as a binary frame instead, if the link to the recipient can take one.
+ */
 export class Mailbox {
   private readonly node: ClusterNode
   private readonly relays: () => readonly string[]
@@ -29,8 +33,7 @@ export class Mailbox {
 
   listen(receive: (from: string, messages: readonly Message[]) => void): void {
     const { node } = this
-    node.requests.handle(MESSAGES, (envelope: unknown, { from }) => {
-      if (!isEnvelope(envelope)) return node.countMalformed()
+    node.requests.handle(MESSAGES, isEnvelope, (envelope, { from }) => {
       const [instanceId, recipient, messages, origin] = envelope
       const name = nameOf(recipient)
       if (name !== node.self.name) {
@@ -38,6 +41,13 @@ export class Mailbox {
       } else if (instanceOf(recipient) === node.instanceId) {
         receive(processId(origin ?? from, instanceId), messages)
       }
+    })
+    const recipient = processId(node.self.name, node.instanceId)
+    node.direct.add((from, instanceId, frame) => {
+      const sender = processId(from, instanceId)
+      const messages = decodeLockFrame(frame, { sender, recipient })
+      if (messages === undefined) node.countMalformed()
+      else receive(sender, messages)
     })
   }
 
@@ -63,23 +73,25 @@ export class Mailbox {
     this.outgoing = new Map()
     for (const [to, messages] of outgoing) {
       for (let first = 0; first < messages.length; first += PER_ENVELOPE) {
-        this.post(to, messages.slice(first, first + PER_ENVELOPE))
+        this.post(self, to, messages.slice(first, first + PER_ENVELOPE))
       }
     }
   }
 
-  private post(to: string, messages: readonly Message[]): void {
+  private post(self: string, to: string, messages: readonly Message[]): void {
     const { node } = this
     const name = nameOf(to)
     if (node.membership.get(name) === undefined) return
-    const envelope: Envelope = [node.instanceId, to, messages]
     const isCut = node.isLost(name) && !node.membership.isStuck(name)
     const relays = isCut ? this.relays() : []
-    if (relays.length === 0) node.requests.send(name, MESSAGES, envelope)
-    else {
+    if (relays.length > 0) {
       const relay = relays[Math.floor(node.random() * relays.length)]
       node.requests.send(relay, MESSAGES, [node.instanceId, to, messages, node.self.name])
+      return
     }
+    const frame = encodeLockFrame(messages, { sender: self, recipient: to })
+    if (frame !== undefined && node.sendDirect(name, instanceOf(to), frame)) return
+    node.requests.send(name, MESSAGES, [node.instanceId, to, messages] satisfies Envelope)
   }
 }
 

@@ -1,0 +1,48 @@
+import { Buffer } from 'node:buffer'
+import { describe, expect, it } from 'vitest'
+import { linkLimits } from '../../src/links/limits.ts'
+import { Network } from './network.ts'
+
+const idOf = (index) => index.toString(16).padStart(16, '0')
+
+function linked(version?: number) {
+  const network = new Network()
+  if (version !== undefined) network.versions.set('b', version)
+  const [a, b] = network.meet('a', 'b')
+  a.ask('b', 'open the link')
+  network.run(1_000)
+  const send = (data, instanceId = idOf(1)) =>
+    a.links.requests.sendDirect(network.now, 'b', instanceId, Buffer.from(data))
+  return { network, a, b, send }
+}
+
+describe('a direct frame', () => {
+  it('names the instance at the other end of its link, and keeps its order with requests', () => {
+    const { network, a, b, send } = linked()
+    a.send('b', 'before')
+    expect(send('frame')).toBe(true)
+    a.send('b', 'afterwards')
+    network.run(1_000)
+    expect(b.direct).toEqual([{ from: 'a', instanceId: idOf(0), text: 'frame', afterRequests: 2 }])
+    expect(b.requests).toHaveLength(3)
+  })
+
+  it('is not sent to a peer of version 3, to another instance, or without a link', () => {
+    expect(linked(3).send('frame')).toBe(false)
+    const { network, b, send } = linked()
+    expect(send('frame', idOf(2))).toBe(false)
+    b.crash()
+    network.run(1_000)
+    expect(send('frame')).toBe(false)
+  })
+
+  it('is refused once the peer has stopped reading', () => {
+    const { network, send } = linked()
+    network.setCut('a', 'b', true)
+    const data = Buffer.alloc(1024 * 1024)
+    const results = Array.from({ length: 80 }, () => send(data))
+    const sentBytes = results.filter(Boolean).length * data.length
+    expect(results.at(-1)).toBe(false)
+    expect(sentBytes).toBeLessThanOrEqual(linkLimits.inFlightBytes + 2 * data.length)
+  })
+})
