@@ -16,6 +16,17 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const forNode = { format: 'cjs', entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs' }
 const forBundlers = { format: 'esm', entryFileNames: '[name].js', chunkFileNames: '[name].js' }
 
+/**
+ * V8 keeps the source of every module in memory, at two bytes a character unless all are ASCII. So
+ * comments are left out, except licence notices and hints for bundlers. Names and lines stay, so
+ * that a stack trace can be read.
+ */
+const lean = {
+  comments: { legal: true, annotation: true, jsdoc: false },
+  minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
+  minifyInternalExports: false,
+}
+
 /** The folders below packages/ that are published. */
 export const published = readdirSync(join(root, 'packages')).filter(
   (name) => existsSync(join(root, 'packages', name, 'package.json')) && !manifest(name).private,
@@ -55,7 +66,7 @@ async function buildPackage(name, plugins) {
   })
   const files = new Set()
   for (const options of outputs) {
-    const { output } = await bundle.write({ ...options, dir: join(folder, 'dist') })
+    const { output } = await bundle.write({ ...lean, ...options, dir: join(folder, 'dist') })
     for (const { fileName } of output) files.add(fileName)
   }
   await bundle.close()
@@ -124,6 +135,7 @@ function common(name) {
     platform: 'node',
     tsconfig: join(root, 'tsconfig.base.json'),
     transform: { target: 'node20.19' },
+    experimental: { attachDebugInfo: 'none' },
     // What is not installed with the package becomes part of it.
     external: isInstalledWith(name),
   }
@@ -157,20 +169,21 @@ function written(modules) {
   }
 }
 
-/** What the member's thread runs, as a URL that holds it. */
+/** What the member's thread runs, as the text of one CommonJS module. */
 async function memberProgram() {
   const bundle = await rolldown({
     ...common('toolkit'),
     input: join(root, 'packages/toolkit/src/runtime/member/worker.ts'),
   })
-  // Names stay, so that a stack trace can be read.
-  const minify = { compress: false, mangle: false, codegen: { removeWhitespace: true } }
-  const { output } = await bundle.generate({ format: 'esm', codeSplitting: false, minify })
+  const { output } = await bundle.generate({
+    format: 'cjs',
+    strict: true,
+    codeSplitting: false,
+    comments: { ...lean.comments, annotation: false },
+    minify: { ...lean.minify, codegen: { removeWhitespace: true, asciiOnly: true } },
+  })
   await bundle.close()
-  return `const program = ${JSON.stringify(output[0].code)}
-    export const workerProgram = () =>
-      new URL('data:text/javascript,' + encodeURIComponent(program))
-    export const isSource = false`
+  return `export const workerProgram = () => ${JSON.stringify(output[0].code)}`
 }
 
 /** What the reports of the simulator have in them. */

@@ -3,7 +3,7 @@ import type { Memberlist } from '@hearsay/memberlist'
 import { type Cluster, createCluster } from './cluster.ts'
 import { type Logger, silent } from './config/settings.ts'
 import { ClusterNode } from './node/node.ts'
-import { onThisThread } from './runtime/member/member-thread.ts'
+import { onThisThread } from './runtime/member/this-thread.ts'
 import { nodeRuntime } from './runtime/node-runtime.ts'
 
 export { Cluster } from './cluster.ts'

@@ -2,7 +2,7 @@ import { detached } from '@hearsay/memberlist'
 import type { Cluster } from './cluster.ts'
 import { checkOptions } from './config/options.ts'
 import { clusterSettings, type JoinClusterOptions } from './config/settings.ts'
-import { onThisThread, onWorker } from './runtime/member/member-thread.ts'
+import { onWorker } from './runtime/member/member-thread.ts'
 import { nodeRuntime } from './runtime/node-runtime.ts'
 import { watchOtherThreads } from './runtime/other-threads.ts'
 import { watchProcessEnd } from './runtime/process-end.ts'
@@ -21,7 +21,10 @@ export function openCluster(options: JoinClusterOptions, leaving: () => void): P
 async function open(options: JoinClusterOptions, leaving: () => void): Promise<Cluster> {
   checkOptions(options)
   const settings = clusterSettings(options)
-  const runtime = nodeRuntime(settings.thread ? onWorker : onThisThread)
+  // With a worker, this thread does not need the code of the gossip protocol.
+  const runtime = nodeRuntime(
+    settings.thread ? onWorker : (await import('./runtime/member/this-thread.ts')).onThisThread,
+  )
   const { cluster, node, started } = startCluster(settings, runtime)
   node.stopping.add(leaving)
   // The process may be asked to end while it joins, when others know it already, and while it leaves.

@@ -1,9 +1,7 @@
-import { Worker } from 'node:worker_threads'
-import type { Memberlist } from '@hearsay/memberlist'
+import { Worker, type WorkerOptions } from 'node:worker_threads'
 import type { AddressedTail } from '@hearsay/memberlist/links'
-import { MemberHost } from './host.ts'
 import type { FromMember, ToMember } from './messages.ts'
-import { isSource, workerProgram } from './worker-program.ts'
+import { workerProgram } from './worker-program.ts'
 
 /** The connection to the member, wherever it runs. */
 export interface MemberThread {
@@ -17,16 +15,19 @@ export interface MemberThread {
 const START_MS = 30_000
 const TICK_MS = 1_000
 
+/**
+ * Runs the program's text as a CommonJS module that needs only Node's own modules. That takes 4 MiB
+ * less than a `data:` URL, and unlike `new Function` it works where code generation is disallowed.
+ */
+const LOADER = `
+  const load = (name) => process.getBuiltinModule(name)
+  const { program } = load('node:worker_threads').workerData
+  load('node:vm').compileFunction(program, ['require'], { filename: 'hearsay-worker.cjs' })(load)`
+
 /** Runs the member on a worker thread, which does not keep the process alive. */
 export function onWorker(hear: (message: FromMember) => void): MemberThread {
   const hasLeft = new Int32Array(new SharedArrayBuffer(4))
-  // What `--import` or NODE_OPTIONS loads may join the cluster. On this thread it would do so again,
-  // and start the next thread. And no thread accepts `--input-type`.
-  const bare = !isSource && { execArgv: [], env: { ...process.env, NODE_OPTIONS: '' } }
-  const options = { name: 'hearsay', ...bare, workerData: { hasLeft } }
-  // Not `new Worker(…)`: `next build` looks for that to find the thread's program. It cannot know this
-  // address, takes all files of the package instead, and fails at the first one with types.
-  const worker = Reflect.construct(Worker, [workerProgram(), options]) as Worker
+  const worker = startWorker(hasLeft)
   const send = (message: ToMember): void => {
     worker.postMessage(message)
   }
@@ -59,21 +60,20 @@ export function onWorker(hear: (message: FromMember) => void): MemberThread {
   }
 }
 
-/**
- * On the application's own thread, for as long as that is not busy.
- * @param given a member that the application runs itself
- */
-export function onThisThread(
-  hear: (message: FromMember) => void,
-  given?: Memberlist,
-): MemberThread {
-  const host = new MemberHost(hear, false, given)
-  return {
-    send: (message) => {
-      void host.hear(message)
-    },
-    // Packets that are sent now would not leave the exiting process.
-    leaveNow: () => undefined,
-    stop: () => Promise.resolve(),
-  }
+function startWorker(hasLeft: Int32Array): Worker {
+  // Not `new Worker(…)`: `next build` looks for that to find the thread's program. It cannot know this
+  // address, takes all files of the package instead, and fails at the first one with types.
+  const start = (entry: string | URL, options: WorkerOptions): Worker =>
+    Reflect.construct(Worker, [entry, { name: 'hearsay', ...options }]) as Worker
+  const program = workerProgram()
+  // From the sources, the thread needs the flags of this process, since one of them loads TypeScript.
+  if (typeof program !== 'string') return start(program, { workerData: { hasLeft } })
+  return start(LOADER, {
+    eval: true,
+    workerData: { hasLeft, program },
+    // What `--import` or NODE_OPTIONS loads may join the cluster. On this thread it would do so again,
+    // and start the next thread. And no thread accepts `--input-type`.
+    execArgv: [],
+    env: { ...process.env, NODE_OPTIONS: '' },
+  })
 }
