@@ -25,6 +25,15 @@ describe('the memory budget', () => {
     expect([bytes, shares.calls.bytes, shares.adapters.bytes]).toEqual([32 * MIB, 8 * MIB, MIB])
   })
 
+  it('says that one name can get half only of the shares that have this limit', () => {
+    const { memory } = nodeParts({ now: () => 0 }, 64 * MIB)
+    memory.shares.calls.admit(0, 8 * MIB)
+    memory.shares.maps.reserve(16 * MIB)
+    expect(memory.reasons()[0].message).toContain(
+      'calls (0 of 8 MiB in use; one name can get half), maps (16 of 16 MiB in use).',
+    )
+  })
+
   it('reports pressure before it refuses a lock, and recovers', async () => {
     const { world, all } = await withHeaps(16)
     const [{ cluster }] = all

@@ -72,6 +72,8 @@ export class Share {
   readonly maxBytes: number
   bytes = 0
   refused = 0
+  /** Whether it limits each name, with `admit`. */
+  hasNames = false
   private readonly pool: Pool
   private readonly meters: { readonly read: () => number; bytes: number }[] = []
   private pressedAt = Number.NEGATIVE_INFINITY
@@ -114,6 +116,7 @@ export class Share {
    */
   admit(bytes: number, heldBytes: number): boolean {
     const { room } = this
+    this.hasNames = true
     if (isNearAllowance(heldBytes, room)) {
       this.pressedAt = this.pool.clock.now()
       this.othersBytes = this.bytes - heldBytes
@@ -220,7 +223,7 @@ function isNearAllowance(heldBytes: number, room: number): boolean {
 
 const ADVICE = 'Reduce the load, add processes, or raise the heap limit with --max-old-space-size.'
 
-function describe({ name, bytes, maxBytes }: Share): string {
+function describe({ name, bytes, maxBytes, hasNames }: Share): string {
   const [used, most] = [bytes, maxBytes].map((each) => Math.ceil(each / 2 ** 20))
-  return `${name} (${used} of ${most} MiB in use; one name can get half)`
+  return `${name} (${used} of ${most} MiB in use${hasNames ? '; one name can get half' : ''})`
 }
