@@ -1,4 +1,5 @@
 import { addressText, isLoopback } from '../configuration/address.ts'
+import { isPrintable } from '../output/printable.ts'
 import type { VerdictJson } from './schemas.ts'
 import type { MemberInfo } from './snapshot.ts'
 
@@ -16,7 +17,12 @@ export function namesText(names: readonly string[]): string {
 }
 
 export function shellQuote(name: string): string {
-  return /^[\w./:=@%,+-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`
+  if (/^[\w./:=@%,+-]+$/.test(name)) return name
+  if (isPrintable(name)) return `'${name.replaceAll("'", "'\\''")}'`
+  // A terminal must not get control characters, and a shell reads escapes only in $'…'.
+  const bytes = Buffer.from(name).toString('latin1')
+  const escaped = (byte: string): string => `\\x${Buffer.from(byte, 'latin1').toString('hex')}`
+  return `$'${bytes.replace(/[^ -~]|['\\]/g, escaped)}'`
 }
 
 /** A last argument that the command must not take for an option. */
@@ -26,7 +32,9 @@ function operand(text: string): string {
 
 /** Runs the command on the member's machine. */
 function onMachine({ host }: Place, command: string): string {
-  return isLoopback(host) ? command : `ssh ${host} ${command}`
+  if (isLoopback(host)) return command
+  // The shell at the other end parses the command again.
+  return `ssh ${host} ${command.includes("'") ? shellQuote(command) : command}`
 }
 
 /** Runs the command in the member's container, or on its machine. */
@@ -68,7 +76,8 @@ function commandFor(task: Task, place: Place): string | undefined {
 }
 
 function step(text: string, command?: string): Step {
-  return command === undefined ? { text } : { text, command }
+  // A shell cuts an argument off at a null byte, which would give it another name.
+  return command === undefined || command.includes('\\x00') ? { text } : { text, command }
 }
 
 const processorTime = (info: Place): Step =>

@@ -1,4 +1,6 @@
+import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
+import { steps } from '../../src/diagnosis/advice.ts'
 import { reportSchema } from '../../src/diagnosis/report.ts'
 import { verdictsOf } from '../../src/diagnosis/verdicts.ts'
 import { FakeInspector } from '../fakes/fake-inspector.ts'
@@ -33,10 +35,29 @@ test('a lock with waiters, a stuck object and a failed job each get a verdict wi
     ['job-failed', 'The last run of the job "report" failed at web-1.'],
   ])
   expect(found[0].steps.map(({ command }) => command)).toEqual([
-    "hearsay locks 'invoice:\u001b[2J7'",
+    "hearsay locks $'invoice:\\x1b[2J7'",
     undefined,
     'kubectl delete pod web-1',
   ])
+})
+
+test.skipIf(process.platform === 'win32').each(['a\nb', "it's\t\\n", '锁\u202e\u001bf', 'a b;c'])(
+  'a suggested command gives the shell the name %j, also through ssh',
+  (name) => {
+    const stubs =
+      'hearsay() { printf %s "$2"; }; df() { printf %s "$2"; }; ssh() { shift; eval "$*"; }'
+    const place = { host: '10.0.0.1' }
+    for (const { command } of [steps.failed(name, place)[2], steps.store(name, place)[0]]) {
+      expect(command).toMatch(/^[ -~]+$/)
+      expect(execFileSync('bash', ['-c', `${stubs}; ${command}`]).toString()).toBe(name)
+    }
+  },
+)
+
+test('no command is suggested for a name that a shell would cut short', () => {
+  expect(steps.failed('web\0-1', { host: '10.0.0.1' })[2]).toEqual({
+    text: 'Gone for good? Dismiss it.',
+  })
 })
 
 test('a lock that nobody waits for, and the failure of a job that no longer runs, are no finding', () => {
