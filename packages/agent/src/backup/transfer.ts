@@ -1,6 +1,6 @@
 // Reads and writes entries through calls that the agents of every release have.
 import { kvLimits } from '@hearsay/kv'
-import { type ApiClient, type Call, namePath } from '../client/api-client.ts'
+import { type ApiClient, type Call, fitsPath, namePath } from '../client/api-client.ts'
 import { keyPath, queryText } from '../commands/kv-key.ts'
 import { pages } from '../commands/kv-read.ts'
 import { CommandFailure } from '../failure.ts'
@@ -104,10 +104,6 @@ type Query = Parameters<typeof queryText>[0]
 /** The first release takes a key only in the path. */
 function pathOf(key: string, query: Query): string {
   return fitsPath(key) ? `/v1/kv/${namePath(key)}${queryText(query)}` : keyPath(key, query)
-}
-
-function fitsPath(key: string): boolean {
-  return !['', '.', '..'].includes(key)
 }
 
 function hasCode(error: unknown, code: string): boolean {

@@ -6,7 +6,7 @@ import { buffer } from 'node:stream/consumers'
 import { bytesFromText } from '@hearsay/memberlist'
 import type { z } from 'zod'
 import { systemCode } from '../agent/private-file.ts'
-import { CommandFailure, exitCodes } from '../failure.ts'
+import { CommandFailure, exitCodes, usageFailure } from '../failure.ts'
 import { problemSchema } from '../http/schemas.ts'
 import { printable } from '../output/printable.ts'
 import { partsOf } from '../output/streams.ts'
@@ -151,8 +151,18 @@ const reasons: Readonly<Record<string, string>> = {
   EPROTO: 'it does not speak TLS',
 }
 
-/** A name or key as part of a path, percent-encoded. */
+/** A URL drops these parts of a path, so the request would go to another route. */
+export function fitsPath(name: string): boolean {
+  return !['', '.', '..'].includes(name)
+}
+
+/** A name or key as part of a path, percent-encoded. @throws CommandFailure with exit code 2 */
 export function namePath(name: string): string {
+  if (!fitsPath(name)) {
+    throw name === ''
+      ? usageFailure('The name is empty.', 'If it comes from a variable, set that.', 'ERR_NAME')
+      : usageFailure(`The command line cannot use the name "${name}".`, undefined, 'ERR_NAME')
+  }
   // It need not be UTF-8.
   return Buffer.from(bytesFromText(name))
     .toString('latin1')

@@ -1,3 +1,4 @@
+import { createTestNetwork } from 'hearsay/testing'
 import { expect, test } from 'vitest'
 import { listening } from './listening.ts'
 
@@ -99,6 +100,28 @@ test('map takes names as the program writes them, and only JSON', async () => {
     { action: 'set', map: 'flags', key: '', value: { a: [1] } },
   ])
   expect((await ask(['map', 'get', 'flags', 'mode'])).stdout).toBe('"fast"\n')
+})
+
+test.each([
+  [['map', 'set', '', 'mode', '1'], 'The name is empty.'],
+  [['map', 'list', ''], 'The name is empty.'],
+  [['limit', 'reset', '', 'ada'], 'The name is empty.'],
+  [['map', 'del', '..', 'mode'], 'The command line cannot use the name "..".'],
+])('%j says what is wrong with the name, and asks nothing', async (words, message) => {
+  const { ask, inspector } = await listening()
+  expect(await ask(words)).toMatchObject({ exitCode: 2, failure: { code: 'ERR_NAME', message } })
+  expect(inspector.asked).toEqual([])
+})
+
+test('map set says that a number is too large', async () => {
+  const { ask, inspector } = await listening()
+  await using network = createTestNetwork()
+  const cluster = await network.join()
+  inspector.maps.ask = ({ map, key, value }) => cluster.map(map).set(key, value)
+  expect((await ask(['map', 'set', 'flags', 'mode', '1e999'])).failure).toMatchObject({
+    code: 'ERR_DATA',
+    hint: expect.stringContaining('A number beyond 1.8e308'),
+  })
 })
 
 test('resetting and setting need the token, and no foreign page may do it', async () => {
