@@ -1,5 +1,6 @@
 // Clocks, addresses and other helpers that our own packages share. This entry point is not public.
 
+export { backoff } from './backoff.ts'
 export { type CancelTimer, type Clock, realTimers, systemClock, within } from './clock.ts'
 export { resolveSettings } from './config.ts'
 export { attached, detached } from './context.ts'

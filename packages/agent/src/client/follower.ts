@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { backoff } from '@hearsay/memberlist/internal'
 import { createParser } from 'eventsource-parser'
 import { readDuration } from '../configuration/duration.ts'
 import { defaulted } from '../configuration/flag.ts'
@@ -58,7 +59,9 @@ async function openAgain(
   signal: AbortSignal,
 ): Promise<IncomingMessage> {
   const deadline = performance.now() + patienceMs
-  for (let waitMs = 100; ; waitMs = Math.min(waitMs * 2, 2_000)) {
+  const pauseMs = backoff(100, 2_000)
+  for (let attempt = 0; ; attempt++) {
+    const waitMs = pauseMs(attempt)
     try {
       return await open()
     } catch (error) {

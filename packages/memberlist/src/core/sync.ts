@@ -1,3 +1,4 @@
+import { backoff } from '../backoff.ts'
 import type { Settings } from '../config.ts'
 import { limits } from '../limits.ts'
 import { writePing } from '../wire/ping.ts'
@@ -38,7 +39,7 @@ const ADDRESSES_PER_REJOIN = 3
 
 /** The pause between two attempts to join. It doubles each time, up to the longest. */
 const FIRST_PAUSE_MS = 1_000
-const LONGEST_PAUSE_MS = 5_000
+const joinPauseMs = backoff(FIRST_PAUSE_MS, 5_000)
 
 const NEVER = Number.POSITIVE_INFINITY
 
@@ -87,8 +88,8 @@ export class Sync {
   private missingAt = NEVER
   /** When the current timer fires. Earlier timers are ignored. */
   private dueAt = NEVER
-  /** The last pause between two attempts to join. 0 unless we are alone. */
-  private pauseMs = 0
+  /** The attempts to join that have been planned. 0 unless we are alone. */
+  private joinAttempts = 0
   /** Until then, no further ping makes us join its sender. */
   private followPingAt = Number.NEGATIVE_INFINITY
 
@@ -126,8 +127,8 @@ export class Sync {
   joinTried(): void {
     if (!this.isAlone()) return
     const { now, random } = this.core
-    this.pauseMs = Math.min(Math.max(FIRST_PAUSE_MS, this.pauseMs * 2), LONGEST_PAUSE_MS)
-    const drawnMs = Math.floor(this.pauseMs / 2) + random('stagger', this.pauseMs)
+    const pauseMs = joinPauseMs(this.joinAttempts++)
+    const drawnMs = Math.floor(pauseMs / 2) + random('stagger', pauseMs)
     this.missingAt = now + Math.min(drawnMs, this.reconnectIntervalMs || NEVER)
     this.arm()
   }
@@ -135,7 +136,7 @@ export class Sync {
   /** This member has pinged us by name, so it takes us for a member of its cluster. */
   pingedBy({ host, port }: Address, name: Span): void {
     const { now } = this.core
-    if (this.pauseMs === 0 || !this.isAlone() || this.reconnectIntervalMs === 0) return
+    if (this.joinAttempts === 0 || !this.isAlone() || this.reconnectIntervalMs === 0) return
     if (name.length === 0 || now < this.followPingAt) return
     this.followPingAt = now + FIRST_PAUSE_MS
     this.reconnect({ host, port }, name.view())
@@ -241,7 +242,7 @@ export class Sync {
   /** Also resets the pause between attempts to join, once we are not alone. */
   private isAlone(): boolean {
     const isAlone = !this.core.leaving && !this.core.hasCompany
-    if (!isAlone) this.pauseMs = 0
+    if (!isAlone) this.joinAttempts = 0
     return isAlone
   }
 

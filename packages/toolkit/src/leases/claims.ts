@@ -1,3 +1,4 @@
+import { backoff } from '@hearsay/memberlist/internal'
 import { checkName, checkOptionsOf } from '../common/checks.ts'
 import { Emitter } from '../common/emitter.ts'
 import { HearsayError, messageOf } from '../common/errors.ts'
@@ -54,8 +55,7 @@ const QUIET_CALLS = 4
 const CLAIM_BYTES = 1_024
 const TOO_MANY = 'Too many earlier claims wait.'
 const SHORTEST_ATTEMPT_MS = 250
-const FIRST_RETRY_MS = 10
-const LONGEST_RETRY_MS = 500
+const retryMs = backoff(10, 500)
 const WARN_INTERVAL_MS = 10_000
 
 /** The application's claims. Each waits until the store can decide, and none is skipped silently. */
@@ -198,7 +198,7 @@ export class Claims implements Feature {
     }
     let problem: unknown
     let doubt: UnconfirmedClaimError | undefined
-    for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, LONGEST_RETRY_MS)) {
+    for (let retries = 0; ; retries++) {
       const isWon = await attempt().catch((error: unknown) => {
         if (error instanceof ClaimsFullError || error instanceof OtherStoreError) throw error
         if (error instanceof UnconfirmedClaimError) doubt = error
@@ -207,7 +207,8 @@ export class Claims implements Feature {
       })
       if (isWon === false && doubt !== undefined) throw doubt
       if (isWon !== undefined) return isWon
-      if (node.phase !== 'leaving') await node.changed.wait(Math.min(retryMs, Math.ceil(leftMs())))
+      if (node.phase !== 'leaving')
+        await node.changed.wait(Math.min(retryMs(retries), Math.ceil(leftMs())))
       if (leftMs() <= 0 || node.phase === 'leaving') throw problem
     }
   }

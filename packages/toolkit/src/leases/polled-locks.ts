@@ -1,3 +1,4 @@
+import { backoff } from '@hearsay/memberlist/internal'
 import { messageOf } from '../common/errors.ts'
 import { number } from '../common/shapes.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -7,9 +8,8 @@ import { Leases } from './leases.ts'
 import { LockQueue, TICKET } from './lock-queue.ts'
 import type { LockOrder, Waiter } from './lock-waiter.ts'
 
-const FIRST_POLL_MS = 5
 /** The first waiter polls, because a holder that has crashed wakes nobody. */
-const LONGEST_POLL_MS = 500
+const pollMs = backoff(5, 500)
 /** The others poll when the queue stands still, in case those ahead cannot reach the store. */
 const BEHIND_POLL_MS = 2_000
 /** `ifAvailable` does not overtake waiters, but a ticket may have been given up a moment ago. */
@@ -51,7 +51,7 @@ export class PolledLocks implements LockOrder {
     const queue = this.queueOf(name)
     queue.isWanted = true
     waiter.interrupt = () => queue.turn.notify()
-    let pollMs = FIRST_POLL_MS
+    let polls = 0
     const yields = ifAvailable && !(await queue.turn.until(() => queue.isFirst, TICKET_LAG_MS))
     const isBehind = (): boolean => !ifAvailable && !queue.isFirst && !this.backend.isFailing
     let gaveWayAt: number | undefined
@@ -76,8 +76,7 @@ export class PolledLocks implements LockOrder {
         gaveWayAt = queue.moves
       } else if (ifAvailable) break
       else queue.drawTicket()
-      if (!isOver()) await queue.turn.wait(pollMs)
-      pollMs = Math.min(2 * pollMs, LONGEST_POLL_MS)
+      if (!isOver()) await queue.turn.wait(pollMs(polls++))
     }
     this.leave(name)
     return undefined

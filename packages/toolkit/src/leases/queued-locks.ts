@@ -1,3 +1,4 @@
+import { backoff } from '@hearsay/memberlist/internal'
 import { messageOf } from '../common/errors.ts'
 import { anything } from '../common/shapes.ts'
 import { Condition } from '../common/timing.ts'
@@ -11,8 +12,7 @@ import type { LockOrder, Waiter } from './lock-waiter.ts'
 import { OlderReleases } from './peers/older-releases.ts'
 import { PeerStore } from './peers/peer-store.ts'
 
-const FIRST_RETRY_MS = 10
-const LONGEST_RETRY_MS = 500
+const retryMs = backoff(10, 500)
 /** Version 0.2 polls twice a second, and gets a lock only if it then finds nobody in the queue. */
 const GIVE_WAY_MS = 1_200
 
@@ -47,10 +47,10 @@ export class QueuedLocks implements LockOrder {
       waiter.interrupt = () => this.pause.notify()
       await this.pause.until(() => isOver() || !this.older.waitsFor(name), GIVE_WAY_MS)
     }
-    for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, LONGEST_RETRY_MS)) {
+    for (let retries = 0; ; retries++) {
       if (isOver()) return undefined
       // A request that has failed goes to the back of the queue.
-      const waitedMs = retryMs === FIRST_RETRY_MS ? this.clock.now() - waiter.calledAt : 0
+      const waitedMs = retries === 0 ? this.clock.now() - waiter.calledAt : 0
       waiter.problem = backend.obstacle
       try {
         const asking =
@@ -70,7 +70,7 @@ export class QueuedLocks implements LockOrder {
         await peers.release(request)
       }
       waiter.interrupt = () => this.pause.notify()
-      if (!isOver()) await this.pause.wait(retryMs)
+      if (!isOver()) await this.pause.wait(retryMs(retries))
     }
   }
 

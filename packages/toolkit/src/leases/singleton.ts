@@ -1,4 +1,4 @@
-import { detached } from '@hearsay/memberlist/internal'
+import { backoff, detached } from '@hearsay/memberlist/internal'
 import { RESERVED } from '../common/checks.ts'
 import { sleep, within } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -21,8 +21,8 @@ type Role = 'waits' | 'runs' | 'ends'
 const OVERSTAY_MS = 10_000
 /** How long the preferred process has to take a free singleton before the others try. */
 const HEAD_START_MS = 1_500
-const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 30_000
+const restartMs = backoff(1_000, LONGEST_PAUSE_MS)
 
 /**
  * This process's part in one singleton. The lease decides who runs it. The roles that processes
@@ -150,7 +150,7 @@ export class Singleton {
   private async keepRunning(work: Run, lease: Lease, aborted: Promise<unknown>): Promise<void> {
     const { node, name } = this
     const { clock } = node
-    let pauseMs = FIRST_PAUSE_MS
+    let restarts = 0
     while (!lease.signal.aborted) {
       const startedAt = clock.now()
       try {
@@ -158,11 +158,11 @@ export class Singleton {
         return
       } catch (error) {
         if (lease.signal.aborted) return
-        if (clock.now() - startedAt > LONGEST_PAUSE_MS) pauseMs = FIRST_PAUSE_MS
+        if (clock.now() - startedAt > LONGEST_PAUSE_MS) restarts = 0
+        const pauseMs = restartMs(restarts++)
         const consequence = `, and starts again in ${pauseMs} ms`
         node.failed(`The singleton "${name}"`, error, { kind: 'singleton', name }, consequence)
         await Promise.race([sleep(clock, pauseMs), aborted])
-        pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
       }
     }
   }

@@ -1,3 +1,4 @@
+import { backoff } from '@hearsay/memberlist/internal'
 import { checkName } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import { text } from '../common/shapes.ts'
@@ -21,8 +22,7 @@ export interface SingletonStats {
 /** Stops a singleton in this process. It resolves when the run has ended and the lease is free. */
 export type StopSingleton = (() => Promise<void>) & Disposable & AsyncDisposable
 
-const FIRST_POLL_MS = 10
-const LONGEST_POLL_MS = 400
+const pollMs = backoff(20, 400)
 
 const FORMER_NAMES = 1_000
 /** What a singleton takes while it runs, with its lease and signal. */
@@ -40,7 +40,7 @@ export class Singletons implements Feature {
   private readonly pollSoon: () => void
   private runs = 0
   private cancelPoll: CancelTimer | undefined
-  private pollMs = FIRST_POLL_MS
+  private polls = 0
   private isAcquiring = false
   private lastFailed: string | undefined
 
@@ -48,7 +48,7 @@ export class Singletons implements Feature {
     this.node = node
     this.leases = node.use(Leases)
     this.pollSoon = oncePerTurn(node.clock, () => {
-      this.pollMs = FIRST_POLL_MS
+      this.polls = 0
       this.poll()
     })
     node.view.changes.add(this.pollSoon)
@@ -135,8 +135,8 @@ export class Singletons implements Feature {
     }
     if (byName.size === 0 || node.phase === 'leaving') return
     const due = [...byName.values()].filter((singleton) => singleton.isDue())
-    this.pollMs = due.length > 0 ? Math.min(2 * this.pollMs, LONGEST_POLL_MS) : LONGEST_POLL_MS
-    this.cancelPoll = node.clock.after(this.pollMs, () => this.poll())
+    if (due.length === 0) this.polls = Number.POSITIVE_INFINITY
+    this.cancelPoll = node.clock.after(pollMs(this.polls++), () => this.poll())
     if (due.length === 0 || this.isAcquiring) return
     this.runs++
     void this.acquireAndRun(due).finally(() => this.runs--)

@@ -1,4 +1,4 @@
-import { detached } from '@hearsay/memberlist/internal'
+import { backoff, detached } from '@hearsay/memberlist/internal'
 import type { Content, OutgoingResponse } from '@hearsay/memberlist/links'
 import { decodeOne } from '../codec/values.ts'
 import { Queue } from '../common/queue.ts'
@@ -58,7 +58,7 @@ const TOO_LATE = failure('ERR_OVERLOAD', 'its turn came too late to answer in ti
 
 /** How long a running call must have waited for another object before nested calls are let in. */
 const FIRST_PAUSE_MS = 25
-const LONGEST_PAUSE_MS = 400
+const pauseMs = backoff(FIRST_PAUSE_MS, 400)
 
 /** Runs the calls of one open object, in order and in slices. */
 export class CallQueue implements Job {
@@ -134,7 +134,7 @@ export class CallQueue implements Job {
       this.stops.push(
         this.node.requests.respond(this.callee.handler + FINISHING, decodeCall, this.hold),
       )
-      this.unblockAfter(FIRST_PAUSE_MS)
+      this.unblockLater(0)
     }
   }
 
@@ -268,14 +268,15 @@ export class CallQueue implements Job {
   }
 
   /** Letting in every nested call at once could keep a busy object from ever closing. */
-  private unblockAfter(pauseMs: number): void {
+  private unblockLater(attempt: number): void {
     const { clock, slices } = this.node
-    this.cancelTimer = clock.after(Math.max(0, Math.min(pauseMs, this.cutAt - clock.now())), () => {
+    const delayMs = Math.max(0, Math.min(pauseMs(attempt), this.cutAt - clock.now()))
+    this.cancelTimer = clock.after(delayMs, () => {
       const now = clock.now()
       if (now >= this.cutAt) return this.cut(CUT_OFF)
       const tasks = [...this.pending.keys()]
       const isBlocked = tasks.some((task) => task.hasWaitedSince(now - FIRST_PAUSE_MS))
-      this.unblockAfter(isBlocked ? FIRST_PAUSE_MS : Math.min(2 * pauseMs, LONGEST_PAUSE_MS))
+      this.unblockLater(isBlocked ? 0 : attempt + 1)
       if (!isBlocked) return
       this.callee.finishing()
       this.passes = this.queue.size

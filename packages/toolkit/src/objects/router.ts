@@ -1,4 +1,4 @@
-import { detached } from '@hearsay/memberlist/internal'
+import { backoff, detached } from '@hearsay/memberlist/internal'
 import type { RequestResult } from '@hearsay/memberlist/links'
 import { encodeContent } from '../codec/content.ts'
 import { decodeOne } from '../codec/values.ts'
@@ -54,9 +54,8 @@ interface Search {
   readonly changed: Condition
 }
 
-const FIRST_PAUSE_MS = 5
 /** Callers poll, because the lease of a process that has crashed expires without a message. */
-const LONGEST_PAUSE_MS = 1_000
+const pauseMs = backoff(5, 1_000)
 /** How long later calls wait for the former instance to refuse earlier ones. */
 const ORDER_MS = 1_000
 const LEAVING_POLL_MS = 5
@@ -235,9 +234,9 @@ export class Router implements Feature {
     const { waiting, attempts, changed } = search
     this.searches++
     // An entry that looks usable may have just failed a call, and is not tried again within this turn.
-    if (route.entry !== undefined) await changed.wait(FIRST_PAUSE_MS)
+    if (route.entry !== undefined) await changed.wait(pauseMs(0))
     let entry: Entry | undefined
-    for (let pauseMs = FIRST_PAUSE_MS; waiting.size > 0; ) {
+    for (let polls = 0; waiting.size > 0; ) {
       if (placement.find(object) !== undefined) {
         const isInOrder = (): boolean =>
           route.inFlight === 0 || route.entry === placement.find(object)
@@ -252,8 +251,7 @@ export class Router implements Feature {
         return true
       })
       if (isUrgent || placement.find(object) !== undefined) continue
-      await changed.wait(pauseMs * (0.5 + node.random() / 2))
-      pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
+      await changed.wait(pauseMs(polls++) * (0.5 + node.random() / 2))
     }
     route.search = undefined
     this.searches--

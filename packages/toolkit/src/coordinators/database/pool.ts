@@ -1,4 +1,4 @@
-import { systemClock } from '@hearsay/memberlist/internal'
+import { backoff, systemClock } from '@hearsay/memberlist/internal'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { NoAnswerError, withDeadline } from '../deadline.ts'
 import { failureOf } from '../engine.ts'
@@ -9,8 +9,8 @@ const IDLE_MS = 30_000
 const REFUSED_MS = 5_000
 const PROBE_MS = 1_000
 const CANCEL_INTERVAL_MS = 500
-const FIRST_PATIENCE_MS = 2_000
-const LONGEST_PATIENCE_MS = 64_000
+/** It grows while cancelling has no effect, in case the server is there and cannot react. */
+const patienceMs = backoff(2_000, 64_000)
 const CLOSE_MS = 500
 
 /** One of hearsay's connections. Once it is open, it does not keep the process alive. */
@@ -66,8 +66,7 @@ export class Pool<Connection extends PooledConnection> {
   private opening = 0
   /** The logins that waiting work counts on. One that has outlasted a caller may never finish. */
   private readonly awaited = new Set<symbol>()
-  /** It doubles while cancelling has no effect, in case the server is there and cannot react. */
-  private patienceMs = FIRST_PATIENCE_MS
+  private ignoredCancels = 0
   private cancelTrim: CancelTimer | undefined
 
   constructor(source: ConnectionSource<Connection>) {
@@ -171,7 +170,7 @@ export class Pool<Connection extends PooledConnection> {
     const ended = job.work(connection).then(
       () => {
         if (job.signal.aborted) return
-        this.patienceMs = FIRST_PATIENCE_MS
+        this.ignoredCancels = 0
         this.obstacle = undefined
       },
       (error: unknown) => {
@@ -201,8 +200,8 @@ export class Pool<Connection extends PooledConnection> {
 
   /** A request to cancel is repeated, because it has no effect before the statement has begun. */
   private async cancel(connection: Connection, ended: Promise<void>): Promise<void> {
-    const { patienceMs, closing } = this
-    const deadline = systemClock.now() + patienceMs
+    const { ignoredCancels, closing } = this
+    const deadline = systemClock.now() + patienceMs(ignoredCancels)
     let [hasEnded, isReusable] = [false, true]
     while (!hasEnded && !closing.signal.aborted && systemClock.now() < deadline) {
       if (!(await connection.cancel(closing.signal))) isReusable = false
@@ -213,7 +212,7 @@ export class Pool<Connection extends PooledConnection> {
     }
     this.obstacle ??= connection.obstacle
     connection.obstacle = undefined
-    if (!hasEnded) this.patienceMs = Math.min(2 * patienceMs, LONGEST_PATIENCE_MS)
+    if (!hasEnded) this.ignoredCancels = ignoredCancels + 1
     if (!hasEnded || !isReusable) this.remove(connection)
   }
 
