@@ -4,7 +4,7 @@
 //   node bench/cluster.mjs --rest 600   ten
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Process } from './support/process.mjs'
-import { Report, ratio, readFlags } from './support/report.mjs'
+import { progress, Report, ratio, readFlags } from './support/report.mjs'
 
 const flags = readFlags('A cluster in one process', {
   members: [1_000, 'members of ours'],
@@ -45,6 +45,7 @@ show()
 report.finish()
 
 async function measure({ name, count, start }) {
+  progress(name)
   const process = await start()
   try {
     await process.call('start', { members: count, compression: true, log: true })

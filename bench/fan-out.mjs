@@ -7,7 +7,7 @@ import { fork } from 'node:child_process'
 import { subscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
-import { median, Report, readFlags, whole } from './support/report.mjs'
+import { median, progress, Report, readFlags, whole } from './support/report.mjs'
 
 const HOST = '127.0.0.1'
 const [role] = process.argv.slice(2)
@@ -28,6 +28,7 @@ async function compare() {
   })
   const rows = []
   for (const count of [20, 100, 1_000].filter((each) => each <= flags.most)) {
+    progress(`${whole(count)} subscribers`)
     const result = await measure(count, flags)
     report.keep(`${count}`, result)
     rows.push([

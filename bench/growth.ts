@@ -6,7 +6,7 @@ import { measureSize } from './growth/cluster-size.ts'
 import { features } from './growth/features.ts'
 import type { Usage } from './growth/process.ts'
 import { startChild } from './support/child.mjs'
-import { Report, ratio, readFlags, whole } from './support/report.mjs'
+import { progress, Report, ratio, readFlags, whole } from './support/report.mjs'
 
 interface Result extends Usage {
   readonly newcomerMs: number
@@ -27,34 +27,41 @@ const report = new Report(TITLE, flags, {
   'cluster sizes':
     'what all links carry, in virtual time, while a limiter holds 20 keys per process',
 })
-const rows: string[][] = []
 const base = await measure(0, 1)
+const rows = [rowOf('Baseline: start and join', base)]
 for (const [row, { name, size }] of features.entries()) {
   if (flags.row !== 0 && flags.row !== row + 1) continue
+  progress(name)
   const [small, large] = [await measure(row, size), await measure(row, 10 * size)]
-  const both = (key: keyof Result): string => `${whole(small[key])} → ${whole(large[key])}`
   const isAboveNoise = small.cpuMs > 1.3 * base.cpuMs
   const growth = isAboveNoise ? ratio((large.cpuMs - base.cpuMs) / (small.cpuMs - base.cpuMs)) : ''
-  const label = `${whole(size)} → ${whole(10 * size)} ${name}`
-  rows.push([label, both('cpuMs'), growth, both('memoryMb'), both('stallMs'), both('newcomerMs')])
+  rows.push(
+    rowOf(`${whole(size)} ${name}`, small),
+    rowOf(`${whole(10 * size)} ${name}`, large, growth),
+  )
 }
-rows.push([
-  'baseline: start and join',
-  whole(base.cpuMs),
-  '',
-  ...[base.memoryMb, base.stallMs, base.newcomerMs].map((each) => whole(each)),
-])
-report.table(['', 'CPU, ms', 'CPU ratio', 'memory, MiB', 'longest stall, ms', 'newcomer, ms'], rows)
+report.table(
+  ['Size', 'CPU, ms', 'CPU ratio', 'Memory, MiB', 'Longest stall, ms', 'Newcomer, ms'],
+  rows,
+)
 if (flags.row === 0) await reportSizes()
 report.finish()
+
+function rowOf(name: string, result: Result, growth = ''): string[] {
+  const { cpuMs, memoryMb, stallMs, newcomerMs } = result
+  return [name, whole(cpuMs), growth, whole(memoryMb), whole(stallMs), whole(newcomerMs)]
+}
 
 async function reportSizes(): Promise<void> {
   const sizes = [10, 30, 100, 300].filter((size) => size <= flags.largest)
   const columns: Map<string, string>[] = []
-  for (const size of sizes) columns.push(await measureSize(size, size <= flags.deploy))
+  for (const size of sizes) {
+    progress(`a cluster of ${size}`)
+    columns.push(await measureSize(size, size <= flags.deploy))
+  }
   const names = [...(columns[0]?.keys() ?? [])]
   report.table(
-    ['', ...sizes.map((size) => `${size} processes`)],
+    ['Traffic', ...sizes.map((size) => `${size} processes`)],
     names.map((name) => [name, ...columns.map((column) => column.get(name) ?? '')]),
   )
 }

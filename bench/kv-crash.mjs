@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { buildAgent, startAgent } from './support/agents.mjs'
 import { brokenPromises, LedgerWriter } from './support/ledger-writer.mjs'
-import { Report, readFlags, summary, whole } from './support/report.mjs'
+import { progress, Report, readFlags, summary, whole } from './support/report.mjs'
 
 const flags = readFlags('Kills under writes', {
   kills: [100, 'times that one agent is killed'],
@@ -79,6 +79,7 @@ async function course(name, kills, victims) {
   for (const writer of writers) writer.start()
   const began = performance.now()
   for (let kill = 1; kill <= kills; kill++) {
+    progress(`kill ${kill} of ${kills}`)
     await sleep(Math.random() * flags.life)
     await Promise.all(victims.map((number) => agents[number].kill()))
     await Promise.all(

@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { buildAgent, cpuMs, startAgents } from './support/agents.mjs'
 import { get, put, sendAll } from './support/http-load.mjs'
-import { median, Report, ratio, readFlags, summary, whole } from './support/report.mjs'
+import { median, progress, Report, ratio, readFlags, summary, whole } from './support/report.mjs'
 
 const flags = readFlags('Keys over HTTP at three agents', {
   keys: [10_000, 'keys that are written'],
@@ -46,8 +46,11 @@ const agents = await startAgents(3, flagsOf, flags.profile)
 const [first, ...others] = agents
 const verdicts = {}
 try {
+  progress('writes')
   await measureWrites()
+  progress('overload')
   await measureOverload()
+  progress('reads')
   await measureReads()
 } finally {
   await Promise.all(others.map((agent) => agent.stop()))

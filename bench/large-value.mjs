@@ -7,7 +7,7 @@ import { connect, createServer } from 'node:net'
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { median, Report, readFlags } from './support/report.mjs'
+import { median, progress, Report, readFlags } from './support/report.mjs'
 
 const HOST = '127.0.0.1'
 const LIBRARY = fileURLToPath(new URL('../packages/memberlist', import.meta.url))
@@ -36,6 +36,7 @@ async function measure() {
   const large = []
   const beside = []
   for (let turn = 0; turn < flags.turns; turn++) {
+    progress(`turn ${turn + 1} of ${flags.turns}`)
     const sent = ask(node, new Uint8Array(flags.megabytes * 1_000_000))
     beside.push(...(await repeat(node, sent)))
     large.push(await sent)

@@ -1,13 +1,15 @@
-// Locks under contention beside redis-semaphore, and a free lock beside its bare SQL.
+// Locks on the peers and on each database beside redis-semaphore: a busy one, and a free one.
 //   npm run bench -- locks
+//   npm run bench -- locks --work 1 --turns 10
 import { LocalPostgres } from '../scripts/local-postgres.ts'
 import { LocalMongodb } from '../test/coordinators/local-mongodb.ts'
 import { LocalMysql } from '../test/coordinators/local-mysql.ts'
-import { withCleanup } from '../test/support/cleanup.ts'
-import type { Turns } from './locks/contender.ts'
+import { defer, withCleanup } from '../test/support/cleanup.ts'
+import type { Round, Turns } from './locks/contender.ts'
 import { type Child, startChild } from './support/child.mjs'
 import { installPeers, startRedis } from './support/peers.mjs'
-import { median, Report, ratio, readFlags, whole } from './support/report.mjs'
+import { progress, Report, ratio, readFlags, whole } from './support/report.mjs'
+import { inTurns, mean } from './support/turns.ts'
 
 interface Candidate {
   readonly name: string
@@ -15,120 +17,110 @@ interface Candidate {
   readonly retryMs?: number
 }
 
-type Figures = Record<'turns' | 'handOvers' | 'longestWaitMs', number>
+type Figures = Record<'perSecond' | 'longestWaitMs', number>
+type Row = Figures & Pick<Candidate, 'name'>
 
 const TITLE = 'Locks'
+/** The default of redis-semaphore is 10. */
+const RETRIES_MS = [10, 1]
+const BUSY_MS = 1_500
+const FREE_MS = 400
 const flags = readFlags(TITLE, {
-  contenders: [8, 'processes that want the same lock'],
-  seconds: [2, 'length of one measurement'],
-  warmup: [40, 'seconds that each group of processes runs before it is measured'],
-  rounds: [5, 'measurements of each candidate, in turn'],
-  hold: [0, 'milliseconds of work under a contended lock'],
+  processes: [8, 'processes that want the same lock'],
+  work: [5, 'milliseconds of work under the busy lock'],
+  warmup: [2, 'seconds that each candidate runs without work before it is measured'],
+  turns: [5, 'measurements of each candidate'],
 })
 const program = new URL('locks/contender.ts', import.meta.url)
+const busy: Row[] = []
+const free: Row[] = []
 
-async function startGroup(kind: string, port: number | undefined, env = {}): Promise<Child[]> {
+async function start(name: string, kind: string, port?: number, env = {}): Promise<Candidate> {
+  progress(`starting ${name}`)
   const first = await startChild(program, [kind, String(port ?? 0)], env)
-  const start = (): Promise<Child> => startChild(program, [kind, String(port ?? first.about)], env)
-  return [first, ...(await Promise.all(Array.from({ length: flags.contenders - 1 }, start)))]
+  const children = [first]
+  while (children.length < flags.processes) {
+    children.push(await startChild(program, [kind, String(port ?? first.about)], env))
+  }
+  return { name, children }
 }
 
-async function measure(
-  { children, retryMs }: Candidate,
-  holdMs: number,
-  seconds: number,
-): Promise<Figures> {
-  const round = { forMs: seconds * 1_000, holdMs, retryMs }
-  const all = await Promise.all(children.map((child) => child.call<Turns>('contend', round)))
-  const turns = all
-    .flatMap(({ times }, holder) => times.map((at) => ({ at, holder })))
-    .sort((one, other) => one.at - other.at)
-  const handOvers = turns.slice(1).filter(({ holder }, index) => holder !== turns[index].holder)
+async function measure({ children, retryMs }: Candidate, round: Round): Promise<Figures> {
+  const contend = (child: Child): Promise<Turns> => child.call('contend', { ...round, retryMs })
+  const all = await Promise.all(children.map(contend))
   return {
-    turns: turns.length / seconds,
-    handOvers: handOvers.length / seconds,
+    perSecond: (1_000 * all.reduce((sum, { count }) => sum + count, 0)) / round.forMs,
     longestWaitMs: Math.max(...all.map((each) => each.longestWaitMs)),
   }
 }
 
-/** The medians of each candidate. */
-async function compare(candidates: readonly Candidate[], holdMs: number): Promise<Figures[]> {
-  const results = candidates.map((): Figures[] => [])
-  for (let round = 0; round < flags.rounds; round++) {
-    for (const [index, each] of candidates.entries())
-      results[index].push(await measure(each, holdMs, flags.seconds))
-  }
-  return results.map((rounds) => {
-    const of = (figure: keyof Figures): number => median(rounds.map((each) => each[figure]))
-    return { turns: of('turns'), handOvers: of('handOvers'), longestWaitMs: of('longestWaitMs') }
-  })
+async function compare(step: string, candidates: Candidate[], round: Round): Promise<Row[]> {
+  const warmUp = { forMs: 1_000 * flags.warmup, workMs: 0 }
+  await inTurns(`${step}, warming up`, candidates, 1, (each) => measure(each, warmUp))
+  const series = await inTurns(step, candidates, flags.turns, (each) => measure(each, round))
+  return series.map((turns, index) => ({
+    name: candidates[index].name,
+    perSecond: mean(turns.map((each) => each.perSecond)),
+    longestWaitMs: Math.max(...turns.map((each) => each.longestWaitMs)),
+  }))
 }
 
-async function main(): Promise<void> {
-  installPeers()
-  const [redis, postgres] = await Promise.all([startRedis(), LocalPostgres.create()])
-  const databases = {
-    PostgreSQL: postgres,
-    MySQL: await LocalMysql.create('MySQL'),
-    MariaDB: await LocalMysql.create('MariaDB'),
-    MongoDB: await LocalMongodb.create(1),
-  }
-  const report = new Report(TITLE, flags, {
-    contention: `${flags.contenders} processes, each asks again at once; ${flags.hold} ms of work`,
-    'hand-over': 'a turn whose holder is another process than in the turn before',
-    figures: `medians of ${flags.rounds} rounds of ${flags.seconds} s, after ${flags.warmup} s to warm up`,
-    setup:
-      'hearsay by TCP with a key; Redis without TLS or a disk; each database with fsync, MySQL with its binary log, MongoDB as a replica set of one',
+async function compareBoth(candidates: Candidate[], onlyFree: Candidate[] = []): Promise<void> {
+  const [{ name }] = candidates
+  const alone = [...candidates, ...onlyFree].map((each) => {
+    return { ...each, children: each.children.slice(-1) }
   })
-  const onDatabases: Candidate[] = []
-  for (const [engine, { url }] of Object.entries(databases)) {
-    const children = await startGroup('hearsay', undefined, { HEARSAY_COORDINATOR: url })
-    onDatabases.push({ name: `hearsay on ${engine}`, children })
-  }
-  const onRedis = await startGroup('redis', redis.port)
-  const onChain = await startGroup('chain', 0)
-  const voters = onChain.slice(0, 3).map(({ about }) => about)
-  await Promise.all(onChain.map((child) => child.call('meet', { voters })))
-  const contended: Candidate[] = [
-    { name: 'hearsay on the peers', children: await startGroup('hearsay', undefined) },
-    { name: 'the same hops over bare TLS', children: onChain },
-    ...onDatabases,
-    ...[1, 2, 5, 10].map((retryMs) => {
-      return { name: `redis-semaphore, retry ${retryMs} ms`, children: onRedis, retryMs }
-    }),
-  ]
-  const firstRedis = contended.findIndex(({ children }) => children === onRedis)
-  // Each process takes only an eighth of the turns, so the compiler needs long.
-  for (const each of contended.slice(0, firstRedis + 1))
-    await measure(each, flags.hold, flags.warmup)
-  const figures = await compare(contended, flags.hold)
-  const best = Math.max(...figures.slice(firstRedis).map(({ handOvers }) => handOvers))
-  report.table(
-    ['contended lock', 'hand-overs/s', 'times the best Redis', 'turns/s', 'longest wait, ms'],
-    figures.map(({ handOvers, turns, longestWaitMs }, index) => [
-      contended[index].name,
-      ...[whole(handOvers), ratio(handOvers / best), whole(turns), whole(longestWaitMs)],
-    ]),
-  )
-
-  const free: Candidate[] = [
-    {
-      name: 'bare SQL on PostgreSQL',
-      children: [await startChild(program, ['sql', postgres.url])],
-    },
-    ...onDatabases.map(({ name, children }) => ({ name, children: children.slice(0, 1) })),
-    { name: 'hearsay on the peers', children: contended[0].children.slice(-1) },
-  ]
-  for (const each of free) await measure(each, 0, flags.warmup / flags.contenders)
-  const costs = (await compare(free, 0)).map(({ turns }) => 1e6 / turns)
-  report.table(
-    ['free lock', 'µs', 'time ÷ bare SQL'],
-    costs.map((cost, index) => [free[index].name, whole(cost), ratio(cost / costs[0])]),
-  )
-  report.finish()
-  await Promise.all([...contended, ...free].flatMap(({ children }) => children.map((c) => c.end())))
-  redis.stop()
-  await postgres.remove()
+  busy.push(...(await compare(`${name}, busy`, candidates, { forMs: BUSY_MS, workMs: flags.work })))
+  free.push(...(await compare(`${name}, free`, alone, { forMs: FREE_MS, workMs: 0 })))
 }
 
-await withCleanup(main)
+async function onDatabase(engine: string, url: string, onlyFree?: Candidate[]): Promise<void> {
+  const env = { HEARSAY_COORDINATOR: url }
+  await compareBoth([await start(`hearsay on ${engine}`, 'hearsay', undefined, env)], onlyFree)
+}
+
+installPeers()
+const report = new Report(TITLE, flags, {
+  'busy lock': `${flags.processes} processes; each holds it for ${flags.work} ms, and then asks again at once`,
+  'free lock': 'only the process that joined last takes it, again and again',
+  figures: `means of ${flags.turns} runs, of ${BUSY_MS / 1_000} s for the busy lock and ${FREE_MS / 1_000} s for the free one; the longest wait is that of all runs`,
+  setup:
+    'hearsay by TCP with a key; Redis without TLS or a disk; each database with fsync, MySQL with its binary log, MongoDB as a replica set of one',
+})
+// One database at a time, because the idle processes of all of them would keep a core busy.
+await withCleanup(async () => {
+  const server = await startRedis()
+  defer(() => server.stop())
+  const { name, children } = await start('redis-semaphore', 'redis', server.port)
+  const polling = RETRIES_MS.map((retryMs) => {
+    return { name: `${name}, polling every ${retryMs} ms`, children, retryMs }
+  })
+  await compareBoth([await start('hearsay on the peers', 'hearsay'), ...polling])
+})
+const [onPeers, ...onRedis] = busy
+await withCleanup(async () => {
+  const postgres = await LocalPostgres.create()
+  defer(() => postgres.remove())
+  const children = [await startChild(program, ['sql', postgres.url])]
+  await onDatabase('PostgreSQL', postgres.url, [{ name: 'Bare SQL on PostgreSQL', children }])
+})
+for (const flavour of ['MySQL', 'MariaDB'] as const) {
+  await withCleanup(async () => onDatabase(flavour, (await LocalMysql.create(flavour)).url))
+}
+await withCleanup(async () => onDatabase('MongoDB', (await LocalMongodb.create(1)).url))
+
+const most = Math.max(...onRedis.map((each) => each.perSecond))
+const shortest = Math.min(...onRedis.map((each) => each.longestWaitMs))
+report.keep('turns', { ours: onPeers.perSecond, redis: most })
+report.keep('wait', { ours: onPeers.longestWaitMs, redis: shortest })
+report.table(
+  ['A busy lock', 'Turns per second', 'Times the better Redis', 'Longest wait, ms'],
+  busy.map(({ name, perSecond, longestWaitMs }) => {
+    return [name, whole(perSecond), ratio(perSecond / most), whole(longestWaitMs)]
+  }),
+)
+report.table(
+  ['A free lock', 'Time to take and release it, ms'],
+  free.map(({ name, perSecond }) => [name, (1_000 / perSecond).toFixed(2)]),
+)
+report.finish()

@@ -1,7 +1,7 @@
 // Memory for each remote member that a process knows, ours and Go's.
 //   node bench/memory.mjs
 import { Process } from './support/process.mjs'
-import { Report, ratio, readFlags, summary, whole } from './support/report.mjs'
+import { progress, Report, ratio, readFlags, summary, whole } from './support/report.mjs'
 
 const flags = readFlags('Memory per remote member', {
   members: [10_000, 'remote members that the process knows at the end'],
@@ -30,6 +30,7 @@ const contestants = {
 const client = await Process.go()
 const all = Object.keys(contestants).map((name) => ({ name, turns: [] }))
 for (let round = 0; round < flags.rounds; round++) {
+  progress(`round ${round + 1} of ${flags.rounds}`)
   for (const each of all) each.turns.push(await measure(each.name))
 }
 await client.stop()

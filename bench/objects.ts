@@ -2,13 +2,15 @@
 //   npm run bench -- objects
 import type { Round } from './objects/process.ts'
 import { startChild } from './support/child.mjs'
-import { median, Report, ratio, readFlags, whole } from './support/report.mjs'
+import { Report, ratio, readFlags, whole } from './support/report.mjs'
+import { inTurns, mean } from './support/turns.ts'
 
 const TITLE = 'Objects'
+const WARM_UP_ROUNDS = 4
 const flags = readFlags(TITLE, {
   objects: [5_000, 'objects that are open at one process'],
-  seconds: [0.5, 'length of one measurement'],
-  rounds: [7, 'measurements of each kind, in turn'],
+  seconds: [0.2, 'length of one measurement'],
+  rounds: [15, 'measurements of each kind, in turn'],
 })
 const program = new URL('objects/process.ts', import.meta.url)
 const holder = await startChild(program, ['0'])
@@ -30,27 +32,24 @@ async function measure(round: Round): Promise<Record<'cpu' | 'wall', number>> {
 }
 
 async function compare(inFlight: number, objects: number): Promise<string[]> {
+  const name = `${inFlight} in flight, to ${objects === 1 ? 'one object' : `${whole(objects)} objects`}`
   const round = { inFlight, objects, forMs: flags.seconds * 1_000 }
-  const pairs = []
-  // The first two pairs only warm up.
-  for (let index = -2; index < flags.rounds; index++) {
-    const ask = await measure({ ...round, kind: 'ask' })
-    const object = await measure({ ...round, kind: 'object' })
-    if (index >= 0) pairs.push({ ask, object })
-  }
-  return [
-    `${inFlight} in flight, to ${objects === 1 ? 'one object' : `${whole(objects)} objects`}`,
-    median(pairs.map(({ ask }) => ask.wall)).toFixed(1),
-    median(pairs.map(({ object }) => object.wall)).toFixed(1),
-    ratio(median(pairs.map(({ ask, object }) => object.wall / ask.wall))),
-    ratio(median(pairs.map(({ ask, object }) => object.cpu / ask.cpu))),
-  ]
+  const kinds = ['ask', 'object'] as const
+  const series = await inTurns(name, kinds, WARM_UP_ROUNDS + flags.rounds, (kind) =>
+    measure({ ...round, kind }),
+  )
+  const [ask, object] = series.map((all) => {
+    const rounds = all.slice(WARM_UP_ROUNDS)
+    return { wall: mean(rounds.map(({ wall }) => wall)), cpu: mean(rounds.map(({ cpu }) => cpu)) }
+  })
+  const ratios = [ratio(object.wall / ask.wall), ratio(object.cpu / ask.cpu)]
+  return [name, ask.wall.toFixed(1), object.wall.toFixed(1), ...ratios]
 }
 
 const openMs = await caller.call<number>('open', { objects: flags.objects })
-report.table(['objects opened at once', 'ms'], [[whole(flags.objects), whole(openMs)]])
+report.table(['Objects opened at once', 'Time, ms'], [[whole(flags.objects), whole(openMs)]])
 report.table(
-  ['calls', 'ask, µs', 'object, µs', 'time, object ÷ ask', 'CPU, object ÷ ask'],
+  ['Calls', '`ask`, µs', 'Object, µs', 'Times the time of `ask`', 'Times its CPU'],
   [await compare(100, 1), await compare(100, flags.objects), await compare(1, flags.objects)],
 )
 report.finish()

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { joinCluster } from 'hearsay'
-import { median, Report, readFlags, whole } from './support/report.mjs'
+import { median, progress, Report, readFlags, whole } from './support/report.mjs'
 
 const TITLE = 'Overview'
 const flags = readFlags(TITLE, {
@@ -11,6 +11,7 @@ const flags = readFlags(TITLE, {
   locks: [5_000, 'held locks, each with one waiting call'],
   rounds: [15, 'measurements of each case'],
 })
+const report = new Report(TITLE, flags, {})
 
 const cluster = await joinCluster({ app: 'bench', join: [], logger: false, leaseMs: 60_000 })
 const carts = cluster.objects('cart', { open: () => ({ touch: () => true }), idleMs: 3_600_000 })
@@ -62,6 +63,7 @@ for (const [limit, callers] of [
   [5_000, 1],
   [1_000, 20],
 ] as const) {
+  progress(`${callers} callers, with a limit of ${whole(limit)}`)
   const turns: number[] = []
   for (let round = 0; round < flags.rounds; round++) {
     const asking = Array.from({ length: callers }, () =>
@@ -76,7 +78,6 @@ for (const [limit, callers] of [
     Math.max(...turns).toFixed(1),
   ])
 }
-const report = new Report(TITLE, flags, {})
 report.table(['limit', 'callers', 'longest turn, median ms', 'worst ms'], rows)
 report.finish()
 process.exit(0)

@@ -43,6 +43,7 @@ try {
     const turn = (each: Contender): Promise<number> => measure(each, call as Call)
     const results = await compare(name, contenders, flags, turn, mean)
     const [ours, redis, again] = [...results.values()].map(mean)
+    report.keep(call, { ours: 1e6 / ours, redis: 1e6 / redis })
     rows.push([name, ours.toFixed(1), redis.toFixed(1), ratio(redis / ours), ratio(redis / again)])
   }
   report.table(

@@ -2,7 +2,7 @@
 //   node bench/ping.mjs
 import { randomBytes } from 'node:crypto'
 import { Process } from './support/process.mjs'
-import { Report, ratio, readFlags, summary, whole } from './support/report.mjs'
+import { progress, Report, ratio, readFlags, summary, whole } from './support/report.mjs'
 
 const flags = readFlags('Pings answered per CPU-second', {
   seconds: [5, 'how long each case lasts'],
@@ -41,6 +41,7 @@ async function compare(title, { key, inFlight = flags.inflight, target }) {
   }
   for (const each of all) await measure(each, Math.min(2, flags.seconds))
   for (let round = 0; round < flags.rounds; round++) {
+    progress(`${inFlight} in flight, round ${round + 1} of ${flags.rounds}`)
     for (const each of all) each.turns.push(await measure(each, flags.seconds))
   }
   for (const { member } of all) await member.stop()

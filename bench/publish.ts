@@ -1,9 +1,9 @@
-// Writes the latest results into docs/benchmarks.md, its chart and both READMEs.
+// Writes the latest results of one benchmark into docs/benchmarks.md, its chart and both READMEs.
 //   npm run bench -- --publish            measures first
 //   npm run bench -- locks --publish      measures only this, and keeps the other figures
 import { readFileSync, writeFileSync } from 'node:fs'
 import { barChart } from './publish/chart.ts'
-import { headlineTable } from './publish/headline.ts'
+import { headlineTables } from './publish/headline.ts'
 import { markdownTable, type Results, ratiosOf, readResults } from './publish/results.ts'
 
 const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
@@ -30,16 +30,15 @@ function hardware({ processor, cores, memoryGiB, system, node }: Results): strin
   return `Hardware: ${processor}, ${cores} cores, ${memoryGiB} GiB, Linux ${linux}, Node ${node.slice(1)}.`
 }
 
-const throughput = readResults('throughput')
-rewrite('docs/benchmarks.md', (name) => {
-  if (name === 'hardware') return throughput && hardware(throughput)
-  const results = readResults(name)
-  return results && section(results)
-})
-if (throughput !== undefined) {
-  const chart = barChart('Throughput, times that of Redis', ratiosOf(throughput))
+const [benchmark] = process.argv.slice(2)
+const results = readResults(benchmark)
+const sections = new Map([[benchmark, section(results)]])
+if (benchmark === 'throughput') {
+  sections.set('hardware', hardware(results))
+  const chart = barChart('Throughput, times that of Redis', ratiosOf(results))
   writeFileSync(at('docs/images/throughput.svg'), chart)
 }
-rewrite('README.md', (_name, former) => headlineTable('en', former))
-rewrite('README.zh-CN.md', (_name, former) => headlineTable('zh', former))
-console.log('Wrote docs/benchmarks.md, docs/images/throughput.svg and both READMEs.')
+rewrite('docs/benchmarks.md', (name) => sections.get(name))
+rewrite('README.md', (_name, former) => headlineTables('en', former, benchmark, results))
+rewrite('README.zh-CN.md', (_name, former) => headlineTables('zh', former, benchmark, results))
+console.log(`Published the figures of ${benchmark}.`)

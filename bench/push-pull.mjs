@@ -3,7 +3,7 @@
 //   node bench/push-pull.mjs
 import { randomBytes } from 'node:crypto'
 import { Process } from './support/process.mjs'
-import { Report, ratio, readFlags, summary } from './support/report.mjs'
+import { progress, Report, ratio, readFlags, summary } from './support/report.mjs'
 
 const flags = readFlags('CPU of a push/pull', {
   members: [10_000, 'entries in the state that is exchanged'],
@@ -58,6 +58,7 @@ async function compare(title, mode) {
     byDigests: [],
   }))
   for (let round = 0; round < flags.rounds; round++) {
+    progress(`${title}, round ${round + 1} of ${flags.rounds}`)
     for (const each of all) await measure(each, mode)
   }
   const stalls = []

@@ -3,7 +3,7 @@
 //   npm run bench -- regions
 //   npm run bench -- regions --roundtrip 200
 import { Deployment } from '../packages/toolkit/src/testing/deployment.ts'
-import { Report, readFlags, whole } from './support/report.mjs'
+import { progress, Report, readFlags, whole } from './support/report.mjs'
 
 const TITLE = 'A limiter between regions'
 const PROCESSES = 3
@@ -23,6 +23,7 @@ for (const [limit, takes] of [
   [10_000, 9_500],
 ]) {
   const name = `${whole(takes)} of ${whole(limit)}`
+  progress(`${name} takes`)
   rows.push([name, ...(await measure(limit, takes, true)), ...(await measure(limit, takes, false))])
 }
 const columns = ['takes that wait', 'mean wait, ms']

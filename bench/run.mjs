@@ -10,20 +10,24 @@ import { fileURLToPath } from 'node:url'
 const root = fileURLToPath(new URL('..', import.meta.url))
 const results = `${root}.cache/bench`
 const loader = new URL('../scripts/typescript.mjs', import.meta.url).href
-const all = [
+/** Those whose tables in the manual are written by `--publish`. */
+const published = [
   'throughput',
   'per-request',
-  'regions',
-  'growth',
   'calls',
+  'footprint',
   'locks',
+  'regions',
   'objects',
+  'growth',
+]
+const all = [
+  ...published,
   'overview',
   'fan-out',
   'large-value',
   'socket.io',
   'run-once',
-  'start',
   'codec',
   'ping',
   'push-pull',
@@ -33,8 +37,6 @@ const all = [
   'kv-crash',
   'simulator',
 ]
-/** Those whose tables in the manual are written by `--publish`. */
-const published = ['throughput', 'per-request', 'regions', 'locks', 'objects', 'growth']
 const isPublishing = process.argv.includes('--publish')
 const given = process.argv.slice(2).filter((each) => each !== '--publish')
 const firstFlag = given.findIndex((each) => each.startsWith('-'))
@@ -45,7 +47,16 @@ if (unknown.length > 0) {
   console.error(`There is no benchmark ${unknown.join(', ')}; there are ${all.join(', ')}.`)
   process.exit(2)
 }
+if (isPublishing && wanted.some((name) => !published.includes(name))) {
+  console.error(`Only these benchmarks are published: ${published.join(', ')}.`)
+  process.exit(2)
+}
+if (isPublishing && forwarded.some((flag) => /^--(row|help)/.test(flag))) {
+  console.error('--publish needs whole tables, so it does not go with --row or --help.')
+  process.exit(2)
+}
 
+const succeeds = (...given) => spawnSync(process.execPath, given, { stdio: 'inherit' }).status === 0
 mkdirSync(results, { recursive: true })
 const failed = (wanted.length > 0 ? wanted : isPublishing ? published : all).filter((name) => {
   console.log(`\n${'='.repeat(100)}\n`)
@@ -54,16 +65,12 @@ const failed = (wanted.length > 0 ? wanted : isPublishing ? published : all).fil
   // Figures of an earlier run must not pass for those of one that fails.
   rmSync(`${results}/${name}.json`, { force: true })
   const program = existsSync(`${path}.ts`) ? ['--import', loader, `${path}.ts`] : [`${path}.mjs`]
-  const { status } = spawnSync(process.execPath, [...program, ...flags], {
-    stdio: 'inherit',
-  })
-  return status !== 0
+  const startedAt = performance.now()
+  if (!succeeds(...program, ...flags)) return true
+  console.log(`${name} took ${Math.round((performance.now() - startedAt) / 1_000)} s.`)
+  // At once, so that a later benchmark that fails or is interrupted takes nothing with it.
+  return isPublishing && !succeeds('--import', loader, `${root}bench/publish.ts`, name)
 })
-if (isPublishing) {
-  const program = ['--import', loader, `${root}bench/publish.ts`]
-  if (spawnSync(process.execPath, program, { stdio: 'inherit' }).status !== 0)
-    failed.push('publish')
-}
 if (failed.length > 0) {
   console.error(`Failed: ${failed.join(', ')}`)
   process.exit(1)

@@ -3,7 +3,7 @@
 //   node bench/simulator.mjs --large 0          without the run of 10,000 members
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { Report, readFlags, summary, whole } from './support/report.mjs'
+import { progress, Report, readFlags, summary, whole } from './support/report.mjs'
 
 const flags = readFlags('The simulator', {
   rest: [300, 'virtual seconds at rest that are measured'],
@@ -82,6 +82,7 @@ report.keep('simulator', { rows, verdicts })
 report.finish()
 
 function measure(task) {
+  progress(`${task.scenario}, ${whole(task.nodes)} members`)
   const profile =
     flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`]
   const words = [...profile, `${root}bench/support/simulate.mjs`, JSON.stringify(task)]

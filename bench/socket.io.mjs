@@ -10,7 +10,7 @@ import { find, install } from '../scripts/debian.mjs'
 import { freePort } from '../scripts/free-port.mjs'
 import { cpuMs } from './support/agents.mjs'
 import { installPeers } from './support/peers.mjs'
-import { Report, ratio, readFlags, summary } from './support/report.mjs'
+import { percentile, progress, Report, ratio, readFlags, summary } from './support/report.mjs'
 
 const flags = readFlags('Socket.IO beside its adapter for Redis', {
   messages: [50, 'messages from client to client in each turn, one at a time'],
@@ -36,6 +36,7 @@ try {
   // The code is compiled before anything counts.
   for (const { say } of Object.values(contenders)) await say(5_000)
   for (let turn = 0; turn < flags.turns; turn++) {
+    progress(`turn ${turn + 1} of ${flags.turns}`)
     const order = Object.keys(contenders)
     if (turn % 2 === 1) order.reverse()
     for (const name of order) await measure(contenders[name], results[name])
@@ -144,8 +145,4 @@ function tell() {
     const kept = Object.entries(series).map(([key, values]) => [key, summary(values)])
     report.keep(name, Object.fromEntries(kept))
   }
-}
-
-function percentile(values, part) {
-  return [...values].sort((one, other) => one - other)[Math.floor(values.length * part)]
 }

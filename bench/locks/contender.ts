@@ -2,26 +2,23 @@
 import { createRequire } from 'node:module'
 import { setTimeout as delay } from 'node:timers/promises'
 import pg from 'pg'
-import { serve } from '../support/child.mjs'
+import { nowMs, serve } from '../support/child.mjs'
 import { HOST, joinWithKey } from '../support/keyed-cluster.ts'
-import { Chain } from './chain.ts'
 
 export interface Turns {
-  /** When each turn began, in milliseconds of the machine's monotonic clock. */
-  readonly times: number[]
+  readonly count: number
   readonly longestWaitMs: number
 }
 
-interface Round {
+export interface Round {
   readonly forMs: number
-  readonly holdMs: number
-  readonly retryMs: number
+  readonly workMs: number
+  readonly retryMs?: number
 }
 
-type Lock = (work: () => Promise<void>, retryMs: number) => Promise<unknown>
+type Lock = (work: () => Promise<void>, retryMs?: number) => Promise<unknown>
 type MutexClass = new (...given: unknown[]) => Record<'acquire' | 'release', () => Promise<void>>
 
-const now = (): number => Number(process.hrtime.bigint()) / 1e6
 const [kind, target] = process.argv.slice(2)
 
 function redisLock(): Lock {
@@ -29,7 +26,7 @@ function redisLock(): Lock {
   const { Redis } = require('ioredis') as { Redis: new (options: object) => object }
   const { Mutex } = require('redis-semaphore') as { Mutex: MutexClass }
   const redis = new Redis({ host: HOST, port: Number(target) })
-  return async (work, retryInterval) => {
+  return async (work, retryInterval = 10) => {
     const mutex = new Mutex(redis, 'lock', { retryInterval, acquireTimeout: 600_000 })
     await mutex.acquire()
     await work()
@@ -57,32 +54,27 @@ async function sqlLock(): Promise<Lock> {
   }
 }
 
-async function contend(lock: Lock, { forMs, holdMs, retryMs }: Round): Promise<Turns> {
-  const times: number[] = []
+async function contend(lock: Lock, { forMs, workMs, retryMs }: Round): Promise<Turns> {
+  let count = 0
   let longestWaitMs = 0
-  for (const endAt = now() + forMs; now() < endAt; ) {
-    const askedAt = now()
+  for (const endAt = nowMs() + forMs; nowMs() < endAt; ) {
+    const askedAt = nowMs()
     await lock(async () => {
-      if (now() < endAt) times.push(now())
-      longestWaitMs = Math.max(longestWaitMs, now() - askedAt)
-      if (holdMs > 0) await delay(holdMs)
+      if (nowMs() < endAt) count++
+      longestWaitMs = Math.max(longestWaitMs, nowMs() - askedAt)
+      if (workMs > 0) await delay(workMs)
     }, retryMs)
   }
-  return { times, longestWaitMs }
+  return { count, longestWaitMs }
 }
 
-function offer(lock: Lock, port?: number, more = {}): void {
-  serve({ contend: (round: Round) => contend(lock, round), ...more }, port)
+function offer(lock: Lock, port?: number): void {
+  serve({ contend: (round: Round) => contend(lock, round) }, port)
 }
 
 if (kind === 'redis') offer(redisLock())
 else if (kind === 'sql') offer(await sqlLock())
-else if (kind === 'chain') {
-  const chain = new Chain()
-  await chain.listen()
-  const meet = ({ voters }: Pick<Chain, 'voters'>): unknown => (chain.voters = voters)
-  offer((work) => chain.lock(work), chain.port, { meet })
-} else {
+else {
   const cluster = await joinWithKey(Number(target))
   offer((work) => cluster.lock('lock', work), cluster.self.port)
 }

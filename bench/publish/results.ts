@@ -1,9 +1,12 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 
 export interface Table {
   readonly head: readonly string[]
   readonly rows: readonly (readonly string[])[]
 }
+
+/** The same figure for hearsay and for Redis. */
+export type Pair = Readonly<Record<'ours' | 'redis', number>>
 
 /** What `Report.finish` writes. */
 export interface Results {
@@ -14,6 +17,7 @@ export interface Results {
   readonly node: string
   readonly settings: Readonly<Record<string, string>>
   readonly tables: readonly Table[]
+  readonly results: Readonly<Record<string, Pair>>
 }
 
 export interface Ratio {
@@ -21,12 +25,9 @@ export interface Ratio {
   readonly value: number
 }
 
-/** Returns undefined if that benchmark has not run in this checkout. */
-export function readResults(name: string): Results | undefined {
+export function readResults(name: string): Results {
   const file = new URL(`../../.cache/bench/${name}.json`, import.meta.url)
-  if (!existsSync(file)) return undefined
-  const results = JSON.parse(readFileSync(file, 'utf8')) as Partial<Results>
-  return results.tables === undefined ? undefined : (results as Results)
+  return JSON.parse(readFileSync(file, 'utf8')) as Results
 }
 
 /** The first ratio in each row of the first table, which is the one to Redis. */

@@ -16,7 +16,7 @@ export async function startChild(program, given, env = {}) {
   }
   return {
     about: (await next('ready')).result,
-    next,
+    tell: (op, values) => started.child.send({ op, isOneWay: true, ...values }),
     call: async (op, values = {}) => {
       const answer = next(op)
       started.child.send({ op, ...values })
@@ -29,8 +29,9 @@ export async function startChild(program, given, env = {}) {
 /** Answers the parent's calls, and `cpu` with the seconds used so far. */
 export function serve(operations, about) {
   const all = { ...operations, cpu }
-  process.on('message', async ({ op, ...given }) => {
-    process.send({ op, result: await all[op](given) })
+  process.on('message', async ({ op, isOneWay, ...given }) => {
+    const result = await all[op](given)
+    if (!isOneWay) process.send({ op, result })
   })
   process.on('disconnect', () => process.exit())
   process.send({ op: 'ready', result: about })
@@ -39,6 +40,11 @@ export function serve(operations, about) {
 export async function cpuOf(children) {
   const all = await Promise.all(children.map((each) => each.call('cpu')))
   return all.reduce((sum, each) => sum + each)
+}
+
+/** The monotonic clock, which all processes of a machine share. */
+export function nowMs() {
+  return Number(process.hrtime.bigint()) / 1e6
 }
 
 function cpu() {

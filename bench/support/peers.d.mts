@@ -7,4 +7,5 @@ export interface Server {
 export function installPeers(): string
 export function startRedis(withTls?: boolean): Promise<Server>
 export function startNats(): Promise<Server>
+export function cpuSeconds(pid: number): number
 export function freePort(): Promise<number>

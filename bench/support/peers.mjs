@@ -52,7 +52,7 @@ async function startServer(path, flags) {
 }
 
 /** The scheduler counts nanoseconds. The ticks of /proc/PID/stat are too coarse for a short turn. */
-function cpuSeconds(pid) {
+export function cpuSeconds(pid) {
   const ofThread = (id) => Number.parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`), 10)
   return readdirSync(`/proc/${pid}/task`).reduce((sum, id) => sum + ofThread(id), 0) / 1e9
 }

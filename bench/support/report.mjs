@@ -142,6 +142,10 @@ export function median(values) {
   return sorted.length % 2 === 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2
 }
 
+export function percentile(values, part) {
+  return [...values].sort((one, other) => one - other)[Math.floor(values.length * part)]
+}
+
 /** Median, least and most of a series, with the series itself. */
 export function summary(values) {
   return { median: median(values), min: Math.min(...values), max: Math.max(...values), values }

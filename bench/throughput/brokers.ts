@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer'
 import { createRequire } from 'node:module'
 import { HOST } from '../support/keyed-cluster.ts'
-import { ANSWER, type Driver, TOPICS, withDate } from './loads.ts'
+import { ANSWER, type Driver, LIMIT, TOPICS, withDate } from './loads.ts'
 
 interface RedisClient {
   set(key: string, value: string): Promise<unknown>
@@ -11,6 +11,8 @@ interface RedisClient {
   subscribe(...topics: string[]): Promise<unknown>
   on(event: 'messageBuffer', listener: (topic: Buffer, data: Buffer) => void): void
 }
+
+type RedisLimiter = new (options: object) => { consume(key: string): Promise<unknown> }
 
 interface NatsMessage {
   readonly data: Uint8Array
@@ -38,6 +40,11 @@ export async function redis(port: number, modes: readonly string[]): Promise<Dri
     enableAutoPipelining: modes.includes('pipelined'),
   })
   await client.set('key', JSON.stringify(ANSWER))
+  const { RateLimiterRedis } = require('rate-limiter-flexible') as {
+    RateLimiterRedis: RedisLimiter
+  }
+  const limit = { points: LIMIT.limit, duration: LIMIT.windowMs / 1_000 }
+  const limiter = new RateLimiterRedis({ storeClient: client, ...limit })
   return {
     subscribe: (listener) => {
       client.on('messageBuffer', (_topic, data) => {
@@ -47,6 +54,7 @@ export async function redis(port: number, modes: readonly string[]): Promise<Dri
     },
     publish: (topic, value) => client.publish(topic, serialize(value)),
     ask: () => client.get('key').then(JSON.parse),
+    take: (key) => limiter.consume(key),
   }
 }
 

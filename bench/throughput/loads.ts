@@ -1,7 +1,9 @@
 import { Buffer } from 'node:buffer'
 
 export interface Load {
+  readonly id: string
   readonly name: string
+  /** In one turn. */
   readonly calls: number
   readonly atOnce: number
   /** 0: the calls are requests. */
@@ -9,24 +11,25 @@ export interface Load {
   readonly value: object
 }
 
-const json = { calls: 40_000, atOnce: 200, topics: 1, value: { id: 7, text: 'x'.repeat(80) } }
+export type SingleCall = 'nothing' | 'publish' | 'ask' | 'take'
+
+const json = { calls: 8_000, atOnce: 200, topics: 1, value: { id: 7, text: 'x'.repeat(80) } }
+const dated = { id: 7, at: new Date(), text: 'x'.repeat(50) }
+const large = { calls: 200, atOnce: 20, topics: 1, value: Buffer.alloc(65_536) }
 
 export const loads: readonly Load[] = [
-  { ...json, name: 'JSON of 100 bytes, one topic' },
-  { ...json, name: '100 bytes as a Buffer', value: Buffer.alloc(100) },
-  {
-    ...json,
-    name: 'An object with a Date',
-    value: { id: 7, at: new Date(), text: 'x'.repeat(50) },
-  },
-  { ...json, name: 'JSON over 1,000 topics in turn', topics: 1_000 },
-  { name: '64 KiB as a Buffer', calls: 1_000, atOnce: 20, topics: 1, value: Buffer.alloc(65_536) },
-  { ...json, name: 'Requests, 50 at once', calls: 20_000, atOnce: 50, topics: 0 },
-  { ...json, name: 'Requests, one at a time', calls: 2_000, atOnce: 1, topics: 0 },
+  { ...json, id: 'json', name: 'JSON of 100 bytes, one topic' },
+  { ...json, id: 'bytes', name: '100 bytes as a Buffer', value: Buffer.alloc(100) },
+  { ...json, id: 'date', name: 'An object with a Date', value: dated },
+  { ...json, id: 'topics', name: 'JSON over 1,000 topics in turn', topics: 1_000 },
+  { ...large, id: 'large', name: '64 KiB as a Buffer' },
+  { ...json, id: 'requests', name: 'Requests, 50 at once', calls: 5_000, atOnce: 50, topics: 0 },
+  { ...json, id: 'request', name: 'Requests, one at a time', calls: 600, atOnce: 1, topics: 0 },
 ]
 
 export const TOPICS = Array.from({ length: 1_000 }, (_, index) => `t${index}`)
 export const ANSWER = { left: 3 }
+export const LIMIT = { limit: 1e9, windowMs: 3_600_000 }
 
 /** What each contender offers. The first process publishes and asks, and the second one answers. */
 export interface Driver {
@@ -37,6 +40,7 @@ export interface Driver {
   /** For clients whose `publish` returns nothing to wait for. */
   flush?(): Promise<unknown>
   ask(): Promise<unknown>
+  take?(key: string): Promise<unknown>
 }
 
 /** What an application has to do by itself where the transport knows no dates. */

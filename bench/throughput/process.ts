@@ -1,12 +1,13 @@
 // One process under measurement. It does what the benchmark says, through the driver of a contender.
-import { serve } from '../support/child.mjs'
+import { nowMs, serve } from '../support/child.mjs'
 import { joinWithKey } from '../support/keyed-cluster.ts'
 import { nats, redis } from './brokers.ts'
 import { floor } from './floor.ts'
-import { ANSWER, type Driver, loads, TOPICS } from './loads.ts'
+import { ANSWER, type Driver, LIMIT, loads, type SingleCall, TOPICS } from './loads.ts'
 
 async function hearsay(seedPort: number): Promise<Driver> {
   const cluster = await joinWithKey(seedPort)
+  const limiter = cluster.limiter('api', LIMIT)
   return {
     port: cluster.self.port,
     subscribe: (listener) => {
@@ -18,27 +19,43 @@ async function hearsay(seedPort: number): Promise<Driver> {
       const [first, second] = cluster.members
       return cluster.ask(first.name === cluster.self.name ? second : first, 'get', 'key')
     },
+    take: (key) => limiter.take(key),
   }
 }
 
 const drivers: Record<string, typeof redis> = { hearsay, redis, nats, floor }
 const [port, kind, ...modes] = process.argv.slice(2)
 const driver = await drivers[kind](Number(port), modes)
+const TEXT = 'x'.repeat(64)
+const USERS = 5_000
+let serial = 0
 let missing = 0
+let delays: number[] | undefined
 let arrived: (() => void) | undefined
+
+function count(value: unknown): void {
+  delays?.push(nowMs() - (value as { dueAt: number }).dueAt)
+  if (--missing === 0) arrived?.()
+}
 
 serve(
   {
-    subscribe: ({ isAnswering }: { isAnswering: boolean }) =>
-      driver.subscribe(() => {
-        if (--missing === 0) arrived?.()
-      }, isAnswering),
-    receive: ({ calls }: { calls: number }) =>
-      new Promise<void>((resolve) => {
-        arrived = resolve
+    subscribe: ({ isAnswering }: { isAnswering: boolean }) => driver.subscribe(count, isAnswering),
+    /** Waits for that many messages or answers, and returns their delays if they are timed. */
+    receive: ({ calls, timed }: { calls: number; timed?: true }) =>
+      new Promise<typeof delays>((resolve) => {
+        delays = timed && []
+        arrived = () => resolve(delays)
         missing += calls
-        if (missing === 0) resolve()
+        if (missing === 0) arrived()
       }),
+    single: async ({ call, dueAt }: { call: SingleCall; dueAt: number }) => {
+      if (call === 'publish') await driver.publish(TOPICS[0], { dueAt, text: TEXT })
+      else if (call === 'ask') await driver.ask()
+      else if (call === 'take') await driver.take?.(`user${serial++ % USERS}`)
+      // A message is counted by its subscribers.
+      if (call !== 'publish') count({ dueAt })
+    },
     send: async ({ row }: { row: number }) => {
       const { calls, atOnce, topics, value } = loads[row]
       for (let sent = 0; sent < calls; ) {
