@@ -1,3 +1,4 @@
+import { backoff } from '../backoff.ts'
 import type { Frame, FrameOf } from './frame.ts'
 import type { Pipe } from './lanes.ts'
 import type { LinkLimits } from './limits.ts'
@@ -175,7 +176,7 @@ export class Connector {
     const { peer } = link
     this.end(now, link)
     if (isOverLimit || (link.hasLasted && !peer.isOverdue)) peer.resetFailures()
-    if (isOverLimit) peer.retryMs = this.options.limits.longestRetryMs
+    if (isOverLimit) peer.retries = Number.POSITIVE_INFINITY
     if (peer.attempt === undefined) this.retryLater(now, peer)
     if (isOverLimit) {
       // Taking turns is no failure.
@@ -293,8 +294,8 @@ export class Connector {
     const waitedMs = now - (peer.attempt?.since ?? now)
     this.endAttempt(now, peer)
     peer.failingSince ??= now
-    peer.retryMs = Math.min(longestRetryMs, Math.max(retryMs, peer.retryMs * 2))
-    const delayMs = Math.max(0, peer.retryMs * (0.5 + this.options.random()) - waitedMs)
+    const pauseMs = backoff(retryMs, longestRetryMs)(peer.retries++)
+    const delayMs = Math.max(0, pauseMs * (0.5 + this.options.random()) - waitedMs)
     peer.retryAt = now + delayMs
     this.hooks.wakeAfter(now, delayMs)
   }

@@ -20,7 +20,7 @@ export class Peer {
   link: Link | undefined
   attempt: DialAttempt | undefined
   retryAt = 0
-  retryMs = 0
+  retries = 0
   /** Since when every dial has failed, or every link has broken early. */
   failingSince: number | undefined
   /** When we dialled or probed it, if nothing has come since. */
@@ -51,7 +51,7 @@ export class Peer {
   }
 
   resetFailures(): void {
-    this.retryMs = 0
+    this.retries = 0
     this.failingSince = undefined
     this.isReported = false
   }

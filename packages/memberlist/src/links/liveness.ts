@@ -31,7 +31,7 @@ export class Liveness {
     const peer = this.peers.get(name)
     if (peer === undefined || peer.link !== undefined) return peer !== undefined
     return (
-      peer.isPresent && (peer.failingSince === undefined || peer.retryMs <= this.limits.retryMs)
+      peer.isPresent && (peer.failingSince === undefined || peer.retries <= 1)
     )
   }
 
