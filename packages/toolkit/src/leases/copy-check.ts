@@ -1,11 +1,11 @@
-import { endpointText } from '@hearsay/memberlist/internal'
 import { RESERVED } from '../common/checks.ts'
 import { text, where } from '../common/shapes.ts'
-import { sleep, within } from '../common/timing.ts'
+import { within } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { attempt } from './attempt.ts'
 import type { StoreRegistry } from './coordinator.ts'
 import type { LeaseStore } from './lease-store.ts'
+import { seesListingRenewed } from './legacy/listing.ts'
 
 /** Asks a process to claim a trial key at its store. It is part of the wire. */
 const TRIAL = `${RESERVED}store-trial`
@@ -17,9 +17,6 @@ const PATIENCE_MS = 1_500
 /** The check is repeated, because a name or a proxy can lead to another server from one day on. */
 const REPEAT_MS = 20_000
 const RETRY_MS = 5_000
-/** A listed process renews its row every 5 s, so this covers two renewals. */
-const LISTING_POLLS = 24
-const LISTING_POLL_MS = 500
 const isTrialKey = where(text, ({ length }) => length <= 100)
 
 /** A process whose store has the same record as ours, and decides if the two differ. */
@@ -87,7 +84,9 @@ export class CopyCheck {
     const instance = node.state.instanceOf(references[0].name)
     const check = async (): Promise<number> => {
       const { answersTrials } = references[0]
-      const isShared = await (answersTrials ? this.holdTrial() : this.watchListing(references[0]))
+      const isShared = await (answersTrials
+        ? this.holdTrial()
+        : seesListingRenewed(node, parts.registry, references[0].name))
       if (parts.references()[0]?.name !== references[0].name) return 0
       this.hasWatched ||= !answersTrials
       parts.found(!isShared)
@@ -128,21 +127,6 @@ export class CopyCheck {
       if (typeof answer === 'boolean') return answer
     }
     throw new Error('Nobody could claim the key.')
-  }
-
-  /** All that an older process writes regularly is its row in the list of processes. */
-  private async watchListing({ name: member }: Reference): Promise<boolean> {
-    const { node, parts } = this
-    const peer = node.membership.peers.find(({ name }) => name === member)
-    const address = endpointText(peer?.host ?? '', peer?.port ?? 0)
-    const read = async (signal: AbortSignal): Promise<number> =>
-      (await parts.registry.listedUntil?.(address, signal)) ?? 0
-    const first = await attempt(node.clock, read)
-    for (let polls = 0; polls < LISTING_POLLS; polls++) {
-      await sleep(node.clock, LISTING_POLL_MS)
-      if ((await attempt(node.clock, read)) > first) return true
-    }
-    return false
   }
 
   private claim(key: string): Promise<boolean> {

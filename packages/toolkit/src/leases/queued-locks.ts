@@ -7,9 +7,9 @@ import type { Clock } from '../runtime/runtime.ts'
 import { Backend } from './backend.ts'
 import type { Holding } from './holding.ts'
 import { Leases } from './leases.ts'
+import { OlderReleases } from './legacy/older-releases.ts'
 import { TICKET } from './lock-queue.ts'
 import type { LockOrder, Waiter } from './lock-waiter.ts'
-import { OlderReleases } from './peers/older-releases.ts'
 import { PeerStore } from './peers/peer-store.ts'
 
 const retryMs = backoff(10, 500)

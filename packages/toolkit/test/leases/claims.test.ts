@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { leaseStoreChecks } from '../../src/coordinators/conformance.ts'
-import { PULL, VOTE } from '../../src/leases/peers/older-releases.ts'
+import { PULL, VOTE } from '../../src/leases/legacy/wire.ts'
 import { PeerStore } from '../../src/leases/peers/peer-store.ts'
 import { MESSAGES } from '../../src/leases/peers/protocol.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'

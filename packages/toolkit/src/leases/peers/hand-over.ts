@@ -1,9 +1,9 @@
 import type { Feature } from '../../node/feature.ts'
 import { Joining } from '../../node/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
+import { ClaimCopies } from '../legacy/claim-copies.ts'
 import { Driver } from './driver.ts'
 import { acceptorCount } from './machine/choose.ts'
-import { OlderReleases } from './older-releases.ts'
 import { nameOf } from './protocol.ts'
 
 /** How long a leaving acceptor whose claims are safe waits for successors that do not answer. */
@@ -20,14 +20,14 @@ const WARNING =
 export class HandOver implements Feature {
   private readonly node: ClusterNode
   private readonly driver: Driver
-  private readonly older: OlderReleases
+  private readonly older: ClaimCopies
   private expectedSince: number | undefined
   private retiredAt: number | undefined
 
   constructor(node: ClusterNode) {
     this.node = node
     this.driver = node.use(Driver)
-    this.older = node.use(OlderReleases)
+    this.older = node.use(ClaimCopies)
   }
 
   start(): void {

@@ -2,6 +2,8 @@ import { type HealthReason, listNames } from '../../node/health.ts'
 import { Joining } from '../../node/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { ClaimRequest, Grant, HeldLease, LeaseRequest, LeaseStore } from '../lease-store.ts'
+import { OlderReleases } from '../legacy/older-releases.ts'
+import { ProxyVotes } from '../legacy/proxy-votes.ts'
 import { Driver } from './driver.ts'
 import { ClaimsFullError, noQuorum } from './errors.ts'
 import { HandOver } from './hand-over.ts'
@@ -10,7 +12,6 @@ import type { ClaimLog } from './machine/claim-log.ts'
 import { halfOf } from './machine/epochs.ts'
 import type { LeaseOutcome, Ticket } from './machine/lease-client.ts'
 import type { Machine } from './machine/machine.ts'
-import { OlderReleases } from './older-releases.ts'
 import { nameOf } from './protocol.ts'
 
 export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
@@ -37,6 +38,7 @@ export class PeerStore implements LeaseStore {
     this.node = node
     this.driver = node.use(Driver)
     this.older = node.use(OlderReleases)
+    node.use(ProxyVotes)
     node.use(HandOver)
   }
 

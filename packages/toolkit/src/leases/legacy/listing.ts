@@ -1,0 +1,30 @@
+import { endpointText } from '@hearsay/memberlist/internal'
+import { sleep } from '../../common/timing.ts'
+import type { ClusterNode } from '../../node/node.ts'
+import { attempt } from '../attempt.ts'
+import type { StoreRegistry } from '../coordinator.ts'
+
+/** A listed process renews its row every 5 s, so this covers two renewals. */
+const POLLS = 24
+const POLL_MS = 500
+
+/**
+ * Whether this process sees the writes of one of version 0.3, which answers no trials. All that it
+ * writes regularly is its row in the list of processes.
+ */
+export async function seesListingRenewed(
+  { clock, membership }: ClusterNode,
+  registry: StoreRegistry,
+  member: string,
+): Promise<boolean> {
+  const peer = membership.peers.find(({ name }) => name === member)
+  const address = endpointText(peer?.host ?? '', peer?.port ?? 0)
+  const read = async (signal: AbortSignal): Promise<number> =>
+    (await registry.listedUntil?.(address, signal)) ?? 0
+  const first = await attempt(clock, read)
+  for (let polls = 0; polls < POLLS; polls++) {
+    await sleep(clock, POLL_MS)
+    if ((await attempt(clock, read)) > first) return true
+  }
+  return false
+}

@@ -1,0 +1,80 @@
+// The requests of versions 0.1 and 0.2 about claims and leases.
+import {
+  either,
+  fields,
+  flag,
+  integer,
+  list,
+  number,
+  optional,
+  text,
+  tuple,
+} from '../../common/shapes.ts'
+
+export const VOTE = 'hearsay:claim'
+export const PULL = 'hearsay:claim-pull'
+
+/** How long an older acceptor keeps a reservation for a claim, and version 0.1 any reservation. */
+export const RESERVATION_MS = 3_000
+
+/** With a token it asks for a lease, and without one for the moment before a claim. */
+export interface Reserve {
+  readonly key: string
+  readonly id: string
+  readonly agoMs: number
+  /** Version 0.1 sends none of these. */
+  readonly view?: string
+  readonly instance?: string
+  readonly token?: number
+}
+export type Claim = readonly [key: string, leftMs: number, holder?: string | undefined]
+export type Reservation = readonly [key: string, leftMs: number, id: string, instance: string]
+export type VoteRequest =
+  | { readonly lend: Reserve }
+  | { readonly back: { readonly key: string; readonly id: string } }
+  | { readonly taken: readonly Claim[]; readonly told?: readonly string[] }
+export interface Vote {
+  readonly type: 'lent' | 'lent-to' | 'taken' | 'full'
+  /** The highest token that the acceptor had seen before. */
+  readonly token?: number
+  readonly abstains?: boolean
+  readonly id?: string
+  readonly leftMs?: number
+}
+export interface Pull {
+  readonly cursor: number
+  readonly instance: string
+  readonly wantsReservations: boolean
+  readonly copies: readonly Reservation[]
+}
+export interface Page extends Pick<Pull, 'cursor' | 'instance'> {
+  readonly claims: readonly Claim[]
+  readonly isLast: boolean
+  readonly token: number
+}
+
+const claims = list<Claim>(tuple(text, number, optional(text)))
+const isReserve = fields<Reserve>({
+  key: text,
+  id: text,
+  agoMs: number,
+  view: optional(text),
+  instance: optional(text),
+  token: optional(integer),
+})
+export const isLend = fields({ lend: isReserve })
+export const isBack = fields({ back: fields({ key: text, id: text }) })
+export const isVoteRequest = either(isLend, isBack, fields({ taken: claims }))
+export const isPull = fields<Pull>({
+  cursor: number,
+  instance: text,
+  wantsReservations: flag,
+  copies: list(tuple(text, number, text, text)),
+})
+export const isPage = fields<Page>({
+  cursor: number,
+  instance: text,
+  token: integer,
+  claims,
+  isLast: flag,
+})
