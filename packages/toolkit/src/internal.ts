@@ -7,6 +7,7 @@ import { onThisThread } from './runtime/member/this-thread.ts'
 import { nodeRuntime } from './runtime/node-runtime.ts'
 
 export { Cluster } from './cluster.ts'
+export { anything, bytes, type Check, text } from './common/shapes.ts'
 export { type ClusterSettings, clusterSettings } from './config/settings.ts'
 export { coordinatorFrom } from './coordinators/from-environment.ts'
 export { Inspector } from './diagnostics/inspector.ts'

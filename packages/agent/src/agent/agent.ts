@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { isGoExampleMessage, type KeyValueStore } from '@hearsay/kv'
 import { type JoinOptions, type JoinResult, MemberlistError } from '@hearsay/memberlist'
 import { isSerfMessage, type Serf } from '@hearsay/serf'
-import type { Inspector } from 'hearsay/internal'
+import { type Inspector, text as isText } from 'hearsay/internal'
 import { Diagnosis } from '../diagnosis/diagnosis.ts'
 import { FailureTracker } from '../diagnosis/failure-tracker.ts'
 import type { DismissedJson, JoinedJson, MemberJson } from '../http/schemas.ts'
@@ -96,7 +96,7 @@ export class Agent implements Disposable {
     })
     this.spreads = new SpreadEvents(this)
     this.readiness = new Readiness(parts.list, parts.store)
-    parts.peers.answer(dismissal, (name) => typeof name === 'string' && this.failures.dismiss(name))
+    parts.peers.answer(dismissal, isText, (name) => this.failures.dismiss(name))
     this.narrator = new Narrator(parts.log, parts.narratesEvents)
     this.tellOfStore()
     this.followSerf()

@@ -1,6 +1,6 @@
 import type { StoreLinks } from '@hearsay/kv'
 import { type Memberlist, MemberlistError } from '@hearsay/memberlist'
-import { type Cluster, type ClusterNode, connectCluster } from 'hearsay/internal'
+import { bytes, type Check, type Cluster, type ClusterNode, connectCluster } from 'hearsay/internal'
 import type { Log } from './log.ts'
 
 /** The part of the cluster that the agent uses. Tests pass a fake. */
@@ -16,7 +16,11 @@ export interface Peers {
   readonly names: readonly string[]
   /** Resolves with undefined when there is no answer in time, or none at all. Never rejects. */
   ask(member: string, question: string, data: unknown, timeoutMs: number): Promise<unknown>
-  answer(question: string, answer: (data: unknown, from: string) => unknown): void
+  answer<Data>(
+    question: string,
+    accepts: Check<Data>,
+    answer: (data: Data, from: string) => unknown,
+  ): void
 }
 
 /** Asks all at once. Undefined: that one gave no answer in time. */
@@ -57,8 +61,8 @@ export function peersOf(list: Memberlist, { requests }: Pick<ClusterNode, 'reque
     },
     ask: (member, name, data, timeoutMs) =>
       requests.request(member, name, data ?? null, { timeoutMs }).catch(() => undefined),
-    answer: (question, answer) => {
-      requests.handle(question, (data: unknown, { from }) => answer(data, from) ?? null)
+    answer: (question, accepts, answer) => {
+      requests.handle(question, accepts, (data, { from }) => answer(data, from) ?? null)
     },
   }
 }
@@ -69,9 +73,7 @@ const BYTES = 1
 export function storeLinks(peers: Peers): StoreLinks {
   return {
     answer: (name, answer) => {
-      peers.answer(name, (data, from) =>
-        data instanceof Uint8Array ? answer({ form: BYTES, data }, from).data : undefined,
-      )
+      peers.answer(name, bytes, (data, from) => answer({ form: BYTES, data }, from).data)
     },
     ask: async (member, name, { data }, timeoutMs = Number.POSITIVE_INFINITY) => {
       const answer = await peers.ask(member, name, data, timeoutMs)

@@ -1,5 +1,5 @@
 import type { Overview } from 'hearsay'
-import type { Inspector } from 'hearsay/internal'
+import { anything, type Inspector } from 'hearsay/internal'
 import type { Peers } from '../agent/links.ts'
 import { addressText } from '../configuration/address.ts'
 import type { MemberJson } from '../http/schemas.ts'
@@ -84,11 +84,11 @@ export class Diagnosis implements Disposable {
       return true
     })
     this.reporter = new Reporter(parts)
-    parts.peers.answer(requests.report, () => {
+    parts.peers.answer(requests.report, anything, () => {
       void this.reporter.nameConflicts.probe()
       return this.reporter.report()
     })
-    parts.peers.answer(requests.changes, () => this.reporter.changes.report())
+    parts.peers.answer(requests.changes, anything, () => this.reporter.changes.report())
     parts.list.on('event', (event) => {
       if (parts.list.members.length > maxObservers) return
       // Older agents know of failures from before this one started.

@@ -30,9 +30,7 @@ export class Liveness {
   mayDeliver(name: string): boolean {
     const peer = this.peers.get(name)
     if (peer === undefined || peer.link !== undefined) return peer !== undefined
-    return (
-      peer.isPresent && (peer.failingSince === undefined || peer.retries <= 1)
-    )
+    return peer.isPresent && (peer.failingSince === undefined || peer.retries <= 1)
   }
 
   canReach(name: string): boolean {

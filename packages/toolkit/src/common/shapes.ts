@@ -9,6 +9,7 @@ type Checks<Value> = { readonly [Key in keyof Value]-?: Check<Value[Key]> }
 export const anything = (_value: unknown): _value is unknown => true
 export const text = (value: unknown): value is string => typeof value === 'string'
 export const flag = (value: unknown): value is boolean => typeof value === 'boolean'
+export const bytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array
 export const number = Number.isFinite as Check<number>
 export const integer = Number.isSafeInteger as Check<number>
 /** A count or a duration. */

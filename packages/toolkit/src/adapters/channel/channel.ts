@@ -2,6 +2,7 @@ import type { Cluster } from '../../cluster.ts'
 import { decodeOne, encodeOne } from '../../codec/values.ts'
 import { type Stop, stopOf } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
+import { bytes, fields, integer } from '../../common/shapes.ts'
 import type { Topic } from '../../topics/topic.ts'
 import { attempt } from '../support/attempt.ts'
 import { internalsOf } from '../support/internals.ts'
@@ -15,6 +16,9 @@ interface Part {
   /** Pieces that still follow. */
   readonly left: number
 }
+
+const isPart = fields<Part>({ form: integer, bytes, left: integer })
+const isObject = fields({})
 
 export interface SendOptions {
   /** Whether this process gets the message, too. */
@@ -65,13 +69,14 @@ export class Channel<Message extends object> {
 
   /** @param missed called when a message may have been missed */
   hear(listener: (message: Message) => void, missed: () => void = () => undefined): Stop {
+    const { node } = internalsOf(this.cluster)
     // Nobody could catch an error here, and `send` warns that this process has left.
-    if (internalsOf(this.cluster).node.isClosed) return stopOf(() => undefined)
+    if (node.isClosed) return stopOf(() => undefined)
     const partsBySender = new Map<string, Uint8Array[]>()
-    const collect = (from: string, { form, bytes, left }: Part): void => {
+    const collect = (from: string, { form, bytes: piece, left }: Part): void => {
       const parts = partsBySender.get(from) ?? []
       partsBySender.set(from, parts)
-      parts.push(bytes)
+      parts.push(piece)
       if (left > 0 && parts.length * PART_BYTES < MAX_BYTES) return
       partsBySender.delete(from)
       const whole = decodeOne({ form, data: Buffer.concat(parts) }) as Message | undefined
@@ -80,8 +85,9 @@ export class Channel<Message extends object> {
     }
     const stops = [
       this.topic.subscribe((message, { from }) => {
-        if (isPart(message)) collect(from, message)
-        else listener(message)
+        if (isObject(message) && isWhole(message)) listener(message as Message)
+        else if (isPart(message)) collect(from, message)
+        else node.countMalformed()
       }),
       this.topic.on('gap', ({ from }) => {
         partsBySender.delete(from)
@@ -123,8 +129,8 @@ export class Channel<Message extends object> {
 }
 
 /** mqemitter's users choose the fields of their messages, but each of those also has a `topic`. */
-function isPart(message: object): message is Part {
-  return 'left' in message && !('topic' in message)
+function isWhole(message: object): boolean {
+  return !('left' in message) || 'topic' in message
 }
 
 function codeOf(error: unknown): string | undefined {

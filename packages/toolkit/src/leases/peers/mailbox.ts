@@ -1,3 +1,4 @@
+import { list, optional, text, tuple } from '../../common/shapes.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { decodeLockFrame, encodeLockFrame } from './lock-frames.ts'
 import type { Message } from './machine/messages.ts'
@@ -9,8 +10,9 @@ type Envelope = readonly [
   senderInstance: string,
   recipient: string,
   messages: readonly Message[],
-  origin?: string,
+  origin?: string | undefined,
 ]
+const isEnvelope = tuple(text, text, list(isMessage), optional(text))
 
 /** A burst of requests stays in order, and does not stall the event loop that receives it. */
 const PER_ENVELOPE = 200
@@ -93,11 +95,4 @@ export class Mailbox {
     if (frame !== undefined && node.sendDirect(name, instanceOf(to), frame)) return
     node.requests.send(name, MESSAGES, [node.instanceId, to, messages] satisfies Envelope)
   }
-}
-
-function isEnvelope(value: unknown): value is Envelope {
-  if (!Array.isArray(value)) return false
-  const [instanceId, recipient, messages, origin = ''] = value as unknown[]
-  const areTexts = [instanceId, recipient, origin].every((each) => typeof each === 'string')
-  return areTexts && Array.isArray(messages) && messages.every(isMessage)
 }
