@@ -1,4 +1,4 @@
-import { getRandomValues } from 'node:crypto'
+import { randomFillSync } from 'node:crypto'
 import { heapLimit, LONGEST_TIMEOUT_MS, realTimers } from '@hearsay/memberlist/internal'
 import { LinkNode } from '@hearsay/memberlist/links'
 import { applicationClock } from './application-clock.ts'
@@ -29,6 +29,6 @@ let unused = 0
 
 /** Instance ids come from this, and applications may seed or replace `Math.random`. */
 function random(): number {
-  if (unused === 0) unused = getRandomValues(pool).length
+  if (unused === 0) unused = randomFillSync(pool).length
   return pool[--unused] / 2 ** 32
 }

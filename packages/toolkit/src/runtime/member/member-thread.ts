@@ -64,7 +64,7 @@ function startWorker(hasLeft: Int32Array): Worker {
   // Not `new Worker(…)`: `next build` looks for that to find the thread's program. It cannot know this
   // address, takes all files of the package instead, and fails at the first one with types.
   const start = (entry: string | URL, options: WorkerOptions): Worker =>
-    Reflect.construct(Worker, [entry, { name: 'hearsay', ...options }]) as Worker
+    Reflect.construct(Worker, [entry, { name: 'hearsay', ...options }])
   const program = workerProgram()
   // From the sources, the thread needs the flags of this process, since one of them loads TypeScript.
   if (typeof program !== 'string') return start(program, { workerData: { hasLeft } })
