@@ -1,5 +1,6 @@
 // The entry point for our own packages that run links. Applications use `MemberLinks`.
 
+export type { Budget } from './links/budget.ts'
 export { type Content, type OutgoingContent, PARSED } from './links/content.ts'
 export { linkLimits } from './links/limits.ts'
 export type { LinkState } from './links/link.ts'

@@ -1,3 +1,5 @@
+import type { Budget } from '@hearsay/memberlist/links'
+
 /** Checking more than one entry for each new one keeps the expired ones a fraction of the map. */
 const CHECKED_PER_INSERT = 3
 const EVICTION_SAMPLE = 8
@@ -6,13 +8,7 @@ const LEAST_ENTRIES = 256
 
 /** Where the entries are counted. */
 export interface EntryBudget {
-  readonly share: {
-    readonly maxBytes: number
-    readonly room: number
-    add(bytes: number): void
-    release(bytes: number): void
-    refuse(): void
-  }
+  readonly share: Budget & { add(bytes: number): void; release(bytes: number): void }
   readonly entryBytes: number
   /** The part of the share that this map may fill. */
   readonly part: number

@@ -1,6 +1,6 @@
 import { SegmentedMap } from '@hearsay/memberlist/internal'
 import type { Clock } from '../runtime/runtime.ts'
-import { afterAbout } from './ticks.ts'
+import { repeatWhile } from './ticks.ts'
 
 /** So many are kept although nobody uses them. */
 const MAX_IDLE = 10_000
@@ -21,11 +21,14 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
   private sweepAt = MAX_IDLE
   /** The running sweep. It ends before those that came after its start. */
   private sweep: { readonly names: Iterator<string, undefined>; left: number } | undefined
-  private readonly clock: Clock
-  private hasTimer = false
+  private readonly sweepLater: () => void
 
   constructor(clock: Clock) {
-    this.clock = clock
+    const hasMany = (): boolean => this.kept.size + this.idle.size > MAX_IDLE
+    this.sweepLater = repeatWhile(clock, 1_000, hasMany, () => {
+      this.advanceSweep(MAX_IDLE, SWEEP_PER_SECOND)
+      this.forgetCollected(Math.min(SWEEP_PER_SECOND, this.idle.size))
+    })
   }
 
   get(name: string): Thing | undefined {
@@ -41,17 +44,6 @@ export class Named<Thing extends { readonly isInUse: boolean }> {
 
   values(): Iterable<Thing> {
     return this.kept.values()
-  }
-
-  private sweepLater(): void {
-    if (this.hasTimer || this.kept.size + this.idle.size <= MAX_IDLE) return
-    this.hasTimer = true
-    afterAbout(this.clock, 1_000, () => {
-      this.hasTimer = false
-      this.advanceSweep(MAX_IDLE, SWEEP_PER_SECOND)
-      this.forgetCollected(Math.min(SWEEP_PER_SECOND, this.idle.size))
-      this.sweepLater()
-    })
   }
 
   /** @param least a new sweep begins only if so many are kept */

@@ -33,3 +33,23 @@ export function afterAbout(clock: Clock, delayMs: number, run: () => void): Canc
     tick.cancel()
   }
 }
+
+/** Returns a function that starts repeating the task, which goes on for as long as it is needed. */
+export function repeatWhile(
+  clock: Clock,
+  intervalMs: number,
+  isNeeded: () => boolean,
+  task: () => void,
+): () => void {
+  let hasTimer = false
+  const start = (): void => {
+    if (hasTimer || !isNeeded()) return
+    hasTimer = true
+    afterAbout(clock, intervalMs, () => {
+      hasTimer = false
+      task()
+      start()
+    })
+  }
+  return start
+}

@@ -1,6 +1,6 @@
 import { Expiring } from '../common/expiring.ts'
 import { text } from '../common/shapes.ts'
-import { afterAbout } from '../common/ticks.ts'
+import { repeatWhile } from '../common/ticks.ts'
 import { sleep } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 
@@ -21,10 +21,14 @@ export class ClaimCalls {
   private readonly node: ClusterNode
   /** When the claim of each key would end. */
   private readonly recent = new Expiring(MAX_KEYS)
-  private hasTimer = false
+  private readonly sweepLater: () => void
 
   constructor(node: ClusterNode) {
+    const { clock } = node
+    const hasKeys = (): boolean => this.recent.size > 0
+    const sweep = (): void => this.recent.sweep(clock.now(), MAX_KEYS)
     this.node = node
+    this.sweepLater = repeatWhile(clock, SWEEP_MS, hasKeys, sweep)
     node.requests.handle(CALLED, text, (key) => this.has(key))
   }
 
@@ -55,16 +59,5 @@ export class ClaimCalls {
 
   private has(key: string): boolean {
     return this.recent.get(this.node.clock.now(), key) !== undefined
-  }
-
-  private sweepLater(): void {
-    const { recent, node } = this
-    if (this.hasTimer || recent.size === 0) return
-    this.hasTimer = true
-    afterAbout(node.clock, SWEEP_MS, () => {
-      this.hasTimer = false
-      recent.sweep(node.clock.now(), MAX_KEYS)
-      this.sweepLater()
-    })
   }
 }

@@ -9,8 +9,10 @@ export interface ReaderHost {
   warn(text: string): void
 }
 
-interface Message<Data> {
+/** What a reader of an iterator gets. */
+export interface Message<Data> {
   readonly data: Data
+  /** Name of the member that published it. */
   readonly from: string
 }
 

@@ -11,7 +11,7 @@ import {
 } from '../common/emitter.ts'
 import { channels, decodeHeaders, encodeHeaders, trace } from '../common/tracing.ts'
 import type { Published } from '../node/outbox.ts'
-import { type ReaderHost, TopicReader } from './topic-reader.ts'
+import { type Message, type ReaderHost, TopicReader } from './topic-reader.ts'
 
 /** Where a message came from. */
 export interface Delivery {
@@ -23,11 +23,6 @@ export interface Gap {
   /** Name of the member whose messages may be missing. */
   readonly from: string
   readonly reason: GapReason
-}
-
-/** What a reader of an iterator gets. */
-export interface Message<Data> extends Delivery {
-  readonly data: Data
 }
 
 /** Figures on all topics at this process, including those that it has forgotten. */
