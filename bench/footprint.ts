@@ -18,7 +18,7 @@ const TITLE = 'Footprint of a replica'
 const AFTER_JOINING_MS = 300
 const flags = readFlags(TITLE, {
   turns: [11, 'new processes of each kind'],
-  settle: [18, 'seconds before the idle CPU is measured; V8 shrinks its heap after 8 and 16'],
+  settle: [40, 'seconds before an idle process is measured; V8 takes some 30 to shrink its heap'],
   idle: [8, 'seconds over which the idle CPU is measured'],
 })
 const program = join(installPeers(), 'replica.js')
@@ -26,7 +26,8 @@ const source = readFileSync(new URL('footprint/replica.ts', import.meta.url), 'u
 writeFileSync(program, transformSync('replica.ts', source).code)
 const report = new Report(TITLE, flags, {
   setup: 'hearsay with a key and two peers, by TCP; ioredis with two connections; NATS with one',
-  figures: `medians of ${flags.turns} new processes of each kind; idle CPU of one, over ${flags.idle} s`,
+  figures: `medians of ${flags.turns} new processes of each kind`,
+  idling: `one process of each kind, for ${flags.settle + flags.idle} s; its CPU is that of the last ${flags.idle} s`,
 })
 const seed = await start({ kind: 'hearsay', port: 0 })
 await start({ kind: 'hearsay', port: seed.port, members: 2 })
@@ -37,21 +38,18 @@ const plans: Record<string, Plan> = {
   'Node alone': { kind: 'node', port: 0 },
 }
 const series = await inTurns('starting processes', Object.values(plans), flags.turns, measure)
-const row = (figure: keyof Figures, name: string): string[] => {
-  const values = series.map((turns) => median(turns.map((each) => each[figure])))
-  const [ours, redis, nats] = values
-  report.keep(figure, { ours, redis })
-  return [name, ...values.map((each) => each.toFixed(1)), ratio(ours / redis), ratio(ours / nats)]
-}
-const idle = (await measureIdle()).map((each) => each.toFixed(1))
+const of = (figure: keyof Figures): number[] =>
+  series.map((turns) => median(turns.map((each) => each[figure])))
+const idle = await measureIdle()
 report.table(
   ['Cost', ...Object.keys(plans), 'Times ioredis', 'Times the NATS client'],
   [
-    row('residentMiB', 'Resident memory after joining, MiB'),
-    row('ownMiB', 'The part that it shares with no other process, MiB'),
-    row('cpuMs', 'CPU to start and join, ms'),
+    row('memory', 'Resident memory after joining, MiB', of('residentMiB')),
+    row('own', 'The part that it shares with no other process, MiB', of('ownMiB')),
+    row('settled', 'Resident memory after idling, MiB', idle.residentMiB),
+    row('start', 'CPU to start and join, ms', of('cpuMs')),
     // The clients do next to nothing while idle, so a ratio would mean nothing.
-    ['CPU while idle, ms a second', ...idle, '', ''],
+    ['CPU while idle, ms a second', ...idle.cpuMs.map((each) => each.toFixed(1)), '', ''],
   ],
 )
 report.finish()
@@ -64,22 +62,37 @@ async function start(plan: Plan): Promise<Replica> {
   return { ...(await started.event(() => true)), process: started, pid: Number(started.child.pid) }
 }
 
+function row(id: string, name: string, values: number[]): string[] {
+  const [ours, redis, nats] = values
+  report.keep(id, { ours, redis })
+  return [name, ...values.map((each) => each.toFixed(1)), ratio(ours / redis), ratio(ours / nats)]
+}
+
+function memoryMiB({ pid }: Replica, field: 'VmRSS' | 'RssAnon'): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8')
+  return Number.parseInt(status.split(`${field}:`)[1], 10) / 1_024
+}
+
 async function measure(plan: Plan): Promise<Figures> {
   const replica = await start(plan)
   await sleep(AFTER_JOINING_MS)
-  const status = readFileSync(`/proc/${replica.pid}/status`, 'utf8')
-  const mib = (name: string): number => Number.parseInt(status.split(`${name}:`)[1], 10) / 1_024
+  const [residentMiB, ownMiB] = [memoryMiB(replica, 'VmRSS'), memoryMiB(replica, 'RssAnon')]
   replica.process.child.send('leave')
   await replica.process.ended
-  return { residentMiB: mib('VmRSS'), ownMiB: mib('RssAnon'), cpuMs: replica.cpuMs }
+  return { residentMiB, ownMiB, cpuMs: replica.cpuMs }
 }
 
-/** Milliseconds of CPU a second, for each kind. */
-async function measureIdle(): Promise<number[]> {
+/** Returns each kind's CPU in a second, and its memory at the end. */
+async function measureIdle(): Promise<Record<'cpuMs' | 'residentMiB', number[]>> {
   progress('idling')
   const replicas = await Promise.all(Object.values(plans).map(start))
   await sleep(1_000 * flags.settle)
   const before = replicas.map(({ pid }) => cpuSeconds(pid))
   await sleep(1_000 * flags.idle)
-  return replicas.map(({ pid }, index) => (1_000 * (cpuSeconds(pid) - before[index])) / flags.idle)
+  return {
+    cpuMs: replicas.map(
+      ({ pid }, index) => (1_000 * (cpuSeconds(pid) - before[index])) / flags.idle,
+    ),
+    residentMiB: replicas.map((each) => memoryMiB(each, 'VmRSS')),
+  }
 }

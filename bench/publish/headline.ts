@@ -75,14 +75,21 @@ const rates: readonly Headline[] = [
 const costs: readonly Cost[] = [
   {
     benchmark: 'footprint',
-    ids: ['residentMiB'],
+    ids: ['memory'],
     unit: 'MiB',
     en: 'Memory of a process after joining',
     zh: '进程加入集群后的内存',
   },
   {
     benchmark: 'footprint',
-    ids: ['cpuMs'],
+    ids: ['settled'],
+    unit: 'MiB',
+    en: 'The same after idling',
+    zh: '同上，空闲一段时间之后',
+  },
+  {
+    benchmark: 'footprint',
+    ids: ['start'],
     unit: 'ms',
     en: 'CPU to start and join',
     zh: '启动并加入集群的 CPU 时间',
