@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { Channel } from '../src/adapters/channel/channel.ts'
 import { Throttling } from '../src/adapters/nestjs/throttling.ts'
 import { BYTES, decodeOne } from '../src/codec/values.ts'
 import { errorCodes } from '../src/common/errors.ts'
@@ -113,4 +114,34 @@ describe.each(['the peers', 'a coordinator'])('with %s', (store) => {
       [],
     )
   })
+
+  it('no watcher of the member state fails on a wrong value', async () => {
+    const { world, all } = await setUp(store)
+    const [from, to] = all
+    for (const { member, id, value } of from.node.state.list('')) {
+      if (member !== from.name) continue
+      for (const wrong of [...WRONG_FOR_SOME, ...damaged(value), value]) {
+        // Only the other process gets it, as it would from a faulty peer.
+        const entries = [{ id, value: wrong }]
+        const { instanceId: life, version } = to.node.state.members.get(from.name)
+        to.node.state.receive(from.name, { life, version: version + 1, entries })
+        to.node.state.members.get(from.name).version = version
+        await world.advance(10)
+      }
+    }
+    expect(to.node.malformed).toBeGreaterThan(20)
+    expect(to.warnings.filter((text) => /failed/.test(text))).toEqual([])
+    await world.during(exercise(to))
+  })
+})
+
+it("an adapter's channel counts and drops what is neither a message nor a part of one", async () => {
+  const { world, all } = await deploy(2)
+  const [from, to] = all.map(({ cluster }) => new Channel(cluster, 'cache'))
+  const heard = []
+  to.hear((message) => heard.push(message))
+  await world.advance(1_000)
+  for (const message of [null, 7, { left: 0 }, { key: 'a' }]) from.send(message)
+  await world.advance(1_000)
+  expect([heard, all[1].node.malformed, all[1].warnings]).toEqual([[{ key: 'a' }], 3, []])
 })

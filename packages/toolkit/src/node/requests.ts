@@ -9,7 +9,7 @@ import type {
 } from '@hearsay/memberlist/links'
 import { asReceived, encodeContent } from '../codec/content.ts'
 import { decodeOne } from '../codec/values.ts'
-import { anything, type Check } from '../common/shapes.ts'
+import type { Check } from '../common/shapes.ts'
 import { Condition } from '../common/timing.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import { type AskOptions, Call, type Route } from './call.ts'
@@ -100,15 +100,7 @@ export class Requests {
     accepts: Check<Data>,
     handler: Handler<NoInfer<Data>, Result>,
     options?: HandlerOptions,
-  ): () => boolean
-  handle<Data, Result>(
-    name: string,
-    handler: Handler<Data, Result>,
-    options?: HandlerOptions,
-  ): () => boolean
-  handle(name: string, ...rest: unknown[]): () => boolean {
-    if (typeof rest[1] !== 'function') rest.unshift(anything)
-    const [accepts, handler, options] = rest as [Check, Handler<unknown>, HandlerOptions?]
+  ): () => boolean {
     const responder: Responder = (request, asking) => {
       try {
         const data = decodeOne(request)
