@@ -40,6 +40,7 @@ export interface Replica {
   stall: Pick<Stall, 'from' | 'until'>
   /** The end of the latest pause or suspension, in which gossip stops too. */
   stoppedUntil: number
+  leavingSince: number
   endedAt: number
   endedInFault: boolean
 }
@@ -207,6 +208,7 @@ export class Fleet extends EventEmitter<Events> {
       state: 'starting',
       stall: { from: 0, until: 0 },
       stoppedUntil: 0,
+      leavingSince: Infinity,
       endedAt: Infinity,
       endedInFault: false,
     }
@@ -238,6 +240,7 @@ export class Fleet extends EventEmitter<Events> {
     await new Promise<void>((resolve) => process.runtime.clock.post(resolve))
     this.log(replica.id, 'BEGINS TO LEAVE')
     replica.state = 'leaving'
+    replica.leavingSince = this.now
     const staying = this.replicas.filter((each) => isReady(each) || isRecentCrash(each, this))
     this.fewestReady = Math.min(this.fewestReady, staying.length)
     await process.stop()

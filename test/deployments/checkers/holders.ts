@@ -13,6 +13,8 @@ const LOST_STEP_MS = 9_500
 const LONGEST_COMMON_STEP_MS = 500
 /** Work takes this long to end after its process has begun to leave. */
 const WIND_DOWN_MS = 700
+/** `drainTimeoutMs` on the fastest clock. After that, a leaving process aborts its work. */
+const DRAIN_MS = 24_600
 
 interface Holder {
   readonly replica: Replica
@@ -122,6 +124,7 @@ export class Holders {
     // With too few processes, or before they have found each other, no lease is promised.
     const mayLackMinimum = episode.change !== undefined || fleet.running.length <= plan.minimum
     if (fleet.convergedAt === 0 || (plan.minimum > 1 && mayLackMinimum)) return
+    if (fleet.now >= replica.leavingSince + DRAIN_MS) return
     const lost = `${replica.id} lost the ${this.name}`
     const [{ kind, victims, stepMs = Infinity } = { kind: 'none', victims: [] }] = troubles
     if (kind === 'none') fail(`${lost} without any fault`)
