@@ -48,7 +48,9 @@ export class Excuses {
   readonly outages: Outages
   private readonly fleet: Fleet
   private readonly recoveries: Recovery[] = []
-  /** When no process that had joined was left. */
+  /** For each process, all that have met it or each other. */
+  private readonly clusters = new Map<Replica, ReadonlySet<Replica>>()
+  /** When no process that had joined was left, except newcomers that never reached the others. */
   private readonly totalLosses: number[] = []
 
   constructor(fleet: Fleet) {
@@ -61,9 +63,19 @@ export class Excuses {
       if (isFounded) this.recoveries.push({ by, at: fleet.now, outage: this.outages.open })
       if (isRecovery) fleet.emit('recovery', by, isFounded)
     })
-    fleet.on('ended', () => {
+    fleet.on('started', (replica) => {
+      this.clusters.set(replica, new Set([replica]))
+      replica.cluster.on('join', ({ member: { name } }) => {
+        const other = fleet.replicas.findLast(({ process }) => process.name === name)
+        if (other !== undefined) this.meet(replica, other)
+      })
+    })
+    fleet.on('ended', ([ended]) => {
+      const cluster = [...this.clusterOf(ended)]
+      const isStranger = (each: Replica): boolean =>
+        !cluster.includes(each) && cluster.some(({ startedAt }) => startedAt < each.startedAt)
       const hasJoined = (each: Replica): boolean => each.state === 'leaving' || isReady(each)
-      if (!fleet.alive.some(hasJoined)) this.totalLosses.push(fleet.now)
+      if (fleet.alive.filter(hasJoined).every(isStranger)) this.totalLosses.push(fleet.now)
     })
   }
 
@@ -147,6 +159,16 @@ export class Excuses {
 
   wereAllLost(since: number): boolean {
     return this.totalLosses.some((at) => at >= since)
+  }
+
+  private clusterOf(replica: Replica): ReadonlySet<Replica> {
+    return this.clusters.get(replica) ?? new Set()
+  }
+
+  private meet(one: Replica, other: Replica): void {
+    if (this.clusterOf(one).has(other)) return
+    const cluster = new Set([...this.clusterOf(one), ...this.clusterOf(other)])
+    for (const each of cluster) this.clusters.set(each, cluster)
   }
 
   /** A write spreads within a second, unless a fault is in its way. */

@@ -98,6 +98,10 @@ export class Process implements Host {
     return this.world.find(id).merged
   }
 
+  mayHaveMissedOthers(): boolean {
+    return false
+  }
+
   recovered(): void {
     this.world.warnings++
   }

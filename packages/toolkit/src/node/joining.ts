@@ -26,6 +26,8 @@ export class Joining implements Feature {
   hasResolved = false
   /** When it stopped joining. */
   endedAt: number | undefined
+  /** It stopped because `bootstrapTimeoutMs` was over. */
+  hasTimedOut = false
   /** False with `join: []`, where being alone is no sign that nobody else runs. */
   looksForOthers = false
   private readonly node: ClusterNode
@@ -147,6 +149,7 @@ export class Joining implements Feature {
     const { clock } = node
     while (node.phase === 'joining' && !this.isComplete()) {
       if (this.leftMs + (this.isCopying() ? LONGEST_EXTENSION_MS : 0) <= 0) {
+        this.hasTimedOut = true
         this.isUnconfirmed = true
         const outcome = node.view.joined.length === 0 ? 'goes on alone' : 'goes on with what it has'
         node.logger.warn(

@@ -100,6 +100,24 @@ describe('with a minimum, a process that restarts on the other side of a split',
   })
 })
 
+it('with a minimum, newcomers that never met the others wait for their holder to stop', async () => {
+  const { world, all } = await deploy(2, { minimum: 2 })
+  world.drop((from, to) => all.includes(from) !== all.includes(to))
+  const stranger = world.start({ minimum: 2 })
+  await world.advance(70_000)
+  const first = await new Promise((resolve) => {
+    all[1].cluster
+      .lock('ledger', (lease) => {
+        resolve(lease)
+        return untilAborted(lease)
+      })
+      .catch(() => undefined)
+  })
+  all[0].crash()
+  world.start({ minimum: 2 })
+  expect(await stranger.cluster.lock('ledger', () => first.signal.aborted)).toBe(true)
+})
+
 describe('newcomers that have heard of no epoch warn, and wait out a lease,', () => {
   const options = { minimum: 3 }
 

@@ -1,6 +1,7 @@
 import { every, oncePerTurn } from '../../common/timing.ts'
 import type { Feature } from '../../node/feature.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
+import { Joining } from '../../node/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { HolderClock } from '../holder-clock.ts'
@@ -166,6 +167,10 @@ export class Driver implements Feature, Host {
     const { joined } = this.node.view
     if (this.cachedPeers?.of !== joined) this.cachedPeers = { of: joined, peers: this.listPeers() }
     return this.cachedPeers.peers
+  }
+
+  mayHaveMissedOthers(): boolean {
+    return this.node.use(Joining).hasTimedOut
   }
 
   statusOf(id: string): Status {

@@ -32,6 +32,8 @@ export interface Host {
   minimum(): number
   /** All processes, this one included: the oldest first, and those that are joining last. */
   peers(): readonly Peer[]
+  /** It gave up joining, so there may be processes of which it has never heard. */
+  mayHaveMissedOthers(): boolean
   statusOf(id: string): Status
   /** The message may be lost, late or repeated. It may be for this process. */
   send(to: string, message: Message): void

@@ -246,7 +246,10 @@ export class Machine {
       left: this.epochs.open.flatMap(({ acceptors }) =>
         acceptors.filter((id) => this.liveness.hasLeft(id)),
       ),
-      ...(this.epochs.current === undefined && { failed: this.liveness.failed }),
+      ...(this.epochs.current === undefined && {
+        failed: this.liveness.failed,
+        mayHaveMissedOthers: host.mayHaveMissedOthers(),
+      }),
       ...(isSealed && { sealed: this.sealed() }),
     })
   }

@@ -82,8 +82,9 @@ interface State {
   readonly end: number
   /** The acceptors whose goodbye it has heard. */
   readonly left: readonly string[]
-  /** The processes that it has seen fail, while it knows no epoch. Version 0.3 sends none. */
+  /** Signs of an earlier epoch, while it knows none. Version 0.3 sends neither. */
   readonly failed?: readonly string[] | undefined
+  readonly mayHaveMissedOthers?: boolean | undefined
   readonly sealed?: Sealed | undefined
 }
 

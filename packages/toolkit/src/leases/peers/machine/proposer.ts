@@ -244,7 +244,8 @@ export class Proposer {
   /** Fewer than the minimum vouch for the past, so the other side of a split may have a holder. */
   private mustWaitOut(proposal: Epoch): boolean {
     if (proposal.minimum === 1) return false
-    if (this.possibleFounders().length > 0) return true
+    const mayHaveMissedOthers = [...this.answers.values()].some((each) => each.mayHaveMissedOthers)
+    if (mayHaveMissedOthers || this.possibleFounders().length > 0) return true
     return this.earlier.length > 0 && !this.hasQuorums((id) => this.agrees(id))
   }
 

@@ -60,6 +60,7 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
     isDoubtful: flag,
     left: list(text),
     failed: optional(list(text)),
+    mayHaveMissedOthers: optional(flag),
     end: integer,
     sealed: optional(
       fields({ installed: integer, isLeader: flag, snapshot, leaseMs: number, held: leases }),
