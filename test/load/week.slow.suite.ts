@@ -1,10 +1,16 @@
 import { it } from 'vitest'
 import { Aging, DAY_MS } from './age.ts'
 
-it('nothing stays behind in a week with new names and a crash every six hours', async () => {
+// It computes for about ten minutes, and the other checks leave it a third of a processor.
+it('nothing stays behind in a week with new names and a crash every six hours', {
+  timeout: 60 * 60_000,
+}, async () => {
   await using aging = await new Aging().start()
   await aging.warmUp()
   const before = await aging.measure()
-  for (let round = 0; round < 7 * 4; round++) await aging.round(1, DAY_MS / 4)
+  for (let day = 1; day <= 7; day++) {
+    for (let round = 0; round < 4; round++) await aging.round(1, DAY_MS / 4)
+    console.log(`day ${day}: ${aging.names} names`)
+  }
   await aging.expectNoGrowthSince(before)
 })
