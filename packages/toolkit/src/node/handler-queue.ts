@@ -3,7 +3,7 @@ import type { Content, OutgoingResponse } from '@hearsay/memberlist/links'
 import type { Clock } from '../runtime/runtime.ts'
 import type { Caller } from './caller.ts'
 import type { Share } from './memory.ts'
-import { NO_HANDLER } from './responses.ts'
+import { OVERLOAD } from './responses.ts'
 import { type Slices, TaskQueue } from './slices.ts'
 import type { WaitParts } from './waits.ts'
 
@@ -11,8 +11,6 @@ import type { WaitParts } from './waits.ts'
 export const REQUEST_BYTES = 2_048
 /** This part of a request's timeout is kept for the way there and back. */
 export const TRANSIT = 0.1
-
-export const OVERLOAD = { ...NO_HANDLER, outcome: 'overload' } as const
 
 type Response = OutgoingResponse | Promise<OutgoingResponse>
 

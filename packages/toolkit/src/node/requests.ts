@@ -14,10 +14,10 @@ import { Condition } from '../common/timing.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import { type AskOptions, Call, type Route } from './call.ts'
 import { type Asking, Caller } from './caller.ts'
-import { HandlerQueue, OVERLOAD } from './handler-queue.ts'
+import { HandlerQueue } from './handler-queue.ts'
 import type { KeepAlive } from './keep-alive.ts'
 import { unsent } from './request-errors.ts'
-import { isThenable, NO_HANDLER, returned, threw } from './responses.ts'
+import { isThenable, NO_HANDLER, OVERLOAD, returned, threw } from './responses.ts'
 import { tooManyCalls, type Wait, type WaitParts, Waits } from './waits.ts'
 
 export type { Asking, AskOptions, Route }

@@ -6,6 +6,7 @@ import { HearsayError } from '../common/errors.ts'
 const TEXT_LENGTH = 10_000
 
 export const NO_HANDLER = { outcome: 'no-handler', form: 0, data: new Uint8Array(0) } as const
+export const OVERLOAD = { ...NO_HANDLER, outcome: 'overload' } as const
 
 /** Query builders and promises of other realms are no instances of `Promise`. */
 export function isThenable(value: unknown): boolean {
