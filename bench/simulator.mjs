@@ -82,7 +82,7 @@ report.keep('simulator', { rows, verdicts })
 report.finish()
 
 function measure(task) {
-  progress(`${task.scenario}, ${whole(task.nodes)} members`)
+  progress(task.swarm ? 'the swarm' : `${task.scenario}, ${whole(task.nodes)} members`)
   const profile =
     flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`]
   const words = [...profile, `${root}bench/support/simulate.mjs`, JSON.stringify(task)]

@@ -23,7 +23,9 @@ interface Clients {
     Redis: new (options: object) => Record<'ping' | 'subscribe', (name?: string) => Promise<void>>
   }
   '@nats-io/transport-node': {
-    connect(options: object): Promise<{ subscribe(topic: string): void; flush(): Promise<void> }>
+    connect: (
+      options: object,
+    ) => Promise<{ subscribe(topic: string): void; flush(): Promise<void> }>
   }
 }
 
