@@ -1,5 +1,5 @@
 import { Keyring, local, Memberlist } from '@hearsay/memberlist'
-import { connectCluster } from 'hearsay/internal'
+import { anything, connectCluster } from 'hearsay/internal'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { peersOf } from '../../src/agent/links.ts'
 
@@ -26,7 +26,7 @@ describe.each([
 ])('Agents %s', (_, key) => {
   test('ask each other, once gossip has made them known', async () => {
     const [a, b] = await Promise.all([agentOf('a', key), agentOf('b', key)])
-    b.links.answer('double', (data, from) => ({ from, twice: Number(data) * 2 }))
+    b.links.answer('double', anything, (data, from) => ({ from, twice: Number(data) * 2 }))
     await a.list.join([b.address])
     await until(() => a.links.names.includes('b'))
     expect(await a.links.ask('b', 'double', 21, 30_000)).toEqual({ from: 'a', twice: 42 })
