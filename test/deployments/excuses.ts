@@ -11,12 +11,14 @@ export const ROWS = [
   'maps: all copies of a write crash',
   'maps: a side whose processes all end loses its writes',
   'maps: not handed over, with a warning',
+  'a newcomer goes on alone: it knows no claim of the others',
 ] as const
 
 export type Row = (typeof ROWS)[number]
 
 const RECOVERY_WARNING = 'A majority of the acceptors was lost'
 const HAND_OVER_WARNING = 'This process leaves with claims'
+const ALONE_WARNING = 'so this process goes on alone'
 /** A recovery collects claims for about this long, and a winner may end meanwhile. */
 const COLLECT_MS = 3_000
 
@@ -48,6 +50,8 @@ export class Excuses {
   readonly outages: Outages
   private readonly fleet: Fleet
   private readonly recoveries: Recovery[] = []
+  /** The newcomers to a running cluster that reached nobody in time. */
+  private readonly loners: Replica[] = []
   /** For each process, all that have met it or each other. */
   private readonly clusters = new Map<Replica, ReadonlySet<Replica>>()
   /** When no process that had joined was left, except newcomers that never reached the others. */
@@ -57,6 +61,7 @@ export class Excuses {
     this.fleet = fleet
     this.outages = new Outages(fleet)
     fleet.on('warning', (by, text) => {
+      if (text.includes(ALONE_WARNING) && fleet.convergedAt > 0) this.loners.push(by)
       const isRecovery = text.startsWith(RECOVERY_WARNING)
       if (!isRecovery && !text.startsWith(HAND_OVER_WARNING)) return
       const isFounded = this.lostTo(by).length >= fewestToLose(fleet)
@@ -115,6 +120,11 @@ export class Excuses {
     const isOnEachSide = (outage: Outage): boolean =>
       outage.isLongSplit && first.doneAt >= outage.from && separates(outage, outage.cut)
     if (plan.minimum === 1 && this.outages.all.some(isOnEachSide)) return ROWS[0]
+    const isWithLoner = (outage: Outage): boolean =>
+      outage.isLongSplit &&
+      separates(outage, outage.cut) &&
+      this.loners.some((each) => outage.isBeside(outage.cut, each, second.replica))
+    if (this.outages.all.some(isWithLoner)) return ROWS[8]
     const isLostTo = ({ at, by, outage }: Recovery, knower: Replica): boolean =>
       (at >= first.askedAt && knower.endedAt <= at + COLLECT_MS) ||
       (knower === by && by.state === 'left') ||
