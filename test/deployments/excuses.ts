@@ -122,7 +122,7 @@ export class Excuses {
     if (plan.minimum === 1 && this.outages.all.some(isOnEachSide)) return ROWS[0]
     const isWithLoner = (outage: Outage): boolean =>
       outage.isLongSplit &&
-      separates(outage, outage.cut) &&
+      [...first.knownSince.keys()].some((knower) => separates(outage, outage.cut, knower)) &&
       this.loners.some((each) => outage.isBeside(outage.cut, each, second.replica))
     if (this.outages.all.some(isWithLoner)) return ROWS[8]
     const isLostTo = ({ at, by, outage }: Recovery, knower: Replica): boolean =>
