@@ -107,7 +107,8 @@ async function start(name) {
 }
 
 async function play() {
-  const { Keyring, LinkNode } = await import('../packages/memberlist/dist/internal.js')
+  const { Keyring } = await import('../packages/memberlist/dist/index.js')
+  const { LinkNode } = await import('../packages/memberlist/dist/links.js')
   const sockets = new Set()
   const hold = ({ socket }) => {
     sockets.add(socket)
@@ -138,7 +139,7 @@ async function play() {
         look()
       },
       gap: () => undefined,
-      asked: () => undefined,
+      requested: () => undefined,
       warn: () => undefined,
     })
   const operations = {
@@ -164,7 +165,7 @@ async function play() {
     publish(text) {
       const from = nowUs()
       const data = Buffer.from(JSON.stringify([text]))
-      nodes[0].publish('news', { count: 1, form: 0, data }, () => undefined)
+      nodes[0].publish([{ topic: 'news', count: 1, form: 0, data, settle: () => undefined }])
       return from
     },
     state() {

@@ -73,13 +73,13 @@ async function repeat(node, until) {
 function ask(node, data) {
   const from = performance.now()
   return new Promise((answered) => {
-    node.ask('answerer', {
+    node.request('answerer', {
       handler: 'length',
       key: undefined,
       timeoutMs: 60_000,
       form: 1,
       data,
-      answered: () => answered(performance.now() - from),
+      settle: () => answered(performance.now() - from),
     })
   })
 }
@@ -90,7 +90,8 @@ async function start(name, argument) {
 }
 
 async function open(library, name, asked) {
-  const { Keyring, LinkNode } = await import(pathToFileURL(`${library}/dist/internal.js`).href)
+  const { Keyring } = await import(pathToFileURL(`${library}/dist/index.js`).href)
+  const { LinkNode } = await import(pathToFileURL(`${library}/dist/links.js`).href)
   const keyring = new Keyring([new Uint8Array(32).fill(7)])
   return LinkNode.open({
     name,
@@ -100,14 +101,14 @@ async function open(library, name, asked) {
     security: { label: new Uint8Array(), keyring, verifyIncoming: true, verifyOutgoing: true },
     deliver: () => undefined,
     gap: () => undefined,
-    asked,
-    cancelled: () => undefined,
+    requested: asked,
+    warn: () => undefined,
   })
 }
 
 async function answerer(library) {
   const node = await open(library, 'answerer', (request) => {
-    node.answer(request, { outcome: 'value', form: 1, data: new Uint8Array(1) })
+    node.respond(request, { outcome: 'value', form: 1, data: new Uint8Array(1) })
   })
   process.on('disconnect', () => process.exit())
   process.send(node.port)
