@@ -13,7 +13,7 @@ const report = new Report(`Memory with ${flags.members} remote members`, flags, 
   members:
     'one in each process; probes, gossip and push/pulls of its own off; no delegates, log off, no compression',
   filled:
-    'by one push/pull; then pinged until nothing waits to be gossiped, and the state exchanged twice more',
+    'by one join; then pinged until nothing waits to be gossiped, and the state exchanged twice more',
   figure:
     'growth of the process from one that did the same with 100 members, after forced collections; bytes for each further member',
   heap: 'Go: HeapAlloc; Node: heap used and what lies outside it for objects in it, array buffers included',
@@ -70,7 +70,7 @@ async function measure(name) {
 
 async function fill(process, target, prefix, count) {
   await client.call('prepare', { state: prefix, prefix, count, join: true })
-  await client.call('exchange', { target, state: prefix })
+  await process.learn(0, client, prefix)
   // Each ack takes some twenty broadcasts with it, and each is sent five times at the most.
   const pings = { target, node: 'member-0000', inFlight: 8, count: 100 + count }
   await client.call('ping', pings)

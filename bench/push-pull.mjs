@@ -1,4 +1,4 @@
-// What a push/pull with many members costs the member that answers, ours and Go's, and how long our
+// What a push/pull with many members costs a member, ours and Go's, and how long our
 // event loop stands still while it does.
 //   node bench/push-pull.mjs
 import { randomBytes } from 'node:crypto'
@@ -16,9 +16,9 @@ const report = new Report(`CPU of a push/pull with ${flags.members} members`, fl
   members: 'probes, gossip and push/pulls of their own off; no delegates, log off',
   state:
     'names such as m0-0001.eu-west.example, 4-byte addresses, no metadata; the client sends all and reads all',
-  figure: `user and system CPU time of the answering process, per exchange; ${flags.rounds} processes each, alternating`,
+  figure: `user and system CPU time of the member's process, per exchange; ${flags.rounds} processes each, alternating`,
   first:
-    'none of the members is known, by a member that knew nobody, or one other; again: all are known',
+    'a member that knew nobody, or one other, joins and learns all; again: it answers, and knows all',
   'by digests':
     'a member of ours asks one that knows the same: the client sends the digest of the table alone',
   'cold process':
@@ -78,19 +78,24 @@ async function prepare(mode) {
 async function measure(each, mode) {
   const member = await contestants[each.name]()
   const { addresses } = await member.call('start', { members: 1 + 2 * ALIKE, quiet: true, ...mode })
-  const exchange = async (index, state, count = 1) => {
+  const exchange = async (index, state, count) => {
     const before = await member.cpuUs()
     await client.call('exchange', { target: addresses[index], state, count })
     return ((await member.cpuUs()) - before) / 1e3 / count
   }
+  const learn = async (index, state) => {
+    const before = await member.cpuUs()
+    await member.learn(index, client, state)
+    return ((await member.cpuUs()) - before) / 1e3
+  }
   const { cpuMs } = each
-  cpuMs['first, cold process'].push(await exchange(0, 'm0'))
+  cpuMs['first, cold process'].push(await learn(0, 'm0'))
   for (let index = 1; index <= ALIKE; index++) {
-    cpuMs['first, knew nobody'].push(await exchange(index, `m${index}`))
+    cpuMs['first, knew nobody'].push(await learn(index, `m${index}`))
   }
   for (let index = ALIKE + 1; index <= 2 * ALIKE; index++) {
-    await exchange(index, 'one')
-    cpuMs['first, knew one'].push(await exchange(index, `m${index}`))
+    await learn(index, 'one')
+    cpuMs['first, knew one'].push(await learn(index, `m${index}`))
   }
   await exchange(1, 'm1', flags.repeats >> 1)
   cpuMs.again.push(await exchange(1, 'm1', flags.repeats))
@@ -124,18 +129,20 @@ async function verify(target, state, mode) {
 async function watch(mode) {
   const member = await contestants.hearsay({ profile: undefined })
   const { addresses } = await member.call('start', { members: 3, quiet: true, ...mode })
-  const during = async (index, state, count) => {
+  const during = async (work) => {
     await member.call('watch')
-    await client.call('exchange', { target: addresses[index], state, count })
+    await work()
     return member.call('stalls')
   }
   const stalls = {
-    'first, cold process': await during(0, 'm0', 1),
-    'first, knew nobody': await during(1, 'm1', 1),
-    again: await during(1, 'm1', flags.repeats),
+    'first, cold process': await during(() => member.learn(0, client, 'm0')),
+    'first, knew nobody': await during(() => member.learn(1, client, 'm1')),
+    again: await during(() =>
+      client.call('exchange', { target: addresses[1], state: 'm1', count: flags.repeats }),
+    ),
   }
-  await client.call('exchange', { target: addresses[2], state: 'one' })
-  stalls['first, knew one'] = await during(2, 'm2', 1)
+  await member.learn(2, client, 'one')
+  stalls['first, knew one'] = await during(() => member.learn(2, client, 'm2'))
   await member.stop()
   return stalls
 }

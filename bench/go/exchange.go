@@ -46,6 +46,29 @@ func (c *client) exchange(asked request) (any, error) {
 	}, nil
 }
 
+// offer answers one join with a prepared push/pull, and returns the address to join.
+func (c *client) offer(asked request) (any, error) {
+	state, known := c.states[asked.State]
+	if !known {
+		return nil, fmt.Errorf("no state %q was prepared", asked.State)
+	}
+	listener, err := net.Listen("tcp4", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	go func() {
+		defer listener.Close()
+		connection, err := listener.Accept()
+		if err != nil {
+			return
+		}
+		defer connection.Close()
+		go connection.Write(state)
+		io.Copy(io.Discard, connection)
+	}()
+	return map[string]any{"target": listener.Addr().String()}, nil
+}
+
 func exchangeOnce(target string, state []byte) ([]byte, error) {
 	connection, err := net.DialTimeout("tcp4", target, 10*time.Second)
 	if err != nil {

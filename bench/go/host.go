@@ -71,6 +71,12 @@ func (h *host) join(asked request) (any, error) {
 	return map[string]any{}, nil
 }
 
+// pull lets one member join the target.
+func (h *host) pull(asked request) (any, error) {
+	_, err := h.members[asked.Index].Join([]string{asked.Target})
+	return map[string]any{}, err
+}
+
 // counts tells how many members each member sees: the fewest, the most.
 func (h *host) counts(request) (any, error) {
 	fewest, most := math.MaxInt, 0

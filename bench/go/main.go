@@ -25,7 +25,8 @@ type request struct {
 	Key            []byte `json:"key"`
 	RetransmitMult int    `json:"retransmitMultiplier"`
 	Log            bool   `json:"log"`
-	// ping
+	// pull
+	Index int `json:"index"`
 	// ping
 	Target   string  `json:"target"`
 	Node     string  `json:"node"`
@@ -48,6 +49,7 @@ func main() {
 	operations := map[string]operation{
 		"start":    members.start,
 		"join":     members.join,
+		"pull":     members.pull,
 		"counts":   members.counts,
 		"verdicts": members.verdicts,
 		"cpu":      cpu,
@@ -55,6 +57,7 @@ func main() {
 		"ping":     clients.ping,
 		"prepare":  clients.prepare,
 		"exchange": clients.exchange,
+		"offer":    clients.offer,
 		"codec":    codecs,
 	}
 	answers := json.NewEncoder(os.Stdout)

@@ -50,6 +50,11 @@ const operations = {
     return {}
   },
 
+  async pull({ index, target }) {
+    await members[index].join([target])
+    return {}
+  },
+
   counts() {
     let [fewest, most] = [Number.MAX_SAFE_INTEGER, 0]
     for (const member of members) {

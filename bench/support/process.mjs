@@ -60,6 +60,14 @@ export class Process {
   }
 
   /** CPU used so far, user and system, in microseconds. */
+  /**
+   * Lets one of its members learn a state that the client has prepared. It has to join for that:
+   * hearsay pings unknown members that are pushed to it, and these do not exist.
+   */
+  async learn(index, client, state) {
+    await this.call('pull', { index, ...(await client.call('offer', { state })) })
+  }
+
   async cpuUs() {
     const { userUs, systemUs } = await this.call('cpu')
     return userUs + systemUs
