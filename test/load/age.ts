@@ -71,7 +71,11 @@ export class Aging {
     const largest = growth.sort((one, other) => other[1] - one[1]).slice(0, 5)
     console.log(`${bytes} bytes more after ${names - before.names} names: ${largest.join('; ')}`)
     expect(this.errors.slice(0, 3)).toEqual([])
-    expect(counted).toEqual(before.counted)
+    // A share may shrink: the tokens of ended leases are kept for an hour.
+    const grown = counted.flatMap((shares, index) =>
+      Object.entries(shares).filter(([name, held]) => held > before.counted[index][name]),
+    )
+    expect(grown).toEqual([])
     expect(bytes / (names - before.names)).toBeLessThan(60 / Object.keys(features).length)
   }
 
