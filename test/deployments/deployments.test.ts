@@ -4,6 +4,7 @@ import { Acceptor } from '../../packages/toolkit/src/leases/peers/machine/accept
 import { LeaseClient } from '../../packages/toolkit/src/leases/peers/machine/lease-client.ts'
 import { Merging } from '../../packages/toolkit/src/leases/peers/machine/merging.ts'
 import { Proposer } from '../../packages/toolkit/src/leases/peers/machine/proposer.ts'
+import { RenewalVotes } from '../../packages/toolkit/src/leases/peers/machine/renewal-votes.ts'
 import { Tokens } from '../../packages/toolkit/src/leases/peers/machine/tokens.ts'
 import { PeerStore } from '../../packages/toolkit/src/leases/peers/peer-store.ts'
 import { instanceOf } from '../../packages/toolkit/src/leases/peers/protocol.ts'
@@ -186,7 +187,7 @@ describe('plans with the situation find the rarer faults, if they are put back',
   it.each([
     {
       name: 'a doubtful acceptor confirms its own renewal',
-      mock: () => vi.spyOn(LeaseClient.prototype, 'beyondDoubt').mockReturnValue(Infinity),
+      mock: () => vi.spyOn(RenewalVotes.prototype, 'beyondDoubt').mockReturnValue(Infinity),
       situation: {
         size: 2,
         leasesMs: [60_000],

@@ -32,6 +32,22 @@ it.each([0, 700, 1_400, 2_100])(
   },
 )
 
+it.each([0, 1])(
+  'a holder keeps its lease in steps of 2.4 s while the acceptor at %i leaves',
+  async (index) => {
+    const { world, all } = await deploy(7)
+    const isAborted = await all[6].cluster.lock('batch', async ({ signal }) => {
+      const stop = workInSteps(all[6], 2_400)
+      await world.advance(3_000)
+      await all[index].stop()
+      await world.advance(10_000)
+      stop()
+      return signal.aborted
+    })
+    expect(isAborted).toBe(false)
+  },
+)
+
 describe('a holder with a lease of a minute', () => {
   const options = { leaseMs: 60_000 }
 

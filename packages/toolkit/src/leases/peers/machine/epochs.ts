@@ -21,6 +21,10 @@ export interface History {
   readonly established: number
 }
 
+export function begunOf({ open, current }: History): Epoch | undefined {
+  return open.find(({ number }) => number === current)
+}
+
 /** The votes for a renewal, or for a grant. A grant always has the leader's, so two overlap. */
 export function halfOf({ acceptors, minimum }: Epoch): number {
   return Math.max(Math.ceil(acceptors.length / 2), minimum)
@@ -57,10 +61,11 @@ export class Epochs {
     return this.open.at(-1)?.number ?? 0
   }
 
-  merge({ open, current, established }: History): void {
+  merge(history: History): void {
+    const { open, current, established } = history
     this.established = Math.max(this.established, established)
     // A proposal gets its lineage when it begins, so the record of one that has begun counts.
-    const begun = open.find(({ number }) => number === current)
+    const begun = begunOf(history)
     if (begun !== undefined && current > (this.current?.number ?? 0)) this.current = begun
     const byNumber = new Map([...open, ...this.open].map((each) => [each.number, each]))
     if (this.current !== undefined) byNumber.set(this.current.number, this.current)

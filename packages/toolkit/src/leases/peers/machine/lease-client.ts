@@ -1,9 +1,10 @@
 import { SAFE_SHARE } from '../../lease-store.ts'
-import { type Epoch, type Epochs, halfOf } from './epochs.ts'
+import type { Epoch, Epochs } from './epochs.ts'
 import type { Host } from './host.ts'
 import type { Liveness } from './liveness.ts'
 import type { Body, LeaseEntry } from './messages.ts'
 import { Pending } from './pending.ts'
+import { RenewalVotes } from './renewal-votes.ts'
 import { Tally } from './tally.ts'
 
 /** `late` means that this process was too busy to use its grant, and has released it. */
@@ -65,6 +66,8 @@ interface Renewal {
 /** A holder that blocks at once keeps its lease only if the grant is this fresh. */
 const FRESH_MS = 300
 const RENEW_RETRY_MS = 300
+/** A deploy can change the epoch several times during one step of a busy holder. */
+const COUNTED_EPOCHS = 8
 
 /** The leases that this process holds or asks for. */
 export class LeaseClient {
@@ -75,10 +78,8 @@ export class LeaseClient {
   private readonly asking = new Set<Ticket>()
   private readonly held = new Set<Ticket>()
   private readonly renewals = new Set<Renewal>()
-  private readonly renewed = new Tally()
+  private votes: readonly RenewalVotes[] = []
   private renewedAt = Number.NEGATIVE_INFINITY
-  /** The latest stamp that an acceptor without doubt has confirmed. */
-  private vouchedFor = Number.NEGATIVE_INFINITY
   private heldBackUntil = Number.NEGATIVE_INFINITY
   private count = 0
 
@@ -179,14 +180,19 @@ export class LeaseClient {
     }
   }
 
-  onRenewed(from: string, { epoch: number, stamp, isDoubtful }: Body<'renewed'>): void {
-    const epoch = this.epochs.current
-    const voter = epoch?.acceptors.indexOf(from) ?? -1
-    if (epoch?.number !== number || voter < 0) return
-    if (isDoubtful !== true) this.vouchedFor = Math.max(this.vouchedFor, stamp)
-    const byHalf = this.renewed.add(number, [voter], halfOf(epoch), stamp)
-    if (byHalf === undefined) return
-    const confirmed = Math.min(byHalf, this.beyondDoubt(epoch))
+  /** A busy holder may read the votes of an epoch only after the news of a later one. */
+  countVotesOf(epoch: Epoch): void {
+    if (this.votes.some((each) => each.epoch.number === epoch.number)) return
+    this.votes = [...this.votes, new RenewalVotes(this.host, epoch)]
+      .sort((one, other) => one.epoch.number - other.epoch.number)
+      .slice(-COUNTED_EPOCHS)
+  }
+
+  onRenewed(from: string, answer: Body<'renewed'>): void {
+    const votes = this.votes.find(({ epoch }) => epoch.number === answer.epoch)
+    if (votes?.epoch.lineage !== this.epochs.current?.lineage) return
+    const confirmed = votes?.add(from, answer)
+    if (confirmed === undefined) return
     const now = this.host.holderNow()
     for (const renewal of this.renewals) {
       const valid = renewal.tickets.filter((ticket) => ticket.isValid(now))
@@ -232,15 +238,6 @@ export class LeaseClient {
 
   private isForeign({ lineage }: Ticket): boolean {
     return lineage !== this.epochs.current?.lineage
-  }
-
-  /**
-   * Doubtful acceptors may have slept through a recovery, so they confirm a renewal only with one
-   * that was awake, or with all that gossip lists. Returns the latest stamp for which that holds.
-   */
-  private beyondDoubt({ acceptors }: Epoch): number {
-    const listed = acceptors.filter((id) => this.host.statusOf(id) !== 'absent')
-    return Math.max(this.vouchedFor, this.renewed.confirmedBy(listed.length) ?? this.vouchedFor)
   }
 
   /** Its own stalls have made the grant too old. Asking again would keep the lease from all others. */

@@ -1,7 +1,7 @@
 import { Acceptor, type Vote } from './acceptor.ts'
 import { ClaimClient } from './claim-client.ts'
 import { ClaimLog } from './claim-log.ts'
-import { type Epoch, Epochs, type History } from './epochs.ts'
+import { begunOf, type Epoch, Epochs, type History } from './epochs.ts'
 import { Followers } from './followers.ts'
 import type { Host } from './host.ts'
 import { Leader } from './leader.ts'
@@ -171,6 +171,7 @@ export class Machine {
     epochs.merge(history)
     const { current } = epochs
     if (current === undefined) return
+    this.leases.countVotesOf(begunOf(history) ?? current)
     const isReplaced = (acceptor.installed?.number ?? 0) < epochs.established
     if (isReplaced && !current.acceptors.includes(host.self)) acceptor.retire()
     if (current === former) return
