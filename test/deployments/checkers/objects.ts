@@ -166,6 +166,8 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
   /** The errors that the manual allows without a fault. */
   const isExpected = ({ code, cause }: HearsayError, { isFaulty }: Kind, deed: Deed): boolean => {
     const isBroken = (cause as { code?: string } | undefined)?.code === 'BROKEN'
+    // Below the minimum, and for a lease afterwards, no object opens.
+    if (code === 'ERR_TIMEOUT' && fleet.fewestReady < fleet.plan.minimum) return true
     if (isFaulty === true) return isBroken || (deed === 'hang' && code === 'ERR_LEASE_LOST')
     if (deed === 'deaf poll') return code === 'ERR_ABORTED' || code === 'ERR_TIMEOUT'
     return deed === 'throw' && isBroken
