@@ -67,6 +67,8 @@ export class Claims implements Feature {
   private readonly calls: ClaimCalls
   private readonly inFlight = new Semaphore(MAX_IN_FLIGHT)
   private readonly waits: Waits
+  /** What gives up each waiting call. */
+  private readonly open = new Map<Call, (reason: Error) => void>()
   private readonly counts = { won: 0, lost: 0, undecided: 0 }
   /** How long the latest decision took. */
   private decisionMs = 0
@@ -86,8 +88,12 @@ export class Claims implements Feature {
     const wait = this.waits.begin(key, CLAIM_BYTES)
     try {
       if (wait === undefined) throw new Error(this.backend.obstacle ?? TOO_MANY)
+      const deciding = node.phase === 'leaving' ? this.leaveToOthers(call) : this.decide(call, wait)
       const isWon = await node.keepAlive.during(
-        node.phase === 'leaving' ? this.leaveToOthers(call) : this.decide(call, wait),
+        new Promise<boolean>((resolve, reject) => {
+          this.open.set(call, reject)
+          deciding.then(resolve, reject)
+        }),
       )
       counts[isWon ? 'won' : 'lost']++
       return isWon
@@ -97,6 +103,7 @@ export class Claims implements Feature {
       this.warn(key, error)
       return false
     } finally {
+      this.open.delete(call)
       wait?.end()
       node.leaving.idle.notify()
     }
@@ -108,6 +115,12 @@ export class Claims implements Feature {
 
   drain(deadline: number): Promise<unknown> {
     return this.node.leaving.until(() => this.waits.size === 0, deadline)
+  }
+
+  /** The process may end before an attempt times out, and the job would be skipped in silence. */
+  stop(): void {
+    const reason = new Error('This process has left the cluster.')
+    for (const giveUp of this.open.values()) giveUp(reason)
   }
 
   exit(): undefined {

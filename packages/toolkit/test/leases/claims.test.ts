@@ -185,6 +185,16 @@ it('a process that exits while a claim waits says so', async () => {
   expect(all[0].warnings).toContainEqual(expect.stringContaining('exits with 1 undecided claim,'))
 })
 
+it('a claim that outlasts the drain time gives false, with a warning, before leave() resolves', async () => {
+  const { world, all } = await deploy(3, { drainTimeoutMs: 100 })
+  world.partition([all[2]])
+  const results = []
+  void all[2].cluster.claim('job', anHour).then((isWon) => results.push(isWon))
+  await all[2].stop()
+  expect(results).toEqual([false])
+  expect(all[2].warnings).toContainEqual(expect.stringMatching(/"job".*has left the cluster/))
+})
+
 it('by default, claims outlast a joining that a retired host holds up', async () => {
   const { world, all } = await deploy(1)
   all[0].powerOff()
