@@ -1,8 +1,8 @@
 import type { Fleet, Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 
-/** One blocked process holds up the others for 10 s at most, here on a slow clock. */
-const BLOCKED_MS = 10_200
+/** One blocked process holds up the others for 10 s, and for the time until they hear of it. */
+const BLOCKED_MS = 11_000
 /** Without any fault, a call may have to wait for the acceptors to change. */
 const CALM_MS = 2_000
 const ROUND_TRIPS = 10
