@@ -28,7 +28,7 @@ function diagnosisOf(
       asked.push(`${member} ${question}`)
       return answers[member]
     },
-    answer: (question, answer) => own.set(question, () => answer(undefined, 'b')),
+    answer: (question, _accepts, answer) => own.set(question, () => answer(undefined, 'b')),
   }
   const isDataGone = () => false
   const parts = { list, failures, store: new FakeStore(), peers, isDataGone, onCutOff }
