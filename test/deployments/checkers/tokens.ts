@@ -1,3 +1,4 @@
+import { Driver } from '../../../packages/toolkit/src/leases/peers/driver.ts'
 import { isAlive, type Replica } from '../fleet.ts'
 import type { Context } from './checker.ts'
 
@@ -6,11 +7,16 @@ interface Grant {
   readonly token: bigint
 }
 
+interface Given extends Grant {
+  readonly at: number
+  readonly lineage: number | undefined
+}
+
 /** The tokens of one lease, as a fenced store sees them: it refuses all but the highest. */
 export class Tokens {
   private readonly context: Context
   private readonly name: string
-  private readonly grants: (Grant & { readonly at: number })[] = []
+  private readonly grants: Given[] = []
 
   constructor(context: Context, name: string) {
     this.context = context
@@ -21,10 +27,18 @@ export class Tokens {
   add({ replica, token }: Grant): void {
     const { fleet, excuses, fail } = this.context
     const higher = this.grants.findLast((each) => each.token >= token)
-    if (higher !== undefined && !excuses.mayBeUnheardOf(higher.at)) {
+    const lineage = replica.process.node.use(Driver).machine.epochs.current?.lineage
+    // An acceptor that leaves during a fault may not get to hand over, and the others recover.
+    const isNotHandedOver = (given: Given): boolean =>
+      given.lineage !== lineage &&
+      fleet.replicas.some(
+        ({ state, endedAt, endedInFault }) =>
+          state === 'left' && endedInFault && endedAt >= given.at,
+      )
+    if (higher !== undefined && !excuses.mayBeUnheardOf(higher.at) && !isNotHandedOver(higher)) {
       fail(`${replica.id} gets the ${this.name} with ${token} after ${higher.token}`)
     }
-    this.grants.push({ replica, token, at: fleet.now })
+    this.grants.push({ replica, token, at: fleet.now, lineage })
   }
 
   /** Once the cluster has recovered, only a token whose holder has ended can be unknown. */
