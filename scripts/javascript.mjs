@@ -42,9 +42,7 @@ const packages = {
 }
 
 export async function buildJavaScript() {
-  const plugins = [
-    written({ 'worker-program.ts': await memberProgram(), 'page-texts.ts': pageTexts() }),
-  ]
+  const plugins = [await embeddedWorker(), written({ 'page-texts.ts': pageTexts() })]
   await Promise.all(published.map((name) => buildPackage(name, plugins)))
 }
 
@@ -169,8 +167,8 @@ function written(modules) {
   }
 }
 
-/** What the member's thread runs, as the text of one CommonJS module. */
-async function memberProgram() {
+/** A plugin that embeds what the member's thread runs, as the text of one CommonJS module. */
+export async function embeddedWorker() {
   const bundle = await rolldown({
     ...common('toolkit'),
     input: join(root, 'packages/toolkit/src/runtime/member/worker.ts'),
@@ -183,7 +181,8 @@ async function memberProgram() {
     minify: { ...lean.minify, codegen: { removeWhitespace: true, asciiOnly: true } },
   })
   await bundle.close()
-  return `export const workerProgram = () => ${JSON.stringify(output[0].code)}`
+  const text = JSON.stringify(output[0].code)
+  return written({ 'worker-program.ts': `export const workerProgram = () => ${text}` })
 }
 
 /** What the reports of the simulator have in them. */

@@ -22,8 +22,6 @@ const input = {
   member: path('../packages/toolkit/test/programs/member.ts'),
   workers: path('../packages/toolkit/test/programs/workers.ts'),
   toolkit: path('../packages/toolkit/src/index.ts'),
-  // The thread of a member looks for it beside itself.
-  worker: path('../packages/toolkit/src/runtime/member/worker.ts'),
 }
 const OLD_MS = 3_600_000
 
@@ -32,6 +30,7 @@ export async function programs() {
   const folder = join(cache, stateOfSources())
   if (existsSync(folder)) return folder
   const { build } = await import('rolldown')
+  const { embeddedWorker } = await import('./javascript.mjs')
   const alias = Object.fromEntries(
     [...sources].map(([name, source]) => [name, path(source)]).sort(([a], [b]) => (a < b ? 1 : -1)),
   )
@@ -41,6 +40,7 @@ export async function programs() {
     input,
     platform: 'node',
     resolve: { alias },
+    plugins: [await embeddedWorker()],
     // Native, and a package that looks for its own files.
     external: ['classic-level', 'pino'],
     output: { dir: unfinished, entryFileNames: '[name].js' },
