@@ -64,7 +64,9 @@ export class Excuses {
       if (text.includes(ALONE_WARNING) && fleet.convergedAt > 0) this.loners.push(by)
       const isRecovery = text.startsWith(RECOVERY_WARNING)
       if (!isRecovery && !text.startsWith(HAND_OVER_WARNING)) return
-      const isFounded = this.lostTo(by).length >= fewestToLose(fleet)
+      // A process that leaves during a fault may reach nobody, and is then the one that is lost.
+      const isCutOff = !isRecovery && fleet.troubles.some(({ kind }) => kind !== 'crash')
+      const isFounded = isCutOff || this.lostTo(by).length >= fewestToLose(fleet)
       if (isFounded) this.recoveries.push({ by, at: fleet.now, outage: this.outages.open })
       if (isRecovery) fleet.emit('recovery', by, isFounded)
     })
@@ -127,7 +129,7 @@ export class Excuses {
     if (this.outages.all.some(isWithLoner)) return ROWS[8]
     const isLostTo = ({ at, by, outage }: Recovery, knower: Replica): boolean =>
       (at >= first.askedAt && knower.endedAt <= at + COLLECT_MS) ||
-      (knower === by && by.state === 'left') ||
+      (knower === by && (by.state === 'left' || by.state === 'leaving')) ||
       (outage !== undefined && separates(outage, outage.lost, knower))
     const hasMissedAllThatKnew = (recovery: Recovery): boolean =>
       [...first.knownSince].every(
