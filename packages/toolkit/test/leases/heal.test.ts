@@ -35,6 +35,22 @@ describe('after a heal', () => {
     },
   )
 
+  it.each([0, 1])('also if the leader of side %i has been replaced since', async (index) => {
+    const { world, all } = await deploy(2)
+    const [{ cluster }, other] = [all[1 - index], all[index]]
+    world.partition([all[1 - index]])
+    await world.advance(15_000)
+    cluster.lock('ledger', untilAborted).catch(() => undefined)
+    await world.advance(1_000)
+    await other.cluster.lock('ledger', () => undefined)
+    await world.join({ join: [other.machine.host] })
+    await world.advance(10_000)
+    await other.stop()
+    world.heal()
+    await world.advance(60_000)
+    expect(cluster.stats().locks).toMatchObject({ held: 0, lost: 1 })
+  })
+
   it.each([-600_000, 600_000])(
     'tokens go on above those of a clock that is %i ms off',
     async (wallOffsetMs) => {

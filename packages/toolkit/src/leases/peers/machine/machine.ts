@@ -207,6 +207,9 @@ export class Machine {
     if (from !== this.host.self) this.changingAt = this.host.now()
     for (const id of message.left) this.liveness.depart(id, 'left')
     this.learn(message.history)
+    for (const [name, token] of message.sealed?.tokens ?? []) {
+      this.tokens.add(this.host.now(), name, token)
+    }
     this.succession.onState(from, message)
   }
 
@@ -264,6 +267,7 @@ export class Machine {
       snapshot: table.snapshot(host.now()),
       leaseMs: host.leaseMs,
       held: this.leases.entries,
+      tokens: this.tokens.ownEntries,
     }
   }
 

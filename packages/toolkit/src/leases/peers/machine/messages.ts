@@ -96,6 +96,8 @@ export interface Sealed {
   readonly snapshot: Snapshot
   readonly leaseMs: number
   readonly held: readonly LeaseEntry[]
+  /** What it has seen granted, for the comparison after a split. Version 0.3 sends none. */
+  readonly tokens?: readonly TokenEntry[]
 }
 
 export interface Bodies {

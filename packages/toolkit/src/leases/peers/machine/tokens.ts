@@ -60,6 +60,11 @@ export class Tokens {
     return ENTRY_BYTES * (this.own.size + this.foreign.size)
   }
 
+  /** What this process has seen granted. */
+  get ownEntries(): TokenEntry[] {
+    return this.own.entries
+  }
+
   /** What another lineage has granted. */
   get foreignEntries(): TokenEntry[] {
     return this.foreign.entries

@@ -23,6 +23,7 @@ const history = fields({ open: list(epoch), current: integer, established: integ
 const claim = tuple(text, number, text, integer, text, integer)
 const known = list(tuple(text, integer))
 const leases = list(tuple(text, integer, integer))
+const tokens = optional(list(tuple(text, integer)))
 const owners = list(tuple(text, number, leases))
 const snapshot = fields({ owners, highestToken: integer, holdMs: number, incompleteMs: number })
 const chain = fields({
@@ -63,7 +64,14 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
     mayHaveMissedOthers: optional(flag),
     end: integer,
     sealed: optional(
-      fields({ installed: integer, isLeader: flag, snapshot, leaseMs: number, held: leases }),
+      fields({
+        installed: integer,
+        isLeader: flag,
+        snapshot,
+        leaseMs: number,
+        held: leases,
+        tokens,
+      }),
     ),
   },
   news: { history },
@@ -75,7 +83,7 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
     claims: list(claim),
     isLast: flag,
     known,
-    tokens: optional(list(tuple(text, integer))),
+    tokens,
   },
   copied: { cursor: integer },
 }
