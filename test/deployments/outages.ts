@@ -69,6 +69,8 @@ export class Outages {
   readonly all: Outage[] = []
   open: Outage | undefined
   private readonly fleet: Fleet
+  /** For two processes that a cut separates, when the second began the stall that the first saw last. */
+  private readonly hiddenSince = new Map<string, number>()
 
   constructor(fleet: Fleet) {
     this.fleet = fleet
@@ -87,7 +89,9 @@ export class Outages {
   tick(): void {
     const { alive, running, now, longestLeaseMs } = this.fleet
     if (this.open !== undefined) this.open.survivors = alive
-    if (this.sample() || this.open === undefined) return
+    if (this.sample()) return
+    this.hiddenSince.clear()
+    if (this.open === undefined) return
     const isMerged = running.every((one) => alive.every((other) => isConnected(one, other)))
     // Once all members are connected again, one of two holders gives way within a lease.
     this.open.until = isMerged ? Math.min(this.open.until, now + longestLeaseMs) : Infinity
@@ -125,12 +129,26 @@ export class Outages {
         const hasWaited = !reached.has(to) && now - from.startedAt >= BOOTSTRAP_MS - TICK_MS
         const isNeverSeen = hasWaited || (!reached.has(to) && hasFailed())
         open.isLongSplit ||= hasWaited && from.process.node.phase === 'joining'
-        if (from !== to && (stuck.includes(to) || (isNeverSeen && !knows(from, to)))) {
+        const isStuck = this.seemsStuck(from, to, !reached.has(to)) || stuck.includes(to)
+        if (from !== to && (isStuck || (isNeverSeen && !knows(from, to)))) {
           open.lost.add(from, to)
         }
       }
     }
     return true
+  }
+
+  /** A cut hides that a process has woken, so that several short stalls look like a long one. */
+  private seemsStuck(from: Replica, to: Replica, isCut: boolean): boolean {
+    const { now } = this.fleet
+    const { stall } = to
+    const key = `${from.id} ${to.id}`
+    if (!isCut) this.hiddenSince.delete(key)
+    else if (stall.until > now - TICK_MS && !this.hiddenSince.has(key)) {
+      this.hiddenSince.set(key, stall.from)
+    }
+    const since = this.hiddenSince.get(key) ?? Infinity
+    return Math.max(now, stall.until) + TICK_MS - since >= STUCK_MS
   }
 
   /** A paused process relays nothing. */
