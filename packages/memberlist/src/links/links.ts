@@ -235,6 +235,12 @@ export class Links {
     if (isBusy) this.alarm.watchAfter(now, WATCH_MS)
   }
 
+  /** Replaces `tick` while the links close: requests still time out, but no peer is judged or dialled. */
+  tickRequests(now: number): void {
+    this.alarm.fired(now)
+    this.requests.tick(now)
+  }
+
   /** Returns false if the frame breaks the protocol. */
   private handle(now: number, link: Link, frame: Frame): boolean {
     const { peer } = link

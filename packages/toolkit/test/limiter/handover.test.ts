@@ -119,3 +119,17 @@ it('a join makes the other processes talk to the newcomer, and not to each other
     expect(node.use(Limiters).peers.progress.unsettled).toEqual([])
   }
 })
+
+it('a take waits no longer because its process closes the link to a blocked owner', async () => {
+  await using world = new Deployment(1)
+  const [caller, owner] = [await world.join(), await world.join()]
+  const limiter = caller.cluster.limiter('logins', { limit: 5, windowMs: 60_000 })
+  owner.block(20_000)
+  const since = world.now
+  const takes = each(20, (user) => limiter.take(`user ${user}`))
+  await world.advance(1)
+  const closing = caller.node.links.close(2_000)
+  await world.during(takes)
+  expect(world.now - since).toBeLessThan(100)
+  await world.during(closing)
+})

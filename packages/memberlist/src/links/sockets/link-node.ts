@@ -81,7 +81,7 @@ export class LinkNode {
   private readonly pipes = new Map<LinkPipe, Connection>()
   private cancelTimer: CancelTimer | undefined
   private cancelKeyCheck: CancelTimer | undefined
-  private isClosing = false
+  private phase: 'open' | 'closing' | 'closed' = 'open'
   private idle: () => void = () => undefined
 
   /** It does not listen; `open` does. */
@@ -243,14 +243,16 @@ export class LinkNode {
   /** Sends what is queued, then `bye`, and closes everything. It waits at most `withinMs` for peers. */
   async close(withinMs: number): Promise<void> {
     this.links.leave(this.clock.now())
-    this.isClosing = true
+    this.phase = 'closing'
     this.cancelKeyCheck?.()
-    this.cancelTimer?.()
+    let cancelWait: CancelTimer | undefined
     await new Promise<void>((resolve) => {
       this.idle = resolve
-      this.cancelTimer = this.clock.after(withinMs, resolve, true)
+      cancelWait = this.clock.after(withinMs, resolve, true)
       if (this.links.isIdle) resolve()
     })
+    this.phase = 'closed'
+    cancelWait?.()
     this.cancelTimer?.()
     await this.sockets.close()
   }
@@ -307,9 +309,12 @@ export class LinkNode {
 
   /** A thread that was blocked reads its sockets before it judges which peers were silent. */
   private wakeAfter(delayMs: number): void {
-    if (this.isClosing) return
+    if (this.phase === 'closed') return
     this.cancelTimer?.()
-    const tick = (): void => this.links.tick(this.clock.now())
+    const tick = (): void => {
+      if (this.phase === 'open') this.links.tick(this.clock.now())
+      else this.links.tickRequests(this.clock.now())
+    }
     this.cancelTimer = this.clock.after(delayMs, () => this.clock.defer(tick))
   }
 
