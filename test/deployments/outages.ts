@@ -71,9 +71,20 @@ export class Outages {
   private readonly fleet: Fleet
   /** For two processes that a cut separates, when the second began the stall that the first saw last. */
   private readonly hiddenSince = new Map<string, number>()
+  /** Only replacements run, and one has recovered before discovery showed it all the others. */
+  private areUnmet = false
 
   constructor(fleet: Fleet) {
     this.fleet = fleet
+    fleet.on('recovery', (by) => {
+      const { alive, replicas, convergedAt } = fleet
+      const former = replicas.filter(
+        (each) => each.startedAt < convergedAt && convergedAt <= each.endedAt,
+      )
+      if (former.some(({ state }) => state !== 'crashed')) return
+      this.areUnmet ||= convergedAt > 0 && alive.some((each) => !hasMet(by, each))
+      if (this.areUnmet) this.sample()
+    })
     fleet.on('started', (replica) => {
       replica.cluster.on('fail', ({ member: { name } }) => {
         const { open } = this
@@ -107,8 +118,9 @@ export class Outages {
     const stuck = stalled.filter(({ stall }) => now + TICK_MS - stall.from >= STUCK_MS)
     // The sides of a split merge over links, so a process that has none remains a side.
     const walled = this.open?.isLongSplit ? alive.filter(isFirewalled) : []
-    if (!areAllAlone && cuts.size + stopped.length + stuck.length + walled.length === 0)
-      return false
+    this.areUnmet &&= alive.some((one) => alive.some((other) => !hasMet(one, other)))
+    const areApart = areAllAlone || this.areUnmet
+    if (!areApart && cuts.size + stopped.length + stuck.length + walled.length === 0) return false
     if (this.open === undefined) {
       this.open = new Outage(now - TICK_MS)
       this.all.push(this.open)
@@ -116,7 +128,7 @@ export class Outages {
     const { open } = this
     open.until = Infinity
     open.survivors = alive
-    open.isLongSplit ||= areAllAlone
+    open.isLongSplit ||= areApart
     for (const each of stopped) open.stopped.add(each)
     for (const from of alive) {
       const reached = areAllAlone ? new Set([from]) : this.reachedBy(from, stopped)
@@ -158,7 +170,10 @@ export class Outages {
     const reached = new Set([origin])
     for (const from of reached) {
       if (from !== origin && stopped.includes(from)) continue
-      for (const to of alive) if (!fleet.isCut(from, to) && !fleet.isCut(to, from)) reached.add(to)
+      for (const to of alive) {
+        const isUnmet = this.areUnmet && !hasMet(from, to)
+        if (!isUnmet && !fleet.isCut(from, to) && !fleet.isCut(to, from)) reached.add(to)
+      }
     }
     return reached
   }
@@ -167,6 +182,12 @@ export class Outages {
 /** Gossip is not enough: a busy process takes several of its steps to open a link. */
 function isConnected({ process: { node } }: Replica, { process: { name } }: Replica): boolean {
   return node.membership.get(name) !== undefined && node.state.instanceOf(name) !== undefined
+}
+
+/** A replacement may have the name of its predecessor. */
+function hasMet(one: Replica, other: Replica): boolean {
+  const { name, node } = other.process
+  return one === other || one.process.node.state.instanceOf(name) === node.instanceId
 }
 
 function isFirewalled({ process }: Replica): boolean {
