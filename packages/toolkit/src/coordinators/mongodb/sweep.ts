@@ -8,7 +8,8 @@ import type { Database } from './database.ts'
  */
 export const TOKEN_FLOOR = 'token floor'
 
-const BATCH_DOCUMENTS = 1_000
+/** A batch that the server ends at its time limit ends the sweep, so even a slow one must finish it. */
+const BATCH_DOCUMENTS = 100
 
 /** Deletes the expired documents of all applications, since one that was retired cannot do it. */
 export async function sweep(database: Database, signal: AbortSignal): Promise<void> {
