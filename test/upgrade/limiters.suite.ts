@@ -15,10 +15,18 @@ async function prepare(cluster, checkout) {
   const hit = (key, limit) => storage.increment(key, 600_000, limit, 600_000, `limit ${limit}`)
   globalThis.take = () => distinct((key) => store.increment(key).then(() => 0))
   globalThis.taken = () => distinct(async (key) => (await store.get(key)).totalHits)
-  globalThis.hit = async () => ({
-    hits: await distinct(async (key) => (await hit(key, 100)).totalHits),
-    blocked: await distinct(async (key) => (await hit(key, 1)).isBlocked),
-  })
+  globalThis.hit = async () => {
+    let wasSlow = false
+    const timed = async (key, limit) => {
+      const startedAt = performance.now()
+      const result = await hit(key, limit)
+      wasSlow ||= performance.now() - startedAt >= 45
+      return result
+    }
+    const hits = await distinct(async (key) => (await timed(key, 100)).totalHits)
+    const blocked = await distinct(async (key) => (await timed(key, 1)).isBlocked)
+    return { hits, blocked, wasSlow }
+  }
 }
 
 it('keeps counts and blocks in a rolling deploy from 0.3, and back', async () => {
@@ -30,6 +38,7 @@ it('keeps counts and blocks in a rolling deploy from 0.3, and back', async () =>
   }
   const all = [await start(old), await start(old)]
   let count = 0
+  let hits = 0
   const countEverywhere = async () => {
     for (const member of all) {
       // On a busy machine, a read that waits for 50 ms is answered by the caller.
@@ -38,8 +47,15 @@ it('keeps counts and blocks in a rolling deploy from 0.3, and back', async () =>
       })
       await member.run(() => globalThis.take())
       count++
-      const expected = { hits: [count], blocked: [count > 1] }
-      expect(await member.run(() => globalThis.hit())).toEqual(expected)
+      // So is a hit, which its owner still counts. A wrong answer that came in time fails at once.
+      const check = (seen) => expect(seen).toMatchObject({ hits: [hits], blocked: [hits > 1] })
+      let seen: { wasSlow: boolean } | undefined
+      await eventually('the hits', async () => {
+        hits++
+        seen = await member.run(() => globalThis.hit())
+        if (seen?.wasSlow) check(seen)
+      })
+      check(seen)
     }
   }
   await countEverywhere()

@@ -42,7 +42,8 @@ describe('as an mqemitter', () => {
         let counted = 0
         const counting = new Proxy(assert, {
           get: (target, key) => {
-            counted++
+            // From Node 24 on, `deepEqual` reads its options from `this`, under a symbol.
+            if (typeof key === 'string') counted++
             return Reflect.get(target, key) as unknown
           },
         })
