@@ -69,7 +69,10 @@ async function openMongodb(url: string): Promise<Client> {
   const counter = client.db().collection<{ value: number; writes: number }>('counter')
   return {
     createCounter: () => counter.insertOne({ value: 0, writes: 0 }),
-    begin: () => Promise.resolve(session.startTransaction()),
+    begin: async () => {
+      if (session.inTransaction()) await session.abortTransaction()
+      session.startTransaction()
+    },
     fence: (lease) => fenceMongodb(session, lease),
     read: async () => (await counter.find({}, { session }).toArray())[0],
     write: (value) => counter.updateOne({}, { $set: { value }, $inc: { writes: 1 } }, { session }),

@@ -39,10 +39,18 @@ cluster.handle('name', () => cluster.self.name)
 async function incrementOnce(client: Client, lease: Lease | undefined) {
   const { value } = await client.read()
   await atStep?.('before the fence')
-  await client.begin()
-  if (lease !== undefined) await client.fence(lease)
-  await atStep?.('before the write')
-  await client.write(value + 1)
+  for (;;) {
+    await client.begin()
+    if (lease !== undefined) await client.fence(lease)
+    await atStep?.('before the write')
+    try {
+      await client.write(value + 1)
+      break
+    } catch (error) {
+      // Where SQL waits for another writer, MongoDB aborts, and applications repeat the transaction.
+      if ((error as { codeName?: string }).codeName !== 'WriteConflict') throw error
+    }
+  }
   await client.commit()
 }
 
