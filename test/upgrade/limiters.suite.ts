@@ -20,7 +20,8 @@ async function prepare(cluster, checkout) {
     const timed = async (key, limit) => {
       const startedAt = performance.now()
       const result = await hit(key, limit)
-      wasSlow ||= performance.now() - startedAt >= 45
+      // The throttler of 0.3 waits 250 ms for the owner, and later ones 500.
+      wasSlow ||= performance.now() - startedAt >= 245
       return result
     }
     const hits = await distinct(async (key) => (await timed(key, 100)).totalHits)
@@ -47,7 +48,7 @@ it('keeps counts and blocks in a rolling deploy from 0.3, and back', async () =>
       })
       await member.run(() => globalThis.take())
       count++
-      // So is a hit, which its owner still counts. A wrong answer that came in time fails at once.
+      // So is a slow hit, which its owner still counts. A wrong answer in time fails at once.
       const check = (seen) => expect(seen).toMatchObject({ hits: [hits], blocked: [hits > 1] })
       let seen: { wasSlow: boolean } | undefined
       await eventually('the hits', async () => {
