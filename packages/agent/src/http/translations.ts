@@ -56,7 +56,10 @@ export const translations: Readonly<Record<ProblemCode, readonly [status: number
     ERR_BIND: [500, 'Start the agent on an address of this machine.'],
     ERR_CLOSED: [503, 'The agent is leaving; ask another one.'],
     ERR_CONFIG: [400, 'Correct the value.'],
-    ERR_DATA: [400, 'A number beyond 1.8e308 becomes Infinity. Send it as a text, in quotes.'],
+    ERR_DATA: [
+      400,
+      'Send what JSON can hold, less deeply nested. A number beyond 1.8e308 needs quotes.',
+    ],
     ERR_DELEGATE: [500, "See the agent's log."],
     ERR_DISCOVERY: [500, "See the agent's log."],
     ERR_HANDLER: [500, 'The log of the member that was asked may say more.'],
