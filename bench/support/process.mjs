@@ -59,7 +59,6 @@ export class Process {
     return this.#answer(op)
   }
 
-  /** CPU used so far, user and system, in microseconds. */
   /**
    * Lets one of its members learn a state that the client has prepared. It has to join for that:
    * hearsay pings unknown members that are pushed to it, and these do not exist.
@@ -68,6 +67,7 @@ export class Process {
     await this.call('pull', { index, ...(await client.call('offer', { state })) })
   }
 
+  /** CPU used so far, user and system, in microseconds. */
   async cpuUs() {
     const { userUs, systemUs } = await this.call('cpu')
     return userUs + systemUs

@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 import type { Chain, LeaseEntry, Message } from './machine/messages.ts'
 
-// The messages that every lock causes, in binary. docs/internals/leases.md has the format.
+// The messages that every lock causes, in binary. docs/internals/links.md has the format.
 
 const ACQUIRE = 1
 const GRANT = 2
