@@ -1,7 +1,15 @@
 // Builds what runs: the JavaScript of every package, in about two seconds.
 //   node scripts/javascript.mjs
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { basename, join, relative } from 'node:path'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { basename, dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { rolldown } from 'rolldown'
 
@@ -64,11 +72,23 @@ async function buildPackage(name, plugins) {
   })
   const files = new Set()
   for (const options of outputs) {
-    const { output } = await bundle.write({ ...lean, ...options, dir: join(folder, 'dist') })
-    for (const { fileName } of output) files.add(fileName)
+    const { output } = await bundle.generate({ ...lean, ...options, dir: join(folder, 'dist') })
+    for (const { fileName, code } of output) {
+      files.add(fileName)
+      replaceFile(join(folder, 'dist', fileName), code)
+    }
   }
   await bundle.close()
   removeOthers(join(folder, 'dist'), files)
+}
+
+/** Tests and benchmarks start processes during a build, and those must never read half a file. */
+function replaceFile(path, text) {
+  if (existsSync(path) && readFileSync(path, 'utf8') === text) return
+  mkdirSync(dirname(path), { recursive: true })
+  const draft = `${path}.${process.pid}`
+  writeFileSync(draft, text)
+  renameSync(draft, path)
 }
 
 /**

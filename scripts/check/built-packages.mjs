@@ -1,6 +1,7 @@
-import { readdirSync } from 'node:fs'
+import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { add, outcome, root, run } from './commands.mjs'
+import { published } from '../javascript.mjs'
+import { add, outcome, root, run, tool } from './commands.mjs'
 
 const doors = [
   'hearsay',
@@ -24,7 +25,21 @@ export async function builtPackages() {
     const { code } = await run(process.execPath, [join('examples', example)])
     results.push(outcome(code === 0))
   }
-  return add(...results)
+  return add(...results, await rebuild())
+}
+
+/** Some checks build again while others load the packages, so that must leave every file alone. */
+async function rebuild() {
+  const files = published.flatMap((name) => {
+    const folder = join(root, 'packages', name, 'dist')
+    const scripts = readdirSync(folder, { recursive: true }).filter((file) => /\.c?js$/.test(file))
+    return scripts.map((file) => join(folder, file))
+  })
+  const times = files.map((file) => statSync(file).mtimeMs)
+  const built = await tool('scripts/javascript.mjs')
+  const rewritten = files.filter((file, index) => statSync(file).mtimeMs !== times[index])
+  for (const file of rewritten) console.error(`A second build has rewritten ${file}.`)
+  return outcome(built.failed === 0 && rewritten.length === 0)
 }
 
 function examples() {
