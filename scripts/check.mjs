@@ -34,6 +34,9 @@ function chosen(some) {
 
 async function runChosen() {
   const runner = new Runner(chosen(checks).length)
+  // Beside the slow checks, those of low priority can wait for most of the run.
+  const hasSlow = chosen(checks.filter(({ isSlow }) => isSlow)).length > 0
+  if (hasSlow) process.env.CHECK_TIMEOUT_MINUTES ??= '120'
   for (const stage of [...prelude, lint].map(chosen)) {
     await Promise.all([runner.drain(stage), runner.drain(stage)])
   }

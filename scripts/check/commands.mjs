@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 export const root = fileURLToPath(new URL('../..', import.meta.url))
 
 /** No suite may hold up the others for ever. */
-const TIMEOUT_MS = 30 * 60_000
+const TIMEOUT_MS = Number(process.env.CHECK_TIMEOUT_MINUTES ?? 30) * 60_000
 
 /**
  * Runs a command in the root, its output passed on.
