@@ -222,6 +222,7 @@ export class ByteReader {
   /** UTF-8 with its length before it. */
   text(most: number): string {
     const length = this.uint(most)
+    if (length === 0) return ''
     const { buffer, position } = this
     if (length <= SHORT_TEXT && length <= this.left) {
       let ascii = 0

@@ -102,7 +102,7 @@ export class Inbox {
   add(receiver: Receiver, from: string, content: Entry['content'], done?: () => void): void {
     const isGap = typeof content === 'string'
     const headers = isGap ? undefined : content.headers
-    const messageBytes = isGap ? 0 : Math.ceil(content.data.length / Math.max(1, content.count))
+    const messageBytes = isGap ? 0 : averageBytes(content)
     const entry: Entry = {
       since: 0,
       bytes: 0,
@@ -234,6 +234,10 @@ export class Inbox {
         'Make the listeners faster, or publish less.',
     )
   }
+}
+
+function averageBytes(messages: Messages): number {
+  return Math.ceil((messages.length ?? messages.data.length) / Math.max(1, messages.count))
 }
 
 /** An earlier message of the same run may have ended the subscription. */

@@ -10,8 +10,9 @@ export function applicationClock(): Clock {
   let last: { readonly source: unknown; readonly leadMs: number } | undefined
   const now = (): number => {
     const real = systemClock.now()
-    const source = globalThis.performance
-    if (source !== performance && 'clock' in globalThis.setTimeout) {
+    // The global `performance` is a getter, which is too slow to call for every message.
+    const source = 'clock' in globalThis.setTimeout ? globalThis.performance : performance
+    if (source !== performance) {
       const leadMs = source.now() - real
       // A fake clock starts at 0 when it is installed.
       skippedMs += Math.max(0, leadMs - (last?.source === source ? last.leadMs : -real))

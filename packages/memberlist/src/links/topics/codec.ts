@@ -23,6 +23,8 @@ export interface Messages {
   readonly headers?: string | undefined
   /** The result of parsing `data`, if that came with others and could be parsed with them. */
   readonly parsed?: unknown
+  /** The length of `data`, if that is known without making a view of it. */
+  readonly length?: number
 }
 
 /** Messages as they were read. They are valid only until the call that got them returns. */
