@@ -48,9 +48,15 @@ const rates: readonly Headline[] = [
   },
   {
     benchmark: 'per-request',
-    ids: ['publish', 'ask'],
-    en: 'HTTP requests per CPU second, each with one `publish` or `ask`',
-    zh: '每 CPU 秒的 HTTP 请求数，每个请求调用一次 `publish` 或 `ask`',
+    ids: ['publish'],
+    en: 'HTTP requests per CPU second, each with one `publish`',
+    zh: '每 CPU 秒的 HTTP 请求数，每个请求调用一次 `publish`',
+  },
+  {
+    benchmark: 'per-request',
+    ids: ['ask'],
+    en: 'The same with one `ask`',
+    zh: '同上，每个请求调用一次 `ask`',
   },
   {
     benchmark: 'per-request',
