@@ -154,10 +154,10 @@ it('asks an agent that answers at the default address, which guards the maps in 
         body,
       })
     ).status
-  await until(
-    'the agent has the maps',
-    async () => (await fetch(`http://${host.address}:4001/v1/kv/flags/mode`)).ok,
-  )
+  const has = async (path: string) => (await fetch(`http://${host.address}:4001/v1/${path}`)).ok
+  await until('the agent has the maps', () => has('kv/flags/mode'))
+  // The entries can arrive before the agent knows the process that it has to ask about them.
+  await until('the application answers the agent', () => has('maps/flags/mode'))
   expect([await put('shop:flags/on', 'false'), await put('flags/mode', 'slow')]).toEqual([409, 409])
   expect([
     await put('notes/a', '1'),
