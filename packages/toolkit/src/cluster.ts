@@ -2,9 +2,9 @@ import { checkName, checkOptionsOf } from './common/checks.ts'
 import { checkEvent, type ListenerOptions, listen, type Stop } from './common/emitter.ts'
 import { channels, trace } from './common/tracing.ts'
 import { Inspector } from './diagnostics/inspector.ts'
-import { type OverviewOptions, Overviews } from './diagnostics/overview.ts'
+import type { OverviewOptions } from './diagnostics/overview.ts'
 import type { Overview } from './diagnostics/overview-rows.ts'
-import { type ClusterStats, Statistics } from './diagnostics/statistics.ts'
+import type { ClusterStats } from './diagnostics/statistics.ts'
 import type { ClaimOptions } from './leases/claims/claims.ts'
 import { Leasing } from './leases/leasing.ts'
 import type { LockOptions } from './leases/locks/locks.ts'
@@ -33,13 +33,13 @@ import type { Presence, PresenceOptions } from './presence/presence.ts'
 import { Presences } from './presence/presences.ts'
 import { Handlers } from './requests/handlers.ts'
 import type { Target } from './requests/target.ts'
-import { StreamStore } from './streams/stream-store.ts'
+import { Streaming } from './streams/streaming.ts'
 import { NamedStreams, type Streams, type StreamsOptions } from './streams/streams.ts'
 import type { Topic } from './topics/topic.ts'
 import { Topics } from './topics/topics.ts'
 
 /** These features serve other processes, so they exist before the application first uses them. */
-const features = [Leasing, Inspector, Limiters, Maps, Ownership, Presences, Statistics, StreamStore]
+const features = [Leasing, Limiters, Maps, Ownership, Presences, Streaming, Inspector]
 
 /** Only hearsay creates clusters, so the node stays out of the public types. */
 export let createCluster: (node: ClusterNode) => Cluster
@@ -76,7 +76,7 @@ export class Cluster implements AsyncDisposable {
 
   /** Figures on what this process does in the cluster. */
   stats(): ClusterStats {
-    return this.node.use(Statistics).read()
+    return this.node.use(Inspector).statistics.read()
   }
 
   /**
@@ -85,7 +85,7 @@ export class Cluster implements AsyncDisposable {
    * @throws HearsayError ERR_CONFIG, ERR_CLOSED
    */
   overview(options?: OverviewOptions): Promise<Overview> {
-    return this.node.use(Overviews).read(options)
+    return this.node.use(Inspector).overviews.read(options)
   }
 
   /** Says whether this process is ready for traffic, and what is wrong if it is not healthy. */
@@ -247,7 +247,7 @@ export class Cluster implements AsyncDisposable {
    * @throws HearsayError ERR_NAME, ERR_CONFIG
    */
   streams<Data = unknown>(name: string, options: StreamsOptions = {}): Streams<Data> {
-    return new NamedStreams(this.node, name, options)
+    return new NamedStreams(this.node, this.node.use(Streaming), name, options)
   }
 
   /** Who is online, at any process. The same name gives the same object. */

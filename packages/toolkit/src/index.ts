@@ -65,10 +65,10 @@ export type { OwnerOptions } from './ownership/ownership.ts'
 export type { Online, Presence, PresenceChange, PresenceOptions } from './presence/presence.ts'
 export type { Target } from './requests/target.ts'
 export type { StreamChunk } from './streams/stream-client.ts'
+export type { StreamStats } from './streams/streaming.ts'
 export type {
   Producer,
   ReadOptions,
-  StreamStats,
   Streams,
   StreamsOptions,
 } from './streams/streams.ts'

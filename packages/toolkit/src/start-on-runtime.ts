@@ -40,7 +40,7 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
   const joining = node.use(Joining)
   const leasing = node.use(Leasing)
   const { backend } = leasing
-  node.use(Reachability)
+  node.add(new Reachability(node))
   // On one machine, another application merely looks for a process that had our port before.
   if (discovery.by !== 'machine' && discovery.by !== 'nobody') {
     node.membership.otherApps.add((host) => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Channel } from '../src/adapters/channel/channel.ts'
-import { Throttling } from '../src/adapters/nestjs/throttling.ts'
+import { throttlingOf } from '../src/adapters/nestjs/throttling.ts'
+import { internalsOf } from '../src/adapters/support/internals.ts'
 import { BYTES, decodeOne } from '../src/codec/values.ts'
 import { errorCodes } from '../src/common/errors.ts'
 import { Inspector } from '../src/diagnostics/inspector.ts'
@@ -18,6 +19,7 @@ async function exercise({ cluster, node, name }) {
   const presence = cluster.presence('page', { onDemand: true })
   const limiter = cluster.limiter('login', { limit: 5, windowMs: 60_000 })
   const inspector = node.use(Inspector)
+  const throttling = throttlingOf(internalsOf(cluster))
   cluster.singleton('outbox', untilAborted)
   presence.track(name, {})
   await presence.ready()
@@ -29,7 +31,7 @@ async function exercise({ cluster, node, name }) {
     await rooms.get(key).move('e4')
     await limiter.take(key)
     await limiter.reset(key)
-    await node.use(Throttling).hit({ key, ttlMs: 60_000, limit: 5, blockMs: 0, reserve: 0 }, true)
+    await throttling.hit({ key, ttlMs: 60_000, limit: 5, blockMs: 0, reserve: 0 }, true)
   }
   await cluster.claim(name, anHour)
   await cluster.lock('invoice', () => undefined)

@@ -1,20 +1,37 @@
+import { Leasing } from '../leases/leasing.ts'
+import { Limiters } from '../limiter/limiters.ts'
+import { Maps } from '../map/maps.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { LiveObjects } from '../objects/live-objects.ts'
+import { Topics } from '../topics/topics.ts'
+import { JobRuns } from './job-runs.ts'
 import { LimitAccess } from './limit-access.ts'
 import { MapAccess } from './map-access.ts'
 import { Overviews } from './overview.ts'
+import { Statistics } from './statistics.ts'
 import { TopicTraffic } from './topic-traffic.ts'
+import { reportVisibility } from './visibility.ts'
 
-/** All that an operator can ask of the processes. Creating it makes this node answer the same. */
+/** Puts the diagnostics together. They send an operator's requests, and answer those of others. */
 export class Inspector {
+  readonly jobs: JobRuns
   readonly overviews: Pick<Overviews, 'read'>
-  readonly limits: Pick<LimitAccess, 'ask'>
+  readonly limits: LimitAccess
   readonly maps: Pick<MapAccess, 'ask' | 'hasProcesses' | 'isUsed'>
   readonly topics: Pick<TopicTraffic, 'rates'>
+  readonly statistics: Statistics
 
   constructor(node: ClusterNode) {
-    this.overviews = node.use(Overviews)
-    this.limits = node.use(LimitAccess)
-    this.maps = node.use(MapAccess)
-    this.topics = node.use(TopicTraffic)
+    const leasing = node.use(Leasing)
+    const maps = node.use(Maps)
+    const jobs = new JobRuns(node, leasing.claims, maps)
+    const traffic = new TopicTraffic(node, node.use(Topics))
+    this.jobs = jobs
+    this.overviews = new Overviews(node, { leasing, objects: node.use(LiveObjects), jobs })
+    this.limits = new LimitAccess(node, node.use(Limiters))
+    this.maps = new MapAccess(node, maps)
+    this.topics = traffic
+    this.statistics = new Statistics(node, traffic)
+    reportVisibility(node)
   }
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { RESERVED } from '../common/checks.ts'
-import { Leasing } from '../leases/leasing.ts'
-import { Maps } from '../map/maps.ts'
+import type { Claims } from '../leases/claims/claims.ts'
+import type { Maps } from '../map/maps.ts'
 import type { ReplicatedMap } from '../map/replicated-map.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { eachInSlices } from './listing.ts'
@@ -65,14 +65,18 @@ const CONFIRM_MS = 250
  */
 export class JobRuns {
   private readonly node: ClusterNode
+  private readonly claims: Claims
+  private readonly maps: Maps
 
-  constructor(node: ClusterNode) {
+  constructor(node: ClusterNode, claims: Claims, maps: Maps) {
     this.node = node
+    this.claims = claims
+    this.maps = maps
   }
 
   /** Makes the claim of `key`, and records the run as undecided if there is no decision. */
   async claim(run: DueRun, key: string, claim: () => Promise<boolean>): Promise<boolean> {
-    const stop = this.node.use(Leasing).claims.undecided.add((undecided) => {
+    const stop = this.claims.undecided.add((undecided) => {
       if (undecided === key) void this.write(this.recordOf(run, 'undecided'))
     })
     return await claim().finally(stop)
@@ -123,7 +127,7 @@ export class JobRuns {
   }
 
   private get map(): ReplicatedMap {
-    return this.node.use(Maps).get(`${RESERVED}jobs`)
+    return this.maps.get(`${RESERVED}jobs`)
   }
 
   private recordOf({ job, scheduledAt }: DueRun, outcome: JobOutcome): Stored {

@@ -1,7 +1,7 @@
 import { RESERVED } from '../common/checks.ts'
 import { amount, fields, flag, list, optional, text } from '../common/shapes.ts'
 import type { Limiter } from '../limiter/limiter.ts'
-import { Limiters } from '../limiter/limiters.ts'
+import type { Limiters } from '../limiter/limiters.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { askEveryone } from './survey.ts'
 
@@ -56,10 +56,12 @@ const isAnswer = fields({ state: optional(isState), known: list(text) })
 /** Lets an operator read and reset a key. Only the processes that use a limiter know its rule. */
 export class LimitAccess {
   private readonly node: ClusterNode
+  private readonly limiters: Limiters
   private readonly sources = new Map<string, LimitSource>()
 
-  constructor(node: ClusterNode) {
+  constructor(node: ClusterNode, limiters: Limiters) {
     this.node = node
+    this.limiters = limiters
     node.requests.handle(LIMIT, isRequest, (request) => this.answer(request))
   }
 
@@ -94,7 +96,7 @@ export class LimitAccess {
   }
 
   private async answer({ limiter, key, reset }: Request): Promise<Omit<LimitAnswer, 'silent'>> {
-    const own = limiter.startsWith(RESERVED) ? undefined : this.node.use(Limiters).find(limiter)
+    const own = limiter.startsWith(RESERVED) ? undefined : this.limiters.find(limiter)
     const sources = [...this.sources.values()].filter(({ name }) => name === limiter)
     if (own !== undefined) sources.push(sourceOf(own))
     const states = await Promise.all(sources.map(async (source) => await source.read(key)))
@@ -104,7 +106,7 @@ export class LimitAccess {
 
   private names(): string[] {
     const names = new Set<string>()
-    for (const all of [this.sources.values(), this.node.use(Limiters).all]) {
+    for (const all of [this.sources.values(), this.limiters.all]) {
       for (const { name } of all) {
         if (names.size === MAX_KNOWN) break
         if (!name.startsWith(RESERVED)) names.add(name)

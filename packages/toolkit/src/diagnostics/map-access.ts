@@ -1,7 +1,7 @@
 import { checkName, RESERVED } from '../common/checks.ts'
 import { errorCodes, HearsayError } from '../common/errors.ts'
 import { amount, anything, fields, flag, oneOf, optional, text } from '../common/shapes.ts'
-import { Maps } from '../map/maps.ts'
+import type { Maps } from '../map/maps.ts'
 import type { ReplicatedMap } from '../map/replicated-map.ts'
 import { encodeStored } from '../map/stored-value.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -51,17 +51,19 @@ const isRequest = fields<MapRequest>({
 /** Lets an operator read and write the maps through one process, without copying them. */
 export class MapAccess {
   private readonly node: ClusterNode
+  private readonly maps: Maps
 
-  constructor(node: ClusterNode) {
+  constructor(node: ClusterNode, maps: Maps) {
     this.node = node
+    this.maps = maps
     const turns = new OneAtATime(node.clock)
     node.requests.handle(STANDING, text, (name): Standing => {
-      const isOpen = node.use(Maps).isOpen(name.toWellFormed())
+      const isOpen = maps.isOpen(name.toWellFormed())
       return { hasMaps: node.isStarted && node.phase === 'ready', isOpen }
     })
     node.requests.handle(MAP, isRequest, async (request, asking) => {
       checkName(request.map)
-      const map = node.use(Maps).get(request.map)
+      const map = maps.get(request.map)
       const others = map.size === 0 && { otherMaps: this.someNames() }
       const answer = await (request.action === 'list'
         ? turns.run(asking, () => this.list(map, request))
@@ -99,7 +101,7 @@ export class MapAccess {
 
   private someNames(): string[] {
     const names: string[] = []
-    for (const name of this.node.use(Maps).names()) {
+    for (const name of this.maps.names()) {
       if (!name.startsWith(RESERVED) && names.push(name) === MAX_OTHER_MAPS) break
     }
     return names.sort(compareText)
@@ -136,7 +138,7 @@ export class MapAccess {
     { key: prefix, limit = MAX_ENTRIES }: MapRequest,
   ): Promise<MapAnswer> {
     const first = new FirstItems(Math.min(limit, MAX_ENTRIES), compareText)
-    await eachInSlices(this.node, this.node.use(Maps).keysOf(map.name), (key) => {
+    await eachInSlices(this.node, this.maps.keysOf(map.name), (key) => {
       if (key.startsWith(prefix)) first.add(key)
     })
     const entries: { key: string; value: unknown }[] = []

@@ -16,7 +16,7 @@ import {
   type Report,
   type SingletonOverview,
 } from './overview-rows.ts'
-import { ownReport } from './own-report.ts'
+import { ownReport, type ReportSources } from './own-report.ts'
 import { askEveryone, askOne } from './survey.ts'
 
 export interface OverviewOptions {
@@ -41,12 +41,12 @@ const OVERVIEW = 'hearsay:overview'
 export class Overviews {
   private readonly node: ClusterNode
 
-  constructor(node: ClusterNode) {
+  constructor(node: ClusterNode, sources: ReportSources) {
     this.node = node
     const turns = new OneAtATime(node.clock)
     node.requests.handle(OVERVIEW, isQuery, (query, asking) => {
       const limit = Math.min(query.limit, overviewLimits.mostRows)
-      return turns.run(asking, () => ownReport(node, { ...query, limit }))
+      return turns.run(asking, () => ownReport(node, sources, { ...query, limit }))
     })
   }
 

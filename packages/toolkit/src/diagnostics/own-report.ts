@@ -1,10 +1,10 @@
 import { RESERVED } from '../common/checks.ts'
 import type { Holding } from '../leases/holding.ts'
-import { Leasing } from '../leases/leasing.ts'
+import type { Leasing } from '../leases/leasing.ts'
 import { SINGLETON } from '../leases/singletons/singleton.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { LiveObjects } from '../objects/live-objects.ts'
-import { type JobOverview, JobRuns } from './job-runs.ts'
+import type { LiveObjects } from '../objects/live-objects.ts'
+import type { JobOverview, JobRuns } from './job-runs.ts'
 import { eachInSlices, FirstItems } from './listing.ts'
 import {
   byName,
@@ -21,24 +21,34 @@ import {
 /** `doctor` names a lock that others wait for once it has been held for this long. */
 const LONG_HELD_MS = 60_000
 
+export interface ReportSources {
+  readonly leasing: Leasing
+  readonly objects: LiveObjects
+  readonly jobs: JobRuns
+}
+
 /** Lists what this process holds. */
-export async function ownReport(node: ClusterNode, query: Query): Promise<Report> {
+export async function ownReport(
+  node: ClusterNode,
+  { leasing, objects, jobs }: ReportSources,
+  query: Query,
+): Promise<Report> {
   const lists = {
     locks: new FirstItems<HeldLock>(query.limit, longestHeld),
     singletons: new FirstItems<SingletonOverview>(query.limit, longestHeld),
     objects: new FirstItems<ObjectOverview>(query.limit, longestRunning),
     jobs: new FirstItems<JobOverview>(query.limit, byName),
   }
-  if (query.locks) await addLocks(node, query, lists.locks)
-  if (query.singletons) await addSingletons(node, query, lists.singletons)
-  if (query.objects) await addObjects(node, query, lists.objects)
-  if (query.jobs) await addJobs(node, query, lists.jobs)
+  if (query.locks) await addLocks(node, leasing, query, lists.locks)
+  if (query.singletons) await addSingletons(node, leasing, query, lists.singletons)
+  if (query.objects) await addObjects(node, objects, query, lists.objects)
+  if (query.jobs) await addJobs(jobs, query, lists.jobs)
   return {
     locks: lists.locks.items,
     singletons: lists.singletons.items,
     objects: lists.objects.items,
     jobs: lists.jobs.items,
-    waiting: query.locks ? await countWaiters(node, query) : [],
+    waiting: query.locks ? await countWaiters(node, leasing, query) : [],
     truncated: listNames.filter((name) => lists[name].isTruncated),
     knowsJobs: node.isStarted && node.phase !== 'joining',
   }
@@ -52,10 +62,10 @@ function matches({ prefix, search }: Query, name: string): boolean {
 /** Visits the leases of one kind that this process still holds, each with the application's name. */
 function eachHeld(
   node: ClusterNode,
+  { leases }: Leasing,
   kind: string,
   visit: (name: string, heldMs: number, holding: Holding) => void,
 ): Promise<void> {
-  const leases = node.use(Leasing).leases
   const prefix = RESERVED + kind
   return eachInSlices(node, [...leases.held], (holding) => {
     const { name } = holding.held
@@ -64,18 +74,27 @@ function eachHeld(
   })
 }
 
-function addLocks(node: ClusterNode, query: Query, rows: FirstItems<HeldLock>): Promise<void> {
+function addLocks(
+  node: ClusterNode,
+  leasing: Leasing,
+  query: Query,
+  rows: FirstItems<HeldLock>,
+): Promise<void> {
   const holder = node.self.name
-  return eachHeld(node, 'lock:', (name, heldMs, { held: { token } }) => {
+  return eachHeld(node, leasing, 'lock:', (name, heldMs, { held: { token } }) => {
     if (!matches(query, name) || (query.troubled && heldMs < LONG_HELD_MS)) return
     rows.add({ name, holder, heldMs, token: String(token) })
   })
 }
 
 /** All names are reported, because only the holders know which of them will be listed. */
-async function countWaiters(node: ClusterNode, query: Query): Promise<Report['waiting']> {
+async function countWaiters(
+  node: ClusterNode,
+  { locks }: Leasing,
+  query: Query,
+): Promise<Report['waiting']> {
   const counts = new Map<string, number>()
-  await eachInSlices(node, [...node.use(Leasing).locks.waiting], ({ name }) => {
+  await eachInSlices(node, [...locks.waiting], ({ name }) => {
     if (matches(query, name)) counts.set(name, (counts.get(name) ?? 0) + 1)
   })
   return Array.from(counts, ([name, waiting]) => ({ name, waiting }))
@@ -84,12 +103,13 @@ async function countWaiters(node: ClusterNode, query: Query): Promise<Report['wa
 /** Those that run elsewhere are listed too, in case their holder is silent or there is none. */
 async function addSingletons(
   node: ClusterNode,
+  leasing: Leasing,
   query: Query,
   rows: FirstItems<SingletonOverview>,
 ): Promise<void> {
   const held = new Map<string, number>()
-  await eachHeld(node, SINGLETON, (name, heldMs) => held.set(name, heldMs))
-  const singletons = node.use(Leasing).singletons
+  await eachHeld(node, leasing, SINGLETON, (name, heldMs) => held.set(name, heldMs))
+  const { singletons } = leasing
   await eachInSlices(node, singletons.stats(), ({ name, holder }) => {
     const heldMs = held.get(name)
     const failedStarts = singletons.failedStartsOf(name)
@@ -101,23 +121,20 @@ async function addSingletons(
 
 function addObjects(
   node: ClusterNode,
+  objects: LiveObjects,
   query: Query,
   rows: FirstItems<ObjectOverview>,
 ): Promise<void> {
   const member = node.self.name
-  return eachInSlices(node, node.use(LiveObjects).list(), (object) => {
+  return eachInSlices(node, objects.list(), (object) => {
     const { type, id, queued, runningMs, isStuck: stuck } = object
     if (!matches(query, `${type}/${id}`) || (query.troubled && !stuck)) return
     rows.add({ type, id, member, queued, runningMs: Math.round(runningMs), stuck })
   })
 }
 
-async function addJobs(
-  node: ClusterNode,
-  query: Query,
-  rows: FirstItems<JobOverview>,
-): Promise<void> {
-  for (const job of await node.use(JobRuns).list()) {
+async function addJobs(jobs: JobRuns, query: Query, rows: FirstItems<JobOverview>): Promise<void> {
+  for (const job of await jobs.list()) {
     const { outcome = 'done' } = job.runs.find((run) => run.outcome !== 'running') ?? {}
     if (matches(query, job.name) && !(query.troubled && outcome === 'done')) rows.add(job)
   }

@@ -11,11 +11,10 @@ import type { ClusterNode } from '../node/node.ts'
 import { LiveObjects } from '../objects/live-objects.ts'
 import type { ObjectStats } from '../objects/stats.ts'
 import { Handlers, type RequestStats } from '../requests/handlers.ts'
-import { type StreamStats, streamStats } from '../streams/streams.ts'
+import { Streaming, type StreamStats } from '../streams/streaming.ts'
 import type { MessageStats, TopicStats } from '../topics/topic.ts'
 import { Topics } from '../topics/topics.ts'
-import { TopicTraffic } from './topic-traffic.ts'
-import { reportVisibility } from './visibility.ts'
+import type { TopicTraffic } from './topic-traffic.ts'
 
 export type { LinkState }
 
@@ -47,13 +46,12 @@ export const STATISTICS = 'hearsay:stats'
 /** The response to an agent lists at most this many topics, the busiest first. */
 export const TOPICS_TOLD = 1_000
 
+/** Collects the figures of all features, for `stats()` and for agents. */
 export class Statistics {
   private readonly node: ClusterNode
 
-  constructor(node: ClusterNode) {
+  constructor(node: ClusterNode, traffic: TopicTraffic) {
     this.node = node
-    reportVisibility(node)
-    const traffic = node.use(TopicTraffic)
     node.requests.handle(STATISTICS, anything, async () =>
       this.read(await traffic.busiest(TOPICS_TOLD)),
     )
@@ -61,6 +59,7 @@ export class Statistics {
 
   read(topics = this.node.use(Topics).stats()): ClusterStats {
     const { node } = this
+    const { claims, singletons, locks } = node.use(Leasing)
     return {
       members: node.membership.members.length,
       lagMs: node.lag.ms,
@@ -69,11 +68,11 @@ export class Statistics {
       memory: node.memory.stats(),
       topics,
       messages: { ...node.use(Topics).totals },
-      claims: node.use(Leasing).claims.stats(),
-      singletons: node.use(Leasing).singletons.stats(),
-      locks: node.use(Leasing).locks.stats(),
+      claims: claims.stats(),
+      singletons: singletons.stats(),
+      locks: locks.stats(),
       objects: { ...node.use(LiveObjects).counts },
-      streams: streamStats(node),
+      streams: node.use(Streaming).stats(),
       maps: node.use(Maps).stats(),
       limiters: node.use(Limiters).stats(),
       ...node.use(Handlers).stats(),

@@ -2,7 +2,7 @@ import { amount, anything, fields, flag, list, text } from '../common/shapes.ts'
 import { sleep } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { TopicStats } from '../topics/topic.ts'
-import { Topics } from '../topics/topics.ts'
+import type { Topics } from '../topics/topics.ts'
 import { compareText, eachInSlices, FirstItems } from './listing.ts'
 import { askEveryone } from './survey.ts'
 
@@ -48,13 +48,15 @@ interface Change {
 /** Finds the busiest topics by comparing their counters at two moments, so publishing pays nothing. */
 export class TopicTraffic {
   private readonly node: ClusterNode
+  private readonly topics: Topics
   private readonly lastAsked: Sample = new WeakMap()
   /** Those who ask at the same time share one pass. */
   private ranking: Promise<TopicStats[]> | undefined
   private measuring: Promise<unknown> | undefined
 
-  constructor(node: ClusterNode) {
+  constructor(node: ClusterNode, topics: Topics) {
     this.node = node
+    this.topics = topics
     node.requests.handle(TOPIC_RATES, anything, () => {
       this.measuring ??= this.measure().finally(() => (this.measuring = undefined))
       return this.measuring
@@ -116,7 +118,7 @@ export class TopicTraffic {
   /** Compares each topic with the sample, and then updates the sample. */
   private async changes(sample: Sample, limit: number): Promise<FirstItems<Change>> {
     const busiest = new FirstItems(limit, byTraffic)
-    await eachInSlices(this.node, this.node.use(Topics).all, (topic) => {
+    await eachInSlices(this.node, this.topics.all, (topic) => {
       const stats = topic.stats()
       if (stats.listeners + stats.published + stats.received === 0) return
       const { published = 0, received = 0 } = sample.get(topic) ?? {}

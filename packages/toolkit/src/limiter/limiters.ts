@@ -15,6 +15,8 @@ import { Fallback } from './fallback.ts'
 import { legacyTakes } from './legacy/takes.ts'
 import { type Done, Limiter, type LimiterHost, type LimiterOptions, wholeKey } from './limiter.ts'
 import { ANSWER_MS, OwnedState } from './owned/owned-state.ts'
+import { RoundTrips } from './owned/round-trips.ts'
+import { SlowOwners } from './owned/slow-owners.ts'
 import { Refusals } from './refusals.ts'
 import { Reserves } from './reserves.ts'
 import { copies, results, takes } from './wire.ts'
@@ -53,7 +55,8 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     const share = node.memory.shares.limiters
     const budget = { share, entryBytes: KEY_BYTES, part: 7 / 8, nameOf: limiterOf }
     const table = new Counts(clock, MAX_KEYS, budget)
-    super(node, { name: 'limiter', answerMs: ANSWER_MS, table, takes, results, copies })
+    const timings = { roundTrips: new RoundTrips(node), slowOwners: node.add(new SlowOwners(node)) }
+    super(node, { name: 'limiter', answerMs: ANSWER_MS, table, takes, results, copies }, timings)
     this.counts = table
     this.byName = new Named(clock)
     this.fallback = new Fallback(clock, share)

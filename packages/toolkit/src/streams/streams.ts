@@ -7,9 +7,10 @@ import type { ClusterNode } from '../node/node.ts'
 import { described } from '../node/requests/responses.ts'
 import { CANCEL, encodeChunk, parseCursor, REPLACE } from './protocol.ts'
 import { chunksOf } from './source.ts'
-import { PATIENCE_MS, type StreamChunk, StreamClient, type Wanted } from './stream-client.ts'
+import { PATIENCE_MS, type StreamChunk, type StreamClient, type Wanted } from './stream-client.ts'
 import type { StreamLog } from './stream-log.ts'
-import { StreamStore } from './stream-store.ts'
+import type { StreamStore } from './stream-store.ts'
+import type { Streaming } from './streaming.ts'
 
 export interface StreamsOptions {
   /** How long a finished stream stays readable: from 1,000 ms to a day. Default 60,000. */
@@ -50,33 +51,8 @@ export interface Streams<Data> {
   cancel(id: string): Promise<boolean>
 }
 
-export interface StreamStats {
-  /** The streams that this process holds, finished ones included. */
-  readonly count: number
-  readonly producing: number
-  readonly bytes: number
-  readonly maxBytes: number
-  /** The readers and calls in this process that wait for an answer. */
-  readonly waiting: number
-  readonly started: number
-  /** How many producers threw or exceeded a limit. */
-  readonly failed: number
-}
-
 const SHORTEST_KEEP_MS = 1_000
 const LONGEST_KEEP_MS = 86_400_000
-
-export function streamStats(node: ClusterNode): StreamStats {
-  const { logs, share, counts } = node.use(StreamStore)
-  const { bytes, maxBytes } = share
-  return {
-    count: logs.size,
-    bytes,
-    maxBytes,
-    waiting: node.use(StreamClient).waits.size,
-    ...counts,
-  }
-}
 
 export class NamedStreams<Data> implements Streams<Data> {
   private readonly node: ClusterNode
@@ -85,7 +61,12 @@ export class NamedStreams<Data> implements Streams<Data> {
   private readonly store: StreamStore
   private readonly client: StreamClient
 
-  constructor(node: ClusterNode, name: string, options: StreamsOptions) {
+  constructor(
+    node: ClusterNode,
+    { store, client }: Streaming,
+    name: string,
+    options: StreamsOptions,
+  ) {
     checkName(name)
     checkIsOptions('streams', options, '{ keepMs }')
     checkOptionsOf('streams', { ...options }, 'keepMs')
@@ -97,8 +78,8 @@ export class NamedStreams<Data> implements Streams<Data> {
     this.node = node
     this.name = name
     this.keepMs = keepMs
-    this.store = node.use(StreamStore)
-    this.client = node.use(StreamClient)
+    this.store = store
+    this.client = client
   }
 
   start(id: string, produce: Producer<Data>): Promise<void> {

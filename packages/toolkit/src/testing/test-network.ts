@@ -5,7 +5,7 @@ import { isObject, refuse } from '../config/readers.ts'
 import type { JoinClusterOptions } from '../config/settings.ts'
 import type { Coordinator } from '../leases/coordinator.ts'
 import { Leasing } from '../leases/leasing.ts'
-import { StreamStore } from '../streams/stream-store.ts'
+import { Streaming } from '../streams/streaming.ts'
 import { CallOrder } from './call-order.ts'
 import { Deployment } from './deployment.ts'
 import type { VirtualProcess } from './virtual-process.ts'
@@ -118,7 +118,7 @@ class VirtualTestNetwork implements TestNetwork {
     runtime.setActivity('stopped')
     void node.stop()
     node.use(Leasing).leases.stop()
-    node.use(StreamStore).abortAll()
+    node.use(Streaming).store.abortAll()
   }
 
   pause(cluster: Cluster, durationMs: number): void {

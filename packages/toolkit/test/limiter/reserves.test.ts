@@ -4,7 +4,6 @@ import { HearsayThrottlerStorage } from '../../src/adapters/nestjs.ts'
 import { ExpressStore, FastifyStore } from '../../src/adapters/rate-limit.ts'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
 import { internalsOf } from '../../src/adapters/support/internals.ts'
-import { LimitAccess } from '../../src/diagnostics/limit-access.ts'
 import { createTestNetwork } from '../../src/testing.ts'
 
 const LIMIT = 240
@@ -209,7 +208,7 @@ describe("with reserves, Nest's throttler", () => {
     const { members, everywhere } = await start(throttler(0), 0.05)
     await everywhere('key', 2)
     const request = { limiter: 'api', key: 'key', reset: true }
-    await internalsOf(members[0]).node.use(LimitAccess).ask(request, 1_000)
+    await internalsOf(members[0]).limits.ask(request, 1_000)
     expect(await everywhere('key')).toBe(limit)
   })
 })

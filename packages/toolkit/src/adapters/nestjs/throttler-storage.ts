@@ -6,7 +6,7 @@ import { internalsOf } from '../support/internals.ts'
 import { clusterOf } from '../support/options.ts'
 import type { ThrottlerRecord } from './hit-log.ts'
 import { hitKey, modulesByCluster } from './throttler-access.ts'
-import { Throttling } from './throttling.ts'
+import { type Throttling, throttlingOf } from './throttling.ts'
 
 /**
  * Counts for @nestjs/throttler over all processes, by the rules of its built-in storage.
@@ -52,7 +52,7 @@ export class HearsayThrottlerStorage {
 
   private async open(): Promise<Throttling> {
     const cluster = await clusterOf(this.options)
-    this.throttling = internalsOf(cluster).node.use(Throttling)
+    this.throttling = throttlingOf(internalsOf(cluster))
     this.throttling.access.modules = modulesByCluster.get(cluster)
     return this.throttling
   }

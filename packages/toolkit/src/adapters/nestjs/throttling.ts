@@ -1,8 +1,7 @@
-import { LimitAccess } from '../../diagnostics/limit-access.ts'
 import { OwnedState } from '../../limiter/owned/owned-state.ts'
 import { Reserves } from '../../limiter/reserves.ts'
 import { HANDLES } from '../../node/members/view.ts'
-import type { ClusterNode } from '../../node/node.ts'
+import type { Internals } from '../support/create-internals.ts'
 import {
   type Copy,
   type Hit,
@@ -20,6 +19,15 @@ import { copies, results, takes } from './throttler-wire.ts'
 /** The processes that have the throttler announce this. It is part of the wire. */
 const HANDLER = 'hearsay:throttler:hit'
 
+const byCluster = new WeakMap<Internals, Throttling>()
+
+/** All storages of one cluster count in the same table. */
+export function throttlingOf(internals: Internals): Throttling {
+  const throttling = byCluster.get(internals) ?? internals.node.add(new Throttling(internals))
+  byCluster.set(internals, throttling)
+  return throttling
+}
+
 /** The hits of Nest's throttler. Only the processes that use it own its keys. */
 export class Throttling extends OwnedState<Hit, Recorded, Copy> {
   readonly access: ThrottlerAccess
@@ -29,23 +37,16 @@ export class Throttling extends OwnedState<Hit, Recorded, Copy> {
   private readonly fallback: HitLog
   private readonly reserves: Reserves
 
-  constructor(node: ClusterNode) {
+  constructor({ node, limits, ownerTimings }: Internals) {
     const share = node.memory.shares.limiters
     const table = new HitLog(node.clock, share)
-    super(node, {
-      name: 'throttling',
-      handler: HANDLER,
-      answerMs: 500,
-      table,
-      takes,
-      results,
-      copies,
-    })
+    const scope = { name: 'throttling', handler: HANDLER } as const
+    super(node, { ...scope, answerMs: 500, table, takes, results, copies }, ownerTimings)
     this.legacy = legacyHits(this, table)
     this.fallback = new HitLog(node.clock, share)
     this.reserves = new Reserves(node.clock, share)
     this.caches = [this.fallback.entries, this.reserves]
-    this.access = new ThrottlerAccess(node.use(LimitAccess), [table, this.fallback], this.reserves)
+    this.access = new ThrottlerAccess(limits, [table, this.fallback], this.reserves)
     table.onKey = (key) => this.access.addOf(key)
     // The node has started its features already.
     this.start()

@@ -1,8 +1,10 @@
 import { RESERVED } from '../../common/checks.ts'
-import { JobRuns } from '../../diagnostics/job-runs.ts'
-import { LimitAccess } from '../../diagnostics/limit-access.ts'
+import { Inspector } from '../../diagnostics/inspector.ts'
+import type { JobRuns } from '../../diagnostics/job-runs.ts'
+import type { LimitAccess } from '../../diagnostics/limit-access.ts'
 import type { Limiter, LimiterOptions } from '../../limiter/limiter.ts'
 import { Limiters } from '../../limiter/limiters.ts'
+import type { OwnerTimings } from '../../limiter/owned/owned-state.ts'
 import { Maps } from '../../map/maps.ts'
 import type { ReplicatedMap } from '../../map/replicated-map.ts'
 import type { ClusterNode } from '../../node/node.ts'
@@ -16,6 +18,7 @@ export interface Internals {
   readonly node: ClusterNode
   readonly jobs: JobRuns
   readonly limits: LimitAccess
+  readonly ownerTimings: OwnerTimings
   topic<Data>(name: string): Topic<Data>
   presence(name: string, options: PresenceOptions): Presence
   limiter(name: string, options: LimiterOptions): Limiter
@@ -24,13 +27,16 @@ export interface Internals {
 }
 
 export function createInternals(node: ClusterNode): Internals {
+  const { jobs, limits } = node.use(Inspector)
+  const limiters = node.use(Limiters)
   return {
     node,
-    jobs: node.use(JobRuns),
-    limits: node.use(LimitAccess),
+    jobs,
+    limits,
+    ownerTimings: limiters.timings,
     topic: (name) => node.use(Topics).get(RESERVED + name),
     presence: (name, options) => node.use(Presences).get(RESERVED + name, options),
-    limiter: (name, options) => node.use(Limiters).get(RESERVED + name, options),
+    limiter: (name, options) => limiters.get(RESERVED + name, options),
     map: <Value>(name: string) => node.use(Maps).get(RESERVED + name) as ReplicatedMap<Value>,
     warn: (text) => node.logger.warn(text),
   }

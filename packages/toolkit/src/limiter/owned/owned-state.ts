@@ -7,7 +7,8 @@ import { type Answered, Batcher } from './batcher.ts'
 import { CountHandover } from './handover.ts'
 import type { Keyed, Kind, Legacy } from './kind.ts'
 import { OwnerPeers } from './peers.ts'
-import { SlowOwners } from './slow-owners.ts'
+import type { RoundTrips } from './round-trips.ts'
+import type { SlowOwners } from './slow-owners.ts'
 import { decode, decodeCount, encode, FORWARDED } from './wire.ts'
 
 /** The shortest wait for an owner, beyond the way there. The caller's own client waits, too. */
@@ -17,18 +18,24 @@ const ROUND_TRIPS = 3
 const UPKEEP_MS = 1_000
 const SWEPT_PER_UPKEEP = 10_000
 
+/** How fast the other processes answer. All kinds of state share it, so `health()` reports it once. */
+export interface OwnerTimings {
+  readonly roundTrips: RoundTrips
+  readonly slowOwners: SlowOwners
+}
+
 /** State that the owner of each key holds for all processes, and that moves when the owners change. */
 export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   implements Feature
 {
   readonly node: ClusterNode
   readonly peers: OwnerPeers
+  readonly timings: OwnerTimings
   readonly handover: CountHandover<Copy>
   protected abstract readonly legacy: Legacy<Take, Result, Copy>
   /** What else expires, beside the table. */
   protected abstract readonly caches: readonly { sweep(now: number, count: number): void }[]
   private readonly kind: Kind<Take, Result, Copy>
-  private readonly slowOwners: SlowOwners
   private readonly own: Batcher<Take, Result>
   private readonly forwarded: Batcher<Take, Result>
   /** The last takes that wait for a fetch. Later ones queue behind them, to keep their order. */
@@ -37,13 +44,13 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   private reportedEvictions = 0
   private cancelUpkeep: CancelTimer | undefined
 
-  constructor(node: ClusterNode, kind: Kind<Take, Result, Copy>) {
-    const peers = new OwnerPeers(node, kind)
+  constructor(node: ClusterNode, kind: Kind<Take, Result, Copy>, timings: OwnerTimings) {
+    const peers = new OwnerPeers(node, kind, timings.roundTrips)
     this.node = node
     this.kind = kind
     this.peers = peers
     this.handover = new CountHandover(node, peers, kind, () => this.legacy)
-    this.slowOwners = node.use(SlowOwners)
+    this.timings = timings
     this.own = new Batcher(node.clock, (...batch) => this.send(...batch, false))
     this.forwarded = new Batcher(node.clock, (...batch) => this.send(...batch, true))
     const encoded = (results: readonly Result[]): Uint8Array => encode(kind.results, results)
@@ -133,7 +140,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
       const answer = await peers.request(member, peers.handlers.count, data, timeoutMs)
       results = answer && decode(kind.results, answer)
     }
-    if (results === undefined) this.slowOwners.timedOut(member)
+    if (results === undefined) this.timings.slowOwners.timedOut(member)
     return results
   }
 

@@ -5,7 +5,7 @@ import type { Capability } from '../../node/members/capabilities.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Scope } from './kind.ts'
 import { Progress } from './progress.ts'
-import { RoundTrips } from './round-trips.ts'
+import type { RoundTrips } from './round-trips.ts'
 
 /** The other processes that hold one kind of state: what they have announced, and requests to them. */
 export class OwnerPeers {
@@ -18,13 +18,13 @@ export class OwnerPeers {
   private digested: readonly string[] | undefined
   private digest = ''
 
-  constructor(node: ClusterNode, scope: Scope) {
+  constructor(node: ClusterNode, scope: Scope, roundTrips: RoundTrips) {
     const prefix = `hearsay:${scope.name}`
     this.handlers = { count: `${prefix}:count`, fetch: `${prefix}:fetch`, store: `${prefix}:store` }
     this.scope = scope
     this.batches = `${scope.name}Batches`
     this.node = node
-    this.roundTrips = node.use(RoundTrips)
+    this.roundTrips = roundTrips
     this.progress = new Progress(node, scope, () => this.view)
   }
 
