@@ -13,6 +13,7 @@ import {
 import type { Cluster } from '../../cluster.ts'
 import { HearsayError, messageOf } from '../../common/errors.ts'
 import { every } from '../../common/timing.ts'
+import { WarningInterval } from '../../common/warning-interval.ts'
 import { Channel } from '../channel/channel.ts'
 import { withBuffers } from '../channel/with-buffers.ts'
 import { attempt } from '../support/attempt.ts'
@@ -50,8 +51,7 @@ interface Namespace {
 const MAX_NAMESPACES = 30_000
 /** How many namespaces are shared through each cluster. */
 const namespaceCounts = new WeakMap<Cluster, number>()
-const nextWarningAt = new WeakMap<Cluster, number>()
-const WARNING_INTERVAL_MS = 60_000
+const warnings = new WeakMap<Cluster, WarningInterval>()
 /** The calls that act on this server's sockets only. */
 const local = Adapter.prototype
 const DONE = Promise.resolve()
@@ -277,8 +277,9 @@ function countNamespaces(cluster: Cluster, change: number): void {
 /** Clients can open any number of namespaces, so this warns once a minute at most. */
 function warnOfNoRoom(cluster: Cluster, name: string, error: unknown): void {
   const { clock, logger } = internalsOf(cluster).node
-  if (clock.now() < (nextWarningAt.get(cluster) ?? Number.NEGATIVE_INFINITY)) return
-  nextWarningAt.set(cluster, clock.now() + WARNING_INTERVAL_MS)
+  const interval = warnings.get(cluster) ?? new WarningInterval()
+  warnings.set(cluster, interval)
+  if (!interval.admit(clock.now())) return
   logger.warn(
     `The Socket.IO namespace ${JSON.stringify(name.slice(0, 100))} does not hear the other servers yet. ${messageOf(error)}`,
   )

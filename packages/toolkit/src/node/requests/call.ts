@@ -60,7 +60,7 @@ export class Call implements OutgoingRequest {
     handler: string,
     content: OutgoingContent,
     options: AskOptions | undefined,
-    headers: string | undefined,
+    headers?: string,
   ) {
     const key = typeof to === 'string' ? undefined : to.key
     this.host = host

@@ -138,10 +138,9 @@ export class Requests {
     handler: string,
     value: unknown,
     options?: AskOptions,
-    headers?: string,
   ): Promise<unknown> {
     try {
-      return new Call(this, to, handler, encodeContent(value), options, headers).start(OWN_HEADROOM)
+      return new Call(this, to, handler, encodeContent(value), options).start(OWN_HEADROOM)
     } catch (error) {
       return Promise.reject(unsent(error as Error))
     }
