@@ -31,7 +31,7 @@ interface Asked {
  * Bound: `limits.askedWrites` writes, each for at most `limits.askMs`, and `limits.spreads`
  * finished ones.
  */
-export class Confirmations {
+export class WriteConfirmations {
   private readonly core: ReplicaCore
   /** By the write's digest, the oldest first. */
   private readonly open = new PendingMap<number, Asked>()

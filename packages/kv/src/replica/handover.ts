@@ -18,7 +18,7 @@ const SILENCE_MS = 400
  * its sum was the same once. The writes of the other leaves are announced, a window at a time; the
  * peer fetches what it lacks and confirms the rest. These are all messages that any peer answers.
  */
-export class MapHandover {
+export class ReplicaHandover {
   private readonly core: ReplicaCore
   private readonly peer: ReplicaPeer
   private readonly request: number

@@ -1,7 +1,7 @@
 import { kvLimits } from '../limits.ts'
 import { encodeMessage } from '../wire/message.ts'
 import { bytesWithoutLargeValue, withoutLargeValue } from '../wire/write.ts'
-import type { Confirmations } from './confirmations.ts'
+import type { WriteConfirmations } from './confirmations.ts'
 import type { ReplicaCore } from './core.ts'
 import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
@@ -17,12 +17,12 @@ const WINDOW = 4
 /** Sends our own new writes at once. What gets lost, a peer finds by comparing. */
 export class Pushes {
   private readonly core: ReplicaCore
-  private readonly confirmations: Confirmations
+  private readonly confirmations: WriteConfirmations
   private writes: Write[] = []
   private passed = 0
   private isArmed = false
 
-  constructor(core: ReplicaCore, confirmations: Confirmations) {
+  constructor(core: ReplicaCore, confirmations: WriteConfirmations) {
     this.core = core
     this.confirmations = confirmations
   }

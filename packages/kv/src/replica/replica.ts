@@ -3,10 +3,10 @@ import { decodeMessage, type KvMessage } from '../wire/message.ts'
 import { Batches, type ReplicaBatch } from './batches.ts'
 import type { Clock } from './clock.ts'
 import { Comparisons } from './comparisons.ts'
-import { Confirmations } from './confirmations.ts'
+import { WriteConfirmations } from './confirmations.ts'
 import { type Counters, ReplicaCore, ROUND_MS, randomId } from './core.ts'
 import type { Instant, ReplicaEffects, ReplicaRandom, ReplicaTimer, SendToken } from './effects.ts'
-import { announcementOf, isNeeded, MapHandover } from './handover.ts'
+import { announcementOf, isNeeded, ReplicaHandover } from './handover.ts'
 import { IncomingWrites } from './inbox.ts'
 import { LongAbsence } from './long-absence.ts'
 import type { ReplicaMeta } from './meta.ts'
@@ -34,17 +34,17 @@ export interface ReplicaOptions {
  * One replica of the map: the replication protocol without I/O. Everything enters through its
  * methods, each with the time, and everything leaves through `ReplicaEffects`.
  *
- *   write       ─┐   ReplicaState                         ┌─▶ send
- *   message     ─┼─▶ Pushes, Comparisons ─▶ Inbox        ─┼─▶ saveSoon ─▶ saved
- *   timerFired  ─┤   Responder, Confirmations, Statuses   ├─▶ setTimer
- *   saved       ─┘                                        └─▶ emit
+ *   write       ─┐   ReplicaState                              ┌─▶ send
+ *   message     ─┼─▶ Pushes, Comparisons ─▶ Inbox             ─┼─▶ saveSoon ─▶ saved
+ *   timerFired  ─┤   Responder, WriteConfirmations, Statuses   ├─▶ setTimer
+ *   saved       ─┘                                             └─▶ emit
  */
 export class Replica {
   readonly state: ReplicaState
   readonly clock: Clock
   readonly peers: Peers
   readonly batches: Batches
-  readonly confirmations: Confirmations
+  readonly confirmations: WriteConfirmations
   readonly pushes: Pushes
   readonly counters: Counters
   private readonly core: ReplicaCore
@@ -53,7 +53,7 @@ export class Replica {
   private readonly responder: ReplicaResponder
   private readonly statuses: Statuses
   private readonly longAbsence: LongAbsence
-  private readonly handovers = new Map<ReplicaPeer, MapHandover>()
+  private readonly handovers = new Map<ReplicaPeer, ReplicaHandover>()
   /**
    * When the timers for deadlines fire, the next one first. One is only set to be the next, so all are
    * over within `MOST_DEADLINE_MS`.
@@ -76,7 +76,7 @@ export class Replica {
     this.clock = this.core.clock
     this.counters = this.core.counters
     this.batches = new Batches(this.core)
-    this.confirmations = new Confirmations(this.core)
+    this.confirmations = new WriteConfirmations(this.core)
     this.pushes = new Pushes(this.core, this.confirmations)
     this.inbox = new IncomingWrites(this.core, this.batches)
     this.comparisons = new Comparisons(this.core, this.inbox)
@@ -126,7 +126,7 @@ export class Replica {
     const peer = this.peers.get(member)
     if (peer === undefined) this.core.effects.emit({ type: 'handover', member, isComplete: false })
     else {
-      const handover = new MapHandover(this.core, peer, () => this.handovers.delete(peer))
+      const handover = new ReplicaHandover(this.core, peer, () => this.handovers.delete(peer))
       this.handovers.set(peer, handover)
       handover.round()
     }

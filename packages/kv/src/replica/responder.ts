@@ -2,7 +2,7 @@ import { kvLimits } from '../limits.ts'
 import type { KvMessage, MessageOf } from '../wire/message.ts'
 import { bytesWithoutLargeValue, WRITE_HEADER_BYTES, withoutLargeValue } from '../wire/write.ts'
 import type { Batches } from './batches.ts'
-import type { Confirmations } from './confirmations.ts'
+import type { WriteConfirmations } from './confirmations.ts'
 import type { ReplicaCore, ReplicaRequest } from './core.ts'
 import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
@@ -17,9 +17,9 @@ import type { Write } from './write.ts'
 export class ReplicaResponder {
   private readonly core: ReplicaCore
   private readonly batches: Batches
-  private readonly confirmations: Confirmations
+  private readonly confirmations: WriteConfirmations
 
-  constructor(core: ReplicaCore, batches: Batches, confirmations: Confirmations) {
+  constructor(core: ReplicaCore, batches: Batches, confirmations: WriteConfirmations) {
     this.core = core
     this.batches = batches
     this.confirmations = confirmations

@@ -5,7 +5,7 @@ import { Queue } from '../common/queue.ts'
 import { channels, decodeHeaders, trace } from '../common/tracing.ts'
 import type { Job } from '../node/load/slices.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { Admission, REQUEST_BYTES } from '../node/requests/admission.ts'
+import { REQUEST_BYTES, RequestAdmission } from '../node/requests/admission.ts'
 import type { Caller } from '../node/requests/caller.ts'
 import type { Responder } from '../node/requests/requests.ts'
 import { isThenable, returned, threw } from '../node/requests/responses.ts'
@@ -70,7 +70,7 @@ export class CallQueue implements Job {
   private readonly queue = new Queue<Queued>()
   /** The methods whose promise has not settled. */
   private readonly pending = new Map<Task, Unanswered>()
-  private readonly admission: Admission
+  private readonly admission: RequestAdmission
   private state: 'open' | 'closing' | 'ended' = 'open'
   /** How many of the queued calls may run although the object is closing. */
   private passes = 0
@@ -83,7 +83,7 @@ export class CallQueue implements Job {
     this.node = node
     this.counts = counts
     this.callee = callee
-    this.admission = new Admission(node)
+    this.admission = new RequestAdmission(node)
     this.ended = new Promise((resolve) => (this.resolveEnded = resolve))
     this.stops = [node.requests.respond(callee.handler, decodeCall, this.respond)]
   }

@@ -38,7 +38,7 @@ const MAX_RECORDS = 10_000
 const SHARE_BYTES_PER_RECORD = 8_192
 
 /** The keys of one process. Nobody else writes them, so concurrent revalidations never replace each other. */
-class Ring {
+class TagRing {
   readonly by = randomUUID()
   readonly everything: Slot = { key: `${this.by}:all`, tag: EVERYTHING, writes: 0, since: 0 }
   hasWrapped = false
@@ -72,7 +72,7 @@ export class TagLog {
   private readonly maxRecords: number
   /** The last write that this process has seen of each key. */
   private readonly seen = new Map<string, number>()
-  private ring = new Ring()
+  private ring = new TagRing()
   private hasWarned = false
 
   /** @param apply told what others revalidate */
@@ -126,7 +126,7 @@ export class TagLog {
       this.seen.delete(key)
       if (!key.startsWith(this.ring.by)) return
       // Another process has folded our records, and its delete may have won over a newer write.
-      this.ring = new Ring()
+      this.ring = new TagRing()
       await this.revalidateEverything()
     } else if (value.by !== this.ring.by && value.writes !== 0) {
       const isComplete = this.see(key, value) === 'in order'

@@ -19,7 +19,7 @@ interface Batch<Take, Result> {
 }
 
 /** Sends a single take at once. The busier a server is, the more takes share a request. */
-export class Batcher<Take, Result> {
+export class TakeBatcher<Take, Result> {
   private readonly clock: Clock
   private readonly send: Send<Take, Result>
   private underWay = 0

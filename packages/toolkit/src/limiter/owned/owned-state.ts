@@ -3,7 +3,7 @@ import { WarningInterval } from '../../common/warning-interval.ts'
 import type { Feature } from '../../node/feature.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
-import { type Answered, Batcher } from './batcher.ts'
+import { type Answered, TakeBatcher } from './batcher.ts'
 import { CountHandover } from './handover.ts'
 import type { Keyed, Kind, Legacy } from './kind.ts'
 import { OwnerPeers } from './peers.ts'
@@ -36,8 +36,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   /** What else expires, beside the table. */
   protected abstract readonly caches: readonly { sweep(now: number, count: number): void }[]
   private readonly kind: Kind<Take, Result, Copy>
-  private readonly own: Batcher<Take, Result>
-  private readonly forwarded: Batcher<Take, Result>
+  private readonly own: TakeBatcher<Take, Result>
+  private readonly forwarded: TakeBatcher<Take, Result>
   /** The last takes that wait for a fetch. Later ones queue behind them, to keep their order. */
   private queue: Promise<unknown> | undefined
   private readonly warnings = new WarningInterval()
@@ -51,8 +51,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     this.peers = peers
     this.handover = new CountHandover(node, peers, kind, () => this.legacy)
     this.timings = timings
-    this.own = new Batcher(node.clock, (...batch) => this.send(...batch, false))
-    this.forwarded = new Batcher(node.clock, (...batch) => this.send(...batch, true))
+    this.own = new TakeBatcher(node.clock, (...batch) => this.send(...batch, false))
+    this.forwarded = new TakeBatcher(node.clock, (...batch) => this.send(...batch, true))
     const encoded = (results: readonly Result[]): Uint8Array => encode(kind.results, results)
     const decoded = (data: Uint8Array) => decodeCount(kind.takes, data)
     peers.respond(peers.handlers.count, decoded, ({ view, takes }) => {

@@ -13,7 +13,7 @@ const TRANSIT = 0.1
  * of the memory budget, and those that would be answered too late. An overloaded queue thus spends its
  * time on requests that somebody still waits for.
  */
-export class Admission {
+export class RequestAdmission {
   private readonly clock: Clock
   private readonly share: Share
   private bytes = 0

@@ -3,7 +3,7 @@ import type { Content, OutgoingResponse } from '@hearsay/memberlist/links'
 import type { Clock } from '../../runtime/runtime.ts'
 import { type Slices, TaskQueue } from '../load/slices.ts'
 import type { WaitParts } from '../load/waits.ts'
-import { Admission, REQUEST_BYTES } from './admission.ts'
+import { REQUEST_BYTES, RequestAdmission } from './admission.ts'
 import type { Caller } from './caller.ts'
 import { OVERLOAD } from './responses.ts'
 
@@ -13,13 +13,13 @@ type Response = OutgoingResponse | Promise<OutgoingResponse>
 export class HandlerQueue {
   private readonly clock: Clock
   private readonly slices: Slices
-  private readonly admission: Admission
+  private readonly admission: RequestAdmission
   private readonly waiting: TaskQueue
 
   constructor(parts: WaitParts) {
     this.clock = parts.clock
     this.slices = parts.slices
-    this.admission = new Admission(parts)
+    this.admission = new RequestAdmission(parts)
     this.waiting = new TaskQueue(parts.slices)
   }
 
