@@ -174,7 +174,7 @@ async function runCommand(
   const { flags, run, streams } = specification
   const environment = cleanEnvironment(surroundings.environment)
   const path = commandLine['config']?.at(-1) ?? environment['HEARSAY_CONFIG'] ?? ''
-  // What this command does not know may be another's.
+  // A variable or setting that this command does not know may belong to another command.
   const own = flagNames([specification])
   const isEnough = path === '' && strangeVariables(environment, own.keys()).length === 0
   const known = isEnough ? own : flagNames(await loadCommands())

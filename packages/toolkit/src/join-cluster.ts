@@ -11,7 +11,7 @@ const key = Symbol.for('hearsay.clusters')
 const endedKey = Symbol.for('hearsay.ended')
 interface Joined {
   readonly cluster: Promise<Cluster>
-  /** What it was asked for with. */
+  /** The options of the call that created it. */
   readonly options: JoinClusterOptions
 }
 const shared = globalThis as { [key]?: Map<string, Joined>; [endedKey]?: Joined }

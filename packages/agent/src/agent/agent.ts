@@ -199,7 +199,7 @@ export class Agent implements Disposable {
         this.afterReady(() => this.log.info('The key/value store takes writes again.'))
     })
     this.store.on('warning', ({ code, text }) => {
-      // That it is full has an event of its own.
+      // A full store is reported by an event of its own.
       if (code !== 'full') this.warn(`kv-${code}`, text)
     })
   }
@@ -333,5 +333,5 @@ async function attempt(
 }
 
 const nameTaken = 'ERR_NAME_TAKEN'
-/** What came of joining, told as an event: the agent goes on. */
+/** These errors of a join become events, and the agent keeps running. */
 const outcomeCodes: ReadonlySet<string> = new Set(['ERR_JOIN', nameTaken])

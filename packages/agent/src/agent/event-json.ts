@@ -4,7 +4,7 @@ import { base64, memberJson } from './member-json.ts'
 
 export type Untimed<Event> = Event extends { time: string } ? Omit<Event, 'time'> : never
 
-/** What the member tells, as it is written to stdout and to the event stream. */
+/** An event of the member, in the form for stdout and the event stream. */
 export function eventJson(event: MemberlistEvent): Untimed<AgentEvent> {
   switch (event.type) {
     case 'join':

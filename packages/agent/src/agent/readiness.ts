@@ -70,7 +70,7 @@ export class Readiness {
     this.failed.delete(name)
   }
 
-  /** What came of a look at all the others: that is known long before they count as failed. */
+  /** Records whether no other member answers. That is known long before they count as failed. */
   foundCutOff(isCutOff: boolean): void {
     this.isUnheard = isCutOff
     if (isCutOff) this.hasCaughtUp = false

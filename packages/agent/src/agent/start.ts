@@ -28,7 +28,7 @@ export interface StartOptions
 /**
  * Opens everything that an agent has, and closes it in reverse order when it has run, or when
  * something cannot be opened.
- * @param run is given the agent, and whom it should join: those of `--join` and of the last run
+ * @param run gets the agent and the addresses to join, from `--join` and from the last run
  */
 export async function withAgent(
   { configuration, report, interrupted, ...parts }: StartOptions,

@@ -22,7 +22,7 @@ export type ClusterVariables = ReadonlyMap<ClusterVariable, string>
 
 const lookupMs = 2_000
 
-/** Those that are set. */
+/** The cluster's variables that are set. */
 export function clusterVariablesOf(
   environment: Surroundings['environment'],
   except?: ClusterVariable,

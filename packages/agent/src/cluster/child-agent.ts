@@ -42,7 +42,7 @@ export class ChildAgent {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       detached: true,
       windowsHide: true,
-      // What configures us must not configure each of them: they would all have one name and port.
+      // With our variables, all children would have the same name and port.
       env: Object.fromEntries(
         Object.entries(environment).filter(([key]) => !key.startsWith('HEARSAY_')),
       ),

@@ -6,7 +6,7 @@ import { vocabularyOf } from '../output/completion/vocabulary.ts'
 import { zshScript } from '../output/completion/zsh.ts'
 import { command, type NamedCommand } from './command.ts'
 
-/** Made of all commands, itself included. */
+/** The command `completion`. It needs the list of all commands, which includes itself. */
 export const completionOf = (
   loadCommands: () => Promise<readonly NamedCommand[]>,
   groups: Readonly<Record<string, { readonly summary: string }>>,

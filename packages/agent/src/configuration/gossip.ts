@@ -11,7 +11,7 @@ import { effectiveSettings } from './settings.ts'
 
 type ResolvedFlags = Resolved<typeof agentFlags>
 
-/** What follows from the flags that choose the transport, Serf's layer and links. */
+/** The resolved flags for the transport, Serf's layer and links. */
 export interface GossipConfiguration extends Pick<Values<typeof agentFlags>, 'kv'> {
   readonly settings: Settings
   readonly tls: TlsOptions | undefined

@@ -13,7 +13,7 @@ export interface Origin {
 export interface Resolved<F extends Flags> {
   readonly values: Values<F>
   readonly origins: { readonly [Name in keyof F]: Origin }
-  /** As they were given, but for defaults. */
+  /** The values as the user wrote them, without defaults. */
   readonly texts: Given
   /** Warnings: what the user should know, although it is not an error. */
   readonly notes: readonly string[]

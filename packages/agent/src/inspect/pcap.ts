@@ -102,7 +102,7 @@ class CapturedStreams {
       connection.client = opens ? from : to
     }
     if (payload.length === 0) return undefined
-    // Where nobody was seen to open it: the side with a port of clients, else the one that spoke first.
+    // Without a handshake, the client is the side with an ephemeral port, or else the first sender.
     const isAnswer = source.port < FIRST_EPHEMERAL && destination.port >= FIRST_EPHEMERAL
     connection.client ??= isAnswer ? to : from
     if (side.pieces.push({ sequence, bytes: payload }) > 1) return undefined

@@ -2,7 +2,7 @@ import { type Flags, flagName } from '../configuration/flag.ts'
 import type { Given } from '../configuration/resolve.ts'
 import { shellQuote } from '../diagnosis/advice.ts'
 
-/** Where its output goes and how fast it comes does not change what comes out. */
+/** The flags that are left out of a command line for repeating a run. */
 const notRepeated = new Set('seed runs report workers force output color config shrink'.split(' '))
 
 /** The flags that somebody needs to get the same again, as they were given. */

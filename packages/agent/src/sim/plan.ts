@@ -154,7 +154,7 @@ export function scenarioOf(values: ScenarioValues): simulator.Scenario {
   return { ...scenario, ...checkedBy(checkers) }
 }
 
-/** Who does not look whether all agree in the end need not wait for it. */
+/** Without checkers, a run need not wait for the members to agree at the end. */
 function checkedBy(checkers: 'all' | 'none' | undefined): Partial<simulator.Scenario> {
   if (checkers === undefined) return {}
   return checkers === 'none' ? { checkers: [], livenessMs: 0, endsAfterMs: 0 } : { checkers: 'all' }
@@ -170,7 +170,7 @@ function scenarioFromFile(path: string, over: simulator.Over): simulator.Scenari
   return told(() => simulator.scenarioFrom(readSettingsFile(path, largestFileBytes), path, over))
 }
 
-/** What is wrong with a scenario is bad usage, told as the sentence that it is. */
+/** Reports an invalid scenario as a usage error, with its message. */
 function told<Value>(make: () => Value): Value {
   try {
     return make()

@@ -19,7 +19,7 @@ function ticking(everyMs: number): ReadonlySignal<number> {
 
 /** For ages. */
 export const nowSeconds = ticking(1_000)
-/** For what counts down. */
+/** A finer clock, for countdowns. */
 export const nowTenths = ticking(100)
 
 /**

@@ -27,7 +27,7 @@ const next = signal<string | undefined>(undefined)
 export const hasMore = computed(
   () => next.value !== undefined && (entries.value?.length ?? 0) < maxListed,
 )
-/** What there is to look into, if there are too many keys to look through. */
+/** The prefixes to open, if there are too many keys to list. */
 export const folders = signal<readonly string[]>([])
 export const listProblem = signal<unknown>(undefined)
 /** The versions of keys that changed while we watched. They are highlighted for a moment. */

@@ -342,7 +342,7 @@ export class ReplicaState {
     this.listener.unsaved()
   }
 
-  /** What needs no more room than before always fits, so a full store can be emptied. */
+  /** A write that needs no more room than before always fits, so a full store can be emptied. */
   private makeRoom(key: string, bytes: number, current: Write | undefined, time: number): boolean {
     let added = bytes - (current === undefined ? 0 : cost(current))
     const reserve = this.reserveOf(key)

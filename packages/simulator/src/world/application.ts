@@ -137,5 +137,5 @@ function readNumber(bytes: Uint8Array, at: number): number {
 }
 
 function nothing(): void {
-  // What became of it is seen at the members that get it.
+  // The outcome is checked at the receivers.
 }

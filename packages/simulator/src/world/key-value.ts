@@ -17,7 +17,7 @@ import type { Base } from './application.ts'
 /** The member that a store runs on top of. */
 export interface StoreBase extends Base {
   readonly name: string
-  /** Which of its processes this is. */
+  /** Tells this process from the member's earlier ones. */
   readonly life: number
   readonly wallClockMs: number
   after(delayMs: number, run: () => void): void

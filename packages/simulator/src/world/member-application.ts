@@ -13,7 +13,7 @@ export class MemberApplication implements Application {
     if (disk === undefined) return
     const keyValue = new KeyValueReplica(world, member, disk)
     this.keyValue = keyValue
-    // When the engine runs, and knows whom it knows from before.
+    // The store starts once the engine runs and has its initial members.
     member.after(0, () => keyValue.start())
   }
 

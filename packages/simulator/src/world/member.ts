@@ -308,7 +308,7 @@ export class SimulatedMember implements Effects {
     this.world.rejected(this, reason, host)
   }
 
-  // What the world brings.
+  // Events from the world.
 
   packet(event: PacketEvent, host: string): void {
     if (this.engine === undefined) {

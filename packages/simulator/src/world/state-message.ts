@@ -47,7 +47,7 @@ const SMALL_TABLE = 64
 export class StateMessage implements StreamContent {
   readonly userState: Uint8Array
   readonly join: boolean
-  /** Of the table, as hexadecimal digits, and how many it has. */
+  /** A digest of the member table in hexadecimal, and the table's size. */
   readonly digest: string
   private readonly size: number
   private readonly isAllAlive: boolean

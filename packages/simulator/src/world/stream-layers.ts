@@ -67,7 +67,7 @@ export class StreamLayers {
     for (const chunk of this.seal(message, role)) reader.push(chunk)
     reader.end()
     reader.step(ALL)
-    // What nobody can read is refused where it arrives, as an empty message.
+    // Unreadable bytes become an empty message, which the receiver refuses.
     return reader.message ?? { bytes: NOTHING, start: 0, end: 0 }
   }
 

@@ -11,7 +11,7 @@ const ALL = Number.MAX_SAFE_INTEGER
 
 export type StreamKind = 'ping' | 'push-pull' | 'join' | 'user'
 
-/** What a user message is answered with: that it was read. */
+/** The answer to a user message, which only confirms that it was read. */
 const READ = 'read'
 
 type Answer = StreamContent | typeof READ

@@ -15,7 +15,7 @@ export interface TopicWorld extends MachineWorld {
   readonly security: PacketSecurity
   readonly seed: number
   readonly measuring: { readonly topic: TopicMeasure }
-  /** Of all processes that ever ran. */
+  /** One record for each process that ever ran. */
   readonly topicRecords: TopicRecord[]
   /** The last process of each member. */
   readonly topicMembers: Map<string, TopicMember>

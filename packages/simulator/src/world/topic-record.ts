@@ -12,7 +12,7 @@ export class TopicRecord {
   readonly gapAt = new Map<string, number>()
   /** When its monotonic clock last jumped. */
   jumpedAt = Number.NEGATIVE_INFINITY
-  /** That of all processes. */
+  /** All processes share it. */
   private readonly measure: TopicMeasure
 
   constructor(name: string, subscribedAt: number, measure: TopicMeasure) {

@@ -221,7 +221,7 @@ export class World implements Checked, MemberWorld, TopicWorld {
     this.measuring.traffic.stream(from.index, to.index, this.now, bytes)
   }
 
-  // What members tell.
+  // Reports from the members.
 
   timerFired(member: SimulatedMember, timer: Timer): void {
     const { hash, now } = this

@@ -35,7 +35,7 @@ const instrumented = new WeakMap<Cluster, Stop>()
  */
 export function instrument(cluster: Cluster, options: InstrumentOptions = {}): Stop {
   checkOptionsOf('instrument', options, 'tracerProvider', 'meterProvider', 'topicTemplates')
-  // Often it is the promise for one.
+  // A common mistake is to pass the promise of `joinCluster`.
   if (!(cluster instanceof Object && 'topic' in cluster)) {
     const text = 'OpenTelemetry needs a cluster: `instrument(await joinCluster())`.'
     throw new HearsayError('ERR_CONFIG', text)

@@ -9,7 +9,7 @@ checkHost('rate-limiter-flexible')
 type Options = Omit<ConstructorParameters<typeof RateLimiterStoreAbstract>[0], 'storeClient'> &
   RateLimitOptions
 
-/** So that the types of this one name a module that has types. */
+/** The annotation makes our declarations refer to a module that has types. */
 const Store: typeof RateLimiterStoreAbstract = StoreAbstract
 /** What a duration of 0 means. */
 const FOREVER_MS = Number.MAX_SAFE_INTEGER

@@ -3,7 +3,7 @@ import type { Budget } from '@hearsay/memberlist/links'
 /** Checking more than one entry for each new one keeps the expired ones a fraction of the map. */
 const CHECKED_PER_INSERT = 3
 const EVICTION_SAMPLE = 8
-/** So many entries are kept even if others have taken all of the share. */
+/** This many entries are kept even if others have taken all of the share. */
 const LEAST_ENTRIES = 256
 
 /** Where the entries are counted. */

@@ -2,9 +2,9 @@ import { SegmentedMap } from '@hearsay/memberlist/internal'
 import type { Clock } from '../runtime/runtime.ts'
 import { repeatWhile } from './ticks.ts'
 
-/** So many are kept although nobody uses them. */
+/** The most unused objects that are kept. */
 const MAX_IDLE = 10_000
-/** A sweep checks so many at each `keep`, so that no call pays for all of them. */
+/** A sweep checks this many at each `keep`, so that no call pays for all of them. */
 const SWEEP_STEP = 8
 /** While there are many, so many are also checked each second, in case no new names come. */
 const SWEEP_PER_SECOND = 4_000

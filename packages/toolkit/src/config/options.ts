@@ -13,7 +13,7 @@ const address: Check = ["an object such as { host: '10.0.0.5', port: 7946 }", is
 const duration: Check = ['a number of milliseconds', (given: unknown) => typeof given === 'number']
 const any: Check = ['', () => true]
 
-/** What each option takes. What is read from text is checked where it is read. */
+/** The type of each option. Values that are parsed from text are checked by their parser. */
 const checks: Readonly<Record<keyof JoinClusterOptions, Check>> = {
   app: ['text', (given: unknown) => typeof given === 'string'],
   name: text,

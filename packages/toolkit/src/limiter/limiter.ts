@@ -56,7 +56,7 @@ const LONGEST_KEY = 128
  */
 export class Limiter {
   readonly name: string
-  /** @internal Whoever counts is another object, so nothing is lost with this one. */
+  /** @internal The counts are kept elsewhere, so this object can be dropped at any time. */
   readonly isInUse = false
   private readonly host: LimiterHost
   private options: LimiterOptions

@@ -82,7 +82,7 @@ export type CallRequest = readonly [
 /** The object whose `close` has led to a call, and the handler that takes calls back until that ends. */
 export type Origin = readonly [key: string, member: string, handler: string]
 
-/** What hearsay, and not the method, has to say of a call. */
+/** An error of a call that comes from hearsay, and not from the method. */
 export interface CallFailure {
   readonly code: ErrorCode
   readonly reason: string

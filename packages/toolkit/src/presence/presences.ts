@@ -17,7 +17,7 @@ const OWN_WEIGHT = 1.5
 export class Presences implements Feature {
   private readonly byName: Named<Presence>
   private readonly node: ClusterNode
-  /** Who is online by names that this process has not asked for. */
+  /** The online keys of the presences that this process has not opened. */
   private readonly unread = new Map<string, OnlineKeys>()
   private readonly onDemand: OnDemand
   private readonly events: TaskQueue

@@ -24,7 +24,7 @@ const signals = [...endSignals, ...otherSignals].filter((signal) => signal in co
 const listeners = new Map(signals.map((signal) => [signal, () => hearSignal(signal)]))
 
 const nodes = new Set<Leaver>()
-/** Those of them that hand over at a signal. */
+/** The nodes that hand over at a signal. */
 const signalled = new Set<Leaver>()
 
 /**

@@ -59,7 +59,7 @@ export class VirtualCoordinator implements Coordinator {
     return () => void this.cuts.delete(runtimes)
   }
 
-  /** Asks for a fault for each statement. The first that is given applies. Returns the end of that. */
+  /** Adds a source of faults. The first fault for a statement applies. Returns its remover. */
   disturb(disturbance: Disturbance): () => void {
     this.disturbances.add(disturbance)
     return () => void this.disturbances.delete(disturbance)

@@ -17,7 +17,7 @@ export interface Unread<Data> {
 export interface Reader {
   /** The size of what it has not read. */
   readonly bytes: number
-  /** Gives that up for a gap. */
+  /** Drops its unread messages, and reports a gap. */
   drop(): void
 }
 

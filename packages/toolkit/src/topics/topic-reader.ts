@@ -5,7 +5,7 @@ import type { LoopQueue, Reader, Unread } from './loop-queue.ts'
 export interface ReaderHost {
   readonly slices: Slices
   readonly share: Share
-  /** What ends each running `for await` loop. */
+  /** For each running `for await` loop, the function that ends it. */
   readonly readers: Set<() => void>
   /** Resolves in a later slice. No message is delivered until then. */
   nextSlice(): Promise<void>
@@ -60,7 +60,7 @@ export class TopicReader<Data> implements Reader {
     }
     this.host.readers.add(end)
     this.queue.readers.add(this)
-    // Who asks ahead gets the messages in order.
+    // Calls of `next` that overlap get the messages in order.
     let taken: Next<Data> | undefined
     const take = (): Next<Data> => this.take()
     const next = (): Next<Data> => (taken = taken?.then(take) ?? take())

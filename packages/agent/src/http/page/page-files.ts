@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { entityTag, hasTag, Reply } from '../reply.ts'
 import type { RequestHead } from '../server/exchange.ts'
 
-/** Of the files that Vite makes for the page. */
+/** The content types of the files that Vite builds for the page, by extension. */
 const contentTypes: Readonly<Record<string, string>> = {
   '': 'text/html; charset=utf-8',
   '.css': 'text/css; charset=utf-8',

@@ -117,7 +117,7 @@ export function topicRoutes({ census, cluster, leaving }: Agent): Route[] {
   ]
 }
 
-/** Gives up when the client goes, and tells it when the agent does. */
+/** Aborts the request if the client disconnects, and reports an error if the agent leaves. */
 async function whileHere<Result>(
   [gone, leaving]: readonly [gone: AbortSignal, leaving: AbortSignal],
   ask: (signal: AbortSignal) => Promise<Result>,

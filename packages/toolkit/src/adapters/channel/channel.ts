@@ -98,7 +98,7 @@ export class Channel<Message extends object> {
     if (missed !== undefined) {
       stops.push(isRepaired ? topic.on('gap', missed) : topic.onGapQuietly(missed))
     }
-    // What the others have published before they confirm is then no gap.
+    // This way, messages published before the others confirm the subscription cause no gap.
     void this.ready()
     return stopOf(() => {
       for (const stop of stops) stop()

@@ -44,7 +44,7 @@ export interface Entry {
   endsAt: number
   /** Grows with each hit, so an entry always wins over an earlier copy of itself. */
   version: number
-  /** That of the last hit here. It does not move with the entry. */
+  /** The limit of the last hit in this process. It is not handed over with the entry. */
   limit?: number
 }
 

@@ -1,6 +1,6 @@
 import type { TaskEvent } from './tasks.ts'
 
-/** Those that listen to a process ignore the argument. */
+/** Listeners of a process ignore the argument. */
 type Listener = (event: TaskEvent) => void
 
 interface Source {

@@ -296,7 +296,7 @@ function warnOfNoRoom(cluster: Cluster, name: string, error: unknown): void {
 export function createAdapter(
   cluster: Cluster,
 ): (namespace: { readonly name: string }) => ClusterAdapter {
-  // Often it is the promise for one.
+  // A common mistake is to pass the promise of `joinCluster`.
   if (!(cluster instanceof Object && 'topic' in cluster)) {
     const text = 'Socket.IO needs a cluster: `adapter: createAdapter(await joinCluster())`.'
     throw new HearsayError('ERR_CONFIG', text)

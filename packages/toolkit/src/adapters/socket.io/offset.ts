@@ -6,7 +6,7 @@
 export interface Position {
   /** When the client was at this position, in milliseconds since the epoch. */
   readonly at: number
-  /** Of the senders that are not listed, the client lacks what arrived from this time on. */
+  /** The client has missed the broadcasts of unlisted senders that arrived since this time. */
   readonly since: number
   /** The sequence number of the last broadcast of each sender. */
   readonly seen: Map<string, number>

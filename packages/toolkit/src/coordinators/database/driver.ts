@@ -7,7 +7,7 @@ interface DriverPackage<Driver> {
   /** The name of the engine's entry point, and of the function that it exports. */
   readonly entryPoint: string
   readonly isUsable: (driver: Driver) => boolean
-  /** Says which releases will do. */
+  /** Names the supported releases of the driver. */
   readonly needed: string
 }
 

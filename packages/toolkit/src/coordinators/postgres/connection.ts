@@ -16,7 +16,7 @@ const CONFIGURE_OWN_SESSION = `
 
 const CANCEL_TIMEOUT_MS = 1_000
 
-/** What pg's own `cancel` uses. That one tells nobody when it is done, and throws its errors. */
+/** The internals behind pg's `cancel`, which itself reports no completion and throws its errors. */
 interface Internals {
   readonly processID: number
   readonly secretKey: number

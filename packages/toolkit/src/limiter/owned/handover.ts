@@ -88,7 +88,7 @@ export class CountHandover<Copy extends Keyed> {
 
   announce(): void {
     const { progress } = this.peers
-    // So a change of members costs no message in an application without limiters.
+    // With `empty`, a change of members costs no message in an application without limiters.
     if (this.table.entries.size === 0) progress.report('empty')
     else if (this.pending.size > 0) progress.report('left over')
     else progress.report(this.isDone ? 'done' : 'sending')

@@ -73,7 +73,7 @@ export class Inbox implements Job {
   private readonly entries = new Queue<Entry>()
   /** The queued entries with a `done` that was not called yet. */
   private readonly awaited = new Queue<Entry>()
-  /** What resumes the `for await` loops that have a message, but no time. */
+  /** Resumes the `for await` loops that have a message and wait for the next slice. */
   private readonly loops = new Queue<() => void>()
   private readonly backlogs = new Set<Receiver>()
   private readonly bytesByPublisher = new Map<string, number>()
@@ -227,7 +227,7 @@ export class Inbox implements Job {
     else this.backlogs.delete(receiver)
     if (bytes > 0) this.bytesByPublisher.set(from, bytes)
     else this.bytesByPublisher.delete(from)
-    // It is said again while it lasts, because the publisher's link may be a new one.
+    // A backlog is reported again while it lasts, because the publisher may have a new link.
     const isBehind = bytes > inboxLimits.publisherBytes
     if (isBehind || before > inboxLimits.publisherBytes) this.host.setBacklog(from, isBehind)
   }
@@ -245,7 +245,7 @@ export class Inbox implements Job {
 /** A topic that loses messages in an overflow. */
 interface Loser {
   readonly keptBytes: number
-  /** Those whose gap is in the queue. */
+  /** The publishers whose gap is in the queue. */
   readonly publishers: Set<string>
 }
 

@@ -16,12 +16,12 @@ export interface OutboxHost {
   readonly clock: Clock
   /** The size of the largest message. */
   readonly messageBytes: number
-  /** To the other processes. */
+  /** Sends to the other processes. */
   send(publications: readonly Publication[]): void
   isSubscribed(topic: string): boolean
   /** Whether it is one of hearsay's own topics, which are in no order with the application's. */
   isIndependent(topic: string): boolean
-  /** To this process. */
+  /** Delivers to this process. */
   deliver(publication: Publication): void
 }
 
