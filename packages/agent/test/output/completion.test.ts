@@ -72,6 +72,12 @@ describe.each(installed)('In %s', (shell) => {
     ])
   })
 
+  test('a flag is offered only the values that its own command takes', () => {
+    const found = complete(shell, ['hearsay', 'cluster', '--nodes', '5', '--kv', ''])
+    expect(found.sort()).toEqual(['go-example', 'native'])
+    expect(complete(shell, ['hearsay', 'members', '--kv', ''])).not.toContain('native')
+  })
+
   test('values are completed after the short form of a flag and after an equals sign, too', () => {
     expect(complete(shell, ['hearsay', 'kv', 'get', '-o', 'n'])).toContain('ndjson')
     const words = shell === 'bash' ? ['--kv', '=', 'n'] : ['--kv=n']

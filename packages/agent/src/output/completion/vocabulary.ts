@@ -4,20 +4,18 @@ import { flagName } from '../../configuration/flag.ts'
 export interface Word {
   readonly text: string
   readonly meaning: string
-  /** Of a flag: its other form, whether a value follows, and which ones there are. */
+  /** Only for flags: the short form, whether a value follows, and the values to choose from. */
   readonly short?: string | undefined
   readonly takesValue?: boolean
   readonly values?: readonly string[] | undefined
 }
 
-/** The words that may follow, by the command words so far: what the scripts of all shells are made of. */
+/** The words that may follow, by the command words so far. The scripts of all shells are built from it. */
 export interface Vocabulary {
-  /** Of `hearsay` itself (the empty path) and of groups: the commands that may follow. */
+  /** The commands that may follow `hearsay` itself (the empty path) or a group. */
   readonly next: ReadonlyMap<string, readonly Word[]>
-  /** Of each command its flags; `sim list` before `sim`, as the first that fits is taken. */
+  /** The flags of each command. `sim list` comes before `sim`, because the first match is taken. */
   readonly flags: ReadonlyMap<string, readonly Word[]>
-  /** By a flag, `--output|-o`, the values that it takes in any command. */
-  readonly choices: ReadonlyMap<string, readonly string[]>
 }
 
 const help: Word = { text: '--help', meaning: 'show the help', short: 'h' }
@@ -29,7 +27,6 @@ export function vocabularyOf(
 ): Vocabulary {
   const next = new Map<string, Word[]>()
   const flags = new Map<string, Word[]>()
-  const choices = new Map<string, readonly string[]>()
   const add = (path: string, text: string, meaning: string) => {
     const words = next.get(path) ?? []
     next.set(path, words)
@@ -39,16 +36,10 @@ export function vocabularyOf(
     const [first = '', second] = name.split(' ')
     add('', first, groups[first]?.summary ?? summary)
     if (second !== undefined) add(first, second, summary)
-    const words = Object.entries(all).map(
-      ([key, { choices: values, meaning, placeholder, short }]) => {
-        const text = `--${flagName(key)}`
-        if (values !== undefined) {
-          const forms = short === undefined ? text : `${text}|-${short}`
-          choices.set(forms, [...new Set([...(choices.get(forms) ?? []), ...values])])
-        }
-        return { text, meaning, short, takesValue: placeholder !== undefined, values }
-      },
-    )
+    const words = Object.entries(all).map(([key, { choices, meaning, placeholder, short }]) => {
+      const takesValue = placeholder !== undefined
+      return { text: `--${flagName(key)}`, meaning, short, takesValue, values: choices }
+    })
     flags.set(name, [...words, help])
   }
   for (const group of Object.keys(groups)) flags.set(group, [help])
@@ -57,5 +48,14 @@ export function vocabularyOf(
   }
   const deepestFirst = [...flags].sort(([a], [b]) => b.split(' ').length - a.split(' ').length)
   const version: Word = { text: '--version', meaning: 'print the version', short: 'V' }
-  return { next, flags: new Map([...deepestFirst, ['', [version, help]]]), choices }
+  return { next, flags: new Map([...deepestFirst, ['', [version, help]]]) }
+}
+
+/** The flags that have a fixed set of values, each as a shell pattern such as `--output|-o`. */
+export function choicesOf(flags: readonly Word[]): [pattern: string, values: string][] {
+  return flags.flatMap(({ text, short, values }) =>
+    values === undefined
+      ? []
+      : [[short === undefined ? text : `${text}|-${short}`, values.join(' ')]],
+  )
 }

@@ -1,7 +1,7 @@
-import type { Vocabulary, Word } from './vocabulary.ts'
+import { choicesOf, type Vocabulary, type Word } from './vocabulary.ts'
 
 /** For `source <(…)` after compinit, and as a file `_hearsay` in a folder of `$fpath`. */
-export function zshScript({ next, flags, choices }: Vocabulary): string {
+export function zshScript({ next, flags }: Vocabulary): string {
   return `#compdef hearsay
 _hearsay() {
   local path_='' flagged='' word previous="$words[CURRENT-1]"
@@ -10,13 +10,10 @@ _hearsay() {
     case "$word" in -*) flagged=yes; break ;; *) path_="\${path_:+$path_ }$word" ;; esac
   done
   if [[ "$PREFIX" == --*=* ]]; then previous="\${PREFIX%%=*}"; compset -P 1 '*='; fi
-  case "$previous" in
-${[...choices].map(([flag, values]) => `    ${flag}) compadd -- ${values.join(' ')}; return ;;`).join('\n')}
+  case "$path_" in
+${[...flags].map(([name, words]) => commandCase(name, words)).join('\n')}
   esac
   if [[ "$PREFIX" == -* ]]; then
-    case "$path_" in
-${[...flags].map(([name, words]) => `      '${name}'|'${name} '*) found=(${described(words)}) ;;`).join('\n')}
-    esac
     _describe -o flag found
   else
     case "$flagged$path_" in
@@ -27,6 +24,12 @@ ${[...next].map(([path, words]) => `      '${path}') found=(${described(words)})
   fi
 }
 if [[ "$funcstack[1]" == _hearsay ]]; then _hearsay "$@"; else compdef _hearsay hearsay; fi`
+}
+
+function commandCase(name: string, flags: readonly Word[]): string {
+  const values = choicesOf(flags).map(([flag, words]) => `${flag}) compadd -- ${words}; return ;; `)
+  return `    '${name}'|'${name} '*) found=(${described(flags)})
+      case "$previous" in ${values.join('')}esac ;;`
 }
 
 /** `word:what it means`, as `_describe` takes them. */
