@@ -114,3 +114,20 @@ it("a gap on an adapter's topic that nobody listens for is counted, with one war
   expect(b.warnings).toEqual([expect.stringContaining('"hearsay:unheard"')])
   expect(b.cluster.stats().messages.gaps).toBe(4)
 })
+
+it('a `self` that is not a boolean works as it always did, and causes one warning', async () => {
+  await using world = new Deployment(1)
+  const { cluster, warnings } = await world.join({})
+  const topic = cluster.topic('t')
+  const heard = []
+  topic.subscribe((data) => heard.push(data))
+  const publishAll = (values) =>
+    Promise.all(values.map((self) => topic.publish(`${self}`, { self })))
+  await world.during(publishAll([true, false, undefined, null]))
+  expect(warnings).toEqual([])
+  await world.during(publishAll(['no', 0, 1]))
+  expect(heard).toEqual(['true', 'undefined', 'null', 'no', '1'])
+  expect(warnings).toEqual([
+    `A publish on "t" has self: 'no', which counts as true; pass true or false.`,
+  ])
+})

@@ -51,6 +51,8 @@ export interface TopicHost extends ReaderHost {
   ready(topic: string): Promise<void>
   /** A gap has found no listener. */
   unheard(topic: string, gap: Gap): void
+  /** `publish` was given a `self` that is neither true nor false. */
+  warnOfSelf(topic: string, given: unknown): void
   member(): string
   readonly totals: Record<keyof MessageStats, number>
   /** Called when the first listener subscribes, and when the last one ends. */
@@ -95,6 +97,7 @@ export class Topic<Data> {
     try {
       if (options !== undefined) checkOptionsOf('publish', options, 'self')
       const self = options?.self ?? true
+      if (typeof self !== 'boolean') this.host.warnOfSelf(this.name, self)
       const publishing = this.isTraced(channels.publish)
         ? this.publishTraced(data, self)
         : this.host.publish(this.name, data, self)

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import type { GapReason } from '@hearsay/memberlist/links'
 import { share } from '../codec/values.ts'
 import { RESERVED } from '../common/checks.ts'
@@ -33,6 +34,7 @@ export class Topics implements Feature {
   private readonly node: ClusterNode
   private readonly host: TopicHost
   private readonly warnings = new WarningInterval()
+  private hasWarnedOfSelf = false
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -46,6 +48,7 @@ export class Topics implements Feature {
         isListening ? this.subscribe(topic) : this.unsubscribe(topic),
       ready: (name) => node.keepAlive.during(node.pubsub.ready(name)),
       unheard: (name, gap) => this.unheard(name, gap),
+      warnOfSelf: (name, given) => this.warnOfSelf(name, given),
       nextSlice: () => node.pubsub.nextSlice(),
       member: () => node.self.name,
       failed: (what, error, name) => node.failed(what, error, { kind: 'topic', name }),
@@ -89,6 +92,16 @@ export class Topics implements Feature {
     logger.warn(
       `Messages from ${from} on ${JSON.stringify(name)} may have been lost (${reason}), and the ` +
         'adapter cannot tell its subscribers. `stats().messages.gaps` counts these cases.',
+    )
+  }
+
+  /** Earlier releases took any value as truthy or falsy, so it cannot be refused. */
+  private warnOfSelf(name: string, given: unknown): void {
+    if (this.hasWarnedOfSelf) return
+    this.hasWarnedOfSelf = true
+    this.node.logger.warn(
+      `A publish on ${JSON.stringify(name)} has self: ${inspect(given).slice(0, 50)}, which counts ` +
+        `as ${Boolean(given)}; pass true or false.`,
     )
   }
 
