@@ -44,6 +44,13 @@ describe('a cluster', () => {
     const one = await join({ name: 'one' })
     const text = '1000' as unknown as number
     await expect(one.claim('job', { ttlMs: text })).rejects.toThrow('ttlMs as a number of mill')
+    await expect(one.claim('job', { ttlMs: -1 })).rejects.toMatchObject({
+      code: 'ERR_CONFIG',
+      message: 'The option ttlMs of claim cannot be negative, but it is -1.',
+    })
+    await expect(one.map('m').set('k', 1, { ttlMs: -1 })).rejects.toThrow(
+      'The option ttlMs of set cannot be negative, but it is -1.',
+    )
     await expect(one.map('m').set('a', 1, { ttlMs: text })).rejects.toThrow("not: '1000'")
     await expect(one.ask('one', 'h', 1, { timeoutMs: Number.NaN })).rejects.toThrow('not: NaN')
     const signal = {} as AbortSignal

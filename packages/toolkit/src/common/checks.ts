@@ -32,6 +32,10 @@ export function checkOptionsOf(what: string, options: object, ...known: readonly
   for (const [name, given] of Object.entries(options) as [string, unknown][]) {
     if (!known.includes(name)) refuse(`has no option "${name}"; it has ${known.join(', ')}.`)
     if (given === undefined) continue
+    if (name.endsWith('Ms') && typeof given === 'number' && given < 0) {
+      const text = `The option ${name} of ${what} cannot be negative, but it is ${given}.`
+      throw new HearsayError('ERR_CONFIG', text)
+    }
     if (name.endsWith('Ms') && !(typeof given === 'number' && given >= 0)) {
       refuse(`takes ${name} as a number of milliseconds, not: ${inspect(given).slice(0, 50)}`)
     }
