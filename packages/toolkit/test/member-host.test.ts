@@ -1,5 +1,9 @@
-import { expect, it } from 'vitest'
+import { syncBuiltinESMExports } from 'node:module'
+import os from 'node:os'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { advertised } from '../../memberlist/src/shell/setup/preparation.ts'
 import { MemberHost } from '../src/runtime/member/host.ts'
+import { fakeClock } from './fake-clock.ts'
 import { deploy } from './leases/support.ts'
 
 it('a stuck member that has begun to leave ignores a late answer of the application', async () => {
@@ -11,4 +15,21 @@ it('a stuck member that has begun to leave ignores a late answer of the applicat
   await world.advance(5_000)
   await world.during(host.hear({ type: 'leave' }))
   await expect(host.hear({ type: 'here' })).resolves.toBeUndefined()
+})
+
+it('names HEARSAY_BIND if it listens on all interfaces and the machine has only loopback', async () => {
+  const interfaces = vi.spyOn(os, 'networkInterfaces')
+  interfaces.mockReturnValue({ lo: [{ address: '127.0.0.1', internal: true }] })
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    interfaces.mockRestore()
+    syncBuiltinESMExports()
+  })
+  const messages = []
+  const createMember = (options) => advertised(options, { ...options.bind, port: 7946 })
+  const environment = { clock: fakeClock, createMember }
+  const host = new MemberHost((message) => messages.push(message), false, undefined, environment)
+  await host.hear({ type: 'open', request: { hosts: ['::', '0.0.0.0'], keys: [] } })
+  const reason = expect.stringMatching(/HEARSAY_BIND=127\.0\.0\.1 .* HEARSAY_ADVERTISE /)
+  expect(messages).toEqual([{ type: 'not-opened', problem: { code: 'ERR_CONFIG', reason } }])
 })

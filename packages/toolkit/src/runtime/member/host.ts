@@ -21,6 +21,11 @@ const LEAVE_MS = 1_000
 const HEAD_START_MS = 250
 /** A provisional verdict is counted down in steps, so that a pause of this process uses up only one. */
 const COUNTDOWN_STEP_MS = 500
+/** memberlist's own message names only its option, which users of the toolkit rarely set. */
+const NO_ADDRESS =
+  'it listens on all interfaces, as it does by default with a key, but none has an address that ' +
+  'others could reach. Set HEARSAY_BIND=127.0.0.1 to stay on this machine, or HEARSAY_ADVERTISE ' +
+  'to the address that others should use.'
 
 /** What the member's thread takes from its surroundings: from Node.js, or from a virtual network. */
 export interface HostEnvironment {
@@ -218,7 +223,9 @@ async function openList(environment: HostEnvironment, request: OpenRequest): Pro
 
 function problemOf(error: unknown): Problem {
   const reason = error instanceof Error ? error.message : String(error)
-  return { code: error instanceof MemberlistError ? error.code : '', reason }
+  if (!(error instanceof MemberlistError)) return { code: '', reason }
+  const hasNoAddress = error.data['name'] === 'advertise.host' && error.data['value'] === undefined
+  return { code: error.code, reason: hasNoAddress ? NO_ADDRESS : reason }
 }
 
 function plain({ name, host, port, meta, speaks }: Member): PlainMember {
