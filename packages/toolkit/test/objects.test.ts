@@ -254,6 +254,21 @@ describe('objects under faults', () => {
     expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
+  it('lose no call of a busy caller that is still joining while their process leaves', async () => {
+    const { world, open } = await setUp(2)
+    const { home, away } = await open()
+    const caller = world.start()
+    const heal = world.partition([caller], [away])
+    await world.advance(1_500)
+    const room = caller.cluster.objects('room').get('r')
+    expect([await room.where(), caller.cluster.health().status]).toEqual([home.name, 'joining'])
+    const stopped = home.stop()
+    await caller.work(1_000)
+    heal()
+    expect(await room.move('late')).toBe(1)
+    await stopped
+  })
+
   it('open again after a crash, without the unsaved state', async () => {
     const { world, open } = await setUp(3)
     const { home, remote } = await open()

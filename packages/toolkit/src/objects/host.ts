@@ -89,7 +89,8 @@ export class ObjectHost implements Feature {
     const { node } = this
     await this.completeWork(deadline)
     if (this.parts.counts.opened === 0) return
-    const callers = node.view.joined.filter(({ name }) => !node.isLost(name))
+    // A process that is still joining can call objects too.
+    const callers = node.membership.members.filter(({ name }) => !node.isLost(name))
     const options = { timeoutMs: CALLERS_MS }
     await Promise.allSettled(
       callers.map(({ name }) => node.requests.request(name, LEAVING, undefined, options)),
