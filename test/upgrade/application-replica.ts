@@ -31,6 +31,7 @@ export class ApplicationReplica extends Replica {
 
   async start() {
     this.gossip = await this.process.call('gossip')
+    await this.process.call('ready')
   }
 
   contents() {

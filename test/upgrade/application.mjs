@@ -42,6 +42,8 @@ cluster.singleton('outbox', async ({ signal }) => {
 })
 
 export const gossip = () => `127.0.0.1:${cluster.self.port}`
+// On a busy machine, `joinCluster` resolves while the process is still joining.
+export const ready = () => cluster.ready({ members: 1, timeoutMs: 90_000 })
 export const contents = () => Object.fromEntries(map.entries())
 
 let isStopping = false
