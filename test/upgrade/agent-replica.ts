@@ -55,9 +55,10 @@ export class AgentReplica extends Replica {
   }
 
   private async subscribe() {
-    const { body } = await this.process.fetch('/v1/topics/news')
+    const response = await this.process.fetch('/v1/topics/news')
+    if (!response.ok) throw new Error(`${this.id} refused to subscribe: ${await response.text()}`)
     this.record({ type: 'subscribed' })
-    createInterface({ input: Readable.fromWeb(body) })
+    createInterface({ input: Readable.fromWeb(response.body) })
       // The stream breaks when the agent ends.
       .on('error', () => {})
       .on('line', (line) => {

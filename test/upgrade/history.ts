@@ -83,32 +83,56 @@ export function wrongKeys(history: Event[], map: Record<string, string>): string
   return [...lost.map(({ key }) => `${key} is lost`), ...back.map(({ key }) => `${key} is back`)]
 }
 
-/** Each publisher counts from 1, and each subscriber must get every number or a gap. */
+/**
+ * Each publisher counts from 1, and each subscriber must get every number or a gap.
+ *
+ * It reads the history once. A pass for each pair blocks this process for so long on a busy machine
+ * that the agents of other tests time out its connections.
+ */
 export function silentHoles(history: Event[]): string[] {
-  const processes = only(history, 'started').map(({ by }) => by)
-  return processes.flatMap((to) => processes.flatMap((from) => holesBetween(history, from, to)))
+  const processes = new Map<string, TopicRecord>()
+  for (const [index, event] of history.entries()) {
+    const { by, type } = event
+    if (type === 'started') processes.set(by, { id: by, first: {}, published: 0, received: {} })
+    const record = processes.get(by)
+    record.first[type] ??= index
+    if (type === 'published') record.published = event.number
+    if (type !== 'heard' && type !== 'gap') continue
+    // An agent names no publisher if its reader fell behind, and such a gap excuses nothing.
+    const from = nameOf(event.from ?? '')
+    record.received[from] ??= []
+    record.received[from].push(event)
+  }
+  const all = [...processes.values()]
+  return all.flatMap((to) => all.flatMap((from) => holesBetween(from, to)))
 }
 
-function holesBetween(history: Event[], from: string, to: string): string[] {
-  const when = (by: string, type: Event['type']) => {
-    const index = history.findIndex((event) => event.by === by && event.type === type)
-    return index < 0 ? Number.POSITIVE_INFINITY : index
-  }
+interface TopicRecord {
+  readonly id: string
+  /** Where in the history the process first reported each type of event. */
+  readonly first: Partial<Record<Event['type'], number>>
+  published: number
+  /** Its messages and gaps, by the publisher's member name. */
+  readonly received: Record<string, Event[]>
+}
+
+function holesBetween(from: TopicRecord, to: TopicRecord): string[] {
+  const when = ({ first }: TopicRecord, type: Event['type']) =>
+    first[type] ?? Number.POSITIVE_INFINITY
   const holes: string[] = []
   let last = 0
   let maySkip = when(to, 'subscribed') > when(from, 'started')
-  for (const event of history.filter(({ by }) => by === to)) {
-    if (event.type === 'gap' && event.from === nameOf(from)) maySkip = true
-    if (event.type !== 'heard' || event.from !== from) continue
+  for (const event of to.received[nameOf(from.id)] ?? []) {
+    if (event.type === 'gap') maySkip = true
+    if (event.type !== 'heard' || event.from !== from.id) continue
     if (event.number <= last || (event.number > last + 1 && !maySkip)) {
-      holes.push(`${to} heard ${event.number} after ${last} from ${from}`)
+      holes.push(`${to.id} heard ${event.number} after ${last} from ${from.id}`)
     }
     last = event.number
     maySkip = false
   }
-  const published = only(history, 'published').findLast(({ by }) => by === from)?.number ?? 0
-  if (when(from, 'stopped') < when(to, 'stopping') && last < published && !maySkip) {
-    holes.push(`${to} heard only ${last} of ${published} from ${from}`)
+  if (when(from, 'stopped') < when(to, 'stopping') && last < from.published && !maySkip) {
+    holes.push(`${to.id} heard only ${last} of ${from.published} from ${from.id}`)
   }
   return holes
 }
