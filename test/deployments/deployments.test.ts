@@ -152,6 +152,7 @@ describe('the seeds that CI runs find the faults of earlier versions, if they ar
 
   it('a process that finds nobody takes itself for the first', async () => {
     vi.spyOn(Joining.prototype, 'hasEvidence').mockReturnValue(true)
+    vi.spyOn(Joining.prototype, 'isSure').mockReturnValue(true)
     const isLate = ({ size, minimum, dnsLagMs }: Plan) =>
       size === 3 && minimum === 1 && dnsLagMs > 5_000
     expect(await finds(/^claimsOnce.*cold start/, isLate)).toBe(true)

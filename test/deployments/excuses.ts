@@ -132,9 +132,7 @@ export class Excuses {
     const isWithLoner = (outage: Outage): boolean =>
       outage.isLongSplit &&
       [...first.knownSince.keys()].some((knower) => separates(outage, outage.cut, knower)) &&
-      [...this.loners, ...this.outages.misled].some((each) =>
-        outage.isBeside(outage.cut, each, second.replica),
-      )
+      this.loners.some((each) => outage.isBeside(outage.cut, each, second.replica))
     if (this.outages.all.some(isWithLoner)) return ROWS[8]
     const isLostTo = ({ at, by, outage }: Recovery, knower: Replica): boolean =>
       (at >= first.askedAt && knower.endedAt <= at + COLLECT_MS) ||

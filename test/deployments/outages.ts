@@ -1,4 +1,4 @@
-import { type Fleet, isAlive, isReady, type Replica } from './fleet.ts'
+import { type Fleet, isAlive, type Replica } from './fleet.ts'
 
 /** How often the network is sampled. */
 export const TICK_MS = 250
@@ -69,8 +69,6 @@ export class Outage {
 /** Records outages from what was done to the network and the processes, not from what they believe. */
 export class Outages {
   readonly all: Outage[] = []
-  /** Newcomers that were refused by a running process, and took themselves for the first. */
-  readonly misled: Replica[] = []
   open: Outage | undefined
   private readonly fleet: Fleet
   /** For two processes that a cut separates, when the second began the stall that the first saw last. */
@@ -88,24 +86,6 @@ export class Outages {
       if (former.some(({ state }) => state !== 'crashed')) return
       this.areUnmet ||= convergedAt > 0 && alive.some((each) => !hasMet(by, each))
       if (this.areUnmet) this.sample()
-    })
-    // A newcomer takes itself for the first if all other addresses refuse, as a firewall makes them.
-    const noteMisled = (newcomer: Replica): void => {
-      const joined = fleet.alive.filter((each) => each.process.node.phase !== 'joining')
-      const others = joined.filter((each) => each !== newcomer)
-      const isAlone = joined.includes(newcomer) && !others.some((each) => hasMet(newcomer, each))
-      if (!isAlone || !others.some(({ process }) => process.machine.rejects)) return
-      this.misled.push(newcomer)
-      this.areUnmet = true
-      this.sample()
-    }
-    fleet.on('running', (newcomer) => {
-      if (isReady(newcomer)) return noteMisled(newcomer)
-      const stop = newcomer.cluster.on('health', ({ ready }) => {
-        if (!ready) return
-        stop()
-        noteMisled(newcomer)
-      })
     })
     fleet.on('started', (replica) => {
       replica.cluster.on('fail', ({ member: { name } }) => {

@@ -146,6 +146,9 @@ describe('a host whose process is on a fallback port', () => {
     await a.join(['10.0.0.1:7947'])
     const joiner = new AddressJoiner(a, globalClock, false)
     const round = async () => (await joiner.join(['10.0.0.2'])).outcomes[0].result
+    await round()
+    vi.spyOn(globalClock, 'now').mockReturnValue(globalClock.now() + 10_000)
+    onTestFinished(() => void vi.restoreAllMocks())
     const results = [await round()]
     await using b = await start('10.0.0.2', 7948)
     results.push(await round())

@@ -34,6 +34,11 @@ export function isListed({ outcomes }: Round): boolean {
   return outcomes.length > 0 && outcomes.every(({ address }) => isLoopback(address))
 }
 
+/** Whether an address has refused at which a firewall or a proxy may be hiding a process. */
+export function hasRefusals({ outcomes }: Round): boolean {
+  return outcomes.some(({ address, result }) => result === 'refused' && !isLoopback(address))
+}
+
 /** Whether a member on the network has answered. */
 export function hasFoundOthers({ outcomes }: Round): boolean {
   return outcomes.some(({ address, result }) => result === 'joined' && !isLoopback(address))

@@ -6,6 +6,7 @@ import type { CancelTimer, Clock } from '../runtime/runtime.ts'
 import type { Discovery, DiscoveryContext } from './discovery.ts'
 import {
   hasFoundOthers,
+  hasRefusals,
   isConclusive,
   isListed,
   type Reason,
@@ -37,6 +38,8 @@ const INTERVAL_MS = 5_000
 const LOOKUP_TIMEOUT_MS = 10_000
 /** How long a round waits for suggested addresses. Usually they are dead, and delay the start. */
 const SUGGESTED_MS = 1_000
+/** Jobs run once through an outage of under 5 s. The rest allows for clocks that run fast. */
+const OUTAGE_MS = 5_500
 
 interface Poll {
   readonly source: Discovery
@@ -44,6 +47,10 @@ interface Poll {
   started: number
   finished: number
   round?: Round
+  /** When that round began. */
+  roundAt: number
+  /** Since when every round has been conclusive only because of refusals. */
+  refusedSince?: number | undefined
   /** Cancels the running lookup, or the wait for the next one. */
   cancel?: CancelTimer
 }
@@ -58,7 +65,7 @@ export class Search {
 
   constructor(host: SearchHost, sources: readonly Discovery[]) {
     this.host = host
-    this.polls = sources.map((source) => ({ source, started: 0, finished: 0 }))
+    this.polls = sources.map((source) => ({ source, started: 0, finished: 0, roundAt: 0 }))
   }
 
   /**
@@ -83,6 +90,14 @@ export class Search {
     // A member with a wrong advertised address answers at the listed one, and then seems to fail.
     if (this.hasFoundOthers && this.isAlone) return false
     return rounds.length === 0 || (rounds.every(isConclusive) && rounds.some(isListed))
+  }
+
+  /** Whether the refusals, if there are any, have lasted for longer than a short outage. */
+  get hasOutlastedOutage(): boolean {
+    return this.polls.every(
+      ({ roundAt, refusedSince }) =>
+        refusedSince === undefined || roundAt >= refusedSince + OUTAGE_MS,
+    )
   }
 
   /** Whether another member is known to run, even if gossip cannot reach it. */
@@ -121,7 +136,9 @@ export class Search {
   }
 
   private async run(poll: Poll): Promise<Round> {
+    const { clock } = this.host
     const number = ++poll.started
+    const startedAt = clock.now()
     let suggested: readonly string[] = []
     // The next round does not wait for the join: a dead address must not delay finding a new one.
     const round: Round = await this.lookUp(poll, (addresses) => (suggested = addresses))
@@ -133,6 +150,9 @@ export class Search {
     if (!this.isStopped && number > poll.finished) {
       poll.finished = number
       poll.round = round
+      poll.roundAt = startedAt
+      const isRefused = isConclusive(round) && hasRefusals(round)
+      poll.refusedSince = isRefused ? (poll.refusedSince ?? clock.now()) : undefined
       this.report()
     }
     return round

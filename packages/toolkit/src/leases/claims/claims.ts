@@ -142,7 +142,7 @@ export class Claims implements Feature {
     const deadline = (): number =>
       timeoutMs === undefined
         ? Math.max(calledAt, joining.endedAt ?? clock.now()) + defaultMs
-        : calledAt + timeoutMs
+        : calledAt + joining.heldMs(calledAt) + timeoutMs
     const latest = calledAt + ttlMs + LONGEST_WAIT_MS
     return { name, ttlMs, calledAt, leftMs: () => Math.min(deadline(), latest) - clock.now() }
   }

@@ -2,6 +2,7 @@ import { checkName, checkOptionsOf } from '../../common/checks.ts'
 import { checkFunction } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { Feature } from '../../node/feature.ts'
+import { Joining } from '../../node/lifecycle/joining.ts'
 import { tooManyCalls, Waits } from '../../node/load/waits.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Holding } from '../holding.ts'
@@ -166,10 +167,18 @@ export class Locks implements Feature {
       }
       const waiter = { name, reject: giveUp }
       const ifAvailable = options.ifAvailable === true
-      const withdraw = calls.add({ ifAvailable, calledAt: clock.now(), settle })
+      const calledAt = clock.now()
+      const withdraw = calls.add({ ifAvailable, calledAt, settle })
       this.waiters.add(waiter)
       if (signal !== undefined) wait.watch(signal, () => giveUp(aborted(name, signal)))
-      if (timeoutMs !== undefined) wait.limit(timeoutMs, () => giveUp(this.late(calls, timeoutMs)))
+      if (timeoutMs === undefined) return
+      const check = (): void => {
+        const heldMs = this.node.use(Joining).heldMs(calledAt)
+        const leftMs = calledAt + heldMs + timeoutMs - clock.now()
+        if (heldMs > 0 && leftMs > 0) wait.limit(Math.ceil(leftMs), check)
+        else giveUp(this.late(calls, timeoutMs))
+      }
+      wait.limit(timeoutMs, check)
     })
   }
 

@@ -2,6 +2,7 @@ import { every, oncePerTurn } from '../../common/timing.ts'
 import type { Feature } from '../../node/feature.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
+import { UNSURE } from '../../node/members/view.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import type { HolderClock } from '../holder-clock.ts'
@@ -250,7 +251,7 @@ export class Driver implements Feature, Host {
     const listed = names.filter(isListed).map((name) => ({
       id: processId(name, state.instanceOf(name) ?? UNKNOWN_INSTANCE),
       host: membership.get(name)?.host ?? '',
-      isReady: joined.has(name),
+      isReady: joined.has(name) && state.get(name, UNSURE) === undefined,
       isLeaving: (joined.get(name) ?? view.standingOf(name))?.isLeaving ?? false,
     }))
     return [...listed, ...Array.from(this.provisional.values(), ({ peer }) => peer)]

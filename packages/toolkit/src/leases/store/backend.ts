@@ -147,8 +147,9 @@ export class Backend implements Feature {
   get obstacle(): string | undefined {
     const { view, self, minimum } = this.node
     const hasJoined = view.standingOf(self.name)?.rank !== undefined
+    const { isUnsure, hasResolved } = this.joining
     // Even then it gets the time until `joinCluster` resolves, to meet those that it can reach.
-    const mayDecide = hasJoined || (this.needsNoPeers && this.joining.hasResolved)
+    const mayDecide = (hasJoined && !isUnsure) || (this.needsNoPeers && hasResolved)
     if (!mayDecide) return this.lookupProblem ?? 'This process has not joined yet.'
     const present = view.active.length + (hasJoined ? 0 : 1)
     if (present >= minimum) return this.coordinator === undefined ? this.unreserved : undefined

@@ -175,9 +175,9 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
 
   /** The mark is taken back when the coordinator is switched off, so that it can be switched on again. */
   private async establish(): Promise<void> {
-    const { node, agreement } = this
+    const { node, agreement, joining } = this
     if (processesWith(node, usesPeers).length > 0) return await agreement?.setEstablished(false)
-    const hasLooked = node.phase === 'ready' && this.joining.looksForOthers
+    const hasLooked = node.phase === 'ready' && joining.looksForOthers && !joining.isUnsure
     const isSwitched = !this.isSwitching && node.view.unknown.length === 0
     if (hasLooked && isSwitched) await agreement?.setEstablished(true)
   }

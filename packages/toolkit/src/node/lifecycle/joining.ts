@@ -3,6 +3,7 @@ import type { Discovery } from '../../discovery/discovery.ts'
 import { Search } from '../../discovery/search.ts'
 import type { Feature } from '../feature.ts'
 import { type HealthReason, listNames } from '../health.ts'
+import { type Process, UNSURE } from '../members/view.ts'
 import type { ClusterNode } from '../node.ts'
 
 /** `joinCluster` resolves within five seconds, even if the process is still joining then. */
@@ -16,15 +17,20 @@ const LATE_TIMER_MS = 1_000
 const STALLED_MS = 5_000
 /** New writes look like progress too, so the extra time for a copy has a limit. */
 const LONGEST_EXTENSION_MS = 300_000
+/** The timeout of a call stands still for at most this long. Becoming sure takes about 6 s. */
+const LONGEST_HOLD_MS = 8_000
 
 /**
  * Decides when a process has joined. Not knowing is not being alone: it must have met the others and
  * have their state, or have evidence that nobody was there before it.
+ *
+ * Refused connections are such evidence, but a firewall or a proxy that is down gives it too. So a
+ * process that joins by them is unsure, and decides nothing, until they have outlasted a short outage.
  */
 export class Joining implements Feature {
   /** Whether `join` has resolved. The process may still be joining. */
   hasResolved = false
-  /** When it stopped joining. */
+  /** When it stopped joining, and was no longer unsure. */
   endedAt: number | undefined
   /** It stopped because `bootstrapTimeoutMs` was over. */
   hasTimedOut = false
@@ -40,6 +46,8 @@ export class Joining implements Feature {
   private search: Search | undefined
   /** The process went on without evidence, and has found none since. */
   private isUnconfirmed = false
+  private unsureAt: number | undefined
+  private needsNoPeers = (): boolean => false
 
   constructor(node: ClusterNode) {
     this.node = node
@@ -65,20 +73,21 @@ export class Joining implements Feature {
         logger,
         self: () => membership.self,
         members: () => membership.members,
-        isJoining: () => node.phase === 'joining',
+        isJoining: () => node.phase === 'joining' || this.isUnsure,
         join: (addresses) => membership.join(addresses),
         changed: () => node.updateHealth(),
       },
       sources,
     )
     this.search = search
+    this.needsNoPeers = needsNoPeers
     this.looksForOthers = sources.length > 0
     this.sourceNames = sources.map(({ description }) => description).join(' and ')
     // A slow start leaves at least half of the time for meeting the others.
     const waitMs = Math.max(RESOLVE_MS / 2, this.createdAt + RESOLVE_MS - clock.now())
     const resolveAt = clock.now() + waitMs
     this.leftMs = bootstrapTimeoutMs
-    const quiet = this.untilQuiet(needsNoPeers)
+    const quiet = this.untilQuiet()
     const firstRound = Promise.race([search.start(), quiet])
     await this.wait(Math.min(waitMs / 2, bootstrapTimeoutMs), firstRound)
     const joined = this.untilJoined(resolveAt)
@@ -94,6 +103,19 @@ export class Joining implements Feature {
    */
   waitForCopy(measure: () => number | undefined): void {
     this.copies.push({ measure, size: 0 })
+  }
+
+  /** Whether the process has joined, but a short outage may be hiding older ones from it. */
+  get isUnsure(): boolean {
+    return this.unsureAt !== undefined && this.endedAt === undefined
+  }
+
+  /** How long being unsure has held up a call that was made then. Its timeout does not count that. */
+  heldMs(calledAt: number): number {
+    const { unsureAt } = this
+    if (unsureAt === undefined || this.needsNoPeers()) return 0
+    const until = Math.min(this.endedAt ?? this.node.clock.now(), unsureAt + LONGEST_HOLD_MS)
+    return Math.max(0, until - Math.max(calledAt, unsureAt))
   }
 
   /** Whether the process went on after the timeout although discovery shows that it is not alone. */
@@ -131,8 +153,8 @@ export class Joining implements Feature {
   }
 
   /** Polls are counted instead of time, so that a blocked event loop does not use the wait up. */
-  private async untilQuiet(needsNoPeers: () => boolean): Promise<void> {
-    const { node } = this
+  private async untilQuiet(): Promise<void> {
+    const { node, needsNoPeers } = this
     let [quietMs, most] = [0, 0]
     while (!this.hasResolved && !node.isClosed && !(quietMs >= QUIET_MS && needsNoPeers())) {
       await sleep(node.clock, SLOW_POLL_MS)
@@ -146,21 +168,38 @@ export class Joining implements Feature {
 
   private async untilJoined(resolveAt: number): Promise<void> {
     const { node } = this
-    const { clock } = node
-    while (node.phase === 'joining' && !this.isComplete()) {
+    await this.poll(() => node.phase !== 'joining' || this.isComplete(), resolveAt)
+    const isUnsure = node.phase === 'joining' && !this.hasTimedOut && !this.isSure()
+    if (isUnsure) void this.untilSure(resolveAt)
+    else this.endedAt = node.clock.now()
+    node.becomeReady()
+  }
+
+  private async untilSure(resolveAt: number): Promise<void> {
+    const { node } = this
+    this.unsureAt = node.clock.now()
+    node.state.set(UNSURE, true)
+    await this.poll(() => node.isClosed || this.isSure(), resolveAt)
+    this.endedAt = node.clock.now()
+    if (!node.isClosed) node.state.set(UNSURE, undefined)
+  }
+
+  /** Waits for the condition, or until `bootstrapTimeoutMs` is over. */
+  private async poll(isDone: () => boolean, fastUntil: number): Promise<void> {
+    const { node } = this
+    while (!isDone()) {
       if (this.leftMs + (this.isCopying() ? LONGEST_EXTENSION_MS : 0) <= 0) {
         this.hasTimedOut = true
         this.isUnconfirmed = true
-        const outcome = node.view.joined.length === 0 ? 'goes on alone' : 'goes on with what it has'
+        const isAlone = node.view.joined.every(({ name }) => name === node.self.name)
+        const outcome = isAlone ? 'goes on alone' : 'goes on with what it has'
         node.logger.warn(
           `Joining did not finish within bootstrapTimeoutMs, so this process ${outcome}. ${this.obstacle()}`,
         )
-        break
+        return
       }
-      await this.wait(clock.now() < resolveAt ? FAST_POLL_MS : SLOW_POLL_MS)
+      await this.wait(node.clock.now() < fastUntil ? FAST_POLL_MS : SLOW_POLL_MS)
     }
-    this.endedAt = clock.now()
-    node.becomeReady()
   }
 
   /** A process that was paused or blocked could not look for the others, so that time is not counted. */
@@ -185,23 +224,45 @@ export class Joining implements Feature {
     const { node } = this
     // Nothing is copied from a stuck process, so the claims would be lost if no other has them.
     if (node.view.joined.length > 0 && node.view.active.length === 0) return false
-    const isAwaited = (name: string): boolean =>
-      node.state.instanceOf(name) === undefined && !node.isLost(name)
-    const hasStates = node.membership.peers.every(
-      ({ name, isStuck }) => isStuck || !isAwaited(name),
-    )
-    if (!this.hasEvidence() || !hasStates) return false
+    if (!this.hasEvidence() || !this.hasStates()) return false
     return this.copies.every(({ measure }) => measure() === undefined)
+  }
+
+  private hasStates(): boolean {
+    const { node } = this
+    return node.membership.peers.every(
+      ({ name, isStuck }) => isStuck || this.isKnown(name) || node.isLost(name),
+    )
   }
 
   /** Meeting an agent, or a process that is joining too, does not show that nobody else is there. */
   private hasEvidence(): boolean {
-    const { view, state, membership, self } = this.node
-    const isKnown = ({ name }: { readonly name: string }): boolean =>
-      state.instanceOf(name) !== undefined
-    if (view.joined.some((each) => each.name !== self.name && isKnown(each))) return true
-    if (view.provisional.size > 0) return false
-    return this.search?.isExhaustive === true && membership.peers.every(isKnown)
+    return this.met.length > 0 || this.hasMetAll()
+  }
+
+  /** One sure process makes all sure that meet it. If there is none, the oldest has to find out. */
+  private isSure(): boolean {
+    const { state, view, self } = this.node
+    if (!this.hasStates()) return false
+    if (this.met.some(({ name }) => state.get(name, UNSURE) === undefined)) return true
+    const isOldest = (view.active.at(0) ?? self).name === self.name
+    return isOldest && this.hasMetAll() && this.search?.hasOutlastedOutage === true
+  }
+
+  private hasMetAll(): boolean {
+    const { view, membership } = this.node
+    if (view.provisional.size > 0 || this.search?.isExhaustive !== true) return false
+    return membership.peers.every(({ name }) => this.isKnown(name))
+  }
+
+  /** The other processes that have joined, and whose state has arrived. */
+  private get met(): readonly Process[] {
+    const { view, self } = this.node
+    return view.joined.filter(({ name }) => name !== self.name && this.isKnown(name))
+  }
+
+  private isKnown(name: string): boolean {
+    return this.node.state.instanceOf(name) !== undefined
   }
 
   private obstacle(): string {
@@ -209,7 +270,7 @@ export class Joining implements Feature {
     if (unknown.length > 0) {
       return `The state of ${listNames(unknown)} has not arrived; check that the link port is open.`
     }
-    return this.hasEvidence()
+    return this.hasEvidence() && !this.isUnsure
       ? 'It is still copying the state of the others.'
       : `Discovery has neither found the others nor shown that it is the first; check ${this.sourceNames}.`
   }

@@ -11,6 +11,8 @@ import { ownerOf, ownersOf } from './rendezvous.ts'
 // These ids of the member state are part of the wire.
 const RANK = 'ready'
 const LEAVING = 'ends'
+/** Set while a process has joined, but a short outage may be hiding older ones from it. */
+export const UNSURE = 'unsure'
 export const HANDLES = 'handles:'
 
 /** Where a member is in its life cycle. Both fields only ever change once. */
@@ -63,7 +65,9 @@ export class View {
       if (node.membership.isOpen) this.changes.emit()
     })
     const invalidate = (): void => this.invalidate()
-    for (const prefix of [RANK, LEAVING, HANDLES]) node.state.watch(prefix, anything, invalidate)
+    for (const prefix of [RANK, LEAVING, UNSURE, HANDLES]) {
+      node.state.watch(prefix, anything, invalidate)
+    }
     this.provisional = new ProvisionalFailures(node, (name) => this.isLeaving(name))
     this.provisional.ended.add(invalidate)
     node.lag.changed = invalidate

@@ -16,6 +16,8 @@ const FALLBACK_PORTS = 15
 const FALLBACK_TIMEOUT_MS = 2_000
 /** How often a member is joined again at an address that it does not advertise. */
 const REJOIN_MS = 30_000
+/** The first searches are repeated in every round, since an outage may be what refuses them. */
+const EAGER_MS = 10_000
 
 /**
  * Joins the addresses that discovery lists, round after round. Rounds overlap, and share the lookups
@@ -31,6 +33,7 @@ export class AddressJoiner {
   private readonly reached = new Map<string, AddressOutcome>()
   /** Hosts whose fallback ports were tried within `REJOIN_MS`. */
   private readonly searched = new Set<string>()
+  private firstSearchAt: number | undefined
   private isFirstRound = true
   private hasSearchedOwnHost = false
   private nameTaken: string | undefined
@@ -91,6 +94,8 @@ export class AddressJoiner {
   private takeSearchOf(host: string): boolean {
     const hasMember = this.list.members.some((each) => each.host === host)
     if (hasMember || this.searched.has(host)) return false
+    this.firstSearchAt ??= this.clock.now()
+    if (this.clock.now() < this.firstSearchAt + EAGER_MS) return true
     this.searched.add(host)
     this.clock.after(REJOIN_MS, () => this.searched.delete(host))
     return true

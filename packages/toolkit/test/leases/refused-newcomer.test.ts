@@ -1,0 +1,139 @@
+import { describe, expect, it } from 'vitest'
+import type { JoinClusterOptions } from '../../src/index.ts'
+import { Joining } from '../../src/node/lifecycle/joining.ts'
+import type { Deployment } from '../../src/testing/deployment.ts'
+import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
+import { anHour, deploy, Runs, recoveriesOf, winners } from './support.ts'
+
+const OUTAGE_MS = 4_950
+
+/** A firewall rejects new connections to these processes, for just under 5 s. */
+function reject(world: Deployment, all: readonly VirtualProcess[]) {
+  for (const { machine } of all) machine.rejects = 'streams'
+  world.after(OUTAGE_MS, () => {
+    for (const { machine } of all) machine.rejects = undefined
+  })
+}
+
+/** Starts a process whose list has itself, and a host on which no process runs. */
+async function startFirst(options: JoinClusterOptions = {}) {
+  const { world, all } = await deploy(1)
+  all[0].crash()
+  const join = [`${all[0].machine.host}:7946`, '10.0.9.9:7946']
+  const startedAt = world.now
+  const first = await world.join({ join, ...options }, { host: '10.0.9.9' })
+  return { world, first, join, dead: all[0].machine.host, elapsedMs: () => world.now - startedAt }
+}
+
+describe('a newcomer that running processes refuse for under 5 s', () => {
+  it.each([1, 3])('wins nothing that %i of them have', async (size) => {
+    const { world, all } = await deploy(size)
+    const runs = new Runs()
+    for (const each of all) runs.add(each)
+    await new Promise((got) => void all[0].cluster.lock('x', () => new Promise(() => got(0))))
+    expect(await winners(all, 'old')).toBe(1)
+    reject(world, all)
+    const newcomer = await world.join({}, { clockRate: 1.02 })
+    const { cluster } = newcomer
+    runs.add(newcomer)
+    const results = await Promise.all([
+      cluster.claim('old', anHour),
+      cluster.claim('new', anHour),
+      cluster.lock('x', () => 'held', { ifAvailable: true }),
+    ])
+    await world.advance(10_000)
+    expect(results).toEqual([false, true, undefined])
+    expect([runs.started.length, runs.running.length]).toEqual([1, 1])
+    expect([...all, newcomer].flatMap(recoveriesOf)).toEqual([])
+  })
+
+  it('does not mislead a second one that lists only the first', async () => {
+    const { world, all } = await deploy(2)
+    expect(await winners(all, 'old')).toBe(1)
+    reject(world, all)
+    const first = await world.join()
+    const second = await world.join({ join: [`${first.machine.host}:7946`] }, { dnsLagMs: 9_000 })
+    expect(await winners([first, second], 'old')).toBe(0)
+    expect(second.cluster.stats().claims).toMatchObject({ lost: 1, undecided: 0 })
+  })
+
+  it('finds them on fallback ports, although it has a neighbour', async () => {
+    const { world } = await deploy(0)
+    const old = await world.join({ bind: { port: 7948 }, join: [] })
+    const neighbour = { join: [old.machine.host, '10.0.9.8:7946', '10.0.9.9:7946'] }
+    expect(await winners([old], 'old')).toBe(1)
+    reject(world, [old])
+    const pair = ['10.0.9.8', '10.0.9.9'].map((host) => world.start(neighbour, { host }))
+    await world.during(Promise.all(pair.map(({ started }) => started)))
+    expect(await winners(pair, 'old')).toBe(0)
+  })
+
+  it('does not take a coordinator that they lack for the only store', async () => {
+    const { world, all } = await deploy(2)
+    expect(await winners(all, 'old')).toBe(1)
+    reject(world, all)
+    const { cluster } = await world.join({ coordinator: world.coordinator() })
+    expect(await cluster.claim('old', anHour)).toBe(false)
+    expect(cluster.stats().claims).toMatchObject({ lost: 1, undecided: 0 })
+  })
+})
+
+describe('the first process, beside an address that refuses', () => {
+  it('is ready at once, and owns keys', async () => {
+    const { first, elapsedMs } = await startFirst()
+    expect(elapsedMs()).toBeLessThan(500)
+    expect(first.cluster.health()).toMatchObject({ ready: true, status: 'healthy' })
+    expect(first.cluster.owner('key')?.name).toBe(first.name)
+  })
+
+  it('decides after 6 s, and no call has timed out by then', async () => {
+    const { first, elapsedMs } = await startFirst()
+    const { cluster } = first
+    const results = await Promise.all([
+      cluster.claim('brief', { ttlMs: 1_000 }),
+      cluster.claim('impatient', { ...anHour, timeoutMs: 1_000 }),
+      cluster.lock('x', () => true, { timeoutMs: 1_000 }),
+      cluster.lock('y', () => true, { ifAvailable: true }),
+      new Promise((started) => cluster.singleton('z', () => started(true))),
+    ])
+    expect([results, first.warnings]).toEqual([[true, true, true, true, true], []])
+    expect(elapsedMs()).toBeGreaterThan(5_500)
+    expect(elapsedMs()).toBeLessThan(7_000)
+  })
+
+  it('counts the timeout of a lock from then on', async () => {
+    const { first, elapsedMs } = await startFirst()
+    void first.cluster.lock('x', () => new Promise(() => undefined))
+    const late = first.cluster.lock('x', () => true, { timeoutMs: 2_000 })
+    await expect(late).rejects.toMatchObject({ code: 'ERR_TIMEOUT' })
+    expect(elapsedMs()).toBeGreaterThan(8_000)
+    expect(elapsedMs()).toBeLessThan(8_500)
+  })
+
+  it('decides as soon as a process has started at that address', async () => {
+    const { world, first, join, dead, elapsedMs } = await startFirst()
+    const second = await world.join({ join }, { host: dead })
+    expect(await winners([first, second], 'job')).toBe(1)
+    expect(elapsedMs()).toBeLessThan(2_000)
+  })
+
+  it('waits no longer than bootstrapTimeoutMs', async () => {
+    const { first, elapsedMs } = await startFirst({ bootstrapTimeoutMs: 1_000 })
+    expect(await first.cluster.claim('job', anHour)).toBe(true)
+    expect(elapsedMs()).toBeLessThan(2_000)
+    expect(first.warnings).toEqual([expect.stringContaining('goes on alone')])
+  })
+
+  it('does not wait with a coordinator that the application has used before', async () => {
+    const { world } = await deploy(0)
+    const coordinator = world.coordinator()
+    const former = await world.join({ coordinator }, { dnsLagMs: 3_000 })
+    await world.advance(5_000)
+    former.crash()
+    const startedAt = world.now
+    const { cluster, node } = await world.join({ coordinator })
+    expect(await cluster.claim('job', anHour)).toBe(true)
+    expect(world.now - startedAt).toBeLessThan(1_000)
+    expect(node.use(Joining).isUnsure).toBe(true)
+  })
+})
