@@ -129,11 +129,13 @@ export class Excuses {
     const isOnEachSide = (outage: Outage): boolean =>
       outage.isLongSplit && first.doneAt >= outage.from && separates(outage, outage.cut)
     if (plan.minimum === 1 && this.outages.all.some(isOnEachSide)) return ROWS[0]
-    const isWithLoner = (outage: Outage): boolean =>
+    const isWithOneOf = (outage: Outage, newcomers: Iterable<Replica>): boolean =>
       outage.isLongSplit &&
       [...first.knownSince.keys()].some((knower) => separates(outage, outage.cut, knower)) &&
-      this.loners.some((each) => outage.isBeside(outage.cut, each, second.replica))
-    if (this.outages.all.some(isWithLoner)) return ROWS[8]
+      [...newcomers].some((each) => outage.isBeside(outage.cut, each, second.replica))
+    const isSplitOff = (outage: Outage): boolean => isWithOneOf(outage, outage.splitOff)
+    if (plan.minimum === 1 && this.outages.all.some(isSplitOff)) return ROWS[0]
+    if (this.outages.all.some((outage) => isWithOneOf(outage, this.loners))) return ROWS[8]
     const isLostTo = ({ at, by, outage }: Recovery, knower: Replica): boolean =>
       (at >= first.askedAt && knower.endedAt <= at + COLLECT_MS) ||
       (knower === by && (by.state === 'left' || by.state === 'leaving')) ||

@@ -37,6 +37,8 @@ export class Outage {
   readonly met = new Pairs()
   /** These were paused or suspended. */
   readonly stopped = new Set<Replica>()
+  /** Newcomers that reached no older process, when refusals had become a split of 5 s or more. */
+  readonly splitOff = new Set<Replica>()
   /** The processes that were alive when the sides had merged, or are alive now. */
   survivors: readonly Replica[] = []
   /** A cut has outlasted failure detection, or a newcomer's wait for the others. */
@@ -75,6 +77,8 @@ export class Outages {
   private readonly hiddenSince = new Map<string, number>()
   /** Only replacements run, and one has recovered before discovery showed it all the others. */
   private areUnmet = false
+  /** Since when the network has been cut, or has refused connections, without a break. */
+  private brokenSince: number | undefined
 
   constructor(fleet: Fleet) {
     this.fleet = fleet
@@ -88,6 +92,7 @@ export class Outages {
       if (this.areUnmet) this.sample()
     })
     fleet.on('started', (replica) => {
+      if (fleet.alive.some(isRefusing)) this.sample()
       replica.cluster.on('fail', ({ member: { name } }) => {
         // An early verdict can come before the first sample of its outage.
         if (this.open === undefined) this.sample()
@@ -129,7 +134,12 @@ export class Outages {
     const walled = this.open?.isLongSplit ? alive.filter(isFirewalled) : []
     this.areUnmet &&= alive.some((one) => alive.some((other) => !hasMet(one, other)))
     const areApart = areAllAlone || this.areUnmet
-    if (!areApart && cuts.size + stopped.length + stuck.length + walled.length === 0) return false
+    const refusing = alive.filter(isRefusing)
+    this.brokenSince = cuts.size + refusing.length > 0 ? (this.brokenSince ?? now) : undefined
+    const hidden = refusing.filter((one) => alive.some((other) => !hasMet(other, one)))
+    const troubles = cuts.size + stopped.length + stuck.length + walled.length + hidden.length
+    if (!areApart && troubles === 0) return false
+    const hasLasted = now + TICK_MS - (this.brokenSince ?? now) >= SPLIT_MS
     if (this.open === undefined) {
       this.open = new Outage(now - TICK_MS)
       this.all.push(this.open)
@@ -141,6 +151,11 @@ export class Outages {
     for (const each of stopped) open.stopped.add(each)
     for (const from of alive) {
       const reached = areAllAlone ? new Set([from]) : this.reachedBy(from, stopped)
+      const isNew = [...reached].every(({ startedAt }) => startedAt >= open.from)
+      if (hasLasted && isNew && hidden.some((each) => !reached.has(each) || each === from)) {
+        open.splitOff.add(from)
+        open.isLongSplit = true
+      }
       for (const to of alive) {
         open.met.add(from, to)
         const isWalled = from !== to && (walled.includes(from) || walled.includes(to))
@@ -180,7 +195,7 @@ export class Outages {
     for (const from of reached) {
       if (from !== origin && stopped.includes(from)) continue
       for (const to of alive) {
-        const isUnmet = this.areUnmet && !hasMet(from, to)
+        const isUnmet = (this.areUnmet || isRefusing(to)) && !hasMet(from, to)
         if (!isUnmet && !fleet.isCut(from, to) && !fleet.isCut(to, from)) reached.add(to)
       }
     }
@@ -197,6 +212,10 @@ function isConnected({ process: { node } }: Replica, { process: { name } }: Repl
 function hasMet(one: Replica, other: Replica): boolean {
   const { name, node } = other.process
   return one === other || one.process.node.state.instanceOf(name) === node.instanceId
+}
+
+function isRefusing({ process }: Replica): boolean {
+  return process.machine.rejects !== undefined
 }
 
 function isFirewalled({ process }: Replica): boolean {

@@ -92,6 +92,11 @@ export class Search {
     return rounds.length === 0 || (rounds.every(isConclusive) && rounds.some(isListed))
   }
 
+  /** Whether the evidence rests on addresses that refuse. */
+  get isRefused(): boolean {
+    return this.polls.some(({ refusedSince }) => refusedSince !== undefined)
+  }
+
   /** Whether the refusals, if there are any, have lasted for longer than a short outage. */
   get hasOutlastedOutage(): boolean {
     return this.polls.every(

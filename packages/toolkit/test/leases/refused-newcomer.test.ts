@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import type { JoinClusterOptions } from '../../src/index.ts'
+import type { JoinClusterOptions, Lease } from '../../src/index.ts'
 import { Joining } from '../../src/node/lifecycle/joining.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
-import { anHour, deploy, Runs, recoveriesOf, winners } from './support.ts'
+import { anHour, deploy, Runs, recoveriesOf, untilAborted, winners } from './support.ts'
 
 const OUTAGE_MS = 4_950
 
@@ -76,6 +76,19 @@ describe('a newcomer that running processes refuse for under 5 s', () => {
     expect(await cluster.claim('old', anHour)).toBe(false)
     expect(cluster.stats().claims).toMatchObject({ lost: 1, undecided: 0 })
   })
+})
+
+it('with `minimum`, newcomers behind a longer refusal wait until the holder has stopped', async () => {
+  const options = { minimum: 2, leaseMs: 20_000 }
+  const { world, all } = await deploy(2, options)
+  const lease = await new Promise<Lease>((got) => {
+    const hold = (held: Lease) => [got(held), untilAborted(held)][1]
+    all[0].cluster.lock('x', hold).catch(() => undefined)
+  })
+  all[0].machine.rejects = 'all'
+  all[1].crash()
+  const [{ cluster }] = [await world.join(options), await world.join(options)]
+  expect(await cluster.lock('x', () => lease.signal.aborted)).toBe(true)
 })
 
 describe('the first process, beside an address that refuses', () => {

@@ -181,7 +181,7 @@ export class Driver implements Feature, Host {
   }
 
   mayHaveMissedOthers(): boolean {
-    return this.joining.hasTimedOut
+    return this.joining.mayHaveMissedOthers
   }
 
   statusOf(id: string): Status {

@@ -32,8 +32,8 @@ export class Joining implements Feature {
   hasResolved = false
   /** When it stopped joining, and was no longer unsure. */
   endedAt: number | undefined
-  /** It stopped because `bootstrapTimeoutMs` was over. */
-  hasTimedOut = false
+  /** It stopped because `bootstrapTimeoutMs` was over, or while addresses still refused. */
+  mayHaveMissedOthers = false
   /** False with `join: []`, where being alone is no sign that nobody else runs. */
   looksForOthers = false
   private readonly node: ClusterNode
@@ -169,7 +169,7 @@ export class Joining implements Feature {
   private async untilJoined(resolveAt: number): Promise<void> {
     const { node } = this
     await this.poll(() => node.phase !== 'joining' || this.isComplete(), resolveAt)
-    const isUnsure = node.phase === 'joining' && !this.hasTimedOut && !this.isSure()
+    const isUnsure = node.phase === 'joining' && !this.mayHaveMissedOthers && !this.isSure()
     if (isUnsure) void this.untilSure(resolveAt)
     else this.endedAt = node.clock.now()
     node.becomeReady()
@@ -180,6 +180,7 @@ export class Joining implements Feature {
     this.unsureAt = node.clock.now()
     node.state.set(UNSURE, true)
     await this.poll(() => node.isClosed || this.isSure(), resolveAt)
+    this.mayHaveMissedOthers ||= !this.hasMetSure() && this.search?.isRefused === true
     this.endedAt = node.clock.now()
     if (!node.isClosed) node.state.set(UNSURE, undefined)
   }
@@ -189,7 +190,7 @@ export class Joining implements Feature {
     const { node } = this
     while (!isDone()) {
       if (this.leftMs + (this.isCopying() ? LONGEST_EXTENSION_MS : 0) <= 0) {
-        this.hasTimedOut = true
+        this.mayHaveMissedOthers = true
         this.isUnconfirmed = true
         const isAlone = node.view.joined.every(({ name }) => name === node.self.name)
         const outcome = isAlone ? 'goes on alone' : 'goes on with what it has'
@@ -242,11 +243,15 @@ export class Joining implements Feature {
 
   /** One sure process makes all sure that meet it. If there is none, the oldest has to find out. */
   private isSure(): boolean {
-    const { state, view, self } = this.node
+    const { view, self } = this.node
     if (!this.hasStates()) return false
-    if (this.met.some(({ name }) => state.get(name, UNSURE) === undefined)) return true
+    if (this.hasMetSure()) return true
     const isOldest = (view.active.at(0) ?? self).name === self.name
     return isOldest && this.hasMetAll() && this.search?.hasOutlastedOutage === true
+  }
+
+  private hasMetSure(): boolean {
+    return this.met.some(({ name }) => this.node.state.get(name, UNSURE) === undefined)
   }
 
   private hasMetAll(): boolean {
