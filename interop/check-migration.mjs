@@ -1,7 +1,7 @@
 // Holds docs/reference/go-api.md against the Go package: `node interop/check-migration.mjs`. Fails when
-// an exported name has no row, a row is about no exported name, a name has two rows, a setting that says
-// which field of Go's Config it is stands in another field's row, or a row names a method or property
-// of ours that is not there. Needs Go.
+// an exported name has no row, a row is about no exported name, a name has two rows, or a row names a
+// method or property of ours that is not there. A field of Go's Config that is a setting has its row in
+// the table of docs/operations/tuning.md instead. Needs Go.
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -20,6 +20,13 @@ for (const line of read('docs/reference/go-api.md').split('\n')) {
   }
 }
 
+const settings = read('docs/operations/tuning.md')
+const fields = [...settings.matchAll(/^\| (`\w+`) \|.*\| `([A-Z]\w+)` \|$/gm)]
+for (const [, setting, field] of fields) {
+  if (rows.has(`Config.${field}`)) problems.push(`Config.${field} has two rows`)
+  rows.set(`Config.${field}`, setting)
+}
+
 const printed = execFileSync('go', ['run', './exports'], { cwd: here, encoding: 'utf8' })
 const exported = printed.trim().split('\n')
 const names = new Set(exported.map((line) => line.split(' ')[1]))
@@ -28,15 +35,6 @@ for (const line of exported) {
 }
 for (const name of rows.keys()) {
   if (!names.has(name)) problems.push(`a row for ${name}, which the Go package does not export`)
-}
-
-const definitions = read('packages/memberlist/src/config.ts')
-const fields = [...definitions.matchAll(/^ {2}(\w+): \{[^}]*?\bgo: '(\w+)'/gm)]
-if (fields.length === 0) problems.push('no setting in config.ts names its field of Go')
-for (const [, setting, field] of fields) {
-  if (!rows.get(`Config.${field}`)?.includes(`\`${setting}\``)) {
-    problems.push(`the row of Config.${field} does not name the setting ${setting}`)
-  }
 }
 
 // What the rows name of ours must be there.
