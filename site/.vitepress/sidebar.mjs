@@ -113,12 +113,15 @@ const menu = [
   ],
 ]
 
+/** Pages that only keep old links working. */
+const moved = new Set(['docs/operations/incidents.md'])
+
 export function englishSidebar() {
   const listed = new Set(menu.flatMap(([, , documents]) => documents.map(([file]) => file)))
   const others = readdirSync(`${root}docs`, { recursive: true, encoding: 'utf8' })
     .map((file) => `docs/${file.replaceAll('\\', '/')}`)
     .filter((file) => file.endsWith('.md') && !/^docs\/(zh\/|api\/|index)/.test(file))
-    .filter((file) => !listed.has(file))
+    .filter((file) => !listed.has(file) && !moved.has(file))
     .sort()
   const groups = menu.map(([title, , documents]) => groupOf(title, documents))
   const more = others.map((file) => [file, headingOf(file)])
