@@ -88,7 +88,9 @@ export default defineConfig({
           { text: '参考', link: '/zh/reference/options' },
         ],
         sidebar: chineseSidebar(),
-        footer: { message: 'Apache-2.0。并非由 HashiCorp 制作或认可；memberlist 属于他们。' },
+        footer: {
+          message: 'Apache-2.0。memberlist 是 HashiCorp 的项目；本项目并非由其开发，也未获其背书。',
+        },
         outline: { label: '本页内容', level: [2, 3] },
         docFooter: { prev: '上一页', next: '下一页' },
         darkModeSwitchLabel: '外观',

@@ -95,13 +95,13 @@ export const chinese: Words = {
   caption: ({ deed, know, suspect, of, doneMs, countdownMs }, name) => {
     switch (deed.do) {
       case 'nothing':
-        return `${of} 个进程，没有服务器。点一个，让它崩溃。`
+        return `${of} 个进程，没有服务器。点击任意一个，让它崩溃。`
       case 'stop': {
         const who = name(deed.who)
         if (doneMs !== undefined)
           return `其他进程都知道 ${who} 故障了，用时 ${seconds(doneMs)} 秒。`
         if (know > 0) return `${of} 个进程中，${know} 个已判定 ${who} 故障。`
-        if (suspect === 0) return `${who} 已经崩溃，还没有谁知道。`
+        if (suspect === 0) return `${who} 已经崩溃，其他进程还没发现。`
         return `${of} 个进程中，${suspect} 个怀疑 ${who}。它还有 ${seconds(countdownMs ?? 0)} 秒可以反驳。`
       }
       case 'start':
@@ -109,22 +109,22 @@ export const chinese: Words = {
         return `${name(deed.who)} 回来了，${seconds(doneMs)} 秒后大家都知道了。`
       case 'freeze': {
         const who = name(deed.who)
-        if (doneMs !== undefined) return `${who} 恢复了，大家重新信任它。`
-        if (suspect > 0) return `${who} 停住了，${of} 个进程中有 ${suspect} 个怀疑它。`
-        return `${who} 停住了。`
+        if (doneMs !== undefined) return `${who} 已恢复运行，不再被怀疑。`
+        if (suspect > 0) return `${who} 已暂停，${of} 个进程中有 ${suspect} 个怀疑它。`
+        return `${who} 已暂停。`
       }
       case 'block': {
         const [who, by] = [name(deed.who), name(deed.by)]
         if (suspect > 0) return `${of} 个进程中，${suspect} 个怀疑 ${who}。`
-        return `${by} 连不上 ${who}，但其他进程可以，所以没有谁怀疑它。`
+        return `${by} 连不上 ${who}，但其他进程可以，所以它不会被怀疑。`
       }
       case 'cut':
-        if (doneMs !== undefined) return `两边各自继续运行，用了 ${seconds(doneMs)} 秒确认。`
-        if (know === 0) return '网络被切成两半，什么都传不过去。'
-        return `网络被切成两半，${of} 个进程中有 ${know} 个已放弃另一边。`
+        if (doneMs !== undefined) return `两边各自继续运行，发现分区用时 ${seconds(doneMs)} 秒。`
+        if (know === 0) return '网络断成两半，两边无法通信。'
+        return `网络断成两半，${of} 个进程中有 ${know} 个已判定另一边故障。`
       case 'heal':
-        if (doneMs === undefined) return '网络恢复了，它们正在找回对方。'
-        return `${seconds(doneMs)} 秒后，又是一个集群。`
+        if (doneMs === undefined) return '网络已恢复，两边正在重新建立联系。'
+        return `${seconds(doneMs)} 秒后，两边重新合并为一个集群。`
     }
   },
   line: ({ what, observer, subject }, name) => {
@@ -133,15 +133,15 @@ export const chinese: Words = {
       case 'asks-others':
         return `${who} 没有收到 ${whom} 的回应，请其他进程也试试`
       case 'suspect':
-        return `它们也没有收到：${who} 怀疑 ${whom}，并告诉大家`
+        return `仍然没有回应：${who} 怀疑 ${whom}，并告诉大家`
       case 'confirms':
-        return `${who} 自己也发现了，等待时间缩短`
+        return `${who} 也没有收到回应，等待时间缩短`
       case 'fail':
         return `${whom} 没有反驳：${who} 判定它故障`
       case 'refuted':
-        return `${whom} 反驳了：${who} 重新信任它`
+        return `${whom} 反驳了：${who} 解除怀疑`
       case 'join':
-        return `${who} 又看到了 ${whom}`
+        return `${who} 重新发现了 ${whom}`
       case 'all-know':
         return '其他进程都知道了'
     }
@@ -152,12 +152,12 @@ export const chinese: Words = {
   startAll: '重新启动它',
   cut: '把网络切成两半',
   block: (one, other) => `让 ${one} 连不上 ${other}`,
-  freeze: (name) => `让 ${name} 停 3 秒`,
+  freeze: (name) => `让 ${name} 暂停 3 秒`,
   heal: '恢复网络',
   legend: {
     probe: '“你在吗？”以及回答',
-    alive: '知道它正常',
-    suspect: '怀疑它：粗线是自己没得到回答，细线是听说的',
+    alive: '确认它存活',
+    suspect: '怀疑它：粗线表示自己探测失败，细线表示从其他进程得知',
     failed: '故障',
   },
   picture: '模拟的集群',

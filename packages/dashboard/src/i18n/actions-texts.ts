@@ -34,11 +34,11 @@ export const actionsTexts = {
   actionLeave: ['Leave the cluster', '离开集群'],
   actionLeaveText: [
     'Says goodbye to the others, and ends the agent.',
-    '先通知其他成员，再结束 Agent。',
+    '先通知其他成员，再退出 Agent。',
   ],
   leaveIntro: [
     '{name} says goodbye to {count} other members and ends, and so does this page. You can only start it again on its own machine.',
-    '{name} 会先通知其他 {count} 个成员，然后结束，这个页面也随之失效。只能在它所在的机器上重新启动它。',
+    '{name} 会先通知其他 {count} 个成员，然后退出，这个页面也随之失效。只能在它所在的机器上重新启动它。',
   ],
   leaveConfirm: ['To confirm, type its name: {name}', '若要继续，请输入它的名称：{name}'],
   leaveConfirmWrong: ['Type {name}.', '请输入 {name}。'],

@@ -1,6 +1,6 @@
 /** The agent's verdicts are in English. These are the same in Chinese, with the reasons. */
 export const chineseVerdicts: Readonly<Record<string, readonly [text: string, why: string]>> = {
-  failed: ['{names} 已崩溃。', '主机拒绝连接 gossip 端口：进程未正常离开就结束了。'],
+  failed: ['{names} 已崩溃。', '主机拒绝连接 gossip 端口：进程没有正常退出。'],
   hangs: ['{names} 停止响应。', '端口仍然开着，但进程没有应答。其他成员照常工作。'],
   'cut-off': [
     '{names} 已与其他成员断开。',
@@ -8,7 +8,7 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
   ],
   self: [
     '很可能是当前节点自己断开了。',
-    '{names} 收不到任何成员的消息。一个成员失联，比所有其他成员同时失联更有可能。这里显示的其他成员状态已经过时，在这里写入的数据也无法同步出去。',
+    '{names} 收不到任何成员的消息。其他成员不太可能同时失联，问题多半出在它自己。这里显示的其他成员状态已经过时，在这里写入的数据也无法同步出去。',
   ],
   split: [
     '{names} 与其他成员断开。',
@@ -69,7 +69,7 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
     '任务“{subject}”最近一次运行没有完成（{names}）。',
     '进程在运行结束前退出或失联，或者集群没能及时裁定由谁运行。这次运行不会重试。',
   ],
-  'data-gone': ['{names} 的数据目录已被删除。', '它仍在运行，但结束时会丢失全部键值。'],
+  'data-gone': ['{names} 的数据目录已被删除。', '它仍在运行，但退出后会丢失全部键值。'],
   'store-version': [
     '{names} 运行的是第一个发行版，新版成员无法读取其键值。',
     '新旧成员之间不会同步写入。没有数据目录时，键值会随最后一个旧成员一起丢失。',
@@ -115,7 +115,7 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'Load them into a new agent.': '将键值导入新节点。',
   'Upgrade all remaining agents. The new ones are ready when the last old one is gone.':
     '升级其余所有节点。最后一个旧节点退出后，新节点即就绪。',
-  'Find out why it ended: read the last lines of its log.': '看日志的最后几行，找出它结束的原因。',
+  'Find out why it ended: read the last lines of its log.': '看日志的最后几行，找出它退出的原因。',
   'Start it again.': '重新启动它。',
   'Gone for good? Dismiss it.': '如果已永久下线，请移除它。',
   'Look at the process. State T: somebody stopped it. D: it waits for a disk.':
@@ -124,7 +124,8 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'Otherwise restart it.': '否则重新启动它。',
   'Does its machine answer?': '它所在的机器有应答吗？',
   'On its console, check address, route and firewall.': '在它的控制台上检查地址、路由和防火墙。',
-  'Network back, but the member is not? Join it again.': '网络已恢复，成员却没有回来？重新加入它。',
+  'Network back, but the member is not? Join it again.':
+    '网络已恢复，成员却没有回来？让它重新加入。',
   'Ask another member what it sees.': '换一个成员查看集群状态。',
   'Check address, route and firewall of this machine.': '检查本机的地址、路由和防火墙。',
   'Network back, but still alone? Join again.': '网络已恢复，却仍然孤立？重新加入。',
@@ -138,9 +139,9 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'Does its machine have enough processor time?': '它所在的机器 CPU 够用吗？',
   'See what uses the processor.': '查看是什么占用了 CPU。',
   'Stop that, or run fewer agents on that machine.': '停掉它，或在那台机器上少运行一些 Agent。',
-  'Are packets lost on the way?': '途中丢包吗？',
+  'Are packets lost on the way?': '网络是否丢包？',
   'Does its process keep restarting?': '进程是否反复重启？',
-  'Watch it come and go. Ctrl-C ends that.': '观察它反复掉线。按 Ctrl-C 结束。',
+  'Watch it come and go. Ctrl-C ends that.': '持续观察它的上下线。按 Ctrl-C 结束。',
   'Stop one of the two, or start it with another --name.': '停掉其中一个，或用另一个 --name 启动。',
   'Compare the ids of the keys, here and there.': '对比两边密钥的编号。',
   'Restart that member with the key and the label of this cluster.':
@@ -155,5 +156,5 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'Restart it while other members run, so that it can copy their keys.':
     '趁其他成员在线时重新启动它，它会从它们那里取回全部数据。',
   'Is the disk full, or read-only?': '磁盘已满，还是只读？',
-  'Make room. The member then takes writes again by itself.': '腾出空间，写入会自动恢复。',
+  'Make room. The member then takes writes again by itself.': '腾出空间后，写入会自动恢复。',
 }

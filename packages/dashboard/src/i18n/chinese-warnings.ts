@@ -6,9 +6,9 @@ export const chineseWarnings: Readonly<Record<string, string>> = {
   'label-mismatch': '收到来自其他集群的数据包（标签不同）。',
   'label-missing': '收到没有标签的数据包。',
   'label-unexpected': '收到带标签的数据包，而此成员没有标签。',
-  version: '对方的协议版本无法兼容，请升级较旧的一方。',
+  version: '对方的协议版本不兼容，请升级较旧的一方。',
   'address-not-allowed': '该地址不在允许范围内。',
-  'data-gone': '数据目录已被删除，此成员结束时会丢失全部键值。请趁其他成员在线时重新启动它。',
+  'data-gone': '数据目录已被删除，此成员退出后会丢失全部键值。请趁其他成员在线时重新启动它。',
   'name-conflict': '另一个进程使用了已被占用的名称。',
   'name-taken': '另一个进程正在使用此成员的名称。',
   overload: '收到的数据超出处理能力，部分已丢弃。',
@@ -16,9 +16,9 @@ export const chineseWarnings: Readonly<Record<string, string>> = {
   'udp-blocked': '有成员只应答 TCP，不应答 UDP：请双向开放 UDP。',
   'links-blocked': '有成员的链路端口无法连接：请双向开放该 TCP 端口。',
   'metadata-record':
-    'Go 程序读到的元数据末尾附有连接记录。如果它需要解析元数据，请使用 --no-links。',
+    'Go 程序读到的元数据末尾附有链路信息。如果它需要解析元数据，请使用 --no-links。',
   transport: '传输层出现问题，例如 TLS 证书被拒绝。请检查证书及其有效期。',
-  'links-crowded': '成员数超过每个成员保持的连接数，连接只能轮流使用：消息可能迟到，请求可能超时。',
+  'links-crowded': '成员数超过了链路数的上限，链路只能轮流使用：消息可能延迟，请求可能超时。',
   'exchange-failed': '与某个成员交换状态失败。',
   stalled: '此进程停顿了一段时间。',
   'kv-clock': '本机时钟与其他成员相差过大，请校准。',
@@ -26,5 +26,5 @@ export const chineseWarnings: Readonly<Record<string, string>> = {
   'kv-storage': '磁盘拒绝写入；磁盘恢复后会自动继续。',
   'kv-wire':
     '有成员使用 Go 示例的协议写入键值，此 Agent 会忽略这些写入。请加上 --kv go-example 启动所有 Agent（演示集群：npm start -- --kv go-example）。',
-  'kv-damaged': '存储文件已损坏，已移开并重建。',
+  'kv-damaged': '存储文件已损坏，已将其隔离并重建。',
 }

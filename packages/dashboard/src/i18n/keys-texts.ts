@@ -52,9 +52,12 @@ export const keysTexts = {
   storeFull: ['The store is full: {bytes} of {max}.', '存储已满：{bytes} / {max}。'],
   storeFullHint: [
     'Writes are refused. Delete large keys, or allow more (--kv-max-bytes).',
-    '写入被拒绝。请删除大键，或提高 --kv-max-bytes。',
+    '写入被拒绝。请删除较大的键，或调高 --kv-max-bytes。',
   ],
-  storeNearlyFull: ['The store is nearly full: {bytes} of {max}.', '存储即将满：{bytes} / {max}。'],
+  storeNearlyFull: [
+    'The store is nearly full: {bytes} of {max}.',
+    '存储即将写满：{bytes} / {max}。',
+  ],
 
   held: ['Held by', '已同步的成员'],
   heldCount: ['{reached} of {total} others', '其他 {total} 个成员中有 {reached} 个'],

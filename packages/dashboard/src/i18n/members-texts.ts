@@ -13,7 +13,7 @@ export const membersTexts = {
     '让它加入其他成员，或让其他成员加入它。',
   ],
   memberUnknown: ['No member is called “{name}” any more.', '已经没有名为“{name}”的成员。'],
-  memberNoEvents: ['None since this agent started.', '自此 Agent 启动以来没有。'],
+  memberNoEvents: ['None since this agent started.', '此 Agent 启动以来没有相关事件。'],
   thisMember: ['this one', '当前节点'],
   columnState: ['State', '状态'],
   columnName: ['Name', '名称'],

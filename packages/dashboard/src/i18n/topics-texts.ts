@@ -31,7 +31,7 @@ export const topicsTexts = {
   linksTitle: ['Connections', '连接'],
   linksNone: [
     'No connections are open: nobody has sent anything yet.',
-    '没有打开的连接：还没有需要传送的内容。',
+    '暂无连接：还没有成员发送过数据。',
   ],
   linkBetween: ['Between', '两端'],
   linkOpen: ['Open for', '连接时长'],

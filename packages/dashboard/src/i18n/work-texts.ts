@@ -15,7 +15,7 @@ export const workTexts = {
   workHeldFor: ['Held for', '持有时长'],
   workNobody: ['unknown', '未知'],
   locksTitle: ['Locks', '锁'],
-  locksNone: ['No lock is held.', '没有被持有的锁。'],
+  locksNone: ['No lock is held.', '当前没有进程持有锁。'],
   locksWaiting: ['Waiting', '等待数'],
   locksToken: ['Token', '防护令牌'],
   singletonsTitle: ['Singletons', '单例任务'],
