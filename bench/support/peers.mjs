@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { find, install } from '../../scripts/debian.mjs'
 import { freePort } from '../../scripts/free-port.mjs'
 
-const NATS = 'github.com/nats-io/nats-server/v2@v2.10.29'
+const NATS = 'github.com/nats-io/nats-server/v2@v2.15.3'
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const folder = join(root, '.cache/bench/peers')
 
