@@ -24,7 +24,7 @@ export const long = [
   'packages/toolkit/test/{map-deploy,named,objects-life,objects-load,overview}.test.ts',
   'packages/toolkit/test/adapters/*-differential.test.ts',
   'packages/toolkit/test/leases/{heal,load,map-writes,memory,recovery,steps,with-coordinator}.test.ts',
-  'packages/toolkit/test/leases/{busy,claims}.test.ts',
+  'packages/toolkit/test/leases/{busy,claims,store-switch}.test.ts',
   'packages/toolkit/test/limiter/{handover,reserves}.test.ts',
   'test/deployments/*.test.ts',
   'test/differential/virtual.test.ts',

@@ -24,8 +24,13 @@ export function drawCoordinatorPlan(seed: number): Plan {
       ? { change, faults: drawn }
       : { faults: drawn }
   }
-  const on = { change: 'switch on', faults: drawFaults() }
-  const off = { change: 'switch off', faults: drawFaults() }
+  // A generator of its own keeps the rest of each plan as it is.
+  const cuts = new Generator(seed, 'cut links')
+  const drawSwitch = (change: string): Episode => ({
+    change,
+    faults: [...drawFaults(), ...(cuts.chance(0.3) ? ['long cut of links'] : [])],
+  })
+  const [on, off] = ['switch on', 'switch off'].map(drawSwitch)
   return {
     size,
     most,

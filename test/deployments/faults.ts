@@ -11,6 +11,7 @@ const SPLIT_FAILOVER_MS = 15_000
 /** Faults with durations of their own, such as those that outlast a lease or gossip's memory. */
 const DURATIONS_MS: Readonly<Partial<Record<string, (fleet: Fleet) => number[]>>> = {
   isolation: () => [15_000, 70_000],
+  'long cut of links': () => [45_000, 90_000],
   'tunnel restarts': () => SHORT_OUTAGES_MS,
   'long steps': ({ extraLeaseMs }) => [25_000 + 1.5 * extraLeaseMs],
 }
@@ -74,6 +75,25 @@ export const faults: Readonly<Record<string, Inject>> = {
   },
 }
 
+/** For the deploys that change the store. Gossip and the coordinator still work. */
+const switchFaults: typeof faults = {
+  'long cut of links': (fleet, victim) => {
+    const { running, draws } = fleet
+    // The youngest process is likely to run the singleton.
+    const victims = draws.pick([[victim], running.slice(-1), running])
+    fleet.log('', `no link reaches ${ids(victims)}`)
+    fleet.troubles.push({ kind: 'firewall', victims })
+    const filters = victims.flatMap(({ process: { machine } }) => {
+      machine.forgetConnections()
+      return [machine.filteredPorts, machine.filteredOutboundPorts]
+    })
+    for (const ports of filters) ports.add(LINK_PORT)
+    return () => {
+      for (const ports of filters) ports.clear()
+    }
+  },
+}
+
 export async function injectFault(fleet: Fleet, fault: string): Promise<void> {
   const { draws, running, troubles } = fleet
   if (running.length === 0) return
@@ -82,7 +102,11 @@ export async function injectFault(fleet: Fleet, fault: string): Promise<void> {
   const durationMs = typicalMs * draws.between(0.6, 1.4)
   fleet.log(fault in stalls ? '' : victim.id, `FAULT for ${Math.round(durationMs)} ms: ${fault}`)
   if (!(fault in stalls)) troubles.push({ kind: 'other', victims: [victim] })
-  const heal = { ...faults, ...coordinatorFaults }[fault](fleet, victim, durationMs)
+  const heal = { ...faults, ...coordinatorFaults, ...switchFaults }[fault](
+    fleet,
+    victim,
+    durationMs,
+  )
   await fleet.world.advance(durationMs)
   heal?.()
   fleet.log('', `THE FAULT ENDS: ${fault}`)

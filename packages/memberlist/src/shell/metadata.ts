@@ -33,6 +33,7 @@ export async function updateOwnMeta(
 export function announce(node: MemberlistNode, more: Optional<Speaks>): void {
   const { meta, speaks: former } = node.snapshots.local
   const speaks = { ...former, ...more, map: more.map ?? former?.map ?? false }
-  checkMeta(meta, speaks, metaRoom(node.prepared))
-  node.engine.updateMeta(node.clock.now(), joinMeta(meta, speaks), () => undefined)
+  const room = metaRoom(node.prepared)
+  checkMeta(meta, speaks, room)
+  node.engine.updateMeta(node.clock.now(), joinMeta(meta, speaks, room), () => undefined)
 }

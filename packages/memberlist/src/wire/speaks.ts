@@ -5,13 +5,13 @@ import { copyBytes } from './span.ts'
  * nobody sends anything to those that would not understand it:
  *
  *     metadata   what the application set | record
- *     record     ff 80, only if the application set nothing | flags u8 | versions u8 | port u16
- *                | length u8, of all before it in the record | f5 68 6c
+ *     record     ff 80, only if the application set nothing | store tag u16, if flag 8 | flags u8
+ *                | versions u8 | port u16 | length u8, of all before it in the record | f5 68 6c
  *
- * Flag 1 says that the application's thread does not answer, flag 2 that the member keeps the
- * replicated map, flag 4 that it allows for false verdicts (since 0.5). The versions
- * (lowest << 4 | highest) and the port are those of its links; all zero means none. Read the record
- * from its end: what comes to it later comes in front.
+ * Flag 1 says that the application's thread does not answer, and flag 2 that the member keeps the
+ * replicated map. Since 0.5, flag 4 says that it allows for false verdicts, and the upper four bits
+ * are its use of a store. The versions (lowest << 4 | highest) and the port are those of its links;
+ * all zero means none. Read the record from its end: what comes to it later comes in front.
  *
  * Go programs pass the metadata on as it is. To Serf, metadata that begins with ff is tags, and
  * ff 80 means none; it ignores what follows the tags.
@@ -31,11 +31,18 @@ export interface SpokenLinks {
   readonly highest: number
   /** The application's thread does not answer, though the member does. */
   readonly isStuck: boolean
+  /** @internal From 1 to 15: the store on which the toolkit relies for leases. */
+  readonly storeUse?: number | undefined
+  /** @internal 16 bits that tell its coordinator's store from others. */
+  readonly storeTag?: number | undefined
 }
 
 const IS_STUCK = 1
 const KEEPS_MAP = 2
 const DOUBTS_VERDICTS = 4
+const HAS_STORE_TAG = 8
+const STORE_USE_SHIFT = 4
+const STORE_TAG_BYTES = 2
 const MARK = [0xf5, 0x68, 0x6c]
 /** Flags, versions and port. */
 const FIELDS = 4
@@ -60,7 +67,14 @@ export function splitMeta(bytes: Uint8Array): SplitMeta {
   const [flags, versions, high, low] = bytes.subarray(end - FIELDS, end)
   const port = (high << 8) | low
   const isStuck = (flags & IS_STUCK) !== 0
-  const links = { port, lowest: versions >> 4, highest: versions & 15, isStuck }
+  const storeUse = flags >> STORE_USE_SHIFT
+  const hasTag = (flags & HAS_STORE_TAG) !== 0 && length >= FIELDS + STORE_TAG_BYTES
+  const tagAt = end - FIELDS - STORE_TAG_BYTES
+  const ofToolkit = {
+    ...(storeUse > 0 && { storeUse }),
+    ...(hasTag && { storeTag: (bytes[tagAt] << 8) | bytes[tagAt + 1] }),
+  }
+  const links = { port, lowest: versions >> 4, highest: versions & 15, isStuck, ...ofToolkit }
   const speaks = Object.freeze({
     map: (flags & KEEPS_MAP) !== 0,
     links: port === 0 ? undefined : Object.freeze(links),
@@ -74,15 +88,26 @@ export function takesFailureAsProof(meta: Uint8Array): boolean {
   return hasLinks && (meta[meta.length - SPEAKS_BYTES] & DOUBTS_VERDICTS) === 0
 }
 
-/** The application's metadata with the record behind it, if there is something to say. */
-export function joinMeta(meta: Uint8Array, speaks: Speaks | undefined): Uint8Array {
+/**
+ * The application's metadata with the record behind it, if there is something to say.
+ * @param room the store tag is left out rather than take room from the application
+ */
+export function joinMeta(
+  meta: Uint8Array,
+  speaks: Speaks | undefined,
+  room = Number.POSITIVE_INFINITY,
+): Uint8Array {
   if (speaks === undefined) return copyBytes(meta)
-  const noTags = meta.length === 0 ? NO_TAGS : []
   const { map, links } = speaks
+  const { port = 0, storeUse = 0, storeTag } = links ?? {}
+  const front = meta.length === 0 ? [...NO_TAGS] : []
+  const fits = meta.length + front.length + STORE_TAG_BYTES + SPEAKS_BYTES <= room
+  const hasTag = storeTag !== undefined && fits
+  if (hasTag) front.push(storeTag >> 8, storeTag & 0xff)
   const ofLinks = links === undefined ? 0 : DOUBTS_VERDICTS | (links.isStuck ? IS_STUCK : 0)
-  const flags = (map ? KEEPS_MAP : 0) | ofLinks
+  const ofStore = (storeUse << STORE_USE_SHIFT) | (hasTag ? HAS_STORE_TAG : 0)
+  const flags = (map ? KEEPS_MAP : 0) | ofLinks | ofStore
   const versions = links === undefined ? 0 : (links.lowest << 4) | links.highest
-  const port = links?.port ?? 0
   const fields = [flags, versions, port >> 8, port & 0xff]
-  return Uint8Array.of(...meta, ...noTags, ...fields, noTags.length + FIELDS, ...MARK)
+  return Uint8Array.of(...meta, ...front, ...fields, front.length + FIELDS, ...MARK)
 }

@@ -14,6 +14,12 @@ describe('the record behind the metadata', () => {
     expect(hex(joinMeta(bytes('61'), { map: false, links }))).toBe('61051222f2' + '04f5686c')
   })
 
+  it('has the use of a store, and its tag if there is room', () => {
+    const links = { port: 8946, lowest: 1, highest: 2, storeUse: 3, storeTag: 0xabcd }
+    expect(hex(joinMeta(bytes('61'), { map: false, links }, 11))).toBe('61abcd3c1222f206f5686c')
+    expect(hex(joinMeta(bytes('61'), { map: false, links }, 10))).toBe('61341222f204f5686c')
+  })
+
   it('tells members with links of earlier releases from all others', () => {
     const links = { port: 8946, lowest: 1, highest: 2, isStuck: false }
     expect(takesFailureAsProof(bytes('61021222f2' + '04f5686c'))).toBe(true)
@@ -39,6 +45,8 @@ describe('the record behind the metadata', () => {
       lowest: version,
       highest: version,
       isStuck: fc.boolean(),
+      storeUse: fc.integer({ min: 1, max: 15 }),
+      storeTag: fc.integer({ min: 0, max: 65_535 }),
     })
     const speaks = fc.option(
       fc.record({ map: fc.boolean(), links: fc.option(links, { nil: undefined }) }),

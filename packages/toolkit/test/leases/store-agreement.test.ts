@@ -141,6 +141,24 @@ describe('processes with different stores', () => {
     expect([runs.running, runs.overlaps]).toEqual([[worker.name], 0])
   })
 
+  it.each([false, true])('win nothing twice without a link (used before: %s)', async (isUsed) => {
+    const { world, one, two } = await twoStores()
+    if (isUsed) await (await world.join({ coordinator: two })).stop()
+    const runs = new Runs()
+    const web = await world.join({ coordinator: one })
+    runs.add(web)
+    web.machine.filteredPorts.add(LINK_PORT)
+    const worker = world.start({ coordinator: two, bootstrapTimeoutMs: 5_000 })
+    worker.machine.filteredPorts.add(LINK_PORT)
+    await world.during(worker.started)
+    runs.add(worker)
+    await world.advance(30_000)
+    expect([await winners([web, worker], 'report'), runs.running]).toEqual([1, [web.name]])
+    await web.stop()
+    await world.advance(20_000)
+    expect([runs.running, runs.overlaps]).toEqual([[worker.name], 0])
+  })
+
   it.each([false, true])('win once after a common start (engines away: %s)', async (isAway) => {
     const { world, one, two } = await twoStores()
     if (isAway) for (const store of [one, two]) world.after(10_000, store.cut())

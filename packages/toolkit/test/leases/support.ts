@@ -16,6 +16,21 @@ export async function deploy(count: number, options: JoinClusterOptions = {}, se
   return { world, all }
 }
 
+export async function deployWithCoordinator(
+  count: number,
+  options: JoinClusterOptions = {},
+  ownMs?: number,
+) {
+  const { world } = await deploy(0)
+  const coordinator = world.coordinator(ownMs)
+  const all: VirtualProcess[] = []
+  while (all.length < count) all.push(await world.join({ ...options, coordinator }))
+  await world.advance(2_000)
+  return { world, coordinator, all }
+}
+
+export const forever = () => new Promise(() => undefined)
+
 export async function winners(all: readonly VirtualProcess[], key: string, options = anHour) {
   const results = await Promise.all(all.map(({ cluster }) => cluster.claim(key, options)))
   return results.filter(Boolean).length

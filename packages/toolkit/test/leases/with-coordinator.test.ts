@@ -1,24 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { JoinClusterOptions, Lease } from '../../src/index.ts'
-import { STORE } from '../../src/leases/peers/protocol.ts'
-import type { Deployment } from '../../src/testing/deployment.ts'
+import type { Lease } from '../../src/index.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
-import { anHour, deploy, LINK_PORT, Runs, untilAborted } from './support.ts'
+import { anHour, deploy, deployWithCoordinator, forever, Runs, untilAborted } from './support.ts'
 
-async function deployWithCoordinator(
-  count: number,
-  options: JoinClusterOptions = {},
-  ownMs?: number,
-) {
-  const { world } = await deploy(0)
-  const coordinator = world.coordinator(ownMs)
-  const all: VirtualProcess[] = []
-  while (all.length < count) all.push(await world.join({ ...options, coordinator }))
-  await world.advance(2_000)
-  return { world, coordinator, all }
-}
-
-const forever = () => new Promise(() => undefined)
 const median = (values: number[]) => values.toSorted((a, b) => a - b)[values.length >> 1]
 
 describe('leaseMs', () => {
@@ -163,110 +147,6 @@ it('a process with busy locks loses no lease while the coordinator is switched o
   await world.during(Promise.all(Array.from({ length: 20 }, takeTurns)))
   expect(leases.map(({ signal }) => signal.aborted)).toEqual([false, false])
   expect(process.warnings).toEqual([])
-})
-
-describe('a process that joins without the coordinator', () => {
-  /** The holder blocks when the newcomer has heard of it, but it has not heard of the newcomer. */
-  async function joinBeside(world: Deployment, holder: VirtualProcess, blockMs: number) {
-    const newcomer = world.start()
-    while (newcomer.node.state.instanceOf(holder.name) === undefined) await world.advance(0.1)
-    holder.block(blockMs)
-    await world.during(newcomer.started)
-    return newcomer
-  }
-
-  it.each([
-    { holder: 'is idle', blockMs: 0, answerDelayMs: 0 },
-    { holder: 'is blocked', blockMs: 2_000, answerDelayMs: 0 },
-    { holder: 'awaits its grant', blockMs: 0, answerDelayMs: 2_500 },
-  ])('does not share a lock with a holder that $holder', async ({ blockMs, answerDelayMs }) => {
-    const { world, coordinator, all } = await deployWithCoordinator(3)
-    const end = coordinator.disturb(() => ({ answerDelayMs }))
-    const events: string[] = []
-    const work = async () => {
-      events.push('begins')
-      await world.advance(10_000)
-      events.push('ends')
-    }
-    const holding = all[2].cluster.lock('x', work)
-    await world.advance(10)
-    end()
-    const { cluster } = await joinBeside(world, all[2], blockMs)
-    await world.during(Promise.all([holding, cluster.lock('x', work)]))
-    expect(events).toEqual(['begins', 'ends', 'begins', 'ends'])
-  })
-
-  function filterLinks({ machine }: VirtualProcess) {
-    const filters = [machine.filteredPorts, machine.filteredOutboundPorts]
-    for (const ports of filters) ports.add(LINK_PORT)
-    return () => {
-      for (const ports of filters) ports.clear()
-    }
-  }
-
-  function rejectAll(holder: VirtualProcess, world: Deployment) {
-    holder.machine.rejects = 'all'
-    const heal = world.partition([holder])
-    return () => {
-      holder.machine.rejects = undefined
-      heal()
-    }
-  }
-
-  it.each([
-    { holder: 'no link reaches', cut: filterLinks, outageMs: 12_000 },
-    { holder: 'seems to have crashed', cut: rejectAll, outageMs: 3_400 },
-  ])('does not share a lock with a holder that $holder', async ({ cut, outageMs }) => {
-    const { world, all } = await deployWithCoordinator(3)
-    const events: string[] = []
-    const work = async () => {
-      events.push('begins')
-      await world.advance(outageMs + 7_000)
-      events.push('ends')
-    }
-    const holding = all[2].cluster.lock('x', work)
-    await world.advance(10)
-    world.after(outageMs, cut(all[2], world))
-    const newcomer = world.start()
-    world.after(20, () => all[2].machine.resetConnections())
-    await world.during(newcomer.started)
-    await world.during(Promise.all([holding, newcomer.cluster.lock('x', work)]))
-    expect(events).toEqual(['begins', 'ends', 'begins', 'ends'])
-  })
-
-  it('waits for the whole of a longer lease at the coordinator', async () => {
-    const { world, all } = await deployWithCoordinator(3, {}, 40_000)
-    const lease = await new Promise<Lease>((got) => {
-      all[2].cluster.lock('x', (held) => [got(held), forever()][1]).catch(() => undefined)
-    })
-    const { cluster } = await joinBeside(world, all[2], 60_000)
-    expect(await cluster.lock('x', () => lease.signal.aborted, { timeoutMs: 50_000 })).toBe(true)
-  })
-
-  it.each([4_000, 4_500, 5_000, 5_500, 6_000, 6_500])(
-    'costs no lease %i ms after the coordinator was switched on',
-    async (afterMs) => {
-      const { world, all } = await deploy(1)
-      const holder = await world.join({ coordinator: world.coordinator() })
-      const runs = new Runs()
-      runs.add(holder)
-      await world.advance(1_000)
-      await world.during(all[0].cluster.leave())
-      while (holder.node.state.get(holder.name, STORE) !== 'coordinator') await world.advance(10)
-      await world.advance(afterMs)
-      await world.join()
-      await world.advance(2_000)
-      expect([runs.started.length, runs.running.length]).toEqual([1, 1])
-    },
-  )
-
-  it('does not wait for ever for a holder that hangs', async () => {
-    const { world, all } = await deployWithCoordinator(3)
-    all[2].cluster.lock('x', forever).catch(() => undefined)
-    await world.advance(10)
-    const { cluster } = await joinBeside(world, all[2], 60_000)
-    expect(await cluster.lock('x', () => 'ran', { timeoutMs: 45_000 })).toBe('ran')
-  })
 })
 
 it('200 contended locks, 30 ms from the store, leave room for claims', async () => {

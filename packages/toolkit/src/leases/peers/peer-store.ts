@@ -1,6 +1,7 @@
 import { type HealthReason, listNames } from '../../node/health.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
+import type { Holding } from '../holding.ts'
 import type { OlderReleases } from '../legacy/older-releases.ts'
 import type {
   ClaimRequest,
@@ -66,6 +67,12 @@ export class PeerStore implements LeaseStore {
     return { code: 'no-quorum', message: this.noQuorum().message }
   }
 
+  /** Members without a link may be a cluster of their own, and then only the larger one decides. */
+  get isOutnumbered(): boolean {
+    const { unknown, joined } = this.node.view
+    return unknown.length > 0 && unknown.length >= joined.length
+  }
+
   async claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean> {
     this.checkCompany()
     const decide = async (): Promise<boolean> => {
@@ -120,6 +127,11 @@ export class PeerStore implements LeaseStore {
     }
     const now = this.driver.holderNow()
     return leases.map((lease) => this.ticketOf(lease, now) !== undefined)
+  }
+
+  /** Whether the lease lasts here for at least as long as its holder relies on it. */
+  covers({ held, deadline }: Holding): boolean {
+    return this.ticketOf(held, deadline - 1) !== undefined
   }
 
   /** Whether the lease was granted, and is neither over nor released. */
@@ -221,12 +233,9 @@ export class PeerStore implements LeaseStore {
 
   /** @throws Error if this process knows that there are others, with which it cannot agree */
   private checkCompany(): void {
-    const { unknown, joined } = this.node.view
-    // They may be a cluster of their own that we cannot talk to, and then only the larger one decides.
-    if (unknown.length > 0 && unknown.length >= joined.length) {
-      throw new Error(
-        `Gossip lists ${listNames(unknown)}, but no link gets through; check the link port.`,
-      )
+    if (this.isOutnumbered) {
+      const names = listNames(this.node.view.unknown)
+      throw new Error(`Gossip lists ${names}, but no link gets through; check the link port.`)
     }
     if (this.joining.isShutOut) {
       throw new Error('Other processes run, but gossip with them fails; check HEARSAY_ADVERTISE.')

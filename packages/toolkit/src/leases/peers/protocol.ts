@@ -4,8 +4,6 @@
 export const MESSAGES = 'hearsay:leases'
 /** The entry of the member state that says which store a process uses. Version 0.1 has none. */
 export const STORE = 'lease-store'
-/** The entry of the member state with the length of a process's leases at its coordinator. */
-export const COORDINATOR_LEASE = 'coordinator-lease-ms'
 /** The entry of the member state in which a leader announces its epoch. */
 export const ANNOUNCEMENT = 'lease-leader'
 /** The entry of the member state that names the lineage whose leader has a process's claims. */

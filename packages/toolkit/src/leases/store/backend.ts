@@ -1,5 +1,4 @@
 import { HearsayError, messageOf } from '../../common/errors.ts'
-import { amount, text } from '../../common/shapes.ts'
 import { within } from '../../common/timing.ts'
 import type { Discovery } from '../../discovery/discovery.ts'
 import type { Feature } from '../../node/feature.ts'
@@ -8,10 +7,11 @@ import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { CoordinatorConnection } from '../coordinator.ts'
 import { ClaimsFullError, type PeerStore } from '../peers/peer-store.ts'
-import { COORDINATOR_LEASE, STORE } from '../peers/protocol.ts'
+import { STORE } from '../peers/protocol.ts'
 import { attempt } from './attempt.ts'
-import { type CoordinatedStore, processesWith, usesPeers } from './coordinated-store.ts'
+import { type CoordinatedStore, processesWith } from './coordinated-store.ts'
 import type { HeldLease, LeaseStore } from './lease-store.ts'
+import { PeersGate, usesPeers } from './peers-gate.ts'
 import { OtherStoreError } from './store-agreement.ts'
 
 /** Shorter failures are normal while the acceptors change. */
@@ -21,8 +21,6 @@ const FORGET_MS = 6_000
 const REGISTER_MS = 300
 /** A coordinator that takes longer than this to answer may be out of reach. */
 const SILENT_MS = 1_000
-/** A holder that is silent for this long has lost even the longest lease of a default length. */
-const RESERVE_MS = 15_000
 
 /** The calls of a store that give a decision. */
 export type Decider = Omit<LeaseStore, 'release' | 'releaseAll'>
@@ -42,22 +40,14 @@ export class Backend implements Feature {
   private store: Decider
   private releaser: Releaser
   private coordinator:
-    | {
-        readonly name: string
-        readonly store: CoordinatedStore
-        readonly leaseMs: number
-        close(): Promise<void>
-      }
+    | { readonly name: string; readonly store: CoordinatedStore; close(): Promise<void> }
     | undefined
+  private gate: PeersGate | undefined
   private failure:
     | { readonly error: unknown; readonly since: number; readonly at: number }
     | undefined
   /** Lookups go on in an idle process too, so they show an outage that nobody has run into. */
   private lookupProblem: string | undefined
-  /** Since when each process has said that it relies on its coordinator alone. */
-  private readonly coordinated = new Map<string, number>()
-  /** The longest lease at a coordinator. It is 0 until a process with one has been seen. */
-  private reserveMs = 0
   private calls = 0
   /** When the first call began that was made since the store last settled one. */
   private awaitedSince: number | undefined
@@ -68,14 +58,6 @@ export class Backend implements Feature {
     this.peers = peers
     this.store = peers
     this.releaser = peers
-    node.state.watch(STORE, text, (member, _id, store) => {
-      if (store === 'coordinator') this.coordinated.set(member, node.clock.now())
-      else this.coordinated.delete(member)
-      if (!usesPeers(store)) this.reserveMs = Math.max(this.reserveMs, RESERVE_MS, node.leaseMs)
-    })
-    node.state.watch(COORDINATOR_LEASE, amount, (_member, _id, leaseMs = 0) => {
-      this.reserveMs = Math.max(this.reserveMs, leaseMs)
-    })
   }
 
   /** Makes a coordinator the store, and returns its discovery. */
@@ -99,7 +81,7 @@ export class Backend implements Feature {
     }
     this.store = store
     this.releaser = releaser
-    this.coordinator = { name, store, leaseMs: connection.leases.leaseMs, close }
+    this.coordinator = { name, store, close }
     return {
       description: discovery.description,
       get warning() {
@@ -120,7 +102,8 @@ export class Backend implements Feature {
   }
 
   start(): void {
-    if (this.coordinator) this.node.state.set(COORDINATOR_LEASE, this.coordinator.leaseMs)
+    if (this.coordinator) this.coordinator.store.start()
+    else this.gate = new PeersGate(this.node, this.peers)
     this.node.state.set(STORE, this.coordinator === undefined ? 'peers' : 'coordinator')
   }
 
@@ -152,7 +135,7 @@ export class Backend implements Feature {
     const mayDecide = (hasJoined && !isUnsure) || (this.needsNoPeers && hasResolved)
     if (!mayDecide) return this.lookupProblem ?? 'This process has not joined yet.'
     const present = view.active.length + (hasJoined ? 0 : 1)
-    if (present >= minimum) return this.coordinator === undefined ? this.unreserved : undefined
+    if (present >= minimum) return this.gate?.obstacle
     return `Only ${present} of the ${minimum} processes that \`minimum\` asks for are present.`
   }
 
@@ -229,23 +212,6 @@ export class Backend implements Feature {
     if (this.lookupProblem === undefined) return
     this.lookupProblem = undefined
     this.node.logger.info(`${this.coordinator?.name} answers again.`)
-  }
-
-  /** The peers do not know the leases of a process with a coordinator until it says `switching`. */
-  private get unreserved(): string | undefined {
-    const { clock, view, membership, state } = this.node
-    const now = clock.now()
-    const joinedAt = this.joining.endedAt ?? now
-    for (const [member, since] of this.coordinated) {
-      if (view.standingOf(member)?.rank === undefined) continue
-      if (now - Math.max(since, joinedAt) < this.reserveMs) {
-        return `${member} uses a coordinator, and has yet to tell the peers what it holds.`
-      }
-    }
-    if (now - joinedAt >= this.reserveMs) return undefined
-    const names = [...membership.peers.map(({ name }) => name), ...view.provisional.names]
-    const unheard = names.find((name) => state.instanceOf(name) === undefined)
-    return unheard && `${unheard} may hold leases at a coordinator, and its state has not arrived.`
   }
 
   /** A misspelt variable in one process would otherwise weaken the guarantee unnoticed. */

@@ -2,6 +2,7 @@ import { every } from '../../common/timing.ts'
 import type { HealthReason } from '../../node/health.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
+import { StoreUse } from '../../runtime/member/messages.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import type { CoordinatorConnection } from '../coordinator.ts'
 import type { Holding } from '../holding.ts'
@@ -10,6 +11,7 @@ import type { PeerStore } from '../peers/peer-store.ts'
 import { STORE } from '../peers/protocol.ts'
 import { attempt } from './attempt.ts'
 import type { ClaimRequest, Grant, HeldLease, LeaseRequest, LeaseStore } from './lease-store.ts'
+import { usesPeers } from './peers-gate.ts'
 import { StoreAgreement } from './store-agreement.ts'
 
 const TICK_MS = 500
@@ -41,6 +43,9 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   private readonly cancelTicks: CancelTimer
   /** Until then, a process without the coordinator may hold a lease. */
   private mixedUntil = Number.NEGATIVE_INFINITY
+  /** When it was last found switching. */
+  private switchingAt = Number.NEGATIVE_INFINITY
+  private storeUse: number = StoreUse.unknown
   private readonly released = new WeakSet<HeldLease>()
   private renewalsAtPeers = 0
   private cursor = 0
@@ -58,6 +63,10 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     this.peers = peers
     this.held = held
     node.view.changes.add(() => this.update())
+    // After a block, the member may be gone again before the view changes.
+    node.membership.present.add(({ storeUse }) => {
+      if (storeUse === StoreUse.peers) this.stayMixed()
+    })
     this.cancelTicks = every(node.clock, TICK_MS, () => this.update())
   }
 
@@ -68,7 +77,12 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
 
   /** Whether some process still relies on the peers. */
   get isSwitching(): boolean {
+    if (this.listsPeersUser) return true
     return processesWith(this.node, (store) => store !== 'coordinator').length > 0
+  }
+
+  start(): void {
+    this.announce(false)
   }
 
   /** Brings the coordinator's record up to date. It never rejects. */
@@ -93,7 +107,9 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   async claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean> {
     await this.agreement?.verify()
     this.agreement?.check(request.ageMs)
-    const wasSwitching = this.isSwitching
+    // Only live claims are copied, so a call from the time of the switch still has to ask the peers.
+    const calledAt = this.node.clock.now() - request.ageMs
+    const wasSwitching = this.isSwitching || calledAt <= this.switchingAt
     if (!(await this.store.claim(request, signal))) return false
     if (!wasSwitching && !this.isSwitching) return true
     return await this.peers.claim({ ...request, holder: COORDINATED + request.holder }, signal)
@@ -176,28 +192,53 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   /** The mark is taken back when the coordinator is switched off, so that it can be switched on again. */
   private async establish(): Promise<void> {
     const { node, agreement, joining } = this
-    if (processesWith(node, usesPeers).length > 0) return await agreement?.setEstablished(false)
+    if (this.isMixed) return await agreement?.setEstablished(false)
     const hasLooked = node.phase === 'ready' && joining.looksForOthers && !joining.isUnsure
     const isSwitched = !this.isSwitching && node.view.unknown.length === 0
     if (hasLooked && isSwitched) await agreement?.setEstablished(true)
   }
 
-  /** Processes without the coordinator wait for `switching`, so the peers must know our leases first. */
-  private get holdsUpPeers(): boolean {
-    const { node, peers } = this
-    if (node.state.get(node.self.name, STORE) !== 'coordinator') return false
-    return [...this.held].some(({ held, lost }) => lost === undefined && !peers.holds(held))
+  private get isMixed(): boolean {
+    return this.listsPeersUser || processesWith(this.node, usesPeers).length > 0
+  }
+
+  /** Whether gossip lists a member that may decide by the peers alone, even if no link reaches it. */
+  private get listsPeersUser(): boolean {
+    const { membership, state, phase } = this.node
+    // An older release says it only in its member state, which normally arrives while we join.
+    const isFirstUse = phase !== 'joining' && this.agreement?.record?.isEstablished === false
+    return membership.peers.some(
+      ({ name, storeUse }) =>
+        storeUse === StoreUse.peers ||
+        (storeUse === StoreUse.unknown && isFirstUse && state.instanceOf(name) === undefined),
+    )
+  }
+
+  private stayMixed(): void {
+    this.mixedUntil = this.node.clock.now() + this.node.leaseMs + TICK_MS
+  }
+
+  /** Processes without the coordinator decide nothing until this one says that it is harmless. */
+  private announce(isMixed: boolean): void {
+    const isCovered = (each: Holding): boolean => each.lost !== undefined || this.peers.covers(each)
+    const isHarmless = isMixed && [...this.held].every(isCovered)
+    const storeUse = isHarmless ? StoreUse.harmless : coordinatorUse(this.store.leaseMs)
+    if (storeUse !== this.storeUse) this.node.membership.announceStore({ storeUse })
+    this.storeUse = storeUse
   }
 
   private update(): void {
     const { clock, state, isStarted } = this.node
     if (!isStarted) return
+    if (this.isSwitching) this.switchingAt = clock.now()
     this.releaseReservations()
     // The last process that uses the peers may only seem to have crashed.
     const mayBeMixed = clock.now() < this.mixedUntil && this.node.view.provisional.size > 0
-    const isMixed = processesWith(this.node, usesPeers).length > 0
-    if (mayBeMixed || isMixed) this.mixedUntil = clock.now() + this.node.leaseMs + TICK_MS
-    if (this.isCopying || (isMixed && this.holdsUpPeers)) return
+    const { isMixed } = this
+    // A newcomer may go by `harmless` until gossip has spread the next announcement.
+    if (mayBeMixed || isMixed || this.storeUse === StoreUse.harmless) this.stayMixed()
+    this.announce(isMixed)
+    if (this.isCopying) return
     const { claims, cursor, isLast } = this.peers.claims.after(clock.now(), this.cursor)
     const missing = claims.filter(
       ([, leftMs, holder]) => leftMs > 0 && !holder.startsWith(COORDINATED),
@@ -232,9 +273,9 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   }
 }
 
-/** Version 0.1 announces no store. */
-export function usesPeers(store: unknown): boolean {
-  return store === undefined || store === 'peers'
+function coordinatorUse(leaseMs: number): number {
+  const exponent = Math.ceil(Math.log2(leaseMs / 1_000))
+  return Math.min(Math.max(exponent, StoreUse.coordinator), StoreUse.highest)
 }
 
 /** Names the processes that are known to use such a store. */

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { fields, flag, optional, text } from '../../common/shapes.ts'
 import { every, oncePerTurn, sleep } from '../../common/timing.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
@@ -152,6 +153,7 @@ export class StoreAgreement {
           `The store in ${record.location} was dropped, emptied or replaced, so jobs that were claimed can run again.`,
         )
       }
+      if (this.record?.id !== record.id) node.membership.announceStore({ storeTag: tagOf(record) })
       this.record = record
       this.compare()
       node.changed.notify()
@@ -177,7 +179,8 @@ export class StoreAgreement {
     const self = this.announcer(node.self.name, before)
     this.chooseReferences(self, others)
     const id = record.id + (this.isCopy ? COPY : '')
-    const yields = this.isCopy || [self, ...others].sort(byPrecedence)[0].id !== id
+    const yields =
+      this.isCopy || [self, ...others, ...this.unlinked(record)].sort(byPrecedence)[0].id !== id
     const own = { id, location, yields, answersTrials: true, ...(server && { server }) }
     const hadStrangers = this.strangers.length > 0
     this.strangers = others.filter((each) => each.id !== id)
@@ -191,6 +194,19 @@ export class StoreAgreement {
     node.logger.warn(this.describe(own))
     // It may be our own record that is out of date.
     this.read().catch(() => undefined)
+  }
+
+  /**
+   * The members whose state has not arrived, and which gossip shows to use another store. Nothing
+   * says whether they yield, so they come before a process that has not joined, or yields itself.
+   */
+  private unlinked(record: StoreRecord): Announcer[] {
+    const { membership, state } = this.node
+    return membership.peers.flatMap(({ name, storeTag }) => {
+      const isUnknown = storeTag !== undefined && state.get(name, IDENTITY) === undefined
+      if (!isUnknown || storeTag === tagOf(record)) return []
+      return { name, id: '', location: '', yields: false, rank: Number.MAX_SAFE_INTEGER - 1 }
+    })
   }
 
   /** Each process compares its store with that of one who comes first, so the checks form a tree. */
@@ -237,6 +253,11 @@ export class StoreAgreement {
       : ''
     return `This process uses ${shown(own)}, unlike ${listNames(names)} with ${shown(first)}, so ${outcome} no claim, singleton or lock.${cause} Give all processes the same database and schema, or the same namespace.`
   }
+}
+
+/** It is part of the wire. */
+function tagOf({ id }: StoreRecord): number {
+  return createHash('sha256').update(id).digest().readUInt16BE()
 }
 
 /** A store that is deciding keeps doing so through a deploy, however old the other processes are. */

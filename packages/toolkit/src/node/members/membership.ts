@@ -9,6 +9,7 @@ import type {
   JoinReport,
   OpenRequest,
   PlainMember,
+  StoreAnnouncement,
 } from '../../runtime/member/messages.ts'
 import { HERE_MS } from '../../runtime/member/messages.ts'
 import type { CancelTimer, Clock, Runtime } from '../../runtime/runtime.ts'
@@ -164,6 +165,10 @@ export class Membership {
   announceLinks(port: number): void {
     this.thread.send({ type: 'take-links', port })
     this.stopReporting = every(this.clock, HERE_MS, () => this.thread.send({ type: 'here' }))
+  }
+
+  announceStore(store: StoreAnnouncement): void {
+    this.thread.send({ type: 'use-store', store })
   }
 
   join(addresses: readonly string[]): Promise<JoinReport> {

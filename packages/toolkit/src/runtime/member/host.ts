@@ -12,8 +12,15 @@ import {
 } from '@hearsay/memberlist/internal'
 import { type AddressedTail, OWN_HANDSHAKES, sendTails } from '@hearsay/memberlist/links'
 import { AddressJoiner } from './address-joiner.ts'
-import type { FromMember, OpenRequest, PlainMember, Problem, ToMember } from './messages.ts'
-import { HERE_MS, STUCK_MS } from './messages.ts'
+import type {
+  FromMember,
+  OpenRequest,
+  PlainMember,
+  Problem,
+  StoreAnnouncement,
+  ToMember,
+} from './messages.ts'
+import { HERE_MS, STUCK_MS, StoreUse } from './messages.ts'
 import { answerNotices, sendNotice } from './notices.ts'
 
 const LEAVE_MS = 1_000
@@ -53,6 +60,7 @@ export class MemberHost {
   private readonly countdowns = new Map<string, CancelTimer>()
   private linkPort = 0
   private isStuck = false
+  private store: StoreAnnouncement = { storeUse: StoreUse.harmless }
   private isLeaving = false
   private heardAt: number
   private stopWatching: CancelTimer | undefined
@@ -81,6 +89,10 @@ export class MemberHost {
         this.announce()
         this.heardAt = this.environment.clock.now()
         if (this.isWatching) this.watch()
+        return
+      case 'use-store':
+        this.store = { ...this.store, ...message.store }
+        if (!this.isLeaving) this.announce()
         return
       case 'join': {
         const report = (await this.joiner?.join(message.addresses)) ?? { outcomes: [] }
@@ -175,7 +187,7 @@ export class MemberHost {
   }
 
   private announce(): void {
-    const links = { port: this.linkPort, ...OWN_HANDSHAKES, isStuck: this.isStuck }
+    const links = { port: this.linkPort, ...OWN_HANDSHAKES, isStuck: this.isStuck, ...this.store }
     // A member that is given has its own store, or none.
     this.list?.announce({ links, ...(this.given === undefined && { map: true }) })
   }
@@ -239,5 +251,7 @@ function plain({ name, host, port, meta, speaks }: Member): PlainMember {
     handshakes: links && { lowest: links.lowest, highest: links.highest },
     keepsMaps: speaks?.map ?? false,
     isStuck: links?.isStuck ?? false,
+    storeUse: links?.storeUse ?? StoreUse.unknown,
+    storeTag: links?.storeTag,
   }
 }

@@ -9,6 +9,20 @@ export const STUCK_MS = 2_000
 /** How often the application's thread says that it runs. */
 export const HERE_MS = 500
 
+/** The store on which a member relies for its leases. Gossip carries it, so it is part of the wire. */
+export const StoreUse = {
+  /** A release before 0.5, which says it only in its member state. */
+  unknown: 0,
+  /** Nobody has to wait for it: it decides nothing, or the peers know all that it holds. */
+  harmless: 1,
+  peers: 2,
+  /** From here on, a value n means a coordinator alone, whose leases last 2ⁿ s at most. */
+  coordinator: 3,
+  highest: 15,
+} as const
+
+export type StoreAnnouncement = Partial<Pick<PlainMember, 'storeUse' | 'storeTag'>>
+
 /** Memory that both threads share, for what the application's thread cannot wait for a message about. */
 export interface SharedCounters {
   readonly hasLeft: Int32Array
@@ -45,6 +59,10 @@ export interface PlainMember {
   readonly keepsMaps: boolean
   /** Its application's thread does not answer. */
   readonly isStuck: boolean
+  /** See `StoreUse`. */
+  readonly storeUse: number
+  /** A hash of the id of its coordinator's store. */
+  readonly storeTag: number | undefined
 }
 
 export interface Problem {
@@ -72,6 +90,7 @@ export type ToMember =
   /** A member that the caller runs needs no request. */
   | { readonly type: 'open'; readonly request: OpenRequest | undefined }
   | { readonly type: 'take-links'; readonly port: number }
+  | { readonly type: 'use-store'; readonly store: StoreAnnouncement }
   | { readonly type: 'join'; readonly id: number; readonly addresses: readonly string[] }
   | { readonly type: 'leave'; readonly tails?: readonly AddressedTail[] }
   | { readonly type: 'notify'; readonly name: string; readonly id: string }

@@ -1,0 +1,116 @@
+// Two holders exclude each other only if they ask the same store. So each process says which store it
+// relies on, and it says so by gossip, which still works when links are cut.
+import { text } from '../../common/shapes.ts'
+import type { ClusterNode } from '../../node/node.ts'
+import { type PlainMember, STUCK_MS, StoreUse } from '../../runtime/member/messages.ts'
+import type { PeerStore } from '../peers/peer-store.ts'
+import { STORE } from '../peers/protocol.ts'
+
+/** A block that is shorter never costs safety, however short the lease is. */
+const SHORTEST_WAIT_MS = 10_000
+/** The longest default lease at a coordinator, for releases that do not announce theirs. */
+const ASSUMED_LEASE_MS = 15_000
+
+/** Version 0.1 announces no store. */
+export function usesPeers(store: unknown): boolean {
+  return store === undefined || store === 'peers'
+}
+
+/** A member that may hold leases of which the peers know nothing. */
+interface Reliant {
+  readonly leaseMs: number
+  /** When it last may have renewed them. Infinity while it still can. */
+  readonly until: number
+}
+
+/** Keeps a process without a coordinator from deciding while another relies on a coordinator alone. */
+export class PeersGate {
+  private readonly node: ClusterNode
+  private readonly peers: PeerStore
+  /** By name. Bound: the members that gossip lists, or has listed within a lease. */
+  private readonly reliants = new Map<string, Reliant>()
+  private hasSeenCoordinator = false
+  private announcedAt = Number.POSITIVE_INFINITY
+
+  constructor(node: ClusterNode, peers: PeerStore) {
+    const { membership, state, view } = node
+    this.node = node
+    this.peers = peers
+    membership.present.add((member) => this.note(member))
+    membership.absent.add((name, how) => this.noteAbsent(name, how))
+    state.watch(STORE, text, (_member, _id, store) => {
+      this.hasSeenCoordinator ||= !usesPeers(store)
+      if (this.hasSeenCoordinator) this.update()
+    })
+    view.changes.add(() => this.update())
+  }
+
+  /** Says for whom this process has to wait. */
+  get obstacle(): string | undefined {
+    const { clock, view } = this.node
+    if (this.announcedAt === Number.POSITIVE_INFINITY) this.update()
+    for (const [name, reliant] of this.reliants) {
+      if (clock.now() < this.endOf(reliant) || view.provisional.names.includes(name)) {
+        return `${name} may hold leases at a coordinator, and has yet to register them with the peers.`
+      }
+    }
+    return undefined
+  }
+
+  /** A process that cannot decide anyway announces nothing, and so costs the coordinator's users nothing. */
+  private update(): void {
+    const { clock, membership, view } = this.node
+    for (const member of membership.peers) this.note(member)
+    for (const [name, reliant] of this.reliants) {
+      const isGone = membership.get(name) === undefined && !view.provisional.names.includes(name)
+      if (isGone && clock.now() >= this.endOf(reliant)) this.reliants.delete(name)
+    }
+    if (this.announcedAt < Number.POSITIVE_INFINITY) return
+    const hasJoined = view.standingOf(membership.self.name)?.rank !== undefined
+    if (!hasJoined || this.peers.isOutnumbered) return
+    this.announcedAt = clock.now()
+    membership.announceStore({ storeUse: StoreUse.peers })
+  }
+
+  /** A member that stands still has to be able to hear of this process before it goes on. */
+  private endOf({ leaseMs, until }: Reliant): number {
+    return Math.max(until, this.announcedAt - STUCK_MS) + Math.max(leaseMs, SHORTEST_WAIT_MS)
+  }
+
+  private note(member: PlainMember): void {
+    const { name, storeUse, linkPort, isStuck } = member
+    this.hasSeenCoordinator ||= storeUse >= StoreUse.coordinator
+    const isOlder = storeUse === StoreUse.unknown && linkPort > 0
+    const store = isOlder ? this.storeOfOlder(name) : undefined
+    if (storeUse < StoreUse.coordinator && usesPeers(store)) {
+      this.reliants.delete(name)
+      return
+    }
+    const leaseMs = isOlder ? Math.max(ASSUMED_LEASE_MS, this.node.leaseMs) : 2 ** storeUse * 1_000
+    const now = this.node.clock.now()
+    const former = this.reliants.get(name)?.until
+    let until = Number.POSITIVE_INFINITY
+    // An older release says `switching` first, and registers its leases when it next renews them.
+    if (store === 'switching') until = Math.min(former ?? Number.NEGATIVE_INFINITY, now)
+    else if (isStuck) until = Math.min(former ?? until, now - STUCK_MS)
+    this.reliants.set(name, { leaseMs, until })
+  }
+
+  /** Its state is all there is to go by. Without that, it may use any store that was in use here. */
+  private storeOfOlder(name: string): unknown {
+    const { view, state } = this.node
+    const standing = view.standingOf(name)
+    if (standing === undefined) return this.hasSeenCoordinator ? 'coordinator' : undefined
+    return standing.rank === undefined ? undefined : state.get(name, STORE)
+  }
+
+  /** A member that has failed may only be paused, so its leases have to run out. */
+  private noteAbsent(name: string, how: 'left' | 'failed'): void {
+    const reliant = this.reliants.get(name)
+    if (reliant === undefined || how === 'left') this.reliants.delete(name)
+    else {
+      const until = Math.min(reliant.until, this.node.clock.now())
+      this.reliants.set(name, { ...reliant, until })
+    }
+  }
+}

@@ -1,0 +1,243 @@
+import { describe, expect, it, vi } from 'vitest'
+import type { Lease } from '../../src/index.ts'
+import { Leasing } from '../../src/leases/leasing.ts'
+import { STORE } from '../../src/leases/peers/protocol.ts'
+import { StoreUse } from '../../src/runtime/member/messages.ts'
+import type { Deployment } from '../../src/testing/deployment.ts'
+import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
+import { anHour, deploy, deployWithCoordinator, forever, LINK_PORT, Runs } from './support.ts'
+
+function filterLinks({ machine }: VirtualProcess) {
+  const filters = [machine.filteredPorts, machine.filteredOutboundPorts]
+  for (const ports of filters) ports.add(LINK_PORT)
+  return () => {
+    for (const ports of filters) ports.clear()
+  }
+}
+
+function cutLinks(process: VirtualProcess) {
+  process.machine.forgetConnections()
+  return filterLinks(process)
+}
+
+const hold = ({ cluster }: VirtualProcess) =>
+  new Promise<Lease>((got) => {
+    cluster.lock('x', (held) => [got(held), forever()][1]).catch(() => undefined)
+  })
+
+/** Says whether the lease had ended when the process got the lock, or why it did not get it. */
+const takeOver = ({ cluster }: VirtualProcess, { signal }: Lease, timeoutMs: number) =>
+  cluster
+    .lock('x', () => (signal.aborted ? 'alone' : 'shared'), { timeoutMs })
+    .catch(({ code }) => code)
+
+/** Like version 0.4, it neither gossips its store nor hears that of others. */
+function makeOlder({ node }: VirtualProcess) {
+  node.membership.announceStore({ storeUse: StoreUse.unknown, storeTag: undefined })
+  vi.spyOn(node.membership, 'announceStore').mockReturnValue()
+  const store = node.use(Leasing).backend.coordinator?.store
+  if (store) vi.spyOn(store, 'listsPeersUser', 'get').mockReturnValue(false)
+}
+
+const impatient = { bootstrapTimeoutMs: 5_000 }
+
+describe('a process that joins without the coordinator', () => {
+  /** The holder blocks when the newcomer has heard of it, but it has not heard of the newcomer. */
+  async function joinBeside(world: Deployment, holder: VirtualProcess, blockMs: number) {
+    const newcomer = world.start()
+    while (newcomer.node.state.instanceOf(holder.name) === undefined) await world.advance(0.1)
+    holder.block(blockMs)
+    await world.during(newcomer.started)
+    return newcomer
+  }
+
+  it.each([
+    { holder: 'is idle', blockMs: 0, answerDelayMs: 0 },
+    { holder: 'is blocked', blockMs: 2_000, answerDelayMs: 0 },
+    { holder: 'awaits its grant', blockMs: 0, answerDelayMs: 2_500 },
+  ])('does not share a lock with a holder that $holder', async ({ blockMs, answerDelayMs }) => {
+    const { world, coordinator, all } = await deployWithCoordinator(3)
+    const end = coordinator.disturb(() => ({ answerDelayMs }))
+    const events: string[] = []
+    const work = async () => {
+      events.push('begins')
+      await world.advance(10_000)
+      events.push('ends')
+    }
+    const holding = all[2].cluster.lock('x', work)
+    await world.advance(10)
+    end()
+    const { cluster } = await joinBeside(world, all[2], blockMs)
+    await world.during(Promise.all([holding, cluster.lock('x', work)]))
+    expect(events).toEqual(['begins', 'ends', 'begins', 'ends'])
+  })
+
+  function rejectAll(holder: VirtualProcess, world: Deployment) {
+    holder.machine.rejects = 'all'
+    const heal = world.partition([holder])
+    return () => {
+      holder.machine.rejects = undefined
+      heal()
+    }
+  }
+
+  it('does not share a lock with a holder that seems to have crashed', async () => {
+    const { world, all } = await deployWithCoordinator(3)
+    const events: string[] = []
+    const work = async () => {
+      events.push('begins')
+      await world.advance(10_000)
+      events.push('ends')
+    }
+    const holding = all[2].cluster.lock('x', work)
+    await world.advance(10)
+    world.after(3_400, rejectAll(all[2], world))
+    const newcomer = world.start()
+    world.after(20, () => all[2].machine.resetConnections())
+    await world.during(newcomer.started)
+    await world.during(Promise.all([holding, newcomer.cluster.lock('x', work)]))
+    expect(events).toEqual(['begins', 'ends', 'begins', 'ends'])
+  })
+
+  it.each([
+    { release: 'this release', prepare: () => undefined, outcome: 'alone' },
+    { release: 'an older release', prepare: makeOlder, outcome: 'ERR_TIMEOUT' },
+  ])('does not share a lock with a holder of $release whose links stay cut', async (given) => {
+    const { world, all } = await deployWithCoordinator(3)
+    given.prepare(all[2])
+    await all[0].cluster.claim('job', anHour)
+    const lease = await hold(all[2])
+    const heal = cutLinks(all[2])
+    const newcomer = await world.join({ minimum: 3 })
+    expect(await takeOver(newcomer, lease, 90_000)).toBe(given.outcome)
+    heal()
+    expect(await newcomer.cluster.lock('y', () => 'ran')).toBe('ran')
+  })
+
+  it('does not share a lock if it has no link to any process with the coordinator', async () => {
+    const { world, all } = await deployWithCoordinator(1)
+    const lease = await hold(all[0])
+    filterLinks(all[0])
+    const newcomers = [1, 2].map(() => world.start({ ...impatient, minimum: 2 }))
+    await world.during(newcomers[0].started)
+    expect(await takeOver(newcomers[0], lease, 90_000)).toBe('alone')
+  })
+
+  it('costs the others no lease if no link reaches it', async () => {
+    const { world, all } = await deployWithCoordinator(3)
+    const lease = await hold(all[0])
+    const newcomer = world.start(impatient)
+    filterLinks(newcomer)
+    await world.during(newcomer.started)
+    expect(await takeOver(newcomer, lease, 45_000)).toBe('ERR_TIMEOUT')
+    expect([lease.signal.aborted, await all[1].cluster.claim('job', anHour)]).toEqual([false, true])
+  })
+
+  it.each([
+    { holder: 'is blocked', stall: (holder) => holder.block(200_000) },
+    {
+      holder: 'is paused',
+      stall: (holder, world) => world.after(500, () => holder.pause(200_000)),
+    },
+  ])('waits for the whole of a long lease whose holder $holder', async ({ stall }) => {
+    const { world, coordinator } = await deployWithCoordinator(2)
+    const holder = await world.join({ coordinator, leaseMs: 60_000 })
+    const lease = await hold(holder)
+    filterLinks(holder)
+    stall(holder, world)
+    const newcomer = await world.join()
+    expect(await takeOver(newcomer, lease, 100_000)).toBe('alone')
+  })
+
+  it('waits for a holder whose long lease the peers know, but not for its length', async () => {
+    const { world, coordinator, all } = await deployWithCoordinator(3, {}, 40_000)
+    const lease = await hold(all[2])
+    // It registers the lease with the peers, but no renewal succeeds and shortens it.
+    coordinator.cut([all[2].runtime])
+    const newcomer = await world.join()
+    await world.advance(2_000)
+    cutLinks(all[2])
+    expect(await takeOver(newcomer, lease, 60_000)).toBe('alone')
+  })
+
+  it('gives a holder of an older release the time to register its lease', async () => {
+    const { world, all } = await deployWithCoordinator(3)
+    all.forEach(makeOlder)
+    const lease = await hold(all[2])
+    // It says `switching` at once, and goes to the peers only with its next renewal.
+    const { leases } = all[2].node.use(Leasing)
+    const late = vi.spyOn(leases, 'renew').mockResolvedValue()
+    world.after(2_000, () => late.mockRestore())
+    const newcomer = await world.join()
+    expect(await takeOver(newcomer, lease, 20_000)).toBe('ERR_TIMEOUT')
+    expect(lease.signal.aborted).toBe(false)
+    expect(await newcomer.cluster.lock('y', () => 'ran', { timeoutMs: 100 })).toBe('ran')
+  })
+
+  it('decides within a second if all is well', async () => {
+    const { world, all } = await deployWithCoordinator(3)
+    const lease = await hold(all[2])
+    const { cluster } = await world.join()
+    expect(await cluster.lock('y', () => lease.signal.aborted, { timeoutMs: 1_000 })).toBe(false)
+  })
+
+  it.each([4_000, 4_500, 5_000, 5_500, 6_000, 6_500])(
+    'costs no lease %i ms after the coordinator was switched on',
+    async (afterMs) => {
+      const { world, all } = await deploy(1)
+      const holder = await world.join({ coordinator: world.coordinator() })
+      const runs = new Runs()
+      runs.add(holder)
+      await world.advance(1_000)
+      await world.during(all[0].cluster.leave())
+      while (holder.node.state.get(holder.name, STORE) !== 'coordinator') await world.advance(10)
+      await world.advance(afterMs)
+      await world.join()
+      await world.advance(2_000)
+      expect([runs.started.length, runs.running.length]).toEqual([1, 1])
+    },
+  )
+
+  it('does not wait for ever for a holder that hangs', async () => {
+    const { world, all } = await deployWithCoordinator(3)
+    all[2].cluster.lock('x', forever).catch(() => undefined)
+    await world.advance(10)
+    const { cluster } = await joinBeside(world, all[2], 60_000)
+    expect(await cluster.lock('x', () => 'ran', { timeoutMs: 45_000 })).toBe('ran')
+  })
+})
+
+describe('a process that joins with a coordinator', () => {
+  it('does not win a claim that expired at the peers while its call waited', async () => {
+    const { world, all } = await deploy(1)
+    const coordinator = world.coordinator()
+    const newcomer = await world.join({ coordinator })
+    const restore = coordinator.cut()
+    const options = { ttlMs: 2_000, timeoutMs: 60_000 }
+    expect(await all[0].cluster.claim('job', options)).toBe(true)
+    const claiming = newcomer.cluster.claim('job', options)
+    await world.advance(3_000)
+    await all[0].stop()
+    await world.advance(10_000)
+    restore()
+    expect([await claiming, newcomer.cluster.stats().claims.lost]).toEqual([false, 1])
+  })
+
+  it.each([
+    { release: 'this release', prepare: () => undefined },
+    { release: 'an older release', prepare: makeOlder },
+  ])('wins nothing while no link reaches the processes of $release', async ({ prepare }) => {
+    const { world, all } = await deploy(2)
+    all.forEach(prepare)
+    const lease = await hold(all[0])
+    await all[0].cluster.claim('job', anHour)
+    const newcomer = world.start({ ...impatient, coordinator: world.coordinator() })
+    const heal = filterLinks(newcomer)
+    await world.during(newcomer.started)
+    const claiming = newcomer.cluster.claim('job', anHour)
+    expect(await takeOver(newcomer, lease, 45_000)).toBe('ERR_TIMEOUT')
+    heal()
+    expect([await claiming, lease.signal.aborted]).toEqual([false, false])
+    expect(await newcomer.cluster.lock('y', () => 'ran')).toBe('ran')
+  })
+})
