@@ -78,7 +78,7 @@ describe('a newcomer that running processes refuse for under 5 s', () => {
   })
 })
 
-it('with `minimum`, newcomers behind a longer refusal wait until the holder has stopped', async () => {
+it.each([0, 7_000])('`minimum` protects a holder that refuses, DNS lag %i', async (dnsLagMs) => {
   const options = { minimum: 2, leaseMs: 20_000 }
   const { world, all } = await deploy(2, options)
   const lease = await new Promise<Lease>((got) => {
@@ -87,7 +87,8 @@ it('with `minimum`, newcomers behind a longer refusal wait until the holder has 
   })
   all[0].machine.rejects = 'all'
   all[1].crash()
-  const [{ cluster }] = [await world.join(options), await world.join(options)]
+  const [{ cluster }] = [1, 2].map(() => world.start(options, { dnsLagMs }))
+  await world.advance(1_000)
   expect(await cluster.lock('x', () => lease.signal.aborted)).toBe(true)
 })
 

@@ -171,7 +171,7 @@ export class Joining implements Feature {
     await this.poll(() => node.phase !== 'joining' || this.isComplete(), resolveAt)
     const isUnsure = node.phase === 'joining' && !this.mayHaveMissedOthers && !this.isSure()
     if (isUnsure) void this.untilSure(resolveAt)
-    else this.endedAt = node.clock.now()
+    else this.end()
     node.becomeReady()
   }
 
@@ -180,9 +180,13 @@ export class Joining implements Feature {
     this.unsureAt = node.clock.now()
     node.state.set(UNSURE, true)
     await this.poll(() => node.isClosed || this.isSure(), resolveAt)
-    this.mayHaveMissedOthers ||= !this.hasMetSure() && this.search?.isRefused === true
-    this.endedAt = node.clock.now()
+    this.end()
     if (!node.isClosed) node.state.set(UNSURE, undefined)
+  }
+
+  private end(): void {
+    this.mayHaveMissedOthers ||= !this.hasMetSure() && this.search?.isRefused === true
+    this.endedAt = this.node.clock.now()
   }
 
   /** Waits for the condition, or until `bootstrapTimeoutMs` is over. */
