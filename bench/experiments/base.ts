@@ -12,6 +12,11 @@ export const ruleSetNames: Readonly<Record<RuleSet, string>> = {
   ours: 'ours',
 }
 
+/** One cell for a figure that both sets of rules should share. It shows both if they differ. */
+export function sharedCell(go: string, ours: string): string {
+  return go === ours ? ours : `${ours}; ${ruleSetNames.go}: ${go}`
+}
+
 /** Go's behaviour as settings: no attempts to reach failed members, no share for user messages. */
 export const goSettings: Partial<Settings> = { reconnectIntervalMs: 0, userMessageShare: 0 }
 

@@ -14,33 +14,28 @@ interface Configuration {
   readonly name: string
   readonly rules: Rules
   readonly settings: object
-  /** In per cent of SWIM's value, at all members and at healthy ones, as published. */
-  readonly published: readonly [all: number | undefined, healthy: number | undefined]
 }
 
 const { swim, go } = ruleSets
 const configurations: readonly Configuration[] = [
-  { name: 'SWIM', rules: swim, settings: goSettings, published: [100, 100] },
+  { name: 'SWIM', rules: swim, settings: goSettings },
   {
     name: 'local health probe',
     rules: { ...swim, localHealthProbe: true },
     settings: goSettings,
-    published: [undefined, undefined],
   },
   {
     name: 'local health suspicion',
     rules: { ...swim, localHealthSuspicion: true },
     settings: goSettings,
-    published: [undefined, undefined],
   },
   {
     name: 'buddy',
     rules: { ...swim, buddySystem: true },
     settings: goSettings,
-    published: [undefined, undefined],
   },
-  { name: "all: Lifeguard, Go's rules", rules: go, settings: goSettings, published: [1.53, 1.89] },
-  { name: 'all: ours', rules: ourRules, settings: {}, published: [undefined, undefined] },
+  { name: "all: Lifeguard, Go's rules", rules: go, settings: goSettings },
+  { name: 'all: ours', rules: ourRules, settings: {} },
 ]
 
 /** How many members stand still, for how long, and how long they run in between. */
@@ -97,13 +92,11 @@ export const lifeguard: Experiment = {
     const total = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0)
     // If SWIM has no false positives, there is nothing to improve on.
     const isTelling = total(base?.healthy ?? []) >= ENOUGH
-    const percent = (value: number | undefined) => (value === undefined ? '' : `${value} %`)
     const figure = ({ value, low, high }: { value: number; low: number; high: number }) =>
-      `${value.toFixed(2)} % (${low.toFixed(2)} … ${high.toFixed(2)})`
+      low === high ? `${value} %` : `${value.toFixed(2)} % (${low.toFixed(2)} … ${high.toFixed(2)})`
     return {
       headings: [
         'configuration',
-        'published: at all / at healthy',
         'false positives at all',
         'at healthy',
         'at all, of SWIM',
@@ -111,12 +104,11 @@ export const lifeguard: Experiment = {
         'packets, of SWIM',
         'bytes, of SWIM',
       ],
-      rows: configurations.map(({ name, published }, index) => {
+      rows: configurations.map(({ name }, index) => {
         const own = shares[index]
         const runs = found[index]
         return [
           name,
-          published[0] === undefined ? '' : `${percent(published[0])} / ${percent(published[1])}`,
           total(runs?.all ?? []).toLocaleString('en-US'),
           total(runs?.healthy ?? []).toLocaleString('en-US'),
           ...(own === undefined

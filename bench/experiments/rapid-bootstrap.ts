@@ -4,19 +4,18 @@ import type { ClusterOutcome } from './cluster-measure.ts'
 import type { Experiment } from './experiment.ts'
 
 const columns = ['go', 'ours'] as const satisfies readonly RuleSet[]
+/** Members, and the published seconds. */
+const publishedSizes = [
+  [1_000, 46],
+  [1_500, 69],
+  [2_000, 97],
+] as const
 const sizesOf = {
-  short: [[200, undefined, 2]],
-  moderate: [
-    [1_000, 46, 1],
-    [1_500, 69, 1],
-    [2_000, 97, 1],
-  ],
-  full: [
-    [1_000, 46, 5],
-    [1_500, 69, 5],
-    [2_000, 97, 5],
-  ],
+  short: [[200, undefined]],
+  moderate: publishedSizes,
+  full: publishedSizes,
 } as const
+const runsOf = { short: 2, moderate: 1, full: 5 } as const
 const TARGET_S = 30
 
 export const rapidBootstrap: Experiment = {
@@ -31,7 +30,8 @@ export const rapidBootstrap: Experiment = {
   run: async (context) => {
     const rows: string[][] = []
     let largest = { nodes: 0, seconds: Number.POSITIVE_INFINITY }
-    for (const [nodes, published, runs] of sizesOf[context.form]) {
+    const runs = runsOf[context.form]
+    for (const [nodes, published] of sizesOf[context.form]) {
       const cells: string[] = []
       for (const rules of columns) {
         const tasks = Array.from({ length: runs }, (_, index) => ({
@@ -59,11 +59,10 @@ export const rapidBootstrap: Experiment = {
         nodes.toLocaleString('en-US'),
         published === undefined ? '' : `${published} s`,
         ...cells,
-        String(runs),
       ])
     }
     return {
-      headings: ['members', 'published', ruleSetNames.go, ruleSetNames.ours, 'runs each'],
+      headings: ['members', 'published', ruleSetNames.go, ruleSetNames.ours],
       rows,
       charts: [],
       claims: [
@@ -73,7 +72,7 @@ export const rapidBootstrap: Experiment = {
           isRequired: true,
         },
       ],
-      size: rows.map((row) => `${row[0]} members`).join(', '),
+      size: `${runs} ${runs === 1 ? 'run' : 'runs'} each`,
       remarks: [],
     }
   },

@@ -40,8 +40,8 @@ export const rapidBytes: Experiment = {
       known?: Rate,
     ) => [
       name,
-      known === undefined ? '' : `${value(known).toFixed(2)} KB/s`,
-      ...from.map((rate) => `${(value(rate) / 1_000).toFixed(2)} KB/s`),
+      known === undefined ? '' : value(known).toFixed(2),
+      ...from.map((rate) => (value(rate) / 1_000).toFixed(2)),
     ]
     const claims = (['mean', 'p99', 'max'] as const).map((name) => ({
       text: `received, ${name}: ${((ours?.[name] ?? 0) / 1_000).toFixed(2)} KB/s, published ${published[name]}`,
@@ -50,7 +50,7 @@ export const rapidBytes: Experiment = {
     }))
     const isMore = (ours?.mean ?? 0) > (go?.mean ?? 0) * 1.1
     return {
-      headings: ['bytes of a process in a second', 'published', ruleSetNames.go, ruleSetNames.ours],
+      headings: ['KB/s of a member', 'published', ruleSetNames.go, ruleSetNames.ours],
       rows: [
         row('received, mean', (rate) => rate.mean, found, published),
         row('received, p99', (rate) => rate.p99, found, published),
@@ -69,7 +69,7 @@ export const rapidBytes: Experiment = {
           isRequired: true,
         },
       ],
-      size: `${nodes.toLocaleString('en-US')} members, ${runs} runs for each set of rules`,
+      size: `${nodes.toLocaleString('en-US')} members, ${runs} runs each`,
       remarks: [
         "By Go's rules, everything above a few KB is a push/pull: the states of 1,000 members, 7,542 bytes each way here, compressed, since all have the first incarnation; with incarnations from the clock it would be twice that. Each member begins one in the first 30 s and then every 180 s. That is more than one second in a hundred, so p99 is the size of one exchange, and the most is that of the second in which several asked the same member. hearsay compares digests first and sends only what differs. While the news of the crashes spreads, that is some 160 members; afterwards it is nothing.",
         "hearsay's maximum is the second in which ten suspicions spread, at a member that thirty others happen to pick. In packets alone, the maximum is about the same with both.",

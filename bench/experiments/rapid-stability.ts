@@ -9,7 +9,6 @@ const columns = ['go', 'ours'] as const satisfies readonly RuleSet[]
 const faults = [
   {
     name: 'nothing received, 20 s on, 20 s off',
-    known: 'views oscillate; the ten are never all removed',
     step: (count: number) => ({
       at: 10_000,
       do: 'lossy',
@@ -22,7 +21,6 @@ const faults = [
   },
   {
     name: '80 % of what they send is lost',
-    known: 'views oscillate; the ten are never all removed',
     step: (count: number) => ({
       at: 10_000,
       do: 'lossy',
@@ -33,7 +31,6 @@ const faults = [
   },
 ] as const satisfies readonly {
   name: string
-  known: string
   step: (count: number) => Scenario['steps'][number]
 }[]
 
@@ -52,8 +49,7 @@ export const rapidStability: Experiment = {
     const runs = { short: 1, moderate: 1, full: 10 }[context.form]
     const rows: string[][] = []
     const claims: { text: string; holds: boolean; isRequired: boolean }[] = []
-    for (const { name, known, step } of faults) {
-      const cells: string[][] = []
+    for (const { name, step } of faults) {
       const removed: number[] = []
       for (const rules of columns) {
         const tasks = Array.from({ length: runs }, (_, index) => ({
@@ -75,16 +71,14 @@ export const rapidStability: Experiment = {
           outcomes.map(({ falsePositives }) => falsePositives.aboutHealthyAtDisturbed),
         ).value
         removed.push(atHealthy)
-        cells.push([
+        rows.push([
+          rules === columns[0] ? name : '',
+          ruleSetNames[rules],
           Math.round(changes).toLocaleString('en-US'),
           digits(atHealthy),
           digits(atFaulty),
         ])
       }
-      const [go = [], ours = []] = cells
-      rows.push([`${name}: view changes`, known, go[0] ?? '', ours[0] ?? ''])
-      rows.push([`${name}: healthy failed at healthy`, '', go[1] ?? '', ours[1] ?? ''])
-      rows.push([`${name}: healthy failed at the faulty`, '', go[2] ?? '', ours[2] ?? ''])
       claims.push({
         text: `${name}: no healthy member is removed at a healthy one: ${digits(removed[1] ?? 0)} such failures in a run, ${digits(removed[0] ?? 0)} by Go's rules`,
         holds: removed[1] === 0,
@@ -92,11 +86,11 @@ export const rapidStability: Experiment = {
       })
     }
     return {
-      headings: ['what, in a run', 'published', ruleSetNames.go, ruleSetNames.ours],
+      headings: ['fault', 'rules', 'view changes', 'healthy failed at healthy', 'at the faulty'],
       rows,
       charts: [],
       claims,
-      size: `${nodes.toLocaleString('en-US')} members, ${runs} ${runs === 1 ? 'run' : 'runs'} for each set of rules and fault`,
+      size: `${nodes.toLocaleString('en-US')} members, ${runs} ${runs === 1 ? 'run' : 'runs'} each`,
       remarks: [
         "Nothing received: hearsay reports more view changes because it tries failed members again. A member that hears again for 20 s is taken back at once. By Go's rules it stays failed until it happens to hear of that itself. With neither does a healthy member give up a healthy one.",
         "What they send is lost: by Go's rules a suspicion of one of the ten is gossiped sixteen times and lost altogether in one case of 36 (0.8 to the power 16). Then the suspect never hears of it and cannot refute it. The suspicion runs out although nobody shares it, and all others believe the failure that follows, until the member refutes it. In hearsay, a member that is the only accuser tells the suspect again at each probe (`accuseAgain`).",

@@ -120,7 +120,7 @@ export const serfConvergence: Experiment = {
       rows.push([
         nodes.toLocaleString('en-US'),
         `${loss * 100} %`,
-        hasProbes ? 'the whole protocol' : 'gossip alone',
+        hasProbes ? 'all' : 'gossip',
         `${published.toFixed(1)} s`,
         ...cells,
         counts.join(', '),

@@ -1,5 +1,5 @@
 import { type Estimate, meanEstimate } from '../../packages/simulator/src/statistics/estimate.ts'
-import { type RuleSet, ruleSetNames } from './base.ts'
+import { type RuleSet, ruleSetNames, sharedCell } from './base.ts'
 import type { Context, Experiment } from './experiment.ts'
 import type { DetectionOutcome, DetectionTask } from './swim-detection-measure.ts'
 
@@ -64,7 +64,7 @@ export const swimDetection: Experiment = {
         )
       }
       const [go = '', , ours = '', count = ''] = cells
-      rows.push([String(nodes), EXPECTED.toFixed(3), finite(nodes).toFixed(3), go, ours, count])
+      rows.push([String(nodes), finite(nodes).toFixed(3), sharedCell(go, ours), count])
     }
     const gaps = await Promise.all(
       columns.map((rules) => detections(context, GAP_NODES, 1, GAP_NODES * 50, rules)),
@@ -73,14 +73,14 @@ export const swimDetection: Experiment = {
     const ours = curves[1] ?? []
     const worst = Math.max(...ours.map(([, { value }]) => Math.abs(value / EXPECTED - 1)))
     return {
-      headings: ['members', 'published', 'exact for n', "Go's rules", 'ours', 'crashes each'],
+      headings: ['members', 'exact for n', "Go's rules and ours", 'crashes each'],
       rows,
       charts: [
         {
           name: 'swim-detection',
           chart: {
             title: 'First detection by some member',
-            description: `Mean periods until a crash is found, by size: ${rows.map((row) => `${row[0]}: ${row[4]}`).join('; ')}.`,
+            description: `Mean periods until a crash is found, by size: ${rows.map((row) => `${row[0]}: ${row[2]}`).join('; ')}.`,
             x: { label: 'members', format: (value) => value.toLocaleString('en-US'), scale: 'log' },
             y: { label: 'periods', format: (value) => value.toFixed(2), show: [1.5, 1.65] },
             marks: [

@@ -3,7 +3,7 @@ import {
   type Estimate,
   proportionEstimate,
 } from '../../packages/simulator/src/statistics/estimate.ts'
-import { type RuleSet, ruleSetNames } from './base.ts'
+import { type RuleSet, ruleSetNames, sharedCell } from './base.ts'
 import type { Experiment } from './experiment.ts'
 import type { FalseDetectionOutcome } from './swim-false-measure.ts'
 
@@ -58,14 +58,12 @@ export const swimFalse: Experiment = {
       estimate !== undefined && estimate.low <= value && value <= estimate.high
     const hits = points.filter(({ found, published }) => inside(found[1], published)).length
     return {
-      headings: ['loss', 'k', 'published', "Go's rules", 'ours', 'inside'],
+      headings: ['loss', 'k', 'published', "Go's rules and ours"],
       rows: points.map(({ loss, indirectChecks, published, found: [go, ours] }) => [
         `${loss * 100} %`,
         String(indirectChecks),
         scientific(published),
-        text(go),
-        text(ours),
-        inside(ours, published) ? 'yes' : 'no',
+        sharedCell(text(go), text(ours)),
       ]),
       charts: [
         {
@@ -116,7 +114,7 @@ export const swimFalse: Experiment = {
           isRequired: true,
         },
       ],
-      size: `${points.reduce((sum, { found: [, ours] }) => sum + (ours?.count ?? 0), 0).toLocaleString('en-US')} probes with our rules, as many with Go's`,
+      size: `${points.reduce((sum, { found: [, ours] }) => sum + (ours?.count ?? 0), 0).toLocaleString('en-US')} probes each`,
       remarks: [],
     }
   },

@@ -67,12 +67,12 @@ export const swimMembers: Experiment = {
     return {
       headings: [
         'rules',
-        'seeds in which all have all 17 at the end',
+        'runs in which all see all at the end',
         'smallest view at the end',
-        'seeds in which nobody was ever failed',
-        'failures of living members in a run',
+        'runs without a false failure',
+        'false failures per run',
       ],
-      rows: [['published (no suspicion)', '', '12 of 17', '', ''], ...rows],
+      rows,
       charts: [],
       claims: [
         {
@@ -81,7 +81,7 @@ export const swimMembers: Experiment = {
           isRequired: true,
         },
       ],
-      size: `${sizes.ours} seeds with our rules, ${sizes.others} with each of the others, ${safetyMs / 60_000} virtual minutes each`,
+      size: `runs of ${safetyMs / 60_000} virtual minutes`,
       remarks: [],
     }
   },
