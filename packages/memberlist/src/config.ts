@@ -310,7 +310,9 @@ export function local(): Settings {
  * @throws MemberlistError ERR_CONFIG with `data: { name, value, expected }` for the first bad one
  */
 export function resolveSettings(given: Optional<Settings>): Settings {
-  const settings = { ...lan() } as Record<string, number | boolean>
+  // No spread: V8 gives each frozen copy that began so a shape of its own, and then discards the
+  // optimized code of the protocol for every further member of the process.
+  const settings: Record<string, number | boolean> = lan()
   for (const name of Object.keys(settingDefinitions) as SettingName[]) {
     const value = given[name]
     if (value === undefined) continue

@@ -273,11 +273,9 @@ export class Members {
 
   private reserve(slot: number, nameId: number): void {
     if (nameId >= this.slotByName.length) {
-      const grown = new Uint32Array(Math.max(nameId + 1, this.slotByName.length * 2))
-      grown.set(this.slotByName)
-      this.slotByName = grown
+      this.slotByName = grow(this.slotByName, new Uint32Array(capacityAbove(nameId)))
     }
-    if (slot >= this.states.length) this.resize(this.states.length * 2)
+    if (slot >= this.states.length) this.resize(capacityAbove(slot))
   }
 
   private resize(capacity: number): void {
@@ -291,6 +289,11 @@ export class Members {
 }
 
 const INITIAL = 16
+
+/** A join sizes the columns exactly, so doubling them for the next member would leave half unused. */
+function capacityAbove(index: number): number {
+  return index + (index >> 2) + INITIAL
+}
 
 function grow<Column extends { set(from: Column): void }>(from: Column, to: Column): Column {
   to.set(from)

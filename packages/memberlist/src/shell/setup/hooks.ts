@@ -31,7 +31,7 @@ export function engineHooks(parts: Parts): Hooks {
     return 'later'
   }
   return {
-    allowsAddress,
+    ...(allowsAddress && { allowsAddress }),
     ...(delegate.alive && { judgeAlive }),
     ...(delegate.choosePartners && { choosePartners: partnerHook(parts) }),
     // If it is too large, the ack goes out without it: one that fits into no packet would make the

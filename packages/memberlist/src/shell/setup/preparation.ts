@@ -22,7 +22,8 @@ interface Checked {
   readonly name: string | undefined
   readonly bind: BindOptions & { readonly host: string }
   readonly security: PacketSecurity
-  readonly allowsAddress: (host: string) => boolean
+  /** Undefined if all are allowed, so that no address has to be turned into text for it. */
+  readonly allowsAddress: ((host: string) => boolean) | undefined
 }
 
 /** @internal The checked options with all defaults filled in. */
@@ -184,11 +185,11 @@ function checkRoom(security: PacketSecurity, settings: Settings): void {
 /** Size of an alive message without name and metadata, with an IPv6 address. */
 const ALIVE_BYTES = 80
 
-function prepareAllowList(networks: readonly string[] = []): (host: string) => boolean {
+function prepareAllowList(networks: readonly string[] = []): Checked['allowsAddress'] {
   if (!Array.isArray(networks)) {
     throw badSetting('cidrsAllowed', networks, 'a list of networks, such as ["10.0.0.0/8"]')
   }
-  if (networks.length === 0) return () => true
+  if (networks.length === 0) return undefined
   const list = new Networks(networks)
   return (host) => list.has(host)
 }
