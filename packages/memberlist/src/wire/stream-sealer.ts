@@ -2,6 +2,7 @@ import { limits } from '../limits.ts'
 import { compress, compressMessage } from './compress.ts'
 import { encryptedLength, encryptInto } from './encryption.ts'
 import { labelOverhead, writeLabel } from './label.ts'
+import { lzwCompress } from './lzw.ts'
 import { LzwEncoder } from './lzw-encoder.ts'
 import { isSealing, type PacketSecurity } from './packet-security.ts'
 import type { RejectionReason } from './rejection.ts'
@@ -14,6 +15,12 @@ import { FRAME_LENGTH, type StreamRole, streamAdditional, writeFrame } from './s
 //
 // The length counts all of `encrypted`. Its additional data are 0a, the length, and the label
 // bytes; in replies too, which carry no label.
+
+const SAMPLES = 8
+/** LZW starts afresh after some 4,000 codes, so a piece of this size stands for those around it. */
+const SAMPLE_BYTES = 4_096
+/** A shorter message is compressed without sampling, which would add too much to its cost. */
+const SAMPLED_FROM_BYTES = 4 * SAMPLES * SAMPLE_BYTES
 
 /**
  * Turns a message into the bytes of a stream, and compresses it in slices, so that a push/pull of a
@@ -54,7 +61,7 @@ export class StreamSealer {
 
   private compress(maxBytes: number): boolean {
     const { message, taken } = this
-    if (!this.security.compression) return true
+    if (!this.security.compression || (taken === 0 && isBetterPlain(message))) return true
     if (message.length <= maxBytes) {
       this.plain = compress(message)
       return true
@@ -86,4 +93,22 @@ export class StreamSealer {
     encryptInto(keyring, encryptionVersion, plain, additional, target, start)
     return [target]
   }
+}
+
+/**
+ * Whether samples of a large message grow when they are compressed. A user state that is already
+ * compressed or encrypted grows by over a third, and costs both sides more CPU than all the rest of
+ * a push/pull. Go compresses it anyway, but reads both forms.
+ */
+function isBetterPlain(message: Uint8Array): boolean {
+  const { length } = message
+  // Samples can mislead, so a message that may fit only when compressed is always tried.
+  const fits = encryptedLength(0, length) <= limits.encryptedStreamBytes
+  if (length < SAMPLED_FROM_BYTES || !fits) return false
+  let compressedBytes = 0
+  for (let index = 0; index < SAMPLES; index++) {
+    const start = Math.floor(((index + 0.5) * length) / SAMPLES)
+    compressedBytes += lzwCompress(message.subarray(start, start + SAMPLE_BYTES)).length
+  }
+  return compressedBytes > SAMPLES * SAMPLE_BYTES
 }

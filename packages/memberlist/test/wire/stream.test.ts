@@ -1,5 +1,7 @@
+import { createCipheriv } from 'node:crypto'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { limits } from '../../src/limits.ts'
 import { Keyring } from '../../src/wire/keyring.ts'
 import type { PacketSecurity } from '../../src/wire/packet-security.ts'
 import { rejectionReasons } from '../../src/wire/rejection.ts'
@@ -168,5 +170,30 @@ describe('a stream', () => {
       ),
       { numRuns: 1_000 },
     )
+  })
+})
+
+describe('a large message, with compression on', () => {
+  const noise = (length: number) =>
+    createCipheriv('aes-128-ctr', keyOf(1), keyOf(2)).update(new Uint8Array(length))
+  const security = securityOf({ compression: true })
+
+  it('goes as it is if its user state would grow', () => {
+    const message = pushPullMessage(200, noise(256 * 1024))
+    expect(Buffer.compare(seal(message, security), message)).toBe(0)
+  })
+
+  it('is compressed if only its beginning would grow', () => {
+    const message = userMessage(Buffer.concat([noise(128 * 1024), new Uint8Array(384 * 1024)]))
+    expect(seal(message, security).length).toBeLessThan(message.length / 2)
+  })
+
+  it('is compressed if it would not fit otherwise, whatever the samples say', () => {
+    const payload = new Uint8Array(limits.encryptedStreamBytes)
+    for (let eighth = 0.5; eighth < 8; eighth++) {
+      payload.set(noise(16_384), (eighth * payload.length) / 8 - 8_192)
+    }
+    const encrypting = { ...security, keyring: new Keyring([keyOf(1)]) }
+    expect(seal(userMessage(payload), encrypting, 'request', 2 ** 20).length).toBeGreaterThan(0)
   })
 })
