@@ -41,7 +41,7 @@ export type StreamRequest =
       readonly timeoutMs: number
     }
   /** A push/pull with one member; see `Engine.beginPushPull`. */
-  | { readonly kind: 'push-pull'; readonly record: NodeRecord; readonly isMembersOnly?: true }
+  | { readonly kind: 'push-pull'; readonly record: NodeRecord; readonly isMembersOnly?: boolean }
   /**
    * Sends this ping, which only the member that it names will answer. If it is answered, joins that
    * address. The engine does not wait for the outcome.

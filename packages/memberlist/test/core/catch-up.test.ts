@@ -84,6 +84,16 @@ describe('a member whose table grows quickly', () => {
     expect(times()).toEqual([999])
   })
 
+  it('does not take the answer of another member for the outstanding one', () => {
+    const { world, me, learn, times } = newcomer()
+    learn(20)
+    world.run(1_000)
+    learn(20)
+    me.engine.beginPushPull(false, undefined).ended(world.now, at(200), 1)
+    world.run(5_000)
+    expect(times()).toEqual([999])
+  })
+
   it('does not ask while it is behind itself', () => {
     const { world, me, joined, times } = newcomer()
     joined(20)

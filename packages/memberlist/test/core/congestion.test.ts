@@ -28,10 +28,10 @@ function crowd(count: number, rules: Rules = ourRules, pushPullIntervalMs = 30_0
   return bench
 }
 
-/** Without the repeats, which `catch-up.test.ts` covers. */
-const exchanges = (me: WorldNode): number[] =>
+/** Without the repeat in the first second, which `catch-up.test.ts` covers. */
+const exchanges = (me: WorldNode): string[] =>
   me.streams.flatMap(({ at, request }) =>
-    request.kind === 'push-pull' && !request.isMembersOnly ? [at] : [],
+    request.kind === 'push-pull' && at > 1_000 ? [request.isMembersOnly ? 'members' : 'all'] : [],
   )
 
 /** How often each name is told from now on, by gossip alone. */
@@ -87,6 +87,16 @@ describe('a congested queue', () => {
     expect(exchanges(me)).toHaveLength(1)
     world.run(20_000)
     expect(exchanges(me)).toHaveLength(1)
+  })
+
+  it('leaves the user state to the usual push/pull, and does not delay that', () => {
+    const { me, world } = crowd(COUNT)
+    world.run(200)
+    me.core.membership.clear()
+    world.run(29_000)
+    expect(exchanges(me)).toEqual(['members'])
+    world.run(1_000)
+    expect(exchanges(me)).toEqual(['members', 'all'])
   })
 
   it('takes no further members that we learn by stream, unless push/pulls are off', () => {

@@ -138,7 +138,7 @@ describe('a push/pull that is not part of a join', () => {
     expect(asked.followUp(second)).toBeUndefined()
   })
 
-  it('carries the user state once, with the question', () => {
+  it("carries the user state once, with the question, and asks for the peer's once", () => {
     const { me, peer } = pair()
     hear([me], alive('new'))
     const asked = me.engine.beginPushPull(false, Buffer.from('state'))
@@ -149,7 +149,9 @@ describe('a push/pull that is not part of a join', () => {
     }
     expect(userStateOf(asked.request)).toBe('state')
     const merge = me.mergeBytes(peer.answer(asked.request.whole()), peer.host, asked)
-    expect(userStateOf(asked.followUp(merge))).toBe('')
+    const followUp = asked.followUp(merge).whole()
+    const second = peer.engine.beginMerge(followUp, 1, followUp.length, me.host)
+    expect([second.userState.length, second.isMembersOnly]).toEqual([0, true])
   })
 })
 

@@ -15,7 +15,7 @@ const CONGESTED_ROUNDS = 25
  *     the usual number.
  *   - an alive message that we hear from others counts as sent by us (see below).
  *   - a new member that we learn of by stream is not queued at all, unless push/pulls are off.
- *   - the next push/pull comes sooner (`Sync.hurry`). The last one follows after the congestion, and
+ *   - there are extra push/pulls (`Sync.hurry`). The last one follows after the congestion, and
  *     brings whatever the fewer copies have missed.
  *
  * Without congestion every message gets all its copies, so that it reaches everybody.

@@ -47,6 +47,7 @@ export class CatchUp {
   private hasGrownSinceRepeat = false
   /** A repeat is under way until it is answered, or until this time. */
   private answerDueAt = LONG_AGO
+  private repeatedWith: string | undefined
   private restsUntil = LONG_AGO
 
   constructor(core: Cluster) {
@@ -63,14 +64,15 @@ export class CatchUp {
     if (++this.added >= MANY_MEMBERS) this.schedule()
   }
 
-  answered(by: Address, durationMs: number, isRepeat: boolean): void {
+  answered(by: Address, durationMs: number): void {
     const { core, partners } = this
     partners.delete(keyOf(by))
     partners.add(keyOf(by))
     const [oldest] = partners
     if (partners.size > REMEMBERED_PARTNERS) partners.delete(oldest)
     this.restsUntil = Math.max(this.restsUntil, core.now + durationMs * REST_PER_DURATION)
-    if (isRepeat) {
+    if (keyOf(by) === this.repeatedWith) {
+      this.repeatedWith = undefined
       this.answerDueAt = LONG_AGO
       if (this.hasGrownSinceRepeat) this.schedule()
     }
@@ -85,6 +87,10 @@ export class CatchUp {
     this.hasGrownSinceRepeat = false
     this.answerDueAt = now + settings.tcpTimeoutMs
     return true
+  }
+
+  asked(member: Address): void {
+    this.repeatedWith = keyOf(member)
   }
 
   mayAsk(member: Address): boolean {

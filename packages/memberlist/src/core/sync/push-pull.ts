@@ -18,7 +18,7 @@ import type { StateMerge } from './state-merge.ts'
  *   2. the peer      sends the parts of its table that differ, and its own digest. A Go member ignores the
  *                    digest and sends everything.
  *   3. we send       only if we know something that the peer does not: a second push/pull with just that, and
- *                    with the peer's own digest, so that it sends nothing back
+ *                    with the peer's own digest, so that it sends nothing back, not even its user state again
  *
  * Each of these is a valid push/pull for Go. The result is the same as if both had sent everything.
  */
@@ -29,24 +29,21 @@ export class PushPull {
   private asked: Uint8Array | undefined
   /** For each member that the peer sent, by slot: whether we know more about it than the peer. */
   private readonly isNews = new Map<number, boolean>()
-  private readonly isMembersOnly: boolean
 
   constructor(core: Core, own: Digest, join: boolean, given: Uint8Array | undefined) {
     const userState = given ?? EMPTY
     this.core = core
-    this.isMembersOnly = given === undefined
     if (join || !core.rules.beyondGo) {
       this.request = new StateEncoder(core, { join, userState })
       return
     }
     const digest = own.of(own.parts)
     this.asked = digest
-    const { isMembersOnly } = this
     this.request = new StateEncoder(core, {
       join,
       userState,
       digest,
-      isMembersOnly,
+      isMembersOnly: given === undefined,
       includes: noMembers,
     })
   }
@@ -57,7 +54,7 @@ export class PushPull {
 
   /** What to send next, after the merge. Undefined: the peer knows all that we know. */
   followUp(merge: StateMerge): StateEncoder | undefined {
-    const { core, asked, isNews, isMembersOnly } = this
+    const { core, asked, isNews } = this
     if (asked === undefined) return undefined
     this.asked = undefined
     if (merge.digest.equals(asked)) return undefined
@@ -75,7 +72,7 @@ export class PushPull {
       join: false,
       userState: EMPTY,
       digest,
-      isMembersOnly,
+      isMembersOnly: true,
       includes,
     })
   }
@@ -83,7 +80,7 @@ export class PushPull {
   /** Call this when the last answer is merged. */
   ended(now: number, by: Address, durationMs: number): void {
     this.core.now = now
-    this.core.sync.answered(by, durationMs, this.isMembersOnly)
+    this.core.sync.answered(by, durationMs)
   }
 
   /** Contradictions count, too: if one was forged, the member itself must hear of it. */

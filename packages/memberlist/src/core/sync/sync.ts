@@ -50,8 +50,9 @@ const NEVER = Number.POSITIVE_INFINITY
  * has missed, and finds members that gossip does not reach. One timer serves whatever is due next:
  *
  *   whom we ask                                  interval               sooner
- *   any member that is alive                     `pushPullIntervalMs`   while gossip is congested
- *   another one, for its members only            none                   while many join (`CatchUp`)
+ *   any member that is alive                     `pushPullIntervalMs`
+ *   any such member, for its members only        none                   while gossip is congested, and
+ *                                                                       while many join (`CatchUp`)
  *   a member that may be missing: one that we    `reconnectIntervalMs`  while we are alone
  *   must verify, one that failed, or a join
  *   address
@@ -89,6 +90,7 @@ export class Sync {
   private readonly toVerify = new Map<string, NodeRecord>()
   private readonly catchUp: CatchUp
   private anybodyAt = NEVER
+  private hurriedAt = NEVER
   private missingAt = NEVER
   /** When the current timer fires. Earlier timers are ignored. */
   private dueAt = NEVER
@@ -114,19 +116,22 @@ export class Sync {
     this.arm()
   }
 
-  /** Gossip is congested: ask any member after a twelfth to a quarter of the usual interval. */
+  /**
+   * Gossip is congested: ask any member after a twelfth to a quarter of the usual interval. The user
+   * state may be large and has no part in that, so it waits for the usual push/pull.
+   */
   hurry(): void {
     const { settings, random, now } = this.core
     const longest = Math.floor(settings.pushPullIntervalMs / 4)
-    if (longest === 0 || this.anybodyAt <= now + longest) return
+    if (longest === 0 || Math.min(this.anybodyAt, this.hurriedAt) <= now + longest) return
     const shortest = Math.floor(longest / 3)
-    this.anybodyAt = now + shortest + random('stagger', longest - shortest + 1)
+    this.hurriedAt = now + shortest + random('stagger', longest - shortest + 1)
     this.arm()
   }
 
   /** A push/pull of ours has ended well. */
-  answered(by: Address, durationMs: number, isRepeat: boolean): void {
-    this.catchUp.answered(by, durationMs, isRepeat)
+  answered(by: Address, durationMs: number): void {
+    this.catchUp.answered(by, durationMs)
     this.arm()
   }
 
@@ -192,6 +197,10 @@ export class Sync {
       this.anybodyAt = now + pushPullIntervalMs(settings.pushPullIntervalMs, clusterSize)
       this.askAnybody()
     }
+    if (this.hurriedAt <= until) {
+      this.hurriedAt = NEVER
+      this.askAnybody(true)
+    }
     if (this.catchUp.dueAt <= until) this.repeat()
     if (this.missingAt <= until) {
       this.missingAt = now + (this.reconnectIntervalMs || NEVER)
@@ -201,7 +210,7 @@ export class Sync {
   }
 
   /** Asks a random member that is alive, preferably one that has answered us before. */
-  askAnybody(): void {
+  askAnybody(isMembersOnly = false): void {
     const { members, self } = this.core
     const isAliveOther = (slot: number): boolean => slot !== self && members.state(slot) === ALIVE
     const hasAnswered = (slot: number): boolean =>
@@ -211,7 +220,11 @@ export class Sync {
       if (drawn.length === 0) members.pick('push-pull-target', 1, drawn, isAliveOther)
     }
     for (const slot of drawn) {
-      this.core.effects.openStream({ kind: 'push-pull', record: members.record(slot) })
+      this.core.effects.openStream({
+        kind: 'push-pull',
+        record: members.record(slot),
+        isMembersOnly,
+      })
     }
   }
 
@@ -224,7 +237,9 @@ export class Sync {
       members.pick('push-pull-target', 1, drawn, fits)
     }
     for (const slot of drawn.slice(0, 1)) {
-      effects.openStream({ kind: 'push-pull', record: members.record(slot), isMembersOnly: true })
+      const record = members.record(slot)
+      this.catchUp.asked(record)
+      effects.openStream({ kind: 'push-pull', record, isMembersOnly: true })
     }
   }
 
@@ -292,7 +307,7 @@ export class Sync {
   }
 
   private arm(): void {
-    const dueAt = Math.min(this.anybodyAt, this.catchUp.dueAt, this.missingAt)
+    const dueAt = Math.min(this.anybodyAt, this.hurriedAt, this.catchUp.dueAt, this.missingAt)
     if (dueAt === this.dueAt) return
     this.dueAt = dueAt
     this.core.effects.setTimer({ kind: 'sync', dueAt }, Math.max(0, dueAt - this.core.now))
