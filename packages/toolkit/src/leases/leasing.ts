@@ -56,7 +56,7 @@ export class Leasing {
     // What the application calls.
     const order = new QueuedLocks(node, { backend, leases, peers, older })
     this.claims = node.add(new Claims(node, joining, backend, new ClaimCalls(node)))
-    this.locks = node.add(new Locks(node, leases, order))
+    this.locks = node.add(new Locks(node, joining, leases, order))
     this.singletons = node.add(new Singletons(node, backend, leases))
 
     this.node = node

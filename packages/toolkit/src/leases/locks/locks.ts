@@ -2,7 +2,7 @@ import { checkName, checkOptionsOf } from '../../common/checks.ts'
 import { checkFunction } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { Feature } from '../../node/feature.ts'
-import { Joining } from '../../node/lifecycle/joining.ts'
+import type { Joining } from '../../node/lifecycle/joining.ts'
 import { tooManyCalls, Waits } from '../../node/load/waits.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Holding } from '../holding.ts'
@@ -36,6 +36,7 @@ export class Locks implements Feature {
   /** It may be replaced until the first call. */
   order: LockOrder
   private readonly node: ClusterNode
+  private readonly joining: Joining
   private readonly waits: Waits
   private readonly host: LockHost
   /** The locks that calls of this process hold or wait for. */
@@ -44,8 +45,9 @@ export class Locks implements Feature {
   private readonly counts = { held: 0, acquired: 0, lost: 0 }
   private hasStopped = false
 
-  constructor(node: ClusterNode, leases: Leases, order: LockOrder) {
+  constructor(node: ClusterNode, joining: Joining, leases: Leases, order: LockOrder) {
     this.node = node
+    this.joining = joining
     this.order = order
     this.waits = new Waits(node)
     this.host = {
@@ -173,7 +175,7 @@ export class Locks implements Feature {
       if (signal !== undefined) wait.watch(signal, () => giveUp(aborted(name, signal)))
       if (timeoutMs === undefined) return
       const check = (): void => {
-        const heldMs = this.node.use(Joining).heldMs(calledAt)
+        const heldMs = this.joining.heldMs(calledAt)
         const leftMs = calledAt + heldMs + timeoutMs - clock.now()
         if (heldMs > 0 && leftMs > 0) wait.limit(Math.ceil(leftMs), check)
         else giveUp(this.late(calls, timeoutMs))
