@@ -1,5 +1,5 @@
 import { type Fleet, isAlive, isReady, type Replica } from './fleet.ts'
-import { type Outage, Outages } from './outages.ts'
+import { isFirewalled, type Outage, Outages } from './outages.ts'
 
 /** The rows of `docs/reference/guarantees.md` that promise less than "once", or than "kept". */
 export const ROWS = [
@@ -136,6 +136,7 @@ export class Excuses {
     const isSplitOff = (outage: Outage): boolean => isWithOneOf(outage, outage.splitOff)
     if (plan.minimum === 1 && this.outages.all.some(isSplitOff)) return ROWS[0]
     if (this.outages.all.some((outage) => isWithOneOf(outage, this.loners))) return ROWS[8]
+    if (this.isWalledOff(first, second)) return ROWS[8]
     const isLostTo = ({ at, by, outage }: Recovery, knower: Replica): boolean =>
       (at >= first.askedAt && knower.endedAt <= at + COLLECT_MS) ||
       (knower === by && (by.state === 'left' || by.state === 'leaving')) ||
@@ -179,6 +180,15 @@ export class Excuses {
 
   wereAllLost(since: number): boolean {
     return this.totalLosses.some((at) => at >= since)
+  }
+
+  /** A newcomer has gone on alone, and no link has since reached a process that knew the claim. */
+  private isWalledOff({ knownSince }: Win, { replica }: Deed): boolean {
+    const { convergedAt } = this.fleet
+    const isNew = ({ startedAt }: Replica): boolean => startedAt >= convergedAt
+    const knowers = [...knownSince.keys()].filter((each) => isAlive(each) && !isNew(each))
+    const hasGoneOnAlone = isNew(replica) && this.loners.some(isNew)
+    return hasGoneOnAlone && knowers.length > 0 && knowers.every(isFirewalled)
   }
 
   private clusterOf(replica: Replica): ReadonlySet<Replica> {

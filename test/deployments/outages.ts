@@ -218,7 +218,7 @@ function isRefusing({ process }: Replica): boolean {
   return process.machine.rejects !== undefined
 }
 
-function isFirewalled({ process }: Replica): boolean {
+export function isFirewalled({ process }: Replica): boolean {
   return process.machine.filteredOutboundPorts.size > 0
 }
 
