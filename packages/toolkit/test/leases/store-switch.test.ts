@@ -174,6 +174,20 @@ describe('a process that joins without the coordinator', () => {
     expect(await newcomer.cluster.lock('y', () => 'ran', { timeoutMs: 100 })).toBe('ran')
   })
 
+  it('costs a holder no lease whose name another has reserved for a moment', async () => {
+    const { world, coordinator, all } = await deployWithCoordinator(3)
+    const lease = await hold(all[2])
+    // Whoever polls reserves the name at the peers until the coordinator has refused it.
+    coordinator.disturb(({ kind }) => ({ answerDelayMs: kind === 'acquire' ? 1_500 : 0 }))
+    const [poller, , holder] = all.map(({ node }) => node.use(Leasing))
+    const late = vi.spyOn(holder.leases, 'renew').mockResolvedValue()
+    await world.join()
+    void poller.leases.acquire(['hearsay:lock:x'])
+    world.after(500, () => late.mockRestore())
+    await world.advance(10_000)
+    expect(lease.signal.aborted).toBe(false)
+  })
+
   it('decides within a second if all is well', async () => {
     const { world, all } = await deployWithCoordinator(3)
     const lease = await hold(all[2])

@@ -90,9 +90,11 @@ export class PeerStore implements LeaseStore {
     return await (this.older.arePresent ? this.older.claim(request, decide, signal) : decide())
   }
 
+  /** @param waits joins the queue for a name that cannot be granted now, until the signal aborts */
   async acquire(
     requests: readonly LeaseRequest[],
     signal: AbortSignal,
+    waits = false,
   ): Promise<(Grant | undefined)[]> {
     // A listener for each of thousands of requests would be slow.
     const askings: Asking[] = []
@@ -101,7 +103,7 @@ export class PeerStore implements LeaseStore {
     }
     signal.addEventListener('abort', abort)
     try {
-      for (const request of requests) askings.push(this.ask(request, false))
+      for (const request of requests) askings.push(this.ask(request, waits))
       const grants = await Promise.all(askings.map(({ granted }) => granted))
       if (!signal.aborted) return grants.map((grant) => grant && { token: grant.token })
       throw this.noQuorum()

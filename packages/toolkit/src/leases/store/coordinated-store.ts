@@ -169,7 +169,8 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   ): Promise<Set<HeldLease>> {
     const { peers } = this
     const missing = leases.filter((lease) => !peers.holds(lease))
-    const reserving = peers.acquire(missing, signal).finally(() => {
+    // A refusal would end the lease, although the peers may only be holding back their grants.
+    const reserving = peers.acquire(missing, signal, true).finally(() => {
       // A release could not free what had not been granted yet.
       for (const lease of missing) if (this.released.has(lease)) void peers.release(lease)
     })
