@@ -62,7 +62,8 @@ export class Leases implements Feature, Holder {
   private hasOldGrant = false
   private cancelTicks: CancelTimer | undefined
   private cancelDeadline: CancelTimer | undefined
-  private isRenewing = false
+  /** Those on their way. An old grant can add one, and each must not start a successor of its own. */
+  private renewals = 0
   /** A renewal is due at once, and until one has succeeded. */
   private isUrgent = false
   private hasStopped = false
@@ -197,7 +198,7 @@ export class Leases implements Feature, Holder {
     }
     const isDue =
       this.isUrgent || now >= since + renewalIntervalMs(this.backend.leaseMs, this.node.leaseMs)
-    if (isDue && live.length > 0 && !this.isRenewing) void this.renew(live)
+    if (isDue && live.length > 0 && this.renewals === 0) void this.renew(live)
   }
 
   private async renew(holdings: readonly Holding[]): Promise<void> {
@@ -207,11 +208,11 @@ export class Leases implements Feature, Holder {
     const limitMs = Math.min(leaseMs / 3, ATTEMPT_MS)
     const { isUrgent } = this
     this.isUrgent = false
-    this.isRenewing = true
+    this.renewals++
     const results = await this.backend
       .decide((store, signal) => store.renew(held, signal), limitMs)
       .catch(messageOf)
-    this.isRenewing = false
+    this.renewals--
     this.problem = typeof results === 'string' ? results : undefined
     if (typeof results === 'string') {
       this.isUrgent ||= isUrgent

@@ -1,3 +1,5 @@
+import { realTimers } from '@hearsay/memberlist/internal'
+
 /** The numbers are those of the pool for real databases. */
 const CONNECTIONS = 4
 const CALL_TIMEOUT_MS = 10_000
@@ -36,7 +38,9 @@ export class VirtualPool {
       const queue = isUrgent ? this.urgent : this.ordinary
       const end = (): void => {
         signal?.removeEventListener('abort', giveUp)
-        if (this.running.delete(call)) this.dispatch()
+        if (!this.running.delete(call)) return
+        if (this.urgent.size > 0) this.dispatch()
+        else realTimers.nextTick(() => this.dispatch())
       }
       const ifOpen = (task: () => unknown) => (): void => {
         if (queue.has(call) || this.running.has(call)) task()

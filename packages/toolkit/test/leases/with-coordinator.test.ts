@@ -52,6 +52,45 @@ describe('leaseMs', () => {
   })
 })
 
+describe('a grant that is old when it is read', () => {
+  it.each([
+    { first: 'the grant', delaysMs: { acquire: 10, claim: 20, renew: 30 } },
+    { first: 'the renewal', delaysMs: { renew: 10, acquire: 20, claim: 30 } },
+  ])('costs no lease in long steps, if $first is answered first', async ({ delaysMs }) => {
+    const { world, coordinator, all } = await deployWithCoordinator(1, { leaseMs: 8_000 })
+    const [process] = all
+    const leases: Lease[] = []
+    const keep = (lease: Lease) => leases.push(lease) && untilAborted(lease)
+    process.cluster.singleton('s', keep)
+    await world.advance(1_000)
+    coordinator.disturb(({ kind }) => ({ delayMs: delaysMs[kind] }))
+    // From the second step on, a renewal is always on its way.
+    await process.work(3_200)
+    await process.turn()
+    process.cluster.lock('x', keep).catch(() => undefined)
+    await world.settle()
+    // They wait for connections, and take each that becomes free.
+    for (let key = 0; key < 30; key++) void process.cluster.claim(`job ${key}`, anHour)
+    await world.settle()
+    for (let step = 0; step < 6; step++) {
+      await process.work(3_200)
+      await process.turn()
+    }
+    expect(leases.map(({ signal }) => signal.aborted)).toEqual([false, false])
+  })
+
+  it('leaves one renewal at a time, and the other connections for claims', async () => {
+    const { world, coordinator, all } = await deployWithCoordinator(1, { leaseMs: 6_000 })
+    const [{ cluster }] = all
+    coordinator.disturb(({ kind }) => ({ answerDelayMs: kind === 'acquire' ? 1_600 : 300 }))
+    for (let lock = 0; lock < 5; lock++) {
+      cluster.lock(`lock ${lock}`, forever).catch(() => undefined)
+      await world.advance(2_000)
+    }
+    expect(await cluster.claim('job', { ...anHour, timeoutMs: 1_000 })).toBe(true)
+  })
+})
+
 describe('calls get a lock in the order in which they were made', () => {
   it.each(['aaaab', 'ababab', 'aabbaabb', 'abcabccba', 'aabcaacb'])('%s', async (callers) => {
     const { world, all } = await deployWithCoordinator(3)

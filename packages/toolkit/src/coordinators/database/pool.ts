@@ -1,4 +1,4 @@
-import { backoff, systemClock } from '@hearsay/memberlist/internal'
+import { backoff, realTimers, systemClock } from '@hearsay/memberlist/internal'
 import { Condition } from '../../common/timing.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { refusalPauseMs } from '../circuit-breaker.ts'
@@ -275,7 +275,9 @@ export class Pool<Connection extends PooledConnection> {
 
   private release(connection: Connection): void {
     if (!connection.isClosed) this.idle.push(connection)
-    this.dispatch()
+    // The answer may call for a renewal, which has to be sent before the application blocks again.
+    if (this.urgent.size > 0) this.dispatch()
+    else realTimers.nextTick(() => this.dispatch())
     this.cancelTrim ??= systemClock.after(IDLE_MS, () => this.trim())
   }
 
