@@ -136,6 +136,8 @@ for (const [release, path] of [
     ])
     await ours.keys.install(NEW)
     await ours.keys.use(NEW)
+    // After a stall, a ping under the old key may still wait to be read. This gives it a round trip.
+    assert.equal((await ours.keys.list()).get('go').keys.length, 2)
     await ours.keys.remove(OLD)
     assert.deepEqual((await ours.keys.list()).get('go').keys, [base64(NEW)])
     assert.deepEqual(keys.read(), [base64(NEW)])
