@@ -140,6 +140,26 @@ describe('a claim stays taken', () => {
     expect(await winners([all[1]], 'report')).toBe(0)
   })
 
+  it('when all that know it leave together, while their links are cut for a while', async () => {
+    const { world, all } = await deploy(3)
+    await winners(all, 'report')
+    await world.advance(1_000)
+    const filters = all.flatMap(({ machine }) => [
+      machine.filteredPorts,
+      machine.filteredOutboundPorts,
+    ])
+    for (const ports of filters) ports.add(LINK_PORT)
+    for (const { machine } of all) machine.resetConnections()
+    const next = world.start()
+    await world.advance(5_000)
+    world.after(7_000, () => {
+      for (const ports of filters) ports.clear()
+    })
+    await Promise.all(all.map((each) => each.stop()))
+    await world.during(next.started)
+    expect([await winners([next], 'report'), await winners([next], 'new')]).toEqual([0, 1])
+  })
+
   it('or else the process that leaves with it warns', async () => {
     const { world, all } = await deploy(2)
     world.partition([all[0]])

@@ -98,11 +98,14 @@ export class ClaimHandover implements Feature {
 
   /** Whether a process that stays has all the claims of this one. */
   private get isSafe(): boolean {
-    const { log, replication, epochs, merging } = this.driver.machine
+    const { driver } = this
+    const { log, replication, epochs, merging } = driver.machine
     const leader = epochs.current?.acceptors[0]
     const hasAll = (id: string): boolean =>
       replication.hasDelivered(id) || (id === leader && !merging.hasUnoffered)
-    return log.size === 0 || this.successors.some(hasAll) || this.older.hasCopy
+    // Without a link, we would not hear that it is leaving too.
+    const staying = this.successors.filter((id) => driver.statusOf(id) !== 'unreachable')
+    return log.size === 0 || staying.some(hasAll) || this.older.hasCopy
   }
 
   private patienceMs(since: number): number {
