@@ -166,8 +166,10 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
   /** The errors that the manual allows without a fault. */
   const isExpected = ({ code, cause }: HearsayError, { isFaulty }: Kind, deed: Deed): boolean => {
     const isBroken = (cause as { code?: string } | undefined)?.code === 'BROKEN'
-    // Below the minimum, and for a lease afterwards, no object opens.
-    if (code === 'ERR_TIMEOUT' && fleet.fewestReady < fleet.plan.minimum) return true
+    // Below the minimum, and for a lease afterwards, no object opens. A relay waits for one, and
+    // its own object may have to close meanwhile.
+    const hasWaited = code === 'ERR_TIMEOUT' || (code === 'ERR_ABORTED' && deed === 'relay')
+    if (hasWaited && fleet.fewestReady < fleet.plan.minimum) return true
     if (isFaulty === true) return isBroken || (deed === 'hang' && code === 'ERR_LEASE_LOST')
     if (deed === 'deaf poll') return code === 'ERR_ABORTED' || code === 'ERR_TIMEOUT'
     return deed === 'throw' && isBroken
