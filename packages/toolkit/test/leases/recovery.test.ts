@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { Leasing } from '../../src/leases/leasing.ts'
 import { nameOf } from '../../src/leases/peers/protocol.ts'
 import {
@@ -215,6 +215,26 @@ describe('a process that no link reaches', () => {
       await world.during(Promise.all(all.slice(0, count).map((each) => each.work(6_000))))
       expect(await winners(all, 'after', { ttlMs: 15_000 })).toBe(1)
     })
+  })
+
+  it('is waited for if it may have the last copy of a claim, also with a minimum', async () => {
+    const { world } = await deploy(0)
+    const all = [1, 2, 3].map(() => world.start({ minimum: 2 }))
+    await world.advance(10_000)
+    const { acceptors } = all[0].node.use(Leasing).driver.machine.epochs.current
+    const [leader, follower, last] = acceptors.map((id) =>
+      all.find(({ name }) => name === nameOf(id)),
+    )
+    expect(await winners([last], 'report')).toBe(1)
+    await world.advance(1_000)
+    for (const each of all) vi.spyOn(each.node.use(Leasing).driver, 'send').mockReturnValue()
+    const newcomers = [1, 2].map(() => world.start({ minimum: 2 }))
+    await world.advance(500)
+    firewall(last)
+    leader.powerOff()
+    follower.powerOff()
+    await world.advance(80_000)
+    expect(await winners(newcomers, 'report')).toBe(0)
   })
 
   it('is waited for by newcomers, because it may be deciding alone', async () => {

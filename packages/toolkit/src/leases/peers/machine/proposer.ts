@@ -199,7 +199,9 @@ export class Proposer {
     if (liveness.isWaking || [...this.answers.values()].some(({ objects }) => objects)) return false
     const [leader] = epoch.acceptors
     const left = epoch.acceptors.filter((id) => !liveness.isLost(id))
-    return left.length < majorityOf(epoch) && (!left.includes(leader) || this.hasAnswered(leader))
+    // The leader has all claims. Without it, any acceptor may have the last copy of one.
+    const awaited = left.includes(leader) ? [leader] : left
+    return left.length < majorityOf(epoch) && awaited.every((id) => this.hasAnswered(id))
   }
 
   private hasAnswered(id: string): boolean {
