@@ -21,6 +21,7 @@ import { Singletons } from './singletons/singletons.ts'
 import { Backend } from './store/backend.ts'
 import { CoordinatedStore } from './store/coordinated-store.ts'
 import { Grants } from './store/grants.ts'
+import { HiddenHolders } from './store/hidden-holders.ts'
 import { Releases } from './store/releases.ts'
 
 /** Puts claims, singletons and locks together, from the store upwards. */
@@ -49,7 +50,8 @@ export class Leasing {
     const peers = new PeerStore(node, joining, driver, older)
 
     // The store in use, and the leases that this process holds there.
-    const backend = node.add(new Backend(node, joining, peers))
+    const hidden = node.add(new HiddenHolders(node))
+    const backend = node.add(new Backend(node, joining, peers, hidden))
     const grants = new Grants(clock, backend)
     const leases = node.add(new Leases(node, { backend, grants, clock, writes }))
 

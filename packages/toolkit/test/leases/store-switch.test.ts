@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { Lease } from '../../src/index.ts'
 import { Leasing } from '../../src/leases/leasing.ts'
-import { STORE } from '../../src/leases/peers/protocol.ts'
+import { NEWCOMER_WAIT, STORE } from '../../src/leases/peers/protocol.ts'
 import { StoreUse } from '../../src/runtime/member/messages.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
@@ -98,6 +98,39 @@ describe('a process that joins without the coordinator', () => {
     await world.during(Promise.all([holding, newcomer.cluster.lock('x', work)]))
     expect(events).toEqual(['begins', 'ends', 'begins', 'ends'])
   })
+
+  it('nor with one that gossip hides from it, of which it tells later newcomers', async () => {
+    const { world, all } = await deployWithCoordinator(3)
+    const lease = await hold(all[2])
+    const heal = world.partition([all[2]])
+    const suspects = ({ node }) => new Promise((resolve) => node.membership.suspicions.add(resolve))
+    await world.during(Promise.all([suspects(all[0]), suspects(all[1])]))
+    world.after(2_500, heal)
+    const newcomer = await world.join()
+    const { membership, state } = newcomer.node
+    expect(membership.get(all[2].name)).toBeUndefined()
+    expect(state.get(newcomer.name, NEWCOMER_WAIT)).toBeGreaterThan(10_000)
+    expect(await takeOver(newcomer, lease, 40_000)).not.toBe('shared')
+    await world.advance(40_000)
+    expect(state.get(newcomer.name, NEWCOMER_WAIT)).toBeUndefined()
+    expect(await newcomer.cluster.lock('y', () => 'ran', { timeoutMs: 1_000 })).toBe('ran')
+  })
+
+  it.each([0, 60_000])(
+    'nor, with a minimum, with one that was split off %i ms before',
+    async (beforeMs) => {
+      const { world } = await deploy(0)
+      const options = { minimum: 3, coordinator: world.coordinator() }
+      const all = [1, 2, 3, 4].map(() => world.start(options))
+      await world.advance(10_000)
+      const lease = await hold(all[3])
+      world.partition([all[3]])
+      await world.advance(beforeMs)
+      expect(lease.signal.aborted).toBe(false)
+      const newcomer = await world.join({ minimum: 3 })
+      expect(await takeOver(newcomer, lease, 60_000)).toBe('alone')
+    },
+  )
 
   it.each([
     { release: 'this release', prepare: () => undefined, outcome: 'alone' },

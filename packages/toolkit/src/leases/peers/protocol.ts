@@ -4,6 +4,8 @@
 export const MESSAGES = 'hearsay:leases'
 /** The entry of the member state that says which store a process uses. Version 0.1 has none. */
 export const STORE = 'lease-store'
+/** How long a newcomer without a coordinator has to wait, in ms. See `HiddenHolders`. */
+export const NEWCOMER_WAIT = 'newcomer-wait'
 /** The entry of the member state in which a leader announces its epoch. */
 export const ANNOUNCEMENT = 'lease-leader'
 /** The entry of the member state that names the lineage whose leader has a process's claims. */

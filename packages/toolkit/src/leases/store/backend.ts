@@ -10,6 +10,7 @@ import { ClaimsFullError, type PeerStore } from '../peers/peer-store.ts'
 import { STORE } from '../peers/protocol.ts'
 import { attempt } from './attempt.ts'
 import { type CoordinatedStore, processesWith } from './coordinated-store.ts'
+import type { HiddenHolders } from './hidden-holders.ts'
 import type { HeldLease, LeaseStore } from './lease-store.ts'
 import { PeersGate, usesPeers } from './peers-gate.ts'
 import { OtherStoreError } from './store-agreement.ts'
@@ -37,6 +38,7 @@ export class Backend implements Feature {
   private readonly node: ClusterNode
   private readonly joining: Joining
   private readonly peers: PeerStore
+  private readonly hidden: HiddenHolders
   private store: Decider
   private releaser: Releaser
   private coordinator:
@@ -52,10 +54,11 @@ export class Backend implements Feature {
   /** When the first call began that was made since the store last settled one. */
   private awaitedSince: number | undefined
 
-  constructor(node: ClusterNode, joining: Joining, peers: PeerStore) {
+  constructor(node: ClusterNode, joining: Joining, peers: PeerStore, hidden: HiddenHolders) {
     this.node = node
     this.joining = joining
     this.peers = peers
+    this.hidden = hidden
     this.store = peers
     this.releaser = peers
   }
@@ -103,7 +106,7 @@ export class Backend implements Feature {
 
   start(): void {
     if (this.coordinator) this.coordinator.store.start()
-    else this.gate = new PeersGate(this.node, this.peers)
+    else this.gate = new PeersGate(this.node, this.peers, this.hidden)
     this.node.state.set(STORE, this.coordinator === undefined ? 'peers' : 'coordinator')
   }
 

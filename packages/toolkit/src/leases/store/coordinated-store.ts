@@ -12,7 +12,7 @@ import { STORE } from '../peers/protocol.ts'
 import { attempt } from './attempt.ts'
 import type { ClaimRequest, Grant, HeldLease, LeaseRequest, LeaseStore } from './lease-store.ts'
 import { usesPeers } from './peers-gate.ts'
-import { StoreAgreement } from './store-agreement.ts'
+import { reachesMinimum, StoreAgreement } from './store-agreement.ts'
 
 const TICK_MS = 500
 const COPIES_AT_ONCE = 16
@@ -78,6 +78,8 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   /** Whether some process still relies on the peers. */
   get isSwitching(): boolean {
     if (this.listsPeersUser) return true
+    // On the smaller side of a split, only the coordinator's record shows a change of store.
+    if (this.agreement?.record?.isEstablished === false && !reachesMinimum(this.node)) return true
     return processesWith(this.node, (store) => store !== 'coordinator').length > 0
   }
 

@@ -1,10 +1,11 @@
 // Two holders exclude each other only if they ask the same store. So each process says which store it
 // relies on, and it says so by gossip, which still works when links are cut.
-import { text } from '../../common/shapes.ts'
+import { amount, text } from '../../common/shapes.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { type PlainMember, STUCK_MS, StoreUse } from '../../runtime/member/messages.ts'
 import type { PeerStore } from '../peers/peer-store.ts'
-import { STORE } from '../peers/protocol.ts'
+import { NEWCOMER_WAIT, STORE } from '../peers/protocol.ts'
+import type { HiddenHolders } from './hidden-holders.ts'
 
 /** A block that is shorter never costs safety, however short the lease is. */
 const SHORTEST_WAIT_MS = 10_000
@@ -27,20 +28,29 @@ interface Reliant {
 export class PeersGate {
   private readonly node: ClusterNode
   private readonly peers: PeerStore
+  private readonly hidden: HiddenHolders
   /** By name. Bound: the members that gossip lists, or has listed within a lease. */
   private readonly reliants = new Map<string, Reliant>()
   private hasSeenCoordinator = false
   private announcedAt = Number.POSITIVE_INFINITY
+  /** The wait for members that only the others know of. It begins with the announcement. */
+  private toldMs = 0
 
-  constructor(node: ClusterNode, peers: PeerStore) {
+  constructor(node: ClusterNode, peers: PeerStore, hidden: HiddenHolders) {
     const { membership, state, view } = node
     this.node = node
     this.peers = peers
+    this.hidden = hidden
     membership.present.add((member) => this.note(member))
     membership.absent.add((name, how) => this.noteAbsent(name, how))
     state.watch(STORE, text, (_member, _id, store) => {
       this.hasSeenCoordinator ||= !usesPeers(store)
       if (this.hasSeenCoordinator) this.update()
+    })
+    state.watch(NEWCOMER_WAIT, amount, (_member, _id, waitMs = 0) => {
+      if (waitMs <= this.toldMs || node.clock.now() >= this.announcedAt + waitMs) return
+      this.toldMs = waitMs
+      this.passOn()
     })
     view.changes.add(() => this.update())
   }
@@ -54,7 +64,12 @@ export class PeersGate {
         return `${name} may hold leases at a coordinator, and has yet to register them with the peers.`
       }
     }
-    return undefined
+    if (this.toldMs === 0 || clock.now() >= this.announcedAt + this.toldMs) return undefined
+    return 'A process that gossip does not list may hold leases at a coordinator.'
+  }
+
+  private passOn(): void {
+    if (this.toldMs > 0) this.hidden.passOn(this.toldMs, this.announcedAt + this.toldMs)
   }
 
   /** A process that cannot decide anyway announces nothing, and so costs the coordinator's users nothing. */
@@ -70,6 +85,7 @@ export class PeersGate {
     if (!hasJoined || this.peers.isOutnumbered) return
     this.announcedAt = clock.now()
     membership.announceStore({ storeUse: StoreUse.peers })
+    this.passOn()
   }
 
   /** A member that stands still has to be able to hear of this process before it goes on. */

@@ -87,8 +87,10 @@ export class StoreAgreement {
     this.copyCheck.update()
     // Another process may establish the store while this one waits for its peers.
     const isAwaited = !this.isAnnounced || (phase === 'joining' && !this.record?.isEstablished)
+    // The other side of a split may take the mark back.
+    const isDue = isAwaited || !reachesMinimum(this.node)
     const intervalMs = this.strangers.length > 0 ? REFRESH_IN_CONFLICT_MS : REFRESH_MS
-    if (!isStarted || (!isAwaited && clock.now() < this.readAt + intervalMs)) return
+    if (!isStarted || (!isDue && clock.now() < this.readAt + intervalMs)) return
     this.read().catch(() => undefined)
   }
 
@@ -253,6 +255,12 @@ export class StoreAgreement {
       : ''
     return `This process uses ${shown(own)}, unlike ${listNames(names)} with ${shown(first)}, so ${outcome} no claim, singleton or lock.${cause} Give all processes the same database and schema, or the same namespace.`
   }
+}
+
+/** It goes by the links, which notice a split long before gossip does. */
+export function reachesMinimum(node: ClusterNode): boolean {
+  const { minimum, view } = node
+  return minimum === 1 || view.joined.filter(({ name }) => node.canReach(name)).length >= minimum
 }
 
 /** It is part of the wire. */

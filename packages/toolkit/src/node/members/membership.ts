@@ -46,6 +46,8 @@ export class Membership {
   readonly failsEarly: Emitter<[name: string]>
   /** Emits when such a member has not come back in time. */
   readonly staysFailed: Emitter<[name: string]>
+  /** Emits when a member is suspected, or has refuted that. */
+  readonly suspicions: Emitter<[name: string, isSuspected: boolean]>
   /** Emits when a process of another application has contacted us. */
   readonly otherApps: Emitter<[host: string | undefined]>
   /** Emits when another process says that this one lacks its writes to maps. */
@@ -82,6 +84,7 @@ export class Membership {
     this.absent = new Emitter(failed)
     this.failsEarly = new Emitter(failed)
     this.staysFailed = new Emitter(failed)
+    this.suspicions = new Emitter(failed)
     this.otherApps = new Emitter(failed)
     this.notices = new Emitter(failed)
     this.emitters = {
@@ -236,6 +239,9 @@ export class Membership {
         return
       case 'stays-failed':
         this.staysFailed.emit(message.name)
+        return
+      case 'suspicion':
+        this.suspicions.emit(message.name, message.isSuspected)
         return
       case 'joined':
         this.joins.get(message.id)?.(message.report)

@@ -147,6 +147,11 @@ export class MemberHost {
       this.tell({ type: 'absent', name, how: 'failed', isProvisional })
       if (isProvisional) this.countDown(name, provisionalMs)
     })
+    for (const event of ['suspect', 'alive'] as const) {
+      list.on(event, ({ member: { name } }) => {
+        this.tell({ type: 'suspicion', name, isSuspected: event === 'suspect' })
+      })
+    }
     // The caller that gave us the member already listens to its warnings.
     if (this.given !== undefined) return
     let hasWarnedOfUdp = false

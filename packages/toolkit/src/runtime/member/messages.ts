@@ -110,6 +110,7 @@ export type FromMember =
       readonly isProvisional?: boolean
     }
   | { readonly type: 'stays-failed'; readonly name: string }
+  | { readonly type: 'suspicion'; readonly name: string; readonly isSuspected: boolean }
   /** An attempt to join is over. If it reached anybody, the members are already known. */
   | {
       readonly type: 'joined'

@@ -1,0 +1,78 @@
+import type { Feature } from '../../node/feature.ts'
+import type { ClusterNode } from '../../node/node.ts'
+import { StoreUse } from '../../runtime/member/messages.ts'
+import type { CancelTimer } from '../../runtime/runtime.ts'
+import { NEWCOMER_WAIT } from '../peers/protocol.ts'
+
+/** The time for a process that is cut off to learn from its coordinator that the store changes. */
+const NOTICE_MS = 3_000
+/** With `minimum`, a split of any length must be safe. Without it, a long one has two sides anyway. */
+const SPLIT_MS = 3_600_000
+
+interface Wait {
+  readonly waitMs: number
+  readonly until: number
+}
+
+/**
+ * Gossip tells a newcomer nothing of a member that is suspected or has failed, although that may still
+ * hold leases at a coordinator. So the others tell a newcomer without one how long it has to wait.
+ */
+export class HiddenHolders implements Feature {
+  private readonly node: ClusterNode
+  /** For the listed members that rely on a coordinator alone. */
+  private readonly leasesMs = new Map<string, number>()
+  /** By name. Bound: the members that gossip lists, or that failed in the last hour. */
+  private readonly waits = new Map<string, Wait>()
+  private cancelRefresh: CancelTimer | undefined
+
+  constructor(node: ClusterNode) {
+    const { membership } = node
+    this.node = node
+    membership.present.add(({ name, storeUse }) => {
+      this.waits.delete(name)
+      this.leasesMs.delete(name)
+      if (storeUse >= StoreUse.coordinator) this.leasesMs.set(name, 2 ** storeUse * 1_000)
+      else this.publish()
+    })
+    membership.suspicions.add((name, isSuspected) => {
+      if (isSuspected) this.hide(name, Number.POSITIVE_INFINITY)
+      else this.waits.delete(name)
+    })
+    membership.absent.add((name, how) => {
+      if (how === 'left') this.waits.delete(name)
+      else this.hide(name, node.minimum > 1 ? SPLIT_MS : 0)
+      this.leasesMs.delete(name)
+    })
+  }
+
+  /** This process was told to wait. Those that told it may be gone when the next newcomer arrives. */
+  passOn(waitMs: number, until: number): void {
+    this.waits.set(this.node.self.name, { waitMs, until })
+    this.publish()
+  }
+
+  stop(): void {
+    this.cancelRefresh?.()
+  }
+
+  private hide(name: string, atLeastMs: number): void {
+    const leaseMs = this.leasesMs.get(name)
+    if (leaseMs === undefined) return
+    const now = this.node.clock.now()
+    for (const [other, { until }] of this.waits) if (until <= now) this.waits.delete(other)
+    const waitMs = leaseMs + NOTICE_MS
+    this.waits.set(name, { waitMs, until: now + Math.max(waitMs, atLeastMs) })
+  }
+
+  private publish(): void {
+    const { clock, state } = this.node
+    let longestMs = 0
+    for (const { waitMs, until } of this.waits.values()) {
+      longestMs = Math.max(longestMs, Math.min(waitMs, until - clock.now()))
+    }
+    this.cancelRefresh?.()
+    state.set(NEWCOMER_WAIT, longestMs > 0 ? Math.ceil(longestMs) : undefined)
+    if (longestMs > 0) this.cancelRefresh = clock.after(longestMs, () => this.publish())
+  }
+}
