@@ -129,6 +129,14 @@ export class Excuses {
     const isOnEachSide = (outage: Outage): boolean =>
       outage.isLongSplit && first.doneAt >= outage.from && separates(outage, outage.cut)
     if (plan.minimum === 1 && this.outages.all.some(isOnEachSide)) return ROWS[0]
+    const isNeverCopied = (outage: Outage): boolean =>
+      outage.isLongSplit &&
+      outage.interruptsJoin &&
+      first.doneAt < outage.from &&
+      [...first.knownSince].every(
+        ([knower, since]) => since > outage.from || separates(outage, outage.cut, knower),
+      )
+    if (plan.minimum === 1 && this.outages.all.some(isNeverCopied)) return ROWS[0]
     const isWithOneOf = (outage: Outage, newcomers: Iterable<Replica>): boolean =>
       outage.isLongSplit &&
       [...first.knownSince.keys()].some((knower) => separates(outage, outage.cut, knower)) &&

@@ -48,9 +48,10 @@ export function health({ fleet, fail }: Context): Checker {
     const closed = alive.filter(({ process }) => process.machine.filteredPorts.has(LINK_PORT))
     if (closed.length < 2) portsOpenAt = now
     if (now - portsOpenAt < NOTICE_MS) return
-    const unaware = closed.find(
-      (each) => each.stall.until < portsOpenAt && statusOf(each) === 'healthy',
-    )
+    // A process that counts all others as failed has nobody to link to.
+    const unaware = closed
+      .filter(({ cluster, state }) => state !== 'starting' && cluster.members.length > 1)
+      .find((each) => each.stall.until < portsOpenAt && statusOf(each) === 'healthy')
     if (unaware) fail(`${unaware.id} is healthy although the link ports are closed`)
   }
 
