@@ -254,6 +254,26 @@ describe('a process that joins without the coordinator', () => {
   })
 })
 
+it('a process that slept through the switch to a coordinator repeats nothing', async () => {
+  const { world } = await deploy(0)
+  const old = [1, 2, 3].map(() => world.start({ minimum: 2 }))
+  await world.advance(10_000)
+  const [sleeper, ...others] = old
+  const options = { minimum: 2, coordinator: world.coordinator() }
+  sleeper.pause(60_000)
+  const { cluster } = await world.join(options)
+  const holder = await world.join(options)
+  for (const each of others) await each.stop()
+  await world.advance(30_000)
+  expect(await cluster.claim('job', anHour)).toBe(true)
+  const lease = await hold(holder)
+  await world.during(sleeper.turn())
+  const tries = [sleeper.cluster.claim('job', anHour), takeOver(sleeper, lease, 30_000)]
+  expect(await world.during(Promise.all(tries))).toEqual([false, 'ERR_TIMEOUT'])
+  expect(sleeper.warnings).toContainEqual(expect.stringContaining('Set HEARSAY_COORDINATOR'))
+  expect(await sleeper.cluster.lock('y', () => 'ran')).toBe('ran')
+})
+
 describe('a process that joins with a coordinator', () => {
   it('does not win a claim that expired at the peers while its call waited', async () => {
     const { world, all } = await deploy(1)

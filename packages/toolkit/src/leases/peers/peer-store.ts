@@ -31,8 +31,16 @@ export interface Asking {
   readonly cancel: () => void
 }
 
+/** Says why what the peers have decided may not be used, because others use a coordinator. */
+export interface Gate {
+  readonly obstacle: string | undefined
+  readonly obstacleToClaims: string | undefined
+}
+
 /** The default store: the oldest processes decide. It turns calls into inputs of the state machine. */
 export class PeerStore implements LeaseStore {
+  /** Set in a process without a coordinator. A request can outlast the check before it. */
+  gate: Gate | undefined
   private readonly node: ClusterNode
   private readonly joining: Joining
   private readonly driver: Driver
@@ -75,6 +83,7 @@ export class PeerStore implements LeaseStore {
 
   async claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean> {
     this.checkCompany()
+    failAt(this.gate?.obstacleToClaims)
     const decide = async (): Promise<boolean> => {
       // A winner keeps its own claim.
       const outcome = this.driver.hasRoom('copy')
@@ -82,6 +91,7 @@ export class PeerStore implements LeaseStore {
             machine.claims.claim(request, done),
           )
         : 'full'
+      if (outcome === 'won') failAt(this.gate?.obstacleToClaims)
       if (outcome !== 'full') return outcome === 'won'
       throw new ClaimsFullError(
         'The acceptors remember as many claims as they can; give them a shorter `ttlMs`.',
@@ -176,6 +186,9 @@ export class PeerStore implements LeaseStore {
       if (outcome === 'full') throw new Error('The acceptors hold as many leases as they can.')
       if (outcome === 'late') throw new Error('This process was too busy to use the lease in time.')
       if (outcome === 'refused' || isCancelled) return undefined
+      const obstacle = known === undefined ? this.gate?.obstacle : undefined
+      if (obstacle !== undefined) this.giveUp(ticket)
+      failAt(obstacle)
       this.granted.set(request.name, { holder: request.holder, ticket })
       if (older.arePresent) {
         const raise = async (floor: number): Promise<boolean> =>
@@ -251,4 +264,8 @@ export class PeerStore implements LeaseStore {
   private get acceptors(): string[] {
     return this.driver.machine.epochs.current?.acceptors.map(nameOf) ?? []
   }
+}
+
+function failAt(obstacle: string | undefined): void {
+  if (obstacle !== undefined) throw new Error(obstacle)
 }

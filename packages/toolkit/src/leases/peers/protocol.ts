@@ -6,6 +6,8 @@ export const MESSAGES = 'hearsay:leases'
 export const STORE = 'lease-store'
 /** How long a newcomer without a coordinator has to wait, in ms. See `HiddenHolders`. */
 export const NEWCOMER_WAIT = 'newcomer-wait'
+/** With the name of a member: a coordinator has decided claims while that one was not listed. */
+export const MISSED_CLAIMS = 'missed-claims:'
 /** The entry of the member state in which a leader announces its epoch. */
 export const ANNOUNCEMENT = 'lease-leader'
 /** The entry of the member state that names the lineage whose leader has a process's claims. */

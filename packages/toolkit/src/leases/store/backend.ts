@@ -44,7 +44,6 @@ export class Backend implements Feature {
   private coordinator:
     | { readonly name: string; readonly store: CoordinatedStore; close(): Promise<void> }
     | undefined
-  private gate: PeersGate | undefined
   private failure:
     | { readonly error: unknown; readonly since: number; readonly at: number }
     | undefined
@@ -106,7 +105,7 @@ export class Backend implements Feature {
 
   start(): void {
     if (this.coordinator) this.coordinator.store.start()
-    else this.gate = new PeersGate(this.node, this.peers, this.hidden)
+    else this.peers.gate = new PeersGate(this.node, this.peers, this.hidden)
     this.node.state.set(STORE, this.coordinator === undefined ? 'peers' : 'coordinator')
   }
 
@@ -138,7 +137,7 @@ export class Backend implements Feature {
     const mayDecide = (hasJoined && !isUnsure) || (this.needsNoPeers && hasResolved)
     if (!mayDecide) return this.lookupProblem ?? 'This process has not joined yet.'
     const present = view.active.length + (hasJoined ? 0 : 1)
-    if (present >= minimum) return this.gate?.obstacle
+    if (present >= minimum) return this.peers.gate?.obstacle
     return `Only ${present} of the ${minimum} processes that \`minimum\` asks for are present.`
   }
 

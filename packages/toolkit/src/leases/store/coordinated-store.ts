@@ -8,7 +8,7 @@ import type { CoordinatorConnection } from '../coordinator.ts'
 import type { Holding } from '../holding.ts'
 import type { ClaimEntry } from '../peers/machine/messages.ts'
 import type { PeerStore } from '../peers/peer-store.ts'
-import { STORE } from '../peers/protocol.ts'
+import { MISSED_CLAIMS, STORE } from '../peers/protocol.ts'
 import { attempt } from './attempt.ts'
 import type { ClaimRequest, Grant, HeldLease, LeaseRequest, LeaseStore } from './lease-store.ts'
 import { usesPeers } from './peers-gate.ts'
@@ -45,6 +45,10 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   private mixedUntil = Number.NEGATIVE_INFINITY
   /** When it was last found switching. */
   private switchingAt = Number.NEGATIVE_INFINITY
+  /** It has been the only store, with no process that relied on the peers. */
+  private hasBeenAlone = false
+  /** A store that was never marked as established, nor used beside the peers, is not changing. */
+  private mayChange = false
   private storeUse: number = StoreUse.unknown
   private readonly released = new WeakSet<HeldLease>()
   private renewalsAtPeers = 0
@@ -67,6 +71,13 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     node.membership.present.add(({ storeUse }) => {
       if (storeUse === StoreUse.peers) this.stayMixed()
     })
+    // A process that comes back from a split would win the claims of the meantime again.
+    node.membership.on('join', ({ member: { name } }) => {
+      if (!this.hasBeenAlone || node.minimum === 1) return
+      const { storeUse } = node.membership.peers.find((each) => each.name === name) ?? {}
+      if (storeUse === StoreUse.peers) node.state.set(MISSED_CLAIMS + name, true)
+    })
+    node.membership.absent.add((name) => node.state.set(MISSED_CLAIMS + name, undefined))
     this.cancelTicks = every(node.clock, TICK_MS, () => this.update())
   }
 
@@ -79,7 +90,8 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   get isSwitching(): boolean {
     if (this.listsPeersUser) return true
     // On the smaller side of a split, only the coordinator's record shows a change of store.
-    if (this.agreement?.record?.isEstablished === false && !reachesMinimum(this.node)) return true
+    const isChanging = this.mayChange && this.agreement?.record?.isEstablished === false
+    if (isChanging && !reachesMinimum(this.node)) return true
     return processesWith(this.node, (store) => store !== 'coordinator').length > 0
   }
 
@@ -231,13 +243,15 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   }
 
   private update(): void {
-    const { clock, state, isStarted } = this.node
+    const { clock, state, isStarted, phase } = this.node
     if (!isStarted) return
     if (this.isSwitching) this.switchingAt = clock.now()
+    else this.hasBeenAlone ||= phase === 'ready'
     this.releaseReservations()
     // The last process that uses the peers may only seem to have crashed.
     const mayBeMixed = clock.now() < this.mixedUntil && this.node.view.provisional.size > 0
     const { isMixed } = this
+    this.mayChange ||= isMixed || this.agreement?.record?.isEstablished === true
     // A newcomer may go by `harmless` until gossip has spread the next announcement.
     if (mayBeMixed || isMixed || this.storeUse === StoreUse.harmless) this.stayMixed()
     this.announce(isMixed)

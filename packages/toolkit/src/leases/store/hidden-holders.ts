@@ -1,3 +1,4 @@
+import { amount, where } from '../../common/shapes.ts'
 import type { Feature } from '../../node/feature.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { StoreUse } from '../../runtime/member/messages.ts'
@@ -6,8 +7,10 @@ import { NEWCOMER_WAIT } from '../peers/protocol.ts'
 
 /** The time for a process that is cut off to learn from its coordinator that the store changes. */
 const NOTICE_MS = 3_000
-/** With `minimum`, a split of any length must be safe. Without it, a long one has two sides anyway. */
+/** With `minimum`, a member that has failed may be the smaller side of a long split. */
 const SPLIT_MS = 3_600_000
+
+export const isWait = where(amount, (ms) => ms <= 2 ** StoreUse.highest * 1_000 + NOTICE_MS)
 
 interface Wait {
   readonly waitMs: number

@@ -1,16 +1,18 @@
 // Two holders exclude each other only if they ask the same store. So each process says which store it
 // relies on, and it says so by gossip, which still works when links are cut.
-import { amount, text } from '../../common/shapes.ts'
+import { flag, text } from '../../common/shapes.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { type PlainMember, STUCK_MS, StoreUse } from '../../runtime/member/messages.ts'
-import type { PeerStore } from '../peers/peer-store.ts'
-import { NEWCOMER_WAIT, STORE } from '../peers/protocol.ts'
-import type { HiddenHolders } from './hidden-holders.ts'
+import type { Gate, PeerStore } from '../peers/peer-store.ts'
+import { MISSED_CLAIMS, NEWCOMER_WAIT, STORE } from '../peers/protocol.ts'
+import { type HiddenHolders, isWait } from './hidden-holders.ts'
 
 /** A block that is shorter never costs safety, however short the lease is. */
 const SHORTEST_WAIT_MS = 10_000
 /** The longest default lease at a coordinator, for releases that do not announce theirs. */
 const ASSUMED_LEASE_MS = 15_000
+/** Every connected member has heard an announcement by then. */
+const SPREAD_MS = 5_000
 
 /** Version 0.1 announces no store. */
 export function usesPeers(store: unknown): boolean {
@@ -25,12 +27,14 @@ interface Reliant {
 }
 
 /** Keeps a process without a coordinator from deciding while another relies on a coordinator alone. */
-export class PeersGate {
+export class PeersGate implements Gate {
   private readonly node: ClusterNode
   private readonly peers: PeerStore
   private readonly hidden: HiddenHolders
   /** By name. Bound: the members that gossip lists, or has listed within a lease. */
   private readonly reliants = new Map<string, Reliant>()
+  /** The members whose coordinator decided claims while this process was cut off. */
+  private readonly ahead = new Set<string>()
   private hasSeenCoordinator = false
   private announcedAt = Number.POSITIVE_INFINITY
   /** The wait for members that only the others know of. It begins with the announcement. */
@@ -47,10 +51,16 @@ export class PeersGate {
       this.hasSeenCoordinator ||= !usesPeers(store)
       if (this.hasSeenCoordinator) this.update()
     })
-    state.watch(NEWCOMER_WAIT, amount, (_member, _id, waitMs = 0) => {
+    state.watch(NEWCOMER_WAIT, isWait, (_member, _id, waitMs = 0) => {
       if (waitMs <= this.toldMs || node.clock.now() >= this.announcedAt + waitMs) return
       this.toldMs = waitMs
       this.passOn()
+    })
+    state.watch(MISSED_CLAIMS, flag, (member, id, hasMissed) => {
+      if (id !== MISSED_CLAIMS + node.self.name) return
+      // A newcomer has missed them too, but that is how a coordinator is removed.
+      if (hasMissed && node.clock.now() > this.announcedAt + SPREAD_MS) this.ahead.add(member)
+      else this.ahead.delete(member)
     })
     view.changes.add(() => this.update())
   }
@@ -66,6 +76,11 @@ export class PeersGate {
     }
     if (this.toldMs === 0 || clock.now() >= this.announcedAt + this.toldMs) return undefined
     return 'A process that gossip does not list may hold leases at a coordinator.'
+  }
+
+  get obstacleToClaims(): string | undefined {
+    if (this.ahead.size === 0) return undefined
+    return 'The others have switched to a coordinator while this process was cut off. Set HEARSAY_COORDINATOR for it.'
   }
 
   private passOn(): void {
