@@ -14,6 +14,8 @@ const ASLEEP_MS = 1_500
 const WAKING_MS = 1_000
 /** A process that was heard this lately has not failed, and is about to refute that. */
 const REFUTING_MS = 1_000
+/** A process that leaves closes its links at most this long before it says goodbye. */
+const GOODBYE_MS = 1_000
 const MAX_DEPARTED = 1_000
 /** How long a departure is remembered, unless it is that of an acceptor. */
 const DEPARTED_MS = 600_000
@@ -27,7 +29,7 @@ export class PeerLiveness {
   private readonly heardAt = new Map<string, number>()
   private readonly departed = new Map<
     string,
-    { readonly how: 'left' | 'failed'; readonly at: number }
+    { readonly how: 'left' | 'failed'; readonly at: number; readonly wasCutOff: boolean }
   >()
   private ranAt: number
   private wokeAt = Number.NEGATIVE_INFINITY
@@ -88,7 +90,11 @@ export class PeerLiveness {
 
   depart(id: string, how: 'left' | 'failed'): void {
     const { departed } = this
-    if (!this.hasLeft(id)) departed.set(id, { how, at: this.host.now() })
+    const at = this.host.now()
+    const silentMs = at - Math.max(this.silentSince.get(id) ?? at, this.wokeAt)
+    const wasCutOff =
+      departed.get(id)?.wasCutOff ?? silentMs >= (how === 'left' ? GOODBYE_MS : PATIENCE_MS)
+    if (!this.hasLeft(id)) departed.set(id, { how, at, wasCutOff })
     const [first] = departed.keys()
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
   }
@@ -116,6 +122,11 @@ export class PeerLiveness {
 
   hasLeft(id: string): boolean {
     return this.departed.get(id)?.how === 'left'
+  }
+
+  /** It has gone, and ran for a while before without a link to this process. */
+  wasCutOff(id: string): boolean {
+    return this.departed.get(id)?.wasCutOff === true
   }
 
   /** It has gone, or its application has not run for a long time. A cut link is not enough. */

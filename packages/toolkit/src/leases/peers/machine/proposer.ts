@@ -158,6 +158,10 @@ export class Proposer {
     if (2 * missing.length >= living.length || missing.some(({ id }) => !liveness.isOverdue(id))) {
       return false
     }
+    // A leader that we could not reach may have given its claims to a process that we cannot either.
+    const mayHaveHandedOver = (epoch: Epoch): boolean =>
+      liveness.wasCutOff(epoch.acceptors[0]) && !this.hasMajority(epoch)
+    if (missing.length > 0 && this.earlier.some(mayHaveHandedOver)) return false
     const mayHaveGoneOn = this.mayHaveUnknownEpoch() && !this.canDoWithout(missing)
     if (missing.length >= host.minimum() && mayHaveGoneOn) return false
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
