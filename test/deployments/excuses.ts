@@ -129,12 +129,15 @@ export class Excuses {
     const isOnEachSide = (outage: Outage): boolean =>
       outage.isLongSplit && first.doneAt >= outage.from && separates(outage, outage.cut)
     if (plan.minimum === 1 && this.outages.all.some(isOnEachSide)) return ROWS[0]
+    // Only processes that were still joining have outlived the split, and none had the claim.
     const isNeverCopied = (outage: Outage): boolean =>
       outage.isLongSplit &&
-      outage.interruptsJoin &&
       first.doneAt < outage.from &&
+      outage.survivors.every((each) => !outage.joined.includes(each)) &&
       [...first.knownSince].every(
-        ([knower, since]) => since > outage.from || separates(outage, outage.cut, knower),
+        ([knower, since]) =>
+          since > outage.from ||
+          outage.survivors.every((each) => outage.cut.hasEither(knower, each)),
       )
     if (plan.minimum === 1 && this.outages.all.some(isNeverCopied)) return ROWS[0]
     const isWithOneOf = (outage: Outage, newcomers: Iterable<Replica>): boolean =>

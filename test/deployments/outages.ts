@@ -43,8 +43,8 @@ export class Outage {
   survivors: readonly Replica[] = []
   /** A cut has outlasted failure detection, or a newcomer's wait for the others. */
   isLongSplit = false
-  /** It began while a process was still copying the state of the others. */
-  interruptsJoin = false
+  /** These had joined when it began. */
+  joined: readonly Replica[] = []
 
   constructor(from: number) {
     this.from = from
@@ -144,7 +144,7 @@ export class Outages {
     const hasLasted = now + TICK_MS - (this.brokenSince ?? now) >= SPLIT_MS
     if (this.open === undefined) {
       this.open = new Outage(now - TICK_MS)
-      this.open.interruptsJoin = alive.some(({ process }) => process.node.phase === 'joining')
+      this.open.joined = alive.filter(({ process }) => process.node.phase !== 'joining')
       this.all.push(this.open)
     }
     const { open } = this

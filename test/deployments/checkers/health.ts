@@ -12,7 +12,7 @@ const ALERT_MS = 60_000
  * `joinCluster` resolves in time, a ready process stays ready until it leaves, closed link ports
  * show, one crash raises no alert, and a cluster that has recovered is healthy and knows its members.
  */
-export function health({ fleet, fail }: Context): Checker {
+export function health({ fleet, excuses, fail }: Context): Checker {
   let portsOpenAt = 0
   const healthyAt = new Map<Replica, number>()
 
@@ -48,10 +48,12 @@ export function health({ fleet, fail }: Context): Checker {
     const closed = alive.filter(({ process }) => process.machine.filteredPorts.has(LINK_PORT))
     if (closed.length < 2) portsOpenAt = now
     if (now - portsOpenAt < NOTICE_MS) return
-    // A process that counts all others as failed has nobody to link to.
-    const unaware = closed
-      .filter(({ cluster, state }) => state !== 'starting' && cluster.members.length > 1)
-      .find((each) => each.stall.until < portsOpenAt && statusOf(each) === 'healthy')
+    // A process that is alone on its side of a split has nobody to link to.
+    const isAlone = ({ cluster }: Replica): boolean =>
+      excuses.outages.open?.isLongSplit === true && cluster.members.length === 1
+    const unaware = closed.find(
+      (each) => each.stall.until < portsOpenAt && statusOf(each) === 'healthy' && !isAlone(each),
+    )
     if (unaware) fail(`${unaware.id} is healthy although the link ports are closed`)
   }
 
