@@ -186,7 +186,9 @@ export class PeerStore implements LeaseStore {
       if (outcome === 'full') throw new Error('The acceptors hold as many leases as they can.')
       if (outcome === 'late') throw new Error('This process was too busy to use the lease in time.')
       if (outcome === 'refused' || isCancelled) return undefined
-      const obstacle = known === undefined ? this.gate?.obstacle : undefined
+      // A process that was cut off may have asked before it heard of the coordinator.
+      const isBack = known === undefined && this.gate?.obstacleToClaims !== undefined
+      const obstacle = isBack ? this.gate?.obstacle : undefined
       if (obstacle !== undefined) this.giveUp(ticket)
       failAt(obstacle)
       this.granted.set(request.name, { holder: request.holder, ticket })

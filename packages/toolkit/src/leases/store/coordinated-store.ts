@@ -45,7 +45,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   private mixedUntil = Number.NEGATIVE_INFINITY
   /** When it was last found switching. */
   private switchingAt = Number.NEGATIVE_INFINITY
-  /** It has been the only store, with no process that relied on the peers. */
+  /** It has been the only store, and this process has not been cut off itself since. */
   private hasBeenAlone = false
   /** A store that was never marked as established, nor used beside the peers, is not changing. */
   private mayChange = false
@@ -247,6 +247,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     if (!isStarted) return
     if (this.isSwitching) this.switchingAt = clock.now()
     else this.hasBeenAlone ||= phase === 'ready'
+    this.hasBeenAlone &&= reachesMinimum(this.node)
     this.releaseReservations()
     // The last process that uses the peers may only seem to have crashed.
     const mayBeMixed = clock.now() < this.mixedUntil && this.node.view.provisional.size > 0
