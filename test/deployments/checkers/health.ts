@@ -48,9 +48,10 @@ export function health({ fleet, excuses, fail }: Context): Checker {
     const closed = alive.filter(({ process }) => process.machine.filteredPorts.has(LINK_PORT))
     if (closed.length < 2) portsOpenAt = now
     if (now - portsOpenAt < NOTICE_MS) return
-    // A process that is alone on its side of a split has nobody to link to.
-    const isAlone = ({ cluster }: Replica): boolean =>
-      excuses.outages.open?.isLongSplit === true && cluster.members.length === 1
+    // After a split, or the goodbye of the last other process, there is nobody to link to.
+    const mayBeAlone =
+      excuses.outages.open !== undefined || alive.some(({ state }) => state === 'leaving')
+    const isAlone = ({ cluster }: Replica): boolean => mayBeAlone && cluster.members.length === 1
     const unaware = closed.find(
       (each) => each.stall.until < portsOpenAt && statusOf(each) === 'healthy' && !isAlone(each),
     )
