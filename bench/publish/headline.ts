@@ -13,7 +13,7 @@ interface Headline extends Record<Language, string> {
 }
 
 /** Two identical Redis servers have differed by this factor. */
-const NOISE = 1.18
+const NOISE = 1.28
 
 const headlines: readonly Headline[] = [
   {
