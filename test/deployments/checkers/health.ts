@@ -46,14 +46,15 @@ export function health({ fleet, excuses, fail }: Context): Checker {
     )
     if (late) fail(`joinCluster has not resolved at ${late.id}`)
     const closed = alive.filter(({ process }) => process.machine.filteredPorts.has(LINK_PORT))
-    if (closed.length < 2) portsOpenAt = now
-    if (now - portsOpenAt < NOTICE_MS) return
     // After a split, or the goodbye of the last other process, there is nobody to link to.
     const mayBeAlone =
       excuses.outages.open !== undefined || alive.some(({ state }) => state === 'leaving')
-    const isAlone = ({ cluster }: Replica): boolean => mayBeAlone && cluster.members.length === 1
+    const isAlone = ({ cluster, state }: Replica): boolean =>
+      mayBeAlone && state !== 'starting' && cluster.members.length === 1
+    if (closed.length < 2 || closed.some(isAlone)) portsOpenAt = now
+    if (now - portsOpenAt < NOTICE_MS) return
     const unaware = closed.find(
-      (each) => each.stall.until < portsOpenAt && statusOf(each) === 'healthy' && !isAlone(each),
+      (each) => each.stall.until < portsOpenAt && statusOf(each) === 'healthy',
     )
     if (unaware) fail(`${unaware.id} is healthy although the link ports are closed`)
   }
