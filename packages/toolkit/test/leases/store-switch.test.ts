@@ -261,12 +261,14 @@ it('a process that slept through the switch to a coordinator repeats nothing', a
   const [sleeper, ...others] = old
   const options = { minimum: 2, coordinator: world.coordinator() }
   sleeper.pause(60_000)
-  const { cluster } = await world.join(options)
-  const holder = await world.join(options)
+  const winner = await world.join(options)
+  const second = await world.join(options)
   for (const each of others) await each.stop()
   await world.advance(30_000)
-  expect(await cluster.claim('job', anHour)).toBe(true)
-  const lease = await hold(holder)
+  expect(await winner.cluster.claim('job', anHour)).toBe(true)
+  const lease = await hold(winner)
+  // The sleeper makes up the minimum again.
+  await second.stop()
   await world.during(sleeper.turn())
   const tries = [sleeper.cluster.claim('job', anHour), takeOver(sleeper, lease, 30_000)]
   expect(await world.during(Promise.all(tries))).toEqual([false, 'ERR_TIMEOUT'])

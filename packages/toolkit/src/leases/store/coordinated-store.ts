@@ -45,7 +45,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   private mixedUntil = Number.NEGATIVE_INFINITY
   /** When it was last found switching. */
   private switchingAt = Number.NEGATIVE_INFINITY
-  /** It has been the only store, and this process has not been cut off itself since. */
+  /** It has been the only store, and this process has not been cut off from a change since. */
   private hasBeenAlone = false
   /** A store that was never marked as established, nor used beside the peers, is not changing. */
   private mayChange = false
@@ -88,10 +88,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
 
   /** Whether some process still relies on the peers. */
   get isSwitching(): boolean {
-    if (this.listsPeersUser) return true
-    // On the smaller side of a split, only the coordinator's record shows a change of store.
-    const isChanging = this.mayChange && this.agreement?.record?.isEstablished === false
-    if (isChanging && !reachesMinimum(this.node)) return true
+    if (this.listsPeersUser || this.isCutOffFromChange) return true
     return processesWith(this.node, (store) => store !== 'coordinator').length > 0
   }
 
@@ -213,6 +210,12 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     if (hasLooked && isSwitched) await agreement?.setEstablished(true)
   }
 
+  /** On the smaller side of a split, only the coordinator's record shows a change of store. */
+  private get isCutOffFromChange(): boolean {
+    const isChanging = this.mayChange && this.agreement?.record?.isEstablished === false
+    return isChanging && !reachesMinimum(this.node)
+  }
+
   private get isMixed(): boolean {
     return this.listsPeersUser || processesWith(this.node, usesPeers).length > 0
   }
@@ -247,7 +250,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     if (!isStarted) return
     if (this.isSwitching) this.switchingAt = clock.now()
     else this.hasBeenAlone ||= phase === 'ready'
-    this.hasBeenAlone &&= reachesMinimum(this.node)
+    if (this.isCutOffFromChange) this.hasBeenAlone = false
     this.releaseReservations()
     // The last process that uses the peers may only seem to have crashed.
     const mayBeMixed = clock.now() < this.mixedUntil && this.node.view.provisional.size > 0

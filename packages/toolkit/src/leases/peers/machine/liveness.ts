@@ -92,8 +92,7 @@ export class PeerLiveness {
     const { departed } = this
     const at = this.host.now()
     const silentMs = at - Math.max(this.silentSince.get(id) ?? at, this.wokeAt)
-    const wasCutOff =
-      departed.get(id)?.wasCutOff ?? silentMs >= (how === 'left' ? GOODBYE_MS : PATIENCE_MS)
+    const wasCutOff = how === 'left' && silentMs >= GOODBYE_MS && !this.wasStuckLately(id)
     if (!this.hasLeft(id)) departed.set(id, { how, at, wasCutOff })
     const [first] = departed.keys()
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
@@ -124,7 +123,7 @@ export class PeerLiveness {
     return this.departed.get(id)?.how === 'left'
   }
 
-  /** It has gone, and ran for a while before without a link to this process. */
+  /** It has left, and had no link to this process while it handed over. */
   wasCutOff(id: string): boolean {
     return this.departed.get(id)?.wasCutOff === true
   }
