@@ -89,8 +89,11 @@ export class Cluster {
     return program
   }
 
-  /** All see exactly all, by name: at once by gossip, or by push/pull whom gossip misses by chance. */
-  async converged(members = this.members, timeoutMs = PUSH_PULL_MS + 10_000) {
+  /**
+   * All see exactly all, by name: at once by gossip, or by push/pull whom gossip misses by chance.
+   * Go waits up to one interval at random before it begins its first.
+   */
+  async converged(members = this.members, timeoutMs = 2 * PUSH_PULL_MS + 10_000) {
     const all = members.map(({ name }) => name).sort()
     await eventually(
       'all see all',
