@@ -116,13 +116,18 @@ export class Excuses {
   }
 
   /** The row that lets the second win a claim that the first has won. */
-  forClaim(first: Win, second: Deed): Row | undefined {
+  forClaim(first: Win, second: Win): Row | undefined {
     const { plan, replicas } = this.fleet
     if (areStrict(first.replica, second.replica)) return undefined
-    const isRemoved = replicas.some(
-      (each) => !each.hasCoordinator && each.startedAt > first.replica.startedAt,
-    )
-    if (first.replica.hasCoordinator && !first.isAtPeers && isRemoved) return ROWS[9]
+    const isLostWithCoordinator = ({ replica, isAtPeers }: Win): boolean =>
+      replica.hasCoordinator &&
+      !isAtPeers &&
+      replicas.some((each) => !each.hasCoordinator && each.startedAt > replica.startedAt)
+    if (isLostWithCoordinator(first)) return ROWS[9]
+    // The second asked sooner, and was blocked before it read the coordinator's answer.
+    const { from, until } = second.replica.stall
+    const wasReadLate = second.askedAt <= from && from <= first.askedAt && first.doneAt <= until
+    if (wasReadLate && isLostWithCoordinator(second)) return ROWS[9]
     const separates = (outage: Outage, by: Outage['cut'], knower = first.replica): boolean =>
       first.askedAt <= outage.until &&
       outage.separates(by, knower, second.replica, second.askedAt, replicas)
