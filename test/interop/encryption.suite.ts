@@ -74,9 +74,9 @@ for (const release of NEW_AND_OLD) {
       const key = keyOf(32)
       const open = { gossipVerifyIncoming: false, gossipVerifyOutgoing: false }
       const half = { gossipVerifyIncoming: false, gossipVerifyOutgoing: true }
-      // The three steps of the migration, each by members of both kinds beside those of the step before.
       // A broadcast goes to random members, so it needs enough tries to reach a given one.
       cluster.settings = { ...cluster.settings, retransmitMultiplier: 40 }
+      // The three steps of the migration, each by members of both kinds beside those of the step before.
       const plain = [
         await cluster.node('plain ours'),
         await cluster.member(release, 'plain theirs'),

@@ -1,7 +1,7 @@
 import { amount, where } from '../../common/shapes.ts'
 import type { Feature } from '../../node/feature.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import { StoreUse } from '../../runtime/member/messages.ts'
+import { announcedLeaseMs, StoreUse } from '../../runtime/member/messages.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { NEWCOMER_WAIT } from '../peers/protocol.ts'
 
@@ -10,7 +10,7 @@ const NOTICE_MS = 3_000
 /** With `minimum`, a member that has failed may be the smaller side of a long split. */
 const SPLIT_MS = 3_600_000
 
-export const isWait = where(amount, (ms) => ms <= 2 ** StoreUse.highest * 1_000 + NOTICE_MS)
+export const isWait = where(amount, (ms) => ms <= announcedLeaseMs(StoreUse.highest) + NOTICE_MS)
 
 interface Wait {
   readonly waitMs: number
@@ -35,7 +35,7 @@ export class HiddenHolders implements Feature {
     membership.present.add(({ name, storeUse }) => {
       this.waits.delete(name)
       this.leasesMs.delete(name)
-      if (storeUse >= StoreUse.coordinator) this.leasesMs.set(name, 2 ** storeUse * 1_000)
+      if (storeUse >= StoreUse.coordinator) this.leasesMs.set(name, announcedLeaseMs(storeUse))
       else this.publish()
     })
     membership.suspicions.add((name, isSuspected) => {

@@ -2,7 +2,12 @@
 // relies on, and it says so by gossip, which still works when links are cut.
 import { flag, text } from '../../common/shapes.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import { type PlainMember, STUCK_MS, StoreUse } from '../../runtime/member/messages.ts'
+import {
+  announcedLeaseMs,
+  type PlainMember,
+  STUCK_MS,
+  StoreUse,
+} from '../../runtime/member/messages.ts'
 import type { Gate, PeerStore } from '../peers/peer-store.ts'
 import { MISSED_CLAIMS, NEWCOMER_WAIT, STORE } from '../peers/protocol.ts'
 import { type HiddenHolders, isWait } from './hidden-holders.ts'
@@ -117,7 +122,9 @@ export class PeersGate implements Gate {
       this.reliants.delete(name)
       return
     }
-    const leaseMs = isOlder ? Math.max(ASSUMED_LEASE_MS, this.node.leaseMs) : 2 ** storeUse * 1_000
+    const leaseMs = isOlder
+      ? Math.max(ASSUMED_LEASE_MS, this.node.leaseMs)
+      : announcedLeaseMs(storeUse)
     const now = this.node.clock.now()
     const former = this.reliants.get(name)?.until
     let until = Number.POSITIVE_INFINITY

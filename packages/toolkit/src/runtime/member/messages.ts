@@ -21,6 +21,11 @@ export const StoreUse = {
   highest: 15,
 } as const
 
+/** The longest lease of a member that announces a coordinator alone. */
+export function announcedLeaseMs(storeUse: number): number {
+  return 2 ** storeUse * 1_000
+}
+
 export type StoreAnnouncement = Partial<Pick<PlainMember, 'storeUse' | 'storeTag'>>
 
 /** Memory that both threads share, for what the application's thread cannot wait for a message about. */
