@@ -35,6 +35,27 @@ async function pair(world: Deployment, heapBytes = 2 ** 28) {
 
 const range = (count) => Array.from({ length: count }, (_, index) => index)
 
+it('a topic keeps nothing for listeners after a subscription has ended or was refused', async () => {
+  await using world = new Deployment(1)
+  const { cluster, node } = await world.join({}, { heapBytes: 2 ** 28 })
+  const topic = cluster.topic('t')
+  const heard: unknown[] = []
+  const subscribe = () => topic.subscribe((data) => heard.push(data))
+  const stop = subscribe()
+  stop()
+  expect(topic.listeners).toBeUndefined()
+  const { subscriptions } = node.memory.shares
+  const { room } = subscriptions
+  subscriptions.add(room)
+  expect(subscribe).toThrow('no memory for a subscription')
+  expect(topic.listeners).toBeUndefined()
+  subscriptions.release(room)
+  subscribe()
+  stop()
+  await world.during(topic.publish(1))
+  expect(heard).toEqual([1])
+})
+
 it('a message is counted once for all loops, and only the loop that is behind loses any', async () => {
   await using world = new Deployment(1)
   const [a, b] = await pair(world)

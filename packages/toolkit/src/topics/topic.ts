@@ -68,6 +68,7 @@ export class Topic<Data> {
   readonly name: string
   private readonly host: TopicHost
   // These are made on demand, since a process may have a topic for each of its users.
+  /** Exists only while the topic is subscribed, since the memory budget counts no other topic. */
   private listeners:
     | Emitter<[data: Data, delivery: Delivery, headers: string | undefined, bytes: number]>
     | undefined
@@ -155,11 +156,13 @@ export class Topic<Data> {
     listener: (data: Data, delivery: Delivery, bytes: number) => unknown,
     signal?: AbortSignal,
   ): Stop {
-    this.listeners ??= new Emitter(
-      (error) => this.host.failed(`A listener of the topic "${this.name}"`, error, this.name),
-      this.host.slices,
-    )
-    if (this.listeners.size === 0) this.host.setListening(this as Topic<unknown>, true)
+    if (this.listeners === undefined) {
+      this.host.setListening(this as Topic<unknown>, true)
+      this.listeners = new Emitter(
+        (error) => this.host.failed(`A listener of the topic "${this.name}"`, error, this.name),
+        this.host.slices,
+      )
+    }
     const end = this.listeners.add((data, delivery, headers, bytes) => {
       if (!this.isTraced(channels.deliver)) return listener(data, delivery, bytes)
       const context = {
@@ -175,7 +178,9 @@ export class Topic<Data> {
       })
     })
     return stopOf(() => {
-      if (end() && this.listeners?.size === 0) this.host.setListening(this as Topic<unknown>, false)
+      if (!end() || this.listeners?.size !== 0) return
+      this.listeners = undefined
+      this.host.setListening(this as Topic<unknown>, false)
     }, signal)
   }
 
