@@ -244,11 +244,14 @@ export const withoutLoad = [
 ]
 
 /** It lets go of each chunk, so that only what hearsay keeps of it stays in memory. */
+async function* produce(chunks, work) {
+  yield chunks.pop()
+  await work()
+}
+
 async function produceAndRead(streams, id, chunks, work) {
-  await streams.start(id, async function* () {
-    yield chunks.pop()
-    await work()
-  })
+  // A closure would keep the reader and its error for as long as the producer runs.
+  await streams.start(id, produce.bind(undefined, chunks, work))
   const reader = (await streams.read(id))?.[Symbol.asyncIterator]()
   const isOver = () => reader?.next().then(({ done }) => done) ?? true
   while (!(await isOver()));
