@@ -100,6 +100,21 @@ describe('a stream', () => {
     expect(all[0].cluster.stats().streams).toMatchObject({ count: 0, bytes: 0 })
   })
 
+  it('counts its producer in the memory budget until it ends', async () => {
+    const { world, all } = await deploy(1)
+    const streams = answers(all[0], { keepMs: 5_000 })
+    const bytes = () => all[0].cluster.stats().streams.bytes
+    const start = () => streams.start('chat', () => new Promise(() => undefined))
+    await start()
+    const running = bytes()
+    await start()
+    expect(bytes()).toBe(running)
+    await streams.cancel('chat')
+    expect(bytes()).toBeLessThan(running / 2)
+    await world.advance(5_100)
+    expect(bytes()).toBe(0)
+  })
+
   it('is cancelled from any process, even if the producer ignores its signal', async () => {
     const { all } = await deploy(3)
     let given = AbortSignal.any([])

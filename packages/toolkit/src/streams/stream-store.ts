@@ -32,6 +32,8 @@ const LEFT: End = { code: 'ERR_MEMBER_GONE', message: 'Its process left before i
 export const REPLACED = { code: 'ERR_ABORTED', message: 'It was started again.' } as const
 /** The weight of a finished stream in the estimate of how large the next ones get. */
 const WEIGHT = 1 / 16
+/** What a stream takes beside its log until it ends: the loop that reads its producer. */
+const PRODUCER_BYTES = 2_560
 
 /** The streams that this process holds, and its answers to their readers. */
 export class StreamStore implements Feature {
@@ -74,7 +76,7 @@ export class StreamStore implements Feature {
     if (this.isClosing) {
       throw new HearsayError('ERR_CLOSED', 'This process is leaving, so it starts no stream.')
     }
-    if (!this.hasRoom(key, LOG_BYTES)) {
+    if (!this.hasRoom(key, LOG_BYTES + PRODUCER_BYTES)) {
       throw new HearsayError(
         'ERR_OVERLOAD',
         `A process can hold ${streamLimits.streams} streams with ${this.share.maxBytes} bytes. Nothing ran. Lower \`keepMs\`.`,
@@ -84,6 +86,7 @@ export class StreamStore implements Feature {
     this.lastGeneration = generationAfter(known[2], clock.wallNow(), instanceId)
     const log = new StreamLog(clock, { key, generation: this.lastGeneration }, keepMs)
     this.add(log)
+    this.share.add(PRODUCER_BYTES)
     this.counts.started++
     this.counts.producing++
     keepAlive.hold()
@@ -112,6 +115,7 @@ export class StreamStore implements Feature {
   finish(log: StreamLog, end: End): boolean {
     if (log.end !== undefined) return false
     this.counts.producing--
+    this.share.release(PRODUCER_BYTES)
     if (end === 'done') this.usualBytes += WEIGHT * (log.memoryBytes - this.usualBytes)
     this.node.keepAlive.release()
     this.keep(log, end)
@@ -155,7 +159,9 @@ export class StreamStore implements Feature {
     const former = logs.get(key)
     if (former === undefined && logs.size >= streamLimits.streams) return false
     const keptBytes = Math.min(share.bytes, this.counts.producing * this.usualBytes)
-    return bytes + keptBytes <= share.room + (former?.memoryBytes ?? 0) || share.refuse()
+    const isRunning = former !== undefined && former.end === undefined
+    const freedBytes = (former?.memoryBytes ?? 0) + (isRunning ? PRODUCER_BYTES : 0)
+    return bytes + keptBytes <= share.room + freedBytes || share.refuse()
   }
 
   private add(log: StreamLog): void {
