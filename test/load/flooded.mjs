@@ -49,7 +49,10 @@ export async function flood(count) {
   for (let made = 0; made < count; made++) {
     use('flood', 600_000).then(
       (release) => {
-        if (typeof release === 'function') releases.push(release)
+        if (typeof release !== 'function') return
+        // A singleton may get its lease only after the flood has ended.
+        if (isSlow) releases.push(release)
+        else release()
       },
       (error) => seen.codes.add(error.code ?? error.message),
     )
