@@ -25,6 +25,11 @@ export class Alarm {
     this.fireAfter(now, delayMs)
   }
 
+  /** How long the check of all peers is overdue. */
+  lateMs(now: number): number {
+    return Math.max(0, now - this.watchAt)
+  }
+
   /** The timer has fired. Returns whether all peers are due to be checked. */
   fired(now: number): boolean {
     this.fireAt = Number.POSITIVE_INFINITY

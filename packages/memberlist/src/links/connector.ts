@@ -6,8 +6,12 @@ import { Connection, type DialAttempt, Link, Peer } from './link.ts'
 
 /** Our highest version of the frames. A link uses the lower of both sides' highest. */
 const VERSION = 5
-/** For this long, a dial of ours that has not connected takes precedence over the peer's. */
+/** For this long from our first dial on, ours takes precedence over the peer's. */
 const OUR_TURN_MS = 1_000
+/** A check that is this late has waited for a blocked thread. */
+const BLOCKED_MS = 100
+/** A process that works in long steps needs fewer than this to connect, encrypt and greet. */
+const DIAL_STEPS = 7
 /** So many stalled links in a row, each within this time of the last, are no accident. */
 const STALLS = { count: 3, apartMs: 300_000 }
 
@@ -90,7 +94,7 @@ export class Connector {
     if (!isPossible || peer.attempt !== undefined) return
     if (this.attempts.size >= this.options.limits.attempts || !this.needsConnection(peer)) return
     peer.awaitedSince ??= now
-    peer.attempt = { peer, since: now, connection: undefined }
+    peer.attempt = { peer, since: now, awakeSince: now, blocks: 0, connection: undefined }
     this.attempts.add(peer)
     this.hooks.wakeAfter(now, this.options.limits.greetingMs)
     this.hooks.dial(peer.attempt)
@@ -124,7 +128,7 @@ export class Connector {
   accepted(now: number, pipe: Pipe): Connection {
     const connection = new Connection(pipe, now)
     this.greeting.add(connection)
-    this.hooks.wakeAfter(now, this.options.limits.greetingMs)
+    this.hooks.wakeAfter(now, this.options.limits.slowGreetingMs)
     return connection
   }
 
@@ -186,17 +190,27 @@ export class Connector {
     if (!peer.isPresent) this.hooks.lost(now, peer)
   }
 
+  /** The time in which our own thread was blocked does not count against a dial. */
+  noteDelay(now: number, lateMs: number): void {
+    if (lateMs < BLOCKED_MS) return
+    for (const { attempt } of this.attempts) {
+      if (attempt === undefined || now - attempt.awakeSince < BLOCKED_MS) continue
+      if (++attempt.blocks < DIAL_STEPS) attempt.awakeSince = now
+    }
+  }
+
   /** Ends greetings and dials that have timed out, and starts the dials that are due. */
   tick(now: number): void {
+    const { greetingMs, slowGreetingMs } = this.options.limits
     for (const connection of this.greeting) {
-      if (now - connection.since >= this.options.limits.greetingMs) this.close(now, connection)
+      if (now - connection.since >= slowGreetingMs) this.close(now, connection)
     }
     for (const peer of this.peers.values()) {
       const { attempt } = peer
       if (attempt?.opensAt !== undefined && attempt.connection !== undefined) {
         if (now >= attempt.opensAt) this.open(now, attempt.connection, peer)
         else this.hooks.wakeAfter(now, Math.ceil(attempt.opensAt - now))
-      } else if (attempt !== undefined && now - attempt.since >= this.options.limits.greetingMs) {
+      } else if (attempt !== undefined && now - attempt.awakeSince >= greetingMs) {
         this.retryLater(now, peer)
         attempt.connection?.pipe.close()
       }
@@ -218,16 +232,22 @@ export class Connector {
     peer.notedAt = now
     const { attempt } = peer
     if (attempt !== undefined && name < peer.name) {
-      const isOurTurn = attempt.connection !== undefined || now - attempt.since < OUR_TURN_MS
-      if (isOurTurn) return false
-      // It gets through and we do not, as where a firewall lets nobody in at its end.
+      if (this.isOurTurn(now, attempt)) return false
+      // It gets through and we do not: a firewall lets nobody in at its end, or it is busy.
       this.endAttempt(now, peer)
+      attempt.connection?.pipe.close()
     }
     connection.peer = peer
     connection.instanceId = hello.instanceId
     connection.version = Math.min(version, hello.version)
     connection.send({ type: 'welcome', instanceId, version: connection.version })
     return true
+  }
+
+  /** A busy process keeps its turn, because the peer gives up its own dial too soon for it. */
+  private isOurTurn(now: number, { peer, since, blocks, opensAt }: DialAttempt): boolean {
+    const isBusy = blocks > 0 && blocks < DIAL_STEPS
+    return isBusy || opensAt !== undefined || now - (peer.awaitedSince ?? since) < OUR_TURN_MS
   }
 
   private open(now: number, connection: Connection, peer: Peer): void {

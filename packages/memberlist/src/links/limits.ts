@@ -64,8 +64,13 @@ export const linkLimits = {
   reportMs: 8_000,
   /** Once a second connection is ready, an overdue link has this long to answer. */
   replaceAfterMs: 150,
-  /** The timeout for connecting, and for each step of the greeting. */
+  /** The timeout for a dial with its greeting. It starts again when our own thread was blocked. */
   greetingMs: 5_000,
+  /**
+   * A dialler that works in long steps needs one for each answer. So once the preamble has come, it
+   * gets this long for TLS, and again for the greeting.
+   */
+  slowGreetingMs: 60_000,
   /** The timeout for the preamble, which proves the key. */
   preambleMs: 5_000,
   /** Connections without a preamble yet. With one more, the oldest closes. */

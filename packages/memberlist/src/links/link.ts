@@ -61,6 +61,10 @@ export class Peer {
 export interface DialAttempt {
   readonly peer: Peer
   readonly since: number
+  /** Its timeout counts from then, because our own thread was blocked before. */
+  awakeSince: number
+  /** How often our own thread has been blocked meanwhile. */
+  blocks: number
   connection: Connection | undefined
   /** When it replaces the overdue link, if that stays silent. */
   opensAt?: number

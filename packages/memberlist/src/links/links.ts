@@ -215,6 +215,7 @@ export class Links {
       this.connector.refuse(now, connection, 'protocol')
       return
     }
+    if (frame.type === 'hello') this.connector.noteDelay(now, this.alarm.lateMs(now))
     if (openLink(connection) === undefined && !this.connector.greeted(now, connection, frame)) {
       this.connector.close(now, connection)
       return
@@ -227,6 +228,7 @@ export class Links {
 
   /** Call it when `wakeAfter` asks for it, after reading the sockets. */
   tick(now: number): void {
+    this.connector.noteDelay(now, this.alarm.lateMs(now))
     const isDue = this.alarm.fired(now)
     this.requests.tick(now)
     this.topics.confirmations.settle(now)

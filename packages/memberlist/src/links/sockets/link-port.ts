@@ -1,4 +1,5 @@
 import { connect, createServer, type NetConnectOpts, type Server, type Socket } from 'node:net'
+import { performance } from 'node:perf_hooks'
 import { systemClock } from '../../clock.ts'
 import { endpointText } from '../../transport/address.ts'
 import { listen } from '../../transport/bind.ts'
@@ -10,6 +11,8 @@ import { readFirst } from './read-first.ts'
 import type { LinkSecrets } from './secrets.ts'
 import { SocketPipe } from './socket-pipe.ts'
 import { encryptIncoming, encryptOutgoing } from './tls.ts'
+
+const BUSY_SHARE = 0.9
 
 /** Why connections were closed before they could become links. */
 export interface LinkPortCounters {
@@ -100,7 +103,14 @@ export class LinkPort implements LinkSockets {
       done(connected && new SocketPipe(connected, secret.keyId.toString('hex'), name))
     }
     const fail = (): void => finish(undefined)
-    socket.setTimeout(withinMs, fail)
+    const before = performance.eventLoopUtilization()
+    socket.setTimeout(withinMs).on('timeout', () => {
+      const { active, utilization } = performance.eventLoopUtilization(before)
+      // The answer may have come while our own thread was blocked.
+      const wasBusy = utilization > BUSY_SHARE && active < this.limits.slowGreetingMs
+      if (wasBusy && !isDone) socket.setTimeout(withinMs)
+      else fail()
+    })
     socket.on('error', fail)
     socket.once('close', fail)
     // The handshake does not wait for an answer to the preamble: it costs no round trip.
@@ -172,7 +182,7 @@ export class LinkPort implements LinkSockets {
     const asked = { lowest: handshake, highest: handshake }
     if (commonHandshake(OWN_HANDSHAKES, asked) === undefined) return false
     this.wait(handshakes, limits.handshakes, socket)
-    const cancel = systemClock.after(limits.greetingMs, () => socket.destroy())
+    const cancel = systemClock.after(limits.slowGreetingMs, () => socket.destroy())
     socket.once('close', cancel)
     try {
       // What waits behind the preamble stays in the socket, and is read by TLS.

@@ -16,8 +16,6 @@ export class SocketPipe implements LinkPipe {
   private readonly reader: FrameReader
   /** How long the thread had been busy in all at the last write. */
   private busyMs = busyMs()
-  /** Every turn takes long, so waiting for a short one would only delay the writes. */
-  private isAlwaysBusy = false
   private sentBytes = 0
   private receivedBytes = 0
   private tail: { readonly offset: number; readonly bytes: Buffer } | undefined
@@ -117,17 +115,16 @@ export class SocketPipe implements LinkPipe {
    * messages of a peer that exited while this thread was busy, so then the socket is read first.
    */
   private flushUnlessStale(): void {
-    const isStale = this.wasBusy()
-    this.isAlwaysBusy &&= isStale
-    if (!isStale || this.isAlwaysBusy) this.flush()
+    if (!this.wasBusy() || isAlwaysBusy) this.flush()
     // Only from the end of this turn on is the event loop sure to poll before the next deferred task.
     else systemClock.defer(() => this.flushAfterPoll(MOST_POLLS))
   }
 
   private flushAfterPoll(pollsLeft: number): void {
     systemClock.defer(() => {
-      this.isAlwaysBusy = this.wasBusy()
-      if (this.isAlwaysBusy && pollsLeft > 1) this.flushAfterPoll(pollsLeft - 1)
+      const wasBusy = this.wasBusy()
+      if (wasBusy && pollsLeft === 1 && !isAlwaysBusy) stayBusyUntilShortTurn()
+      if (wasBusy && !isAlwaysBusy) this.flushAfterPoll(pollsLeft - 1)
       else this.flush()
     })
   }
@@ -213,6 +210,21 @@ function joinAdjacent(frames: Uint8Array[]): Uint8Array[] {
     views.push(length === first.length ? first : Buffer.from(buffer, byteOffset, length))
   }
   return views
+}
+
+/**
+ * Every turn takes long, so waiting for a short one would only delay the writes. This holds for all
+ * connections at once: a peer replaces a link that stays silent while a new connection answers.
+ */
+let isAlwaysBusy = false
+
+function stayBusyUntilShortTurn(): void {
+  const before = busyMs()
+  isAlwaysBusy = true
+  systemClock.defer(() => {
+    isAlwaysBusy = false
+    if (busyMs() - before >= STALE_MS) stayBusyUntilShortTurn()
+  })
 }
 
 function busyMs(): number {
