@@ -50,3 +50,36 @@ it.for([0, 1])('host %i keeps its lock while it works in steps of 2.3 s', async 
   )
   expect(wasAborted).toBe(false)
 })
+
+it('a host keeps its lock in steps of 2.3 s while a deploy replaces the others', async () => {
+  const network = await createNetwork()
+  const hosts = network.hosts(5)
+  const start = (index) => startMember({ host: network.publish([hosts[index]])[0] })
+  const old = [await start(0), await start(1)]
+  const holder = await start(2)
+  await holder.run(async (cluster) => {
+    await cluster.ready({ members: 3 })
+    globalThis.granted = new Promise((resolve) => {
+      globalThis.holding = cluster.lock('batch', async ({ signal }) => {
+        resolve(undefined)
+        while (!globalThis.isDone && !signal.aborted) {
+          await new Promise(setImmediate)
+          Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_300)
+        }
+        return signal.aborted
+      })
+    })
+    await globalThis.granted
+  })
+  for (const [index, each] of old.entries()) {
+    await start(3 + index)
+    await each.run((cluster) => cluster.leave())
+  }
+  const wasAborted = await holder.run(async () => {
+    // A lease that nobody renews has run out by then.
+    await new Promise((resolve) => setTimeout(resolve, 6_000))
+    globalThis.isDone = true
+    return await globalThis.holding
+  })
+  expect(wasAborted).toBe(false)
+})

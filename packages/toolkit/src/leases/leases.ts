@@ -64,6 +64,7 @@ export class Leases implements Feature, Holder {
   private cancelDeadline: CancelTimer | undefined
   /** Those on their way. An old grant can add one, and each must not start a successor of its own. */
   private renewals = 0
+  private renewedAt = Number.NEGATIVE_INFINITY
   /** A renewal is due at once, and until one has succeeded. */
   private isUrgent = false
   private hasStopped = false
@@ -198,7 +199,9 @@ export class Leases implements Feature, Holder {
     }
     const isDue =
       this.isUrgent || now >= since + renewalIntervalMs(this.backend.leaseMs, this.node.leaseMs)
-    if (isDue && live.length > 0 && this.renewals === 0) void this.renew(live)
+    // One that has waited through a block counts from before it, which may be too early to help.
+    const isStale = this.backend.involvesPeers && now > this.renewedAt + this.backend.leaseMs / 3
+    if (isDue && live.length > 0 && (this.renewals === 0 || isStale)) void this.renew(live)
   }
 
   private async renew(holdings: readonly Holding[]): Promise<void> {
@@ -209,6 +212,7 @@ export class Leases implements Feature, Holder {
     const { isUrgent } = this
     this.isUrgent = false
     this.renewals++
+    this.renewedAt = sentAt
     const results = await this.backend
       .decide((store, signal) => store.renew(held, signal), limitMs)
       .catch(messageOf)
@@ -221,8 +225,8 @@ export class Leases implements Feature, Holder {
     const now = this.now()
     for (const [index, holding] of holdings.entries()) {
       if (!this.holdings.has(holding) || holding.lostAt(now) !== undefined) continue
-      if (results[index]) holding.extend(sentAt, leaseMs)
-      else holding.lose('the store no longer lists this holder')
+      if (!results[index]) holding.lose('the store no longer lists this holder')
+      else if (sentAt >= holding.since) holding.extend(sentAt, leaseMs)
     }
     this.check()
   }

@@ -14,6 +14,7 @@ import { ProxyVotes } from './legacy/proxy-votes.ts'
 import { Locks } from './locks/locks.ts'
 import { PolledLocks } from './locks/polled-locks.ts'
 import { QueuedLocks } from './locks/queued-locks.ts'
+import { BusyHolders } from './peers/busy-holders.ts'
 import { ClaimHandover } from './peers/claim-handover.ts'
 import { Driver } from './peers/driver.ts'
 import { PeerStore } from './peers/peer-store.ts'
@@ -46,7 +47,8 @@ export class Leasing {
     const older = new OlderReleases(node, driver)
     node.add(new ProxyVotes(node, driver))
     const copies = node.add(new ClaimCopies(node, driver, older))
-    node.add(new ClaimHandover(node, joining, driver, copies))
+    const busy = node.add(new BusyHolders(node, driver))
+    node.add(new ClaimHandover(node, { joining, driver, older: copies, busy }))
     const peers = new PeerStore(node, joining, driver, older)
 
     // The store in use, and the leases that this process holds there.

@@ -2,6 +2,7 @@ import type { Feature } from '../../node/feature.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { ClaimCopies } from '../legacy/claim-copies.ts'
+import type { BusyHolders } from './busy-holders.ts'
 import type { Driver } from './driver.ts'
 import { acceptorCount } from './machine/choose.ts'
 import { nameOf } from './protocol.ts'
@@ -12,9 +13,18 @@ const SILENT_MS = 700
 const CHANGE_MS = 3_000
 /** A leaving process with the only copy of a claim sits out an outage that gossip would not notice. */
 const OUTAGE_MS = 10_000
+/** After a link is back, the member's state needs this long to show whether it is leaving too. */
+const RESYNC_MS = 1_500
 const OFFER_INTERVAL_MS = 250
 const WARNING =
   'This process leaves with claims that it could not hand over. They may be won again.'
+
+interface Parts {
+  readonly joining: Joining
+  readonly driver: Driver
+  readonly older: ClaimCopies
+  readonly busy: BusyHolders
+}
 
 /** Keeps a deploy from outrunning the copying of claims, as a process joins and as it leaves. */
 export class ClaimHandover implements Feature {
@@ -22,14 +32,18 @@ export class ClaimHandover implements Feature {
   private readonly joining: Joining
   private readonly driver: Driver
   private readonly older: ClaimCopies
+  private readonly busy: BusyHolders
+  /** When each successor was last found unreachable, while this process leaves. */
+  private readonly cutOffAt = new Map<string, number>()
   private expectedSince: number | undefined
   private retiredAt: number | undefined
 
-  constructor(node: ClusterNode, joining: Joining, driver: Driver, older: ClaimCopies) {
+  constructor(node: ClusterNode, { joining, driver, older, busy }: Parts) {
     this.node = node
     this.joining = joining
     this.driver = driver
     this.older = older
+    this.busy = busy
   }
 
   start(): void {
@@ -56,6 +70,8 @@ export class ClaimHandover implements Feature {
   async handOver(deadline: number): Promise<void> {
     const { node, driver, older } = this
     if (!node.isStarted) return
+    const staying = this.busy.untilReplaceable(deadline - OUTAGE_MS)
+    if (staying !== undefined) await staying
     const { machine } = driver
     this.retiredAt ??= driver.now()
     const since = this.retiredAt
@@ -104,7 +120,10 @@ export class ClaimHandover implements Feature {
     const hasAll = (id: string): boolean =>
       replication.hasDelivered(id) || (id === leader && !merging.hasUnoffered)
     // Without a link, we would not hear that it is leaving too.
-    const staying = this.successors.filter((id) => driver.statusOf(id) !== 'unreachable')
+    const staying = this.successors.filter((id) => {
+      if (driver.statusOf(id) === 'unreachable') this.cutOffAt.set(id, driver.now())
+      return driver.now() >= (this.cutOffAt.get(id) ?? Number.NEGATIVE_INFINITY) + RESYNC_MS
+    })
     return log.size === 0 || staying.some(hasAll) || this.older.hasCopy
   }
 
@@ -115,6 +134,8 @@ export class ClaimHandover implements Feature {
     const isLeader = driver.machine.epochs.current?.acceptors[0] === driver.self
     // Below the minimum, no epoch without this process can begin.
     if (length === 0 || (length < driver.minimum() && !isLeader)) return 0
-    return driver.machine.changingAt >= since ? CHANGE_MS : SILENT_MS
+    // A change that has to wait for a busy holder's answer could cost it its leases.
+    const { changingAt, holders } = driver.machine
+    return changingAt >= since || holders.length > 0 ? CHANGE_MS : SILENT_MS
   }
 }

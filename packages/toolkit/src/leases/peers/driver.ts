@@ -1,3 +1,4 @@
+import { flag } from '../../common/shapes.ts'
 import { every, oncePerTurn } from '../../common/timing.ts'
 import type { Feature } from '../../node/feature.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
@@ -18,6 +19,7 @@ import {
   MERGED,
   nameOf,
   processId,
+  STAYS,
   STORE,
   UNKNOWN_INSTANCE,
 } from './protocol.ts'
@@ -86,10 +88,12 @@ export class Driver implements Feature, Host {
     }
     const reconsider = (): void => this.run((machine) => machine.reconsider())
     const reconsiderSoon = oncePerTurn(node.clock, reconsider)
-    capabilities.watch('epochs', () => {
+    const listAgain = (): void => {
       this.cachedPeers = undefined
       reconsiderSoon()
-    })
+    }
+    capabilities.watch('epochs', listAgain)
+    state.watch(STAYS, flag, listAgain)
     node.view.changes.add(reconsider)
     const { began, ended, confirmed } = node.view.provisional
     began.add((name) => {
@@ -252,7 +256,8 @@ export class Driver implements Feature, Host {
       id: processId(name, state.instanceOf(name) ?? UNKNOWN_INSTANCE),
       host: membership.get(name)?.host ?? '',
       isReady: joined.has(name) && state.get(name, UNSURE) === undefined,
-      isLeaving: (joined.get(name) ?? view.standingOf(name))?.isLeaving ?? false,
+      isLeaving:
+        (joined.get(name) ?? view.standingOf(name))?.isLeaving === true && !state.get(name, STAYS),
     }))
     return [...listed, ...Array.from(this.provisional.values(), ({ peer }) => peer)]
   }

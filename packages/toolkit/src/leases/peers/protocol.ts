@@ -6,8 +6,14 @@ export const MESSAGES = 'hearsay:leases'
 export const STORE = 'lease-store'
 /** How long a newcomer without a coordinator has to wait, in ms. See `HiddenHolders`. */
 export const NEWCOMER_WAIT = 'newcomer-wait'
+/** The same wait, for a member that failed at any time and may run behind a split. */
+export const SPLIT_WAIT = 'split-wait'
 /** With the name of a member: a coordinator has decided claims while that one was not listed. */
 export const MISSED_CLAIMS = 'missed-claims:'
+/** The members that a newcomer has had no link to so far. See `BusyHolders`. */
+export const UNLINKED = 'unlinked'
+/** Set while a leaving process remains an acceptor. See `BusyHolders`. */
+export const STAYS = 'acceptor-stays'
 /** The entry of the member state in which a leader announces its epoch. */
 export const ANNOUNCEMENT = 'lease-leader'
 /** The entry of the member state that names the lineage whose leader has a process's claims. */

@@ -150,11 +150,13 @@ export class LeaseClient {
       question.refreshedAt ??= question.pending.sentAt
     } else if (ticket.token > 0 && !ticket.isValid(now)) this.settle(ticket, 'refused')
     else {
+      const wasForeign = ticket.token > 0 && this.isForeign(ticket)
       ticket.token = token
       ticket.firstToken ||= token
       ticket.stamp = Math.max(ticket.stamp, confirmed)
       ticket.lineage = epochs.current.lineage
       this.settle(ticket, 'granted')
+      if (wasForeign) this.endCoveredRenewals(now)
     }
   }
 
@@ -234,6 +236,18 @@ export class LeaseClient {
       names.add(name)
     }
     if (this.renewals.size > 0 && now >= this.renewedAt + RENEW_RETRY_MS) this.sendRenewal()
+  }
+
+  /** Leases that were granted again are as good as renewed, which saves a busy holder a step. */
+  private endCoveredRenewals(now: number): void {
+    for (const { token } of this.asking) if (token > 0) return
+    for (const renewal of this.renewals) {
+      const isCovered = (ticket: Ticket): boolean =>
+        !ticket.isValid(now) || (ticket.stamp >= renewal.since && !this.isForeign(ticket))
+      if (!renewal.tickets.every(isCovered)) continue
+      this.renewals.delete(renewal)
+      renewal.done()
+    }
   }
 
   private isForeign({ lineage }: Ticket): boolean {

@@ -117,6 +117,16 @@ export class Machine {
     return this.merging.hasUnoffered || this.epochs.open.some(isAcceptor)
   }
 
+  /** The other processes that renew leases with this acceptor. */
+  get holders(): string[] {
+    const { host } = this
+    const now = host.now()
+    return [...this.acceptor.table.sessions.values()]
+      .filter(({ leases, until }) => leases.size > 0 && until > now)
+      .map(({ owner }) => owner)
+      .filter((id) => id !== host.self && host.statusOf(id) !== 'absent')
+  }
+
   /** Notices that this process has stood still. */
   wake(): void {
     if (this.liveness.run() < DOUBT_MS) return
