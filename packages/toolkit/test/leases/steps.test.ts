@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
 import { deploy, untilAborted, winners } from './support.ts'
 
@@ -133,4 +133,55 @@ it('a stall that is long over does not slow down the replacement of a busy leade
   expect(await winners([all[1]], 'report')).toBe(1)
   expect(world.now - since).toBeLessThan(3_000)
   end()
+})
+
+describe.each([
+  { leaseMs: 6_000, stepMs: 1_500 },
+  { leaseMs: 6_000, stepMs: 2_400 },
+  { leaseMs: 8_000, stepMs: 3_200 },
+  { leaseMs: 15_000, stepMs: 6_000 },
+])('a holder in steps of $stepMs ms', ({ leaseMs, stepMs }) => {
+  const options = { leaseMs, drainTimeoutMs: Math.max(25_000, 10_000 + 6 * stepMs) }
+  const cases = ['a', 'z'].flatMap((prefix) =>
+    [2, 3, 5].flatMap((count) => [true, false].map((surges) => ({ prefix, count, surges }))),
+  )
+
+  it.each(cases)('keeps its lease while all others are replaced: %o', async (given) => {
+    const { world, all } = await deploy(given.count, options)
+    const holder = all.pop()
+    const isAborted = await holder.cluster.lock('batch', async ({ signal }) => {
+      const stop = workInSteps(holder, stepMs)
+      for (const [index, old] of all.entries()) {
+        if (!given.surges) await old.stop()
+        await world.join({ ...options, name: `${given.prefix}${index}` })
+        if (given.surges) await old.stop()
+      }
+      await world.advance(3 * leaseMs)
+      stop()
+      return signal.aborted
+    })
+    expect(isAborted).toBe(false)
+  })
+})
+
+describe('work whose lease ran out while it waited for its turn', () => {
+  async function blockBeforeTurn(options) {
+    const { world, all } = await deploy(3)
+    const { node, cluster } = all[2]
+    vi.spyOn(node.slices, 'call').mockImplementationOnce(async (task) => {
+      await all[2].work(8_000)
+      return task()
+    })
+    const work = vi.fn(({ signal }) => signal.aborted)
+    const result = await world.during(cluster.lock('x', work, options).catch(({ code }) => code))
+    return [result, work.mock.calls.length]
+  }
+
+  it('runs once, under a new lease', async () => {
+    expect(await blockBeforeTurn({})).toEqual([false, 1])
+  })
+
+  it('does not run if the call has timed out', async () => {
+    expect(await blockBeforeTurn({ timeoutMs: 5_000 })).toEqual(['ERR_TIMEOUT', 0])
+  })
 })

@@ -11,6 +11,9 @@ import type { Lease } from '../store/lease-store.ts'
 import { LockCalls, type LockHost } from './lock-calls.ts'
 import type { LockOrder } from './lock-waiter.ts'
 
+/** The lease ran out while the work waited for its turn behind a block, so the call asks again. */
+const NOT_BEGUN = Symbol('not begun')
+
 export interface LockOptions {
   /** Ends the waiting with ERR_ABORTED. It has no effect once the work has begun. */
   readonly signal?: AbortSignal | undefined
@@ -71,21 +74,23 @@ export class Locks implements Feature {
     this.check(name, options)
     const calls = byName.get(name) ?? new LockCalls(name, this.host, this.order)
     if (options.ifAvailable === true && calls.isTaken) return undefined
+    const { timeoutMs } = options
+    const deadline = timeoutMs === undefined ? undefined : node.clock.now() + timeoutMs
     const holding = await this.acquire(calls, options)
     if (holding === undefined) return undefined
-    holding.onLost = ({ message }) => {
-      node.logger.warn(`The work of the lock "${name}" is aborted. ${message}`)
-      this.order.stepAside?.(name)
-    }
-    counts.acquired++
     counts.held++
     try {
-      return await this.run(name, work, holding)
+      const result = await this.run(name, work, holding)
+      if (result !== NOT_BEGUN) return result
     } finally {
       await node.keepAlive.during(calls.release(holding))
       counts.held--
       node.leaving.idle.notify()
     }
+    if (deadline === undefined) return await this.lock(name, work, options)
+    const leftMs = Math.ceil(deadline - node.clock.now())
+    if (leftMs <= 0) throw this.late(name, timeoutMs, 'This process was too busy to use it.')
+    return await this.lock(name, work, { ...options, timeoutMs: leftMs })
   }
 
   /** The calls that wait, each with the name of its lock. */
@@ -113,18 +118,27 @@ export class Locks implements Feature {
     name: string,
     work: (lease: Lease) => Result,
     holding: Holding,
-  ): Promise<Awaited<Result>> {
-    let result: Awaited<Result>
+  ): Promise<Awaited<Result> | typeof NOT_BEGUN> {
+    const begin = (): Result | typeof NOT_BEGUN => {
+      if (holding.lost !== undefined) return NOT_BEGUN
+      holding.onLost = ({ message }) => {
+        this.node.logger.warn(`The work of the lock "${name}" is aborted. ${message}`)
+        this.order.stepAside?.(name)
+      }
+      this.counts.acquired++
+      return work(holding.toLease(name))
+    }
+    let result: Awaited<Result> | typeof NOT_BEGUN
     this.node.keepAlive.hold()
     try {
-      result = await this.node.slices.call(() => work(holding.toLease(name)))
+      result = await this.node.slices.call(begin)
     } catch (error) {
       this.checkHeld(name, holding, error)
       throw error
     } finally {
       this.node.keepAlive.release()
     }
-    this.checkHeld(name, holding)
+    if (result !== NOT_BEGUN) this.checkHeld(name, holding)
     return result
   }
 
@@ -178,13 +192,13 @@ export class Locks implements Feature {
         const heldMs = this.joining.heldMs(calledAt)
         const leftMs = calledAt + heldMs + timeoutMs - clock.now()
         if (heldMs > 0 && leftMs > 0) wait.limit(Math.ceil(leftMs), check)
-        else giveUp(this.late(calls, timeoutMs))
+        else giveUp(this.late(name, timeoutMs, calls.problem))
       }
       wait.limit(timeoutMs, check)
     })
   }
 
-  private late({ name, problem }: LockCalls, timeoutMs: number): HearsayError {
+  private late(name: string, timeoutMs: number | undefined, problem?: string): HearsayError {
     const why = problem ?? this.order.problem ?? 'Another call holds it.'
     const text = `The lock "${name}" was not acquired within ${timeoutMs} ms. ${why}`
     return new HearsayError('ERR_TIMEOUT', text)
