@@ -237,6 +237,21 @@ describe('a process that no link reaches', () => {
     expect(await winners(newcomers, 'report')).toBe(0)
   })
 
+  it('is waited for if it is the winner of a claim whose acceptors are lost', async () => {
+    const { world } = await deploy(0)
+    const acceptors = [1, 2, 3].map(() => world.start({ minimum: 2 }))
+    await world.advance(10_000)
+    const winner = await world.join({ minimum: 2 })
+    const others = [await world.join({ minimum: 2 }), await world.join({ minimum: 2 })]
+    expect(await winners([winner], 'report')).toBe(1)
+    firewall(winner)
+    for (const each of acceptors) each.crash()
+    await world.advance(40_000)
+    expect(await winners(others, 'report')).toBe(0)
+    winner.crash()
+    expect(await winners(others, 'next report')).toBe(1)
+  })
+
   it('is waited for by newcomers, because it may be deciding alone', async () => {
     const { world, all } = await deploy(1)
     expect(await winners(all, 'report')).toBe(1)
@@ -245,6 +260,23 @@ describe('a process that no link reaches', () => {
     await world.advance(80_000)
     expect(await winners(newcomers, 'report')).toBe(0)
   })
+})
+
+it('a failure that gossip reports soon after the last message counts only 5 s after it', async () => {
+  const { world, all } = await deploy(2)
+  const { driver } = all[1].node.use(Leasing)
+  const leader = driver.machine.epochs.current.acceptors[0]
+  await winners([all[1]], 'report')
+  world.partition([all[0]])
+  const since = world.now
+  while (all[1].node.canReach(all[0].name)) await world.advance(50)
+  await world.advance(500)
+  // Packets that were lost before the outage have given the suspicion a head start.
+  const statusOf = driver.statusOf.bind(driver)
+  vi.spyOn(driver, 'statusOf').mockImplementation((id) => (id === leader ? 'absent' : statusOf(id)))
+  driver.machine.onDeparture(leader, 'failed')
+  while (!driver.machine.liveness.isLost(leader)) await world.advance(50)
+  expect(world.now - since).toBeGreaterThanOrEqual(5_000)
 })
 
 it('the survivor of two is healthy again before an alert of a minute fires', async () => {

@@ -14,6 +14,8 @@ const ASLEEP_MS = 1_500
 const WAKING_MS = 1_000
 /** A process that was heard this lately has not failed, and is about to refute that. */
 const REFUTING_MS = 1_000
+/** Links notice silence after 1.5 s, which makes 5 s. Gossip can be sooner if packets were lost. */
+const UNREACHABLE_MS = 3_500
 /** A process that leaves closes its links at most this long before it says goodbye. */
 const GOODBYE_MS = 1_000
 const MAX_DEPARTED = 1_000
@@ -132,7 +134,10 @@ export class PeerLiveness {
   isLost(id: string): boolean {
     const status = this.host.statusOf(id)
     if (this.hasLeft(id)) return true
-    if (status === 'absent' && this.departed.has(id)) return !this.isWaking && !this.heardAt.has(id)
+    if (status === 'absent' && this.departed.has(id)) {
+      const silentMs = this.host.now() - (this.silentSince.get(id) ?? Number.NEGATIVE_INFINITY)
+      return !this.isWaking && !this.heardAt.has(id) && silentMs >= UNREACHABLE_MS
+    }
     return isDown(status) && this.hasLasted(this.stuckSince.get(id))
   }
 

@@ -158,16 +158,24 @@ export class Proposer {
     if (2 * missing.length >= living.length || missing.some(({ id }) => !liveness.isOverdue(id))) {
       return false
     }
-    // A leader that we could not reach may have given its claims to a process that we cannot either.
-    const mayHaveHandedOver = (epoch: Epoch): boolean =>
-      liveness.wasCutOff(epoch.acceptors[0]) && !this.hasMajority(epoch)
-    if (missing.length > 0 && this.earlier.some(mayHaveHandedOver)) return false
+    if (missing.length > 0 && this.earlier.some((epoch) => this.mayLackClaims(epoch))) return false
     const mayHaveGoneOn = this.mayHaveUnknownEpoch() && !this.canDoWithout(missing)
     if (missing.length >= host.minimum() && mayHaveGoneOn) return false
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
     const isSettled = (epoch: Epoch): boolean =>
       this.hasMajority(epoch) || (isReady && this.isBeyondRepair(epoch))
     return this.earlier.length > 0 ? this.earlier.every(isSettled) : isReady
+  }
+
+  /**
+   * A silent process may have the last copy of a claim: as its winner, if most acceptors are lost, or
+   * from a leader that has left while we could not reach it.
+   */
+  private mayLackClaims(epoch: Epoch): boolean {
+    const { acceptors } = epoch
+    const answered = acceptors.filter((id) => this.hasAnswered(id))
+    if (2 * answered.length < acceptors.length && this.lostWithClaims(epoch).length > 0) return true
+    return this.parts.liveness.wasCutOff(acceptors[0]) && !this.hasMajority(epoch)
   }
 
   private hasMajority(epoch: Epoch): boolean {
