@@ -132,6 +132,37 @@ describe('a process that joins without the coordinator', () => {
     },
   )
 
+  it('nor with one whose split has outlasted all that saw it begin', async () => {
+    const { world } = await deploy(0)
+    const options = { minimum: 3, coordinator: world.coordinator() }
+    const [holder, ...witnesses] = [1, 2, 3, 4].map(() => world.start(options))
+    await world.advance(10_000)
+    const lease = await hold(holder)
+    world.drop((from, to) => from === holder || to === holder)
+    await world.advance(60_000)
+    for (const each of witnesses) {
+      await world.join(options)
+      await each.stop()
+    }
+    await world.advance(60_000)
+    expect(lease.signal.aborted).toBe(false)
+    const newcomer = await world.join({ minimum: 3 })
+    expect(await takeOver(newcomer, lease, 60_000)).toBe('alone')
+  })
+
+  it.each([
+    [true, 'stop'],
+    [false, 'stop'],
+    [false, 'exit'],
+  ])('is recorded, or else reported (database up: %s, %s)', async (isUp, end) => {
+    const { world, coordinator, all } = await deployWithCoordinator(1)
+    if (!isUp) coordinator.cut()
+    await world.join()
+    await world.advance(1_000)
+    await all[0][end]()
+    expect(all[0].warnings.some((text) => text.includes('could not tell'))).toBe(!isUp)
+  })
+
   it.each([
     { release: 'this release', prepare: () => undefined, outcome: 'alone' },
     { release: 'an older release', prepare: makeOlder, outcome: 'ERR_TIMEOUT' },
@@ -154,6 +185,18 @@ describe('a process that joins without the coordinator', () => {
     const newcomers = [1, 2].map(() => world.start({ ...impatient, minimum: 2 }))
     await world.during(newcomers[0].started)
     expect(await takeOver(newcomers[0], lease, 90_000)).toBe('alone')
+  })
+
+  it('is waited for at a later return, even if no link had reached it', async () => {
+    const { world, coordinator, all } = await deployWithCoordinator(1)
+    filterLinks(all[0])
+    const newcomer = await world.join(impatient)
+    await all[0].stop()
+    const lease = await world.during(hold(newcomer))
+    newcomer.pause(3_000)
+    const returning = world.start({ coordinator })
+    await world.during(returning.started)
+    expect(await takeOver(returning, lease, 20_000)).toBe('ERR_TIMEOUT')
   })
 
   it('costs the others no lease if no link reaches it', async () => {

@@ -210,6 +210,14 @@ export class Backend implements Feature {
     await this.coordinator?.close()
   }
 
+  handOver(): Promise<void> {
+    return this.register()
+  }
+
+  exit(): undefined {
+    this.coordinator?.store.warnIfUnrecorded()
+  }
+
   private recovered(): void {
     if (this.lookupProblem === undefined) return
     this.lookupProblem = undefined

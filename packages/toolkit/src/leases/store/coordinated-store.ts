@@ -2,7 +2,7 @@ import { every } from '../../common/timing.ts'
 import type { HealthReason } from '../../node/health.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import { StoreUse } from '../../runtime/member/messages.ts'
+import { type PlainMember, StoreUse } from '../../runtime/member/messages.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import type { CoordinatorConnection } from '../coordinator.ts'
 import type { Holding } from '../holding.ts'
@@ -18,6 +18,8 @@ const TICK_MS = 500
 const COPIES_AT_ONCE = 16
 /** Marks the holder of a claim at the peers that the coordinator has already. */
 const COORDINATED = '+'
+const UNRECORDED =
+  'This process could not tell the coordinator that others run without it. If you return to it later, stop all processes first.'
 
 interface Parts {
   readonly joining: Joining
@@ -52,6 +54,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   private storeUse: number = StoreUse.unknown
   private readonly released = new WeakSet<HeldLease>()
   private renewalsAtPeers = 0
+  private reserving: Promise<unknown> | undefined
   private cursor = 0
   private isCopying = false
 
@@ -109,6 +112,14 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   stop(): void {
     this.cancelTicks()
     this.agreement?.stop()
+    this.warnIfUnrecorded()
+  }
+
+  /** This may be the last process that knows the coordinator. */
+  warnIfUnrecorded(): void {
+    const { agreement, node } = this
+    const mayBeMarked = agreement !== undefined && agreement.record?.isEstablished !== false
+    if (node.isStarted && mayBeMarked && this.mayBeRemoved) node.leaving.warn(UNRECORDED)
   }
 
   get leaseMs(): number {
@@ -179,12 +190,16 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     signal: AbortSignal,
   ): Promise<Set<HeldLease>> {
     const { peers } = this
+    // A second request for a lease would queue behind the first.
+    if (this.reserving !== undefined) await this.reserving.catch(() => undefined)
     const missing = leases.filter((lease) => !peers.holds(lease))
     // A refusal would end the lease, although the peers may only be holding back their grants.
-    const reserving = peers.acquire(missing, signal, true).finally(() => {
+    const reserving: Promise<unknown> = peers.acquire(missing, signal, true).finally(() => {
+      if (this.reserving === reserving) this.reserving = undefined
       // A release could not free what had not been granted yet.
       for (const lease of missing) if (this.released.has(lease)) void peers.release(lease)
     })
+    if (missing.length > 0) this.reserving = reserving
     this.renewalsAtPeers++
     try {
       await Promise.all([peers.renew(leases, signal), reserving])
@@ -204,7 +219,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   /** The mark is taken back when the coordinator is switched off, so that it can be switched on again. */
   private async establish(): Promise<void> {
     const { node, agreement, joining } = this
-    if (this.isMixed) return await agreement?.setEstablished(false)
+    if (this.mayBeRemoved) return await agreement?.setEstablished(false)
     const hasLooked = node.phase === 'ready' && joining.looksForOthers && !joining.isUnsure
     const isSwitched = !this.isSwitching && node.view.unknown.length === 0
     if (hasLooked && isSwitched) await agreement?.setEstablished(true)
@@ -214,6 +229,20 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   private get isCutOffFromChange(): boolean {
     const isChanging = this.mayChange && this.agreement?.record?.isEstablished === false
     return isChanging && !reachesMinimum(this.node)
+  }
+
+  /** The last user of the coordinator may leave to a process that has yet to say what it uses. */
+  private get mayBeRemoved(): boolean {
+    const { membership, state, view, phase } = this.node
+    if (this.isMixed) return true
+    if (phase !== 'leaving') return false
+    const successors = new Set(view.successors())
+    const staying = membership.peers.filter(({ name }) => successors.has(name))
+    const isUser = ({ name, storeUse }: PlainMember): boolean =>
+      storeUse > StoreUse.peers || !usesPeers(state.get(name, STORE))
+    const isUnknown = ({ name, linkPort }: PlainMember): boolean =>
+      linkPort > 0 && state.instanceOf(name) === undefined
+    return staying.some(isUnknown) && !staying.some(isUser)
   }
 
   private get isMixed(): boolean {
