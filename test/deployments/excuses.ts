@@ -152,10 +152,19 @@ export class Excuses {
     const isSplitOff = (outage: Outage): boolean => isWithOneOf(outage, outage.splitOff)
     if (plan.minimum === 1 && this.outages.all.some(isSplitOff)) return ROWS[0]
     if (this.outages.all.some((outage) => isWithOneOf(outage, this.loners))) return ROWS[8]
+    // The cut may end so shortly before the newcomer gives up that it does not try again.
+    const isUnmet =
+      this.loners.includes(second.replica) && this.clusterOf(second.replica).size === 1
+    const wasCut = ({ cut }: Outage): boolean => cut.hasEither(first.replica, second.replica)
+    if (isUnmet && this.outages.all.some(wasCut)) return ROWS[8]
     if (this.isWalledOff(first, second)) return ROWS[8]
-    const isLostTo = ({ at, by, outage }: Recovery, knower: Replica): boolean =>
+    // It has warned that it leaves without handing over, though it may not have ended yet.
+    const hasGivenUp = (knower: Replica): boolean =>
+      (knower.state === 'left' || knower.state === 'leaving') &&
+      this.recoveries.some(({ by }) => by === knower)
+    const isLostTo = ({ at, outage }: Recovery, knower: Replica): boolean =>
       (at >= first.askedAt && knower.endedAt <= at + COLLECT_MS) ||
-      (knower === by && (by.state === 'left' || by.state === 'leaving')) ||
+      hasGivenUp(knower) ||
       (outage !== undefined && separates(outage, outage.lost, knower))
     const hasMissedAllThatKnew = (recovery: Recovery): boolean =>
       [...first.knownSince].every(

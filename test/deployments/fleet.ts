@@ -85,6 +85,8 @@ export class Fleet extends EventEmitter<Events> {
   quietAt = 0
   /** The routes that lose all packets. */
   readonly cuts = new Set<Route>()
+  /** Since when there has been a cut without a break, if there is one. */
+  cutSince = 0
   episode: Episode = { faults: [] }
   troubles: Trouble[] = []
   /** When the cluster was last found in order. It is 0 during the cold start. */
@@ -156,6 +158,7 @@ export class Fleet extends EventEmitter<Events> {
 
   cut(route: Route): Heal {
     const heal = this.world.drop(route)
+    if (this.cuts.size === 0) this.cutSince = this.now
     this.cuts.add(route)
     return () => {
       this.cuts.delete(route)

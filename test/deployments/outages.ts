@@ -108,7 +108,12 @@ export class Outages {
         }
         const earlyMs = open.from + SPLIT_MS - fleet.now
         if (earlyMs <= 0) note()
-        else fleet.world.after(earlyMs + TICK_MS, () => fleet.cuts.size > 0 && note())
+        else {
+          // The outage is only sampled, but the beginning of a cut is known exactly.
+          const cutMs = fleet.cuts.size > 0 ? fleet.cutSince + SPLIT_MS - fleet.now : Infinity
+          const waitMs = Math.max(0, Math.min(earlyMs + TICK_MS, cutMs))
+          fleet.world.after(waitMs, () => fleet.cuts.size > 0 && note())
+        }
       })
     })
   }

@@ -102,6 +102,11 @@ export class Holders {
     }
   }
 
+  /** A process has the lease, although its work has yet to begin. */
+  noteHeld(): void {
+    this.heldAt = this.context.fleet.now
+  }
+
   /** The replica has wanted the lease since that time. */
   checkVacancy(replica: Replica, since: number): void {
     const { fleet, fail } = this.context

@@ -4,6 +4,8 @@ import type { Checker, Context } from './checker.ts'
 
 const IDS = ['a', 'b']
 const STUCK_MS = 3_000
+/** A call may time out if its object hangs for this long in all, and has to move after each time. */
+const HELD_UP_MS = 12_000
 
 /** What a call does before it counts as a move. */
 type Deed = 'quick' | 'slow' | 'end' | 'poll' | 'deaf poll' | 'relay' | 'throw' | 'hang'
@@ -53,17 +55,27 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
   const confirmed = new Map<number, { readonly key: string; readonly at: number }>()
   let count = 0
 
-  const isGraceful = (): boolean => fleet.convergedAt > 0 && fleet.troubles.length === 0
+  /** How often the callbacks of each faulty object have hung. */
+  const hangs = new Map<string, number>()
+  // While the store changes the peers have a say too, and they stop below the minimum.
+  const lacksPeers = (): boolean =>
+    fleet.episode.change?.startsWith('switch') === true && fleet.fewestReady < fleet.plan.minimum
+  const isGraceful = (): boolean =>
+    fleet.convergedAt > 0 && fleet.troubles.length === 0 && !lacksPeers()
   const pause = ({ process }: Replica, durationMs: number): Promise<void> =>
     new Promise((resolve) => process.runtime.clock.after(durationMs, resolve))
   const stubOf = ({ cluster }: Replica, type: string, id: string) =>
     cluster.objects<Instance>(type).get(id)
-  const never = (): Promise<never> => new Promise(() => undefined)
+  const hangsOf = (key: string): number => hangs.get(key) ?? 0
+  const hang = (key: string): Promise<never> => {
+    hangs.set(key, hangsOf(key) + 1)
+    return new Promise(() => undefined)
+  }
   const broken = (): Error => Object.assign(new Error('It is broken.'), { code: 'BROKEN' })
 
-  const misbehave = async ({ isFaulty }: Kind): Promise<void> => {
+  const misbehave = async ({ isFaulty }: Kind, key: string): Promise<void> => {
     if (isFaulty !== true || !fleet.isUnderLoad || !draws.chance(0.3)) return
-    if (draws.chance(0.5)) await never()
+    if (draws.chance(0.5)) await hang(key)
     throw broken()
   }
 
@@ -109,7 +121,7 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
       'deaf poll': () => poll(draws.chance(0.2) ? 25_000 : 1_000),
       relay: () => stubOf(replica, 'room', draws.pick(IDS)).callBack(id, ++count),
       throw: () => Promise.reject(broken()),
-      hang: never,
+      hang: () => hang(key),
     }
     let isBusy = false
     const move = async (number: number, deed: Deed): Promise<number> => {
@@ -149,14 +161,14 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
       else fail(`${key} opened without confirmed call ${number}`)
     }
     await pause(replica, 20)
-    await misbehave(kind)
+    await misbehave(kind, key)
     return instance
   }
 
   const save = async ({ key, replica, lease, moves }: Instance, kind: Kind): Promise<void> => {
     if (lease.signal.aborted) fail(`${replica.id} closes ${key} without its lease`)
     await pause(replica, draws.pick([5, 300]))
-    await misbehave(kind)
+    await misbehave(kind, key)
     if (lease.signal.aborted) return
     if (kind.isInMap === true) await replica.cluster.map('objects').set(key, moves, { acks: 0 })
     else database.set(key, [...moves])
@@ -179,6 +191,7 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
     const kind = KINDS[type]
     const number = ++count
     const deed = draws.pick(kind.deeds)
+    const hangsBefore = hangsOf(`${type} ${id}`)
     pending.set(number, replica)
     try {
       const answer = await stubOf(replica, type, id).move(number, deed)
@@ -186,10 +199,12 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
       if (isGraceful() && kind.isFaulty !== true)
         confirmed.set(number, { key: `${type} ${id}`, at: fleet.now })
     } catch (error) {
-      const { mayHaveRun, message } = error as HearsayError
+      const { code, mayHaveRun, message } = error as HearsayError
       if (mayHaveRun !== true) denied.add(number)
       if (mayHaveRun !== true && ran.has(number)) fail(`call ${number} ran, but: ${message}`)
-      const isWrong = isGraceful() && !isExpected(error as HearsayError, kind, deed)
+      const hungMs = (hangsOf(`${type} ${id}`) - hangsBefore) * STUCK_MS
+      const wasHeldUp = code === 'ERR_TIMEOUT' && hungMs >= HELD_UP_MS
+      const isWrong = isGraceful() && !wasHeldUp && !isExpected(error as HearsayError, kind, deed)
       if (isWrong && replica.state === 'running') fail(`${deed} at ${replica.id}: ${message}`)
     }
     pending.delete(number)
