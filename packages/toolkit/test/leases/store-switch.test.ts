@@ -187,6 +187,17 @@ describe('a process that joins without the coordinator', () => {
     expect(await takeOver(newcomers[0], lease, 90_000)).toBe('alone')
   })
 
+  it('is recorded even if it is still joining when the last other process leaves', async () => {
+    const { world, all } = await deployWithCoordinator(1)
+    const { agreement } = all[0].node.use(Leasing).backend.coordinator.store
+    const newcomer = world.start()
+    vi.spyOn(newcomer.node, 'becomeReady').mockReturnValue()
+    await world.advance(1_000)
+    expect(agreement.record.isEstablished).toBe(true)
+    await all[0].stop()
+    expect(agreement.record.isEstablished).toBe(false)
+  })
+
   it('is waited for at a later return, even if no link had reached it', async () => {
     const { world, coordinator, all } = await deployWithCoordinator(1)
     filterLinks(all[0])

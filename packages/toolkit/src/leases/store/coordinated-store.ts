@@ -191,8 +191,9 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   ): Promise<Set<HeldLease>> {
     const { peers } = this
     // A second request for a lease would queue behind the first.
-    if (this.reserving !== undefined) await this.reserving.catch(() => undefined)
-    const missing = leases.filter((lease) => !peers.holds(lease))
+    while (this.reserving !== undefined) await this.reserving.catch(() => undefined)
+    signal.throwIfAborted()
+    const missing = leases.filter((lease) => !peers.holds(lease) && !this.released.has(lease))
     // A refusal would end the lease, although the peers may only be holding back their grants.
     const reserving: Promise<unknown> = peers.acquire(missing, signal, true).finally(() => {
       if (this.reserving === reserving) this.reserving = undefined
@@ -231,7 +232,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     return isChanging && !reachesMinimum(this.node)
   }
 
-  /** The last user of the coordinator may leave to a process that has yet to say what it uses. */
+  /** The last user of the coordinator may leave to a process that has yet to join. */
   private get mayBeRemoved(): boolean {
     const { membership, state, view, phase } = this.node
     if (this.isMixed) return true
@@ -240,9 +241,9 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     const staying = membership.peers.filter(({ name }) => successors.has(name))
     const isUser = ({ name, storeUse }: PlainMember): boolean =>
       storeUse > StoreUse.peers || !usesPeers(state.get(name, STORE))
-    const isUnknown = ({ name, linkPort }: PlainMember): boolean =>
-      linkPort > 0 && state.instanceOf(name) === undefined
-    return staying.some(isUnknown) && !staying.some(isUser)
+    const mayUsePeers = ({ name, linkPort }: PlainMember): boolean =>
+      linkPort > 0 && (state.instanceOf(name) === undefined || state.get(name, STORE) === 'peers')
+    return staying.some(mayUsePeers) && !staying.some(isUser)
   }
 
   private get isMixed(): boolean {
