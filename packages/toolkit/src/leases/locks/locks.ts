@@ -67,6 +67,7 @@ export class Locks implements Feature {
     name: string,
     work: (lease: Lease) => Result,
     given: LockOptions = {},
+    calledAt = this.node.clock.now(),
   ): Promise<Awaited<Result> | undefined> {
     const { node, counts, byName } = this
     const options = { ...given }
@@ -74,9 +75,7 @@ export class Locks implements Feature {
     this.check(name, options)
     const calls = byName.get(name) ?? new LockCalls(name, this.host, this.order)
     if (options.ifAvailable === true && calls.isTaken) return undefined
-    const { timeoutMs } = options
-    const deadline = timeoutMs === undefined ? undefined : node.clock.now() + timeoutMs
-    const holding = await this.acquire(calls, options)
+    const holding = await this.acquire(calls, options, calledAt)
     if (holding === undefined) return undefined
     counts.held++
     try {
@@ -87,10 +86,11 @@ export class Locks implements Feature {
       counts.held--
       node.leaving.idle.notify()
     }
-    if (deadline === undefined) return await this.lock(name, work, options)
-    const leftMs = Math.ceil(deadline - node.clock.now())
-    if (leftMs <= 0) throw this.late(name, timeoutMs, 'This process was too busy to use it.')
-    return await this.lock(name, work, { ...options, timeoutMs: leftMs })
+    const problem = 'This process was too busy to use it in time.'
+    const { timeoutMs = Number.POSITIVE_INFINITY } = options
+    if (this.leftMs(calledAt, timeoutMs) <= 0) throw this.late(name, timeoutMs, problem)
+    node.logger.warn(`The lock "${name}" is asked for again. ${problem}`)
+    return await this.lock(name, work, options, calledAt)
   }
 
   /** The calls that wait, each with the name of its lock. */
@@ -158,7 +158,11 @@ export class Locks implements Feature {
   }
 
   /** @throws HearsayError ERR_OVERLOAD, at once */
-  private acquire(calls: LockCalls, options: LockOptions): Promise<Holding | undefined> {
+  private acquire(
+    calls: LockCalls,
+    options: LockOptions,
+    calledAt: number,
+  ): Promise<Holding | undefined> {
     const { clock, keepAlive } = this.node
     const { name } = calls
     const { signal, timeoutMs } = options
@@ -183,22 +187,25 @@ export class Locks implements Feature {
       }
       const waiter = { name, reject: giveUp }
       const ifAvailable = options.ifAvailable === true
-      const calledAt = clock.now()
-      const withdraw = calls.add({ ifAvailable, calledAt, settle })
+      const askedAt = clock.now()
+      const withdraw = calls.add({ ifAvailable, calledAt: askedAt, settle })
       this.waiters.add(waiter)
       if (signal !== undefined) wait.watch(signal, () => giveUp(aborted(name, signal)))
       if (timeoutMs === undefined) return
       const check = (): void => {
-        const heldMs = this.joining.heldMs(calledAt)
-        const leftMs = calledAt + heldMs + timeoutMs - clock.now()
-        if (heldMs > 0 && leftMs > 0) wait.limit(Math.ceil(leftMs), check)
+        const leftMs = this.leftMs(calledAt, timeoutMs)
+        if (this.joining.heldMs(calledAt) > 0 && leftMs > 0) wait.limit(Math.ceil(leftMs), check)
         else giveUp(this.late(name, timeoutMs, calls.problem))
       }
-      wait.limit(timeoutMs, check)
+      wait.limit(Math.max(0, timeoutMs - Math.floor(askedAt - calledAt)), check)
     })
   }
 
-  private late(name: string, timeoutMs: number | undefined, problem?: string): HearsayError {
+  private leftMs(calledAt: number, timeoutMs: number): number {
+    return calledAt + this.joining.heldMs(calledAt) + timeoutMs - this.node.clock.now()
+  }
+
+  private late(name: string, timeoutMs: number, problem?: string): HearsayError {
     const why = problem ?? this.order.problem ?? 'Another call holds it.'
     const text = `The lock "${name}" was not acquired within ${timeoutMs} ms. ${why}`
     return new HearsayError('ERR_TIMEOUT', text)
