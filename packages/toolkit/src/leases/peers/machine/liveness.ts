@@ -14,8 +14,8 @@ const ASLEEP_MS = 1_500
 const WAKING_MS = 1_000
 /** A process that was heard this lately has not failed, and is about to refute that. */
 const REFUTING_MS = 1_000
-/** Links notice silence after 1.5 s, which makes 5 s. Gossip can be sooner if packets were lost. */
-const UNREACHABLE_MS = 3_500
+/** A link notices silence after 1 s or more, which makes 5 s. Gossip is sooner after lost packets. */
+const UNREACHABLE_MS = 4_000
 /** A process that leaves closes its links at most this long before it says goodbye. */
 const GOODBYE_MS = 1_000
 const MAX_DEPARTED = 1_000
