@@ -160,10 +160,11 @@ export class Excuses {
     if (this.isWalledOff(first, second)) return ROWS[8]
     // It has warned that it leaves without handing over, though it may not have ended yet.
     const hasGivenUp = (knower: Replica): boolean =>
-      (knower.state === 'left' || knower.state === 'leaving') &&
-      this.recoveries.some(({ by }) => by === knower)
-    const isLostTo = ({ at, outage }: Recovery, knower: Replica): boolean =>
+      this.recoveries.some(({ by }) => by === knower) &&
+      knower.process.warnings.some((text) => text.startsWith(HAND_OVER_WARNING))
+    const isLostTo = ({ at, by, outage }: Recovery, knower: Replica): boolean =>
       (at >= first.askedAt && knower.endedAt <= at + COLLECT_MS) ||
+      (knower === by && (by.state === 'left' || by.state === 'leaving')) ||
       hasGivenUp(knower) ||
       (outage !== undefined && separates(outage, outage.lost, knower))
     const hasMissedAllThatKnew = (recovery: Recovery): boolean =>

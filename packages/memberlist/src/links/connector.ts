@@ -190,7 +190,7 @@ export class Connector {
     if (!peer.isPresent) this.hooks.lost(now, peer)
   }
 
-  /** The time in which our own thread was blocked does not count against a dial. */
+  /** A dial's timeout starts again after our own thread was blocked, but only so often. */
   noteDelay(now: number, lateMs: number): void {
     if (lateMs < BLOCKED_MS) return
     for (const { attempt } of this.attempts) {
