@@ -105,7 +105,8 @@ export class Driver implements Feature, Host {
       // A goodbye without the instance would also count for the next process of that name.
       if (instanceId === undefined && how === 'left') return
       const id = processId(name, instanceId ?? UNKNOWN_INSTANCE)
-      this.call((machine) => machine.onDeparture(id, how))
+      const isReplaced = (state.instanceOf(name) ?? instanceId) !== instanceId
+      this.call((machine) => machine.onDeparture(id, how, isReplaced))
     })
     this.cancelTicks = every(node.clock, TICK_MS, () => this.tick())
   }

@@ -90,12 +90,14 @@ export class PeerLiveness {
     this.heardAt.set(id, this.host.now())
   }
 
-  depart(id: string, how: 'left' | 'failed'): void {
+  /** @param isReplaced another process has its name, so it is not merely cut off */
+  depart(id: string, how: 'left' | 'failed', isReplaced = false): void {
     const { departed } = this
     const at = this.host.now()
     const silentMs = at - Math.max(this.silentSince.get(id) ?? at, this.wokeAt)
     const wasCutOff = how === 'left' && silentMs >= GOODBYE_MS && !this.wasStuckLately(id)
     if (!this.hasLeft(id)) departed.set(id, { how, at, wasCutOff })
+    if (isReplaced) this.silentSince.set(id, at - Math.max(silentMs, UNREACHABLE_MS))
     const [first] = departed.keys()
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
   }

@@ -168,8 +168,8 @@ export class Machine {
   }
 
   /** A process that has failed may still be running, so its leases have to expire. */
-  onDeparture(id: string, how: 'left' | 'failed'): void {
-    this.liveness.depart(id, how)
+  onDeparture(id: string, how: 'left' | 'failed', isReplaced = false): void {
+    this.liveness.depart(id, how, isReplaced)
     this.replication.forget(id)
     if (how === 'left') this.leading?.leader.releaseAllOf(id)
   }
