@@ -10,8 +10,8 @@ const LEFT = 3
 clusterTest(
   'our agent is a healthy node in Consul, and has left after it stops',
   async (cluster) => {
-    // A new server says this until it has elected itself.
-    cluster.expectLine(/heartbeat timeout reached/i)
+    // A new server says these until it has elected itself.
+    cluster.expectLine(/heartbeat timeout reached|election timeout reached|no cluster leader/i)
     const key = Buffer.alloc(32, 7).toString('base64')
     const [http, gossip, server] = [await freePort(), await freePort(), await freePort()]
     const ports = `ports { http=${http} serf_lan=${gossip} server=${server} serf_wan=-1 dns=-1 grpc=-1 }`
