@@ -60,6 +60,7 @@ export class Process implements Host {
   holderNow = this.now
   wallNow = this.now
   hasRoom = (): boolean => true
+  hasClaims = (id: string): boolean => this.world.find(id).machine.log.size > 0
   minimum = (): number => this.world.minimum
 
   peers(): Peer[] {

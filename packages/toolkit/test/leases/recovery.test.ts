@@ -130,9 +130,9 @@ describe('newcomers that have heard of no epoch warn, and wait out a lease,', ()
   }
 
   /** Two newcomers hear of a process by gossip alone, so they never learn its instance. */
-  async function besideUnknown() {
+  async function besideUnknown({ hasClaims = true } = {}) {
     const { world, all } = await deploy(3, options)
-    expect(await winners(all, 'report')).toBe(1)
+    if (hasClaims) expect(await winners(all, 'report')).toBe(1)
     for (const each of all.slice(0, 2)) each.crash()
     await world.advance(60_000)
     firewall(all[2])
@@ -141,9 +141,19 @@ describe('newcomers that have heard of no epoch warn, and wait out a lease,', ()
     return { world, last: all[2], newcomers }
   }
 
-  it('if the last acceptor is out of reach', async () => {
-    const { world, newcomers } = await besideUnknown()
+  it('if the last acceptor is out of reach, and has no claims', async () => {
+    const { world, newcomers } = await besideUnknown({ hasClaims: false })
     await expectRecovery(world, [...newcomers, world.start(options)])
+  })
+
+  it('but not before it is gone, if it has claims', async () => {
+    const { world, last, newcomers } = await besideUnknown()
+    newcomers.push(world.start(options))
+    await world.advance(80_000)
+    expect(await winners(newcomers, 'report', { ttlMs: 20_000 })).toBe(0)
+    last.crash()
+    expect(await winners(newcomers, 'next report')).toBe(1)
+    expect(newcomers.flatMap(recoveriesOf)).toHaveLength(1)
   })
 
   it('if it failed before its state arrived', async () => {
@@ -260,6 +270,18 @@ describe('a process that no link reaches', () => {
     await world.advance(80_000)
     expect(await winners(newcomers, 'report')).toBe(0)
   })
+})
+
+it('a process that only hears the acceptors leave warns that it lacks their claims', async () => {
+  const { world, all } = await deploy(4)
+  const walled = all[3]
+  expect(await winners([all[0]], 'report')).toBe(1)
+  firewall(walled)
+  const heir = await world.join()
+  for (const each of all.slice(0, 3)) await each.stop()
+  heir.crash()
+  expect(await winners([walled], 'next report')).toBe(1)
+  expect(recoveriesOf(walled)).toHaveLength(1)
 })
 
 it('a failure that gossip reports soon after the last message counts only 5 s after it', async () => {

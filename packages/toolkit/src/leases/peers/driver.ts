@@ -5,6 +5,7 @@ import { type HealthReason, listNames } from '../../node/health.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import { UNSURE } from '../../node/members/view.ts'
 import type { ClusterNode } from '../../node/node.ts'
+import { StoreUse } from '../../runtime/member/messages.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import type { HolderClock } from '../holder-clock.ts'
 import type { History } from './machine/epochs.ts'
@@ -203,6 +204,11 @@ export class Driver implements Feature, Host {
     if (node.membership.isStuck(name)) return 'stuck'
     const isKnown = instanceId !== undefined || instanceOf(id) !== UNKNOWN_INSTANCE
     return isKnown && node.canReach(name) ? 'up' : 'unreachable'
+  }
+
+  hasClaims(id: string): boolean {
+    const member = this.node.membership.peers.find(({ name }) => name === nameOf(id))
+    return member?.storeUse === StoreUse.peersWithClaims
   }
 
   send(to: string, message: Message): void {

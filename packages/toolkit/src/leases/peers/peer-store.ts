@@ -60,7 +60,7 @@ export class PeerStore implements LeaseStore {
   }
 
   /** The claims that this process knows. */
-  get claims(): Pick<ClaimLog, 'after'> {
+  get claims(): Pick<ClaimLog, 'after' | 'size'> {
     return this.driver.machine.log
   }
 

@@ -39,6 +39,7 @@ export class Backend implements Feature {
   private readonly joining: Joining
   private readonly peers: PeerStore
   private readonly hidden: HiddenHolders
+  private gate: PeersGate | undefined
   private store: Decider
   private releaser: Releaser
   private coordinator:
@@ -105,7 +106,8 @@ export class Backend implements Feature {
 
   start(): void {
     if (this.coordinator) this.coordinator.store.start()
-    else this.peers.gate = new PeersGate(this.node, this.peers, this.hidden)
+    else this.gate = new PeersGate(this.node, this.peers, this.hidden)
+    this.peers.gate = this.gate
     this.node.state.set(STORE, this.coordinator === undefined ? 'peers' : 'coordinator')
   }
 
@@ -137,7 +139,7 @@ export class Backend implements Feature {
     const mayDecide = (hasJoined && !isUnsure) || (this.needsNoPeers && hasResolved)
     if (!mayDecide) return this.lookupProblem ?? 'This process has not joined yet.'
     const present = view.active.length + (hasJoined ? 0 : 1)
-    if (present >= minimum) return this.peers.gate?.obstacle
+    if (present >= minimum) return this.gate?.obstacle
     return `Only ${present} of the ${minimum} processes that \`minimum\` asks for are present.`
   }
 
@@ -207,6 +209,7 @@ export class Backend implements Feature {
   }
 
   async stop(): Promise<void> {
+    this.gate?.stop()
     await this.coordinator?.close()
   }
 

@@ -2,7 +2,7 @@ import { every } from '../../common/timing.ts'
 import type { HealthReason } from '../../node/health.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import { type PlainMember, StoreUse } from '../../runtime/member/messages.ts'
+import { announcesPeers, type PlainMember, StoreUse } from '../../runtime/member/messages.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import type { CoordinatorConnection } from '../coordinator.ts'
 import type { Holding } from '../holding.ts'
@@ -72,13 +72,13 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     node.view.changes.add(() => this.update())
     // After a block, the member may be gone again before the view changes.
     node.membership.present.add(({ storeUse }) => {
-      if (storeUse === StoreUse.peers) this.stayMixed()
+      if (announcesPeers(storeUse)) this.stayMixed()
     })
     // A process that comes back from a split would win the claims of the meantime again.
     node.membership.on('join', ({ member: { name } }) => {
       if (!this.hasBeenAlone || node.minimum === 1) return
       const { storeUse } = node.membership.peers.find((each) => each.name === name) ?? {}
-      if (storeUse === StoreUse.peers) node.state.set(MISSED_CLAIMS + name, true)
+      if (announcesPeers(storeUse)) node.state.set(MISSED_CLAIMS + name, true)
     })
     node.membership.absent.add((name) => node.state.set(MISSED_CLAIMS + name, undefined))
     this.cancelTicks = every(node.clock, TICK_MS, () => this.update())
@@ -240,7 +240,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     const successors = new Set(view.successors())
     const staying = membership.peers.filter(({ name }) => successors.has(name))
     const isUser = ({ name, storeUse }: PlainMember): boolean =>
-      storeUse > StoreUse.peers || !usesPeers(state.get(name, STORE))
+      storeUse >= StoreUse.coordinator || !usesPeers(state.get(name, STORE))
     const mayUsePeers = ({ name, linkPort }: PlainMember): boolean =>
       linkPort > 0 && (state.instanceOf(name) === undefined || state.get(name, STORE) === 'peers')
     return staying.some(mayUsePeers) && !staying.some(isUser)
@@ -257,7 +257,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     const isFirstUse = phase !== 'joining' && this.agreement?.record?.isEstablished === false
     return membership.peers.some(
       ({ name, storeUse }) =>
-        storeUse === StoreUse.peers ||
+        announcesPeers(storeUse) ||
         (storeUse === StoreUse.unknown && isFirstUse && state.instanceOf(name) === undefined),
     )
   }
@@ -325,8 +325,8 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
 }
 
 function coordinatorUse(leaseMs: number): number {
-  const exponent = Math.ceil(Math.log2(leaseMs / 1_000))
-  return Math.min(Math.max(exponent, StoreUse.coordinator), StoreUse.highest)
+  const use = Math.ceil(Math.log2(leaseMs / 1_000)) + 1
+  return Math.min(Math.max(use, StoreUse.coordinator), StoreUse.highest)
 }
 
 /** Names the processes that are known to use such a store. */

@@ -1,6 +1,7 @@
 // Two holders exclude each other only if they ask the same store. So each process says which store it
 // relies on, and it says so by gossip, which still works when links are cut.
 import { flag, text } from '../../common/shapes.ts'
+import { every } from '../../common/timing.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import {
   announcedLeaseMs,
@@ -8,6 +9,7 @@ import {
   STUCK_MS,
   StoreUse,
 } from '../../runtime/member/messages.ts'
+import type { CancelTimer } from '../../runtime/runtime.ts'
 import type { Gate, PeerStore } from '../peers/peer-store.ts'
 import { MISSED_CLAIMS, NEWCOMER_WAIT, STORE } from '../peers/protocol.ts'
 import { type HiddenHolders, isWait } from './hidden-holders.ts'
@@ -18,6 +20,7 @@ const SHORTEST_WAIT_MS = 10_000
 const ASSUMED_LEASE_MS = 15_000
 /** Every connected member has heard an announcement by then. */
 const SPREAD_MS = 5_000
+const TICK_MS = 500
 
 /** Version 0.1 announces no store. */
 export function usesPeers(store: unknown): boolean {
@@ -33,6 +36,7 @@ interface Reliant {
 
 /** Keeps a process without a coordinator from deciding while another relies on a coordinator alone. */
 export class PeersGate implements Gate {
+  readonly stop: CancelTimer
   private readonly node: ClusterNode
   private readonly peers: PeerStore
   private readonly hidden: HiddenHolders
@@ -68,6 +72,7 @@ export class PeersGate implements Gate {
       else this.ahead.delete(member)
     })
     view.changes.add(() => this.update())
+    this.stop = every(node.clock, TICK_MS, () => this.announceClaims())
   }
 
   /** Says for whom this process has to wait. */
@@ -106,6 +111,12 @@ export class PeersGate implements Gate {
     this.announcedAt = clock.now()
     membership.announceStore({ storeUse: StoreUse.peers })
     this.passOn()
+  }
+
+  private announceClaims(): void {
+    if (this.announcedAt === Number.POSITIVE_INFINITY || this.peers.claims.size === 0) return
+    this.node.membership.announceStore({ storeUse: StoreUse.peersWithClaims })
+    this.stop()
   }
 
   /** A member that stands still has to be able to hear of this process before it goes on. */

@@ -16,14 +16,20 @@ export const StoreUse = {
   /** Nobody has to wait for it: it decides nothing, or the peers know all that it holds. */
   harmless: 1,
   peers: 2,
-  /** From here on, a value n means a coordinator alone, whose leases last 2ⁿ s at most. */
-  coordinator: 3,
+  /** The same, and it has had claims of theirs. Newcomers without a link to it cannot know those. */
+  peersWithClaims: 3,
+  /** From here on, a value n means a coordinator alone, whose leases last 2ⁿ⁻¹ s at most. */
+  coordinator: 4,
   highest: 15,
 } as const
 
+export function announcesPeers(storeUse: number | undefined): boolean {
+  return storeUse === StoreUse.peers || storeUse === StoreUse.peersWithClaims
+}
+
 /** The longest lease of a member that announces a coordinator alone. */
 export function announcedLeaseMs(storeUse: number): number {
-  return 2 ** storeUse * 1_000
+  return 2 ** (storeUse - 1) * 1_000
 }
 
 export type StoreAnnouncement = Partial<Pick<PlainMember, 'storeUse' | 'storeTag'>>

@@ -35,6 +35,8 @@ export interface Host {
   /** It gave up joining, so there may be processes of which it has never heard. */
   mayHaveMissedOthers(): boolean
   statusOf(id: string): Status
+  /** Gossip says that it has had claims. Releases before 0.5 do not say it. */
+  hasClaims(id: string): boolean
   /** The message may be lost, late or repeated. It may be for this process. */
   send(to: string, message: Message): void
   /** Tells every present and future process of the epoch that this one leads. */

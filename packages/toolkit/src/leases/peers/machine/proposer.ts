@@ -158,7 +158,7 @@ export class Proposer {
     if (2 * missing.length >= living.length || missing.some(({ id }) => !liveness.isOverdue(id))) {
       return false
     }
-    if (missing.length > 0 && this.earlier.some((epoch) => this.mayLackClaims(epoch))) return false
+    if (missing.some(({ id }) => this.mayHaveLastCopy(id))) return false
     const mayHaveGoneOn = this.mayHaveUnknownEpoch() && !this.canDoWithout(missing)
     if (missing.length >= host.minimum() && mayHaveGoneOn) return false
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
@@ -168,14 +168,21 @@ export class Proposer {
   }
 
   /**
-   * A silent process may have the last copy of a claim: as its winner, if most acceptors are lost, or
-   * from a leader that has left while we could not reach it.
+   * Unless half of the acceptors answer, a silent process may have the last copy of a claim. It may
+   * also have taken over from a leader that left while we could not reach it.
    */
-  private mayLackClaims(epoch: Epoch): boolean {
-    const { acceptors } = epoch
-    const answered = acceptors.filter((id) => this.hasAnswered(id))
-    if (2 * answered.length < acceptors.length && this.lostWithClaims(epoch).length > 0) return true
-    return this.parts.liveness.wasCutOff(acceptors[0]) && !this.hasMajority(epoch)
+  private mayHaveLastCopy(id: string): boolean {
+    const { host, epochs, liveness } = this.parts
+    if (epochs.current === undefined && host.hasClaims(id)) return true
+    return this.earlier.some((epoch) =>
+      this.hasHalf(epoch)
+        ? liveness.wasCutOff(epoch.acceptors[0]) && !this.hasMajority(epoch)
+        : this.lostWithClaims(epoch).length > 0,
+    )
+  }
+
+  private hasHalf({ acceptors }: Epoch): boolean {
+    return 2 * acceptors.filter((id) => this.hasAnswered(id)).length >= acceptors.length
   }
 
   private hasMajority(epoch: Epoch): boolean {
@@ -193,14 +200,11 @@ export class Proposer {
    * for unless their silence is older than the stall, and so no sign that it is about to end.
    */
   private canDoWithout(silent: readonly Peer[]): boolean {
-    const answered = this.earlier.map(({ acceptors }) => ({
-      ids: acceptors.filter((id) => this.hasAnswered(id)),
-      size: acceptors.length,
-    }))
-    if (answered.length === 0 || answered.some(({ ids, size }) => 2 * ids.length < size))
-      return false
+    const { earlier } = this
+    if (earlier.length === 0 || !earlier.every((epoch) => this.hasHalf(epoch))) return false
+    const wasAwake = (id: string): boolean => this.hasAnswered(id) && !this.isDoubtful(id)
     return (
-      answered.every(({ ids }) => ids.some((id) => !this.isDoubtful(id))) ||
+      earlier.every(({ acceptors }) => acceptors.some(wasAwake)) ||
       silent.every(({ id }) => this.parts.liveness.wasSilentBeforeStall(id))
     )
   }
@@ -272,12 +276,16 @@ export class Proposer {
     return [...silent, ...failed].filter((id) => !this.hasAnswered(id) && !liveness.hasLeft(id))
   }
 
-  /** An acceptor that leaves hands its claims over, or warns by itself. The leader has them all. */
+  /**
+   * The leader has all claims. An acceptor that leaves hands them over, or warns by itself, but if it
+   * could not reach us, it has handed them to another side.
+   */
   private lostWithClaims(epoch: Epoch): string[] {
+    const { liveness } = this.parts
     const missing = epoch.acceptors.filter((id) => !this.hasAnswered(id))
     const answered = epoch.acceptors.length - missing.length
     if (answered >= halfOf(epoch) && !missing.includes(epoch.acceptors[0])) return []
-    return missing.filter((id) => !this.parts.liveness.hasLeft(id))
+    return missing.filter((id) => !liveness.hasLeft(id) || liveness.wasCutOff(id))
   }
 }
 
