@@ -3,6 +3,8 @@ import type { Share } from '../node/load/memory.ts'
 /** A decoded message takes this much, and up to a few times its size on the wire. */
 const MESSAGE_BYTES = 128
 const DECODED_FACTOR = 3
+/** A character takes two bytes at most. */
+const TEXT_FACTOR = 2
 
 /** A message that some loops have not read yet. */
 export interface Unread<Data> {
@@ -42,7 +44,8 @@ export class LoopQueue<Data> {
       this.last.readers++
       return this.last
     }
-    const bytes = MESSAGE_BYTES + DECODED_FACTOR * wireBytes
+    const factor = typeof data === 'string' ? TEXT_FACTOR : DECODED_FACTOR
+    const bytes = MESSAGE_BYTES + factor * wireBytes
     if (!this.share.admit(bytes, this.bytes)) {
       const half = this.bytes / 2
       for (const reader of [...this.readers]) if (reader.bytes > half) reader.drop()
