@@ -1,5 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { Leasing } from '../../src/leases/leasing.ts'
+import { PeerLiveness } from '../../src/leases/peers/machine/liveness.ts'
 import { nameOf } from '../../src/leases/peers/protocol.ts'
 import {
   anHour,
@@ -152,7 +153,10 @@ describe('newcomers that have heard of no epoch warn, and wait out a lease,', ()
     await world.advance(80_000)
     expect(await winners(newcomers, 'report', { ttlMs: 20_000 })).toBe(0)
     last.crash()
+    const since = world.now
     expect(await winners(newcomers, 'next report')).toBe(1)
+    // An early verdict may be false.
+    expect(world.now - since).toBeGreaterThan(3_000)
     expect(newcomers.flatMap(recoveriesOf)).toHaveLength(1)
   })
 
@@ -272,16 +276,47 @@ describe('a process that no link reaches', () => {
   })
 })
 
-it('a process that only hears the acceptors leave warns that it lacks their claims', async () => {
-  const { world, all } = await deploy(4)
-  const walled = all[3]
-  expect(await winners([all[0]], 'report')).toBe(1)
-  firewall(walled)
-  const heir = await world.join()
-  for (const each of all.slice(0, 3)) await each.stop()
-  heir.crash()
-  expect(await winners([walled], 'next report')).toBe(1)
-  expect(recoveriesOf(walled)).toHaveLength(1)
+describe('after the acceptors have left', () => {
+  async function besideWalled() {
+    const { world, all } = await deploy(4)
+    const walled = all[3]
+    expect(await winners([all[0]], 'report')).toBe(1)
+    firewall(walled)
+    const heir = await world.join()
+    for (const each of all.slice(0, 3)) await each.stop()
+    heir.crash()
+    return { world, walled }
+  }
+
+  it('a process that they could not reach warns that it lacks their claims', async () => {
+    const { walled } = await besideWalled()
+    expect(await winners([walled], 'next report')).toBe(1)
+    expect(recoveriesOf(walled)).toHaveLength(1)
+  })
+
+  it('so does a newcomer that hears of it from that process', async () => {
+    const { world, walled } = await besideWalled()
+    vi.spyOn(walled.node.use(Leasing).driver.machine.succession, 'advance').mockReturnValue()
+    walled.machine.filteredPorts.clear()
+    walled.machine.filteredOutboundPorts.clear()
+    await world.advance(40_000)
+    const newcomer = await world.join()
+    expect(await winners([newcomer], 'next report')).toBe(1)
+    expect(recoveriesOf(newcomer)).toHaveLength(1)
+  })
+
+  it('a newcomer does not take one that it has never met for cut off', () => {
+    let now = 0
+    const liveness = new PeerLiveness({
+      now: () => now,
+      holderNow: () => now,
+      statusOf: () => 'absent',
+    })
+    liveness.observe(new Set(['acceptor']))
+    now += 5_000
+    liveness.hearOfGoodbye('acceptor', false)
+    expect([liveness.hasLeft('acceptor'), liveness.wasCutOff('acceptor')]).toEqual([true, false])
+  })
 })
 
 it('a failure that gossip reports soon after the last message counts only 5 s after it', async () => {

@@ -35,6 +35,12 @@ const HEADROOM: Readonly<Record<Growth, number>> = { claim: 1 / 16, copy: 1 / 32
 const TICK_MS = 500
 const BUSY_TICK_MS = 100
 
+interface LastKnown {
+  readonly peer: Peer
+  readonly merged: number | undefined
+  readonly hasClaims: boolean
+}
+
 /** Runs the state machine on the node: it feeds it the view, the time and the messages. */
 export class Driver implements Feature, Host {
   readonly leaseMs: number
@@ -47,7 +53,7 @@ export class Driver implements Feature, Host {
   private readonly mailbox: Mailbox
   private readonly flushSoon: () => void
   /** By name: the processes whose failure is provisional. The machine takes them for unreachable. */
-  private readonly provisional = new Map<string, { peer: Peer; merged: number | undefined }>()
+  private readonly provisional = new Map<string, LastKnown>()
   private started: Machine | undefined
   private cachedPeers: { readonly of: unknown; readonly peers: readonly Peer[] } | undefined
   private cancelTicks: CancelTimer | undefined
@@ -99,7 +105,13 @@ export class Driver implements Feature, Host {
     const { began, ended, confirmed } = node.view.provisional
     began.add((name) => {
       const peer = this.peers().find(({ id }) => nameOf(id) === name)
-      if (peer) this.provisional.set(name, { peer, merged: this.mergedInto(peer.id) })
+      if (peer === undefined) return
+      const { id } = peer
+      this.provisional.set(name, {
+        peer,
+        merged: this.mergedInto(id),
+        hasClaims: this.hasClaims(id),
+      })
     })
     ended.add((name) => this.provisional.delete(name))
     confirmed.add((name, instanceId, how) => {
@@ -208,7 +220,8 @@ export class Driver implements Feature, Host {
 
   hasClaims(id: string): boolean {
     const member = this.node.membership.peers.find(({ name }) => name === nameOf(id))
-    return member?.storeUse === StoreUse.peersWithClaims
+    if (member !== undefined) return member.storeUse === StoreUse.peersWithClaims
+    return this.provisional.get(nameOf(id))?.hasClaims === true
   }
 
   send(to: string, message: Message): void {

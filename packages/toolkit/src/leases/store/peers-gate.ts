@@ -107,15 +107,21 @@ export class PeersGate implements Gate {
     }
     if (this.announcedAt < Number.POSITIVE_INFINITY) return
     const hasJoined = view.standingOf(membership.self.name)?.rank !== undefined
-    if (!hasJoined || this.peers.isOutnumbered) return
+    if (hasJoined && !this.peers.isOutnumbered) this.announce(StoreUse.peers)
+  }
+
+  private announce(storeUse: number): void {
+    const { clock, membership } = this.node
+    membership.announceStore({ storeUse })
+    if (this.announcedAt < Number.POSITIVE_INFINITY) return
     this.announcedAt = clock.now()
-    membership.announceStore({ storeUse: StoreUse.peers })
     this.passOn()
   }
 
+  /** Even a process that cannot decide may inherit the last copy of a claim. */
   private announceClaims(): void {
-    if (this.announcedAt === Number.POSITIVE_INFINITY || this.peers.claims.size === 0) return
-    this.node.membership.announceStore({ storeUse: StoreUse.peersWithClaims })
+    if (this.peers.claims.size === 0) return
+    this.announce(StoreUse.peersWithClaims)
     this.stop()
   }
 

@@ -102,6 +102,14 @@ export class PeerLiveness {
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
   }
 
+  /** The silence of a process that gossip does not list says nothing of links, so the witness judges. */
+  hearOfGoodbye(id: string, wasCutOff: boolean): void {
+    if (this.hasLeft(id)) return
+    this.depart(id, 'left')
+    if (this.host.statusOf(id) !== 'absent') return
+    this.departed.set(id, { how: 'left', at: this.host.now(), wasCutOff })
+  }
+
   sweep(): void {
     const before = this.host.now() - DEPARTED_MS
     for (const [id, { at }] of this.departed) {

@@ -215,7 +215,9 @@ export class Machine {
 
   private onState(from: string, message: Body<'state'>): void {
     if (from !== this.host.self) this.changingAt = this.host.now()
-    for (const id of message.left) this.liveness.depart(id, 'left')
+    for (const id of message.left) {
+      this.liveness.hearOfGoodbye(id, message.cutOff?.includes(id) === true)
+    }
     this.learn(message.history)
     for (const [name, token] of message.sealed?.tokens ?? []) {
       this.tokens.add(this.host.now(), name, token)
@@ -250,6 +252,9 @@ export class Machine {
     const objects = this.succession.onCollect(from, request, this.leading !== undefined)
     const isSealed = proposal !== undefined && acceptor.seal(proposal)
     this.stepDownIfReplaced()
+    const left = this.epochs.open.flatMap(({ acceptors }) =>
+      acceptors.filter((id) => this.liveness.hasLeft(id)),
+    )
     host.send(from, {
       type: 'state',
       round,
@@ -257,9 +262,8 @@ export class Machine {
       objects,
       isDoubtful: acceptor.isDoubtful,
       end: this.log.end,
-      left: this.epochs.open.flatMap(({ acceptors }) =>
-        acceptors.filter((id) => this.liveness.hasLeft(id)),
-      ),
+      left,
+      cutOff: left.filter((id) => this.liveness.wasCutOff(id)),
       ...(this.epochs.current === undefined && {
         failed: this.liveness.failed,
         mayHaveMissedOthers: host.mayHaveMissedOthers(),

@@ -82,6 +82,8 @@ interface State {
   readonly end: number
   /** The acceptors whose goodbye it has heard. */
   readonly left: readonly string[]
+  /** Those of them that left while no link reached them. Releases before 0.5 name none. */
+  readonly cutOff?: readonly string[] | undefined
   /** Signs of an earlier epoch, while it knows none. Version 0.3 sends neither. */
   readonly failed?: readonly string[] | undefined
   readonly mayHaveMissedOthers?: boolean | undefined

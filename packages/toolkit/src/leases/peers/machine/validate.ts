@@ -60,6 +60,7 @@ const bodies: { [Type in keyof Bodies]: Record<keyof Bodies[Type], Check> } = {
     objects: flag,
     isDoubtful: flag,
     left: list(text),
+    cutOff: optional(list(text)),
     failed: optional(list(text)),
     mayHaveMissedOthers: optional(flag),
     end: integer,
