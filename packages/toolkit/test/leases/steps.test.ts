@@ -165,23 +165,27 @@ describe.each([
 })
 
 describe('work whose lease ran out while it waited for its turn', () => {
-  async function blockBeforeTurn(options) {
+  async function blockBeforeTurn(options, blocks = 1) {
     const { world, all } = await deploy(3)
-    const { node, cluster } = all[2]
-    vi.spyOn(node.slices, 'call').mockImplementationOnce(async (task) => {
-      await all[2].work(8_000)
-      return task()
-    })
+    const { node, cluster, warnings } = all[2]
+    const call = vi.spyOn(node.slices, 'call')
+    for (let left = blocks; left > 0; left--) {
+      call.mockImplementationOnce(async (task) => {
+        await all[2].work(8_000)
+        return task()
+      })
+    }
     const work = vi.fn(({ signal }) => signal.aborted)
     const result = await world.during(cluster.lock('x', work, options).catch(({ code }) => code))
-    return [result, work.mock.calls.length]
+    const repeats = warnings.filter((text) => text.includes('is asked for again'))
+    return [result, work.mock.calls.length, repeats.length]
   }
 
-  it('runs once, under a new lease', async () => {
-    expect(await blockBeforeTurn({})).toEqual([false, 1])
+  it('runs once, under a new lease, with one warning', async () => {
+    expect(await blockBeforeTurn({}, 3)).toEqual([false, 1, 1])
   })
 
   it('does not run if the call has timed out', async () => {
-    expect(await blockBeforeTurn({ timeoutMs: 5_000 })).toEqual(['ERR_TIMEOUT', 0])
+    expect(await blockBeforeTurn({ timeoutMs: 5_000 })).toEqual(['ERR_TIMEOUT', 0, 0])
   })
 })

@@ -1,6 +1,7 @@
 import { checkName, checkOptionsOf } from '../../common/checks.ts'
 import { checkFunction } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
+import { WarningInterval } from '../../common/warning-interval.ts'
 import type { Feature } from '../../node/feature.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import { tooManyCalls, Waits } from '../../node/load/waits.ts'
@@ -46,6 +47,7 @@ export class Locks implements Feature {
   private readonly byName = new Map<string, LockCalls>()
   private readonly waiters = new Set<{ readonly name: string; reject(error: Error): void }>()
   private readonly counts = { held: 0, acquired: 0, lost: 0 }
+  private readonly warnings = new WarningInterval()
   private hasStopped = false
 
   constructor(node: ClusterNode, joining: Joining, leases: Leases, order: LockOrder) {
@@ -89,7 +91,9 @@ export class Locks implements Feature {
     const problem = 'This process was too busy to use it in time.'
     const { timeoutMs = Number.POSITIVE_INFINITY } = options
     if (this.leftMs(calledAt, timeoutMs) <= 0) throw this.late(name, timeoutMs, problem)
-    node.logger.warn(`The lock "${name}" is asked for again. ${problem}`)
+    if (this.warnings.admit(node.clock.now())) {
+      node.logger.warn(`The lock "${name}" is asked for again. ${problem}`)
+    }
     return await this.lock(name, work, options, calledAt)
   }
 
