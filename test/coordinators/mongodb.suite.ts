@@ -205,7 +205,13 @@ it('sweeps old documents, and tokens still grow if the clock was set back', asyn
   await all((each) => each.updateMany({}, { $set: { expiresAt: new Date(0), token } }))
   await earlier.claim({ ...job, name: 'recent', ttlMs: 1 }, never())
   const { leases } = await connect(mongodb(url), 'shop')
-  await expect.poll(() => all((each) => each.countDocuments()), patiently).toEqual([0, 0, 1, 0])
+  const count = async () => {
+    // On a busy machine the sweep can take longer than an expired claim is kept.
+    const recent = { expiresAt: { $gt: new Date(0) } }
+    await all((each) => each.updateMany(recent, { $currentDate: { expiresAt: true } }))
+    return all((each) => each.countDocuments())
+  }
+  await expect.poll(count, patiently).toEqual([0, 0, 1, 0])
   const [grant] = await leases.acquire([names[0]], never())
   expect(grant?.token).toBeGreaterThan(token)
   expect(await leases.renew([{ ...names[0], token: 0n, ...grant }], never())).toEqual([true])
