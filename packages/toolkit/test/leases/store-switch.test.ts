@@ -5,7 +5,15 @@ import { NEWCOMER_WAIT, STORE } from '../../src/leases/peers/protocol.ts'
 import { StoreUse } from '../../src/runtime/member/messages.ts'
 import type { Deployment } from '../../src/testing/deployment.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
-import { anHour, deploy, deployWithCoordinator, forever, LINK_PORT, Runs } from './support.ts'
+import {
+  anHour,
+  codesOf,
+  deploy,
+  deployWithCoordinator,
+  forever,
+  LINK_PORT,
+  Runs,
+} from './support.ts'
 
 function filterLinks({ machine }: VirtualProcess) {
   const filters = [machine.filteredPorts, machine.filteredOutboundPorts]
@@ -273,6 +281,28 @@ describe('a process that joins without the coordinator', () => {
     world.after(500, () => late.mockRestore())
     await world.advance(10_000)
     expect(lease.signal.aborted).toBe(false)
+  })
+
+  it('reports its wait for a holder that hangs', async () => {
+    const { world, all } = await deployWithCoordinator(4)
+    await hold(all[3])
+    const newcomer = await joinBeside(world, all[3], 60_000)
+    await world.advance(3_000)
+    const { reasons } = newcomer.cluster.health()
+    const message = expect.stringContaining(`${all[3].name} may hold leases`)
+    expect(reasons).toContainEqual({ code: 'coordinator-mixed', message })
+    await newcomer.cluster.lock('y', () => undefined)
+    expect(codesOf(newcomer)).not.toContain('coordinator-mixed')
+  })
+
+  it('does not make the others blame the coordinator if the peers fail', async () => {
+    const { world, all } = await deployWithCoordinator(3)
+    await world.join()
+    await world.advance(2_000)
+    cutLinks(all[2])
+    await all[2].cluster.claim('job', { ttlMs: 60_000, timeoutMs: 8_000 })
+    expect(codesOf(all[2])).toEqual(expect.arrayContaining(['no-quorum', 'coordinator-mixed']))
+    expect(codesOf(all[2])).not.toContain('coordinator-unavailable')
   })
 
   it('decides within a second if all is well', async () => {

@@ -9,9 +9,12 @@ export class ClaimsFullError extends Error {}
  */
 export class UnconfirmedClaimError extends Error {}
 
+/** The peers cannot decide. While a deploy changes the store, that tells it from the coordinator's failure. */
+export class NoQuorumError extends Error {}
+
 export function noQuorum(acceptors: readonly string[]): Error {
   const which = acceptors.length > 0 ? ` (${listNames(acceptors)})` : ''
-  return new Error(
+  return new NoQuorumError(
     `No quorum of the oldest processes${which} answers; check that they run, and that their link port is open.`,
   )
 }

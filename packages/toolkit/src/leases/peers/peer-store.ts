@@ -11,7 +11,7 @@ import type {
   LeaseStore,
 } from '../store/lease-store.ts'
 import type { Driver } from './driver.ts'
-import { ClaimsFullError, noQuorum } from './errors.ts'
+import { ClaimsFullError, NoQuorumError, noQuorum } from './errors.ts'
 import type { ClaimOutcome } from './machine/claim-client.ts'
 import type { ClaimLog } from './machine/claim-log.ts'
 import { halfOf } from './machine/epochs.ts'
@@ -252,10 +252,14 @@ export class PeerStore implements LeaseStore {
   private checkCompany(): void {
     if (this.isOutnumbered) {
       const names = listNames(this.node.view.unknown)
-      throw new Error(`Gossip lists ${names}, but no link gets through; check the link port.`)
+      throw new NoQuorumError(
+        `Gossip lists ${names}, but no link gets through; check the link port.`,
+      )
     }
     if (this.joining.isShutOut) {
-      throw new Error('Other processes run, but gossip with them fails; check HEARSAY_ADVERTISE.')
+      throw new NoQuorumError(
+        'Other processes run, but gossip with them fails; check HEARSAY_ADVERTISE.',
+      )
     }
   }
 

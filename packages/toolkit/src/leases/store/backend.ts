@@ -6,6 +6,7 @@ import { type HealthReason, listNames } from '../../node/health.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { CoordinatorConnection } from '../coordinator.ts'
+import { NoQuorumError } from '../peers/errors.ts'
 import { ClaimsFullError, type PeerStore } from '../peers/peer-store.ts'
 import { STORE } from '../peers/protocol.ts'
 import { attempt } from './attempt.ts'
@@ -195,17 +196,22 @@ export class Backend implements Feature {
     const { recentFailure: failure, coordinator, isFailing, lookupProblem } = this
     const message = messageOf(failure?.error)
     if (failure?.error instanceof ClaimsFullError) return [{ code: 'claims-full', message }]
+    const failing: HealthReason[] = isFailing ? [{ code: 'no-quorum', message }] : []
     if (coordinator !== undefined) {
       const conflicts = coordinator.store.reasons()
       if (conflicts.length > 0) return conflicts
-      const waiting = `Claims, singletons and locks wait for ${coordinator.name}. ${lookupProblem ?? message}`
-      return isFailing || lookupProblem !== undefined
-        ? [{ code: 'coordinator-unavailable', message: waiting }]
-        : this.mixedReasons(coordinator.name)
+      const isOfPeers = failure?.error instanceof NoQuorumError
+      if ((isFailing && !isOfPeers) || lookupProblem !== undefined) {
+        const waiting = `Claims, singletons and locks wait for ${coordinator.name}. ${lookupProblem ?? message}`
+        return [{ code: 'coordinator-unavailable', message: waiting }]
+      }
+      return [...failing, ...this.mixedReasons(coordinator.name)]
     }
-    const obstacle = this.node.phase === 'ready' ? this.peers.obstacle : undefined
+    if (this.node.phase !== 'ready') return failing
+    const { obstacle } = this.peers
     if (obstacle !== undefined) return [obstacle]
-    return isFailing ? [{ code: 'no-quorum', message }] : []
+    const wait = this.gate?.obstacle ?? this.gate?.obstacleToClaims
+    return wait === undefined ? failing : [{ code: 'coordinator-mixed', message: wait }]
   }
 
   async stop(): Promise<void> {
