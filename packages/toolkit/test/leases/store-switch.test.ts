@@ -13,6 +13,7 @@ import {
   forever,
   LINK_PORT,
   Runs,
+  recoveriesOf,
 } from './support.ts'
 
 function filterLinks({ machine }: VirtualProcess) {
@@ -361,6 +362,22 @@ it('a process that slept through the switch to a coordinator repeats nothing', a
 })
 
 describe('a process that joins with a coordinator', () => {
+  it.each([
+    { end: 'powerOff', warnings: 1 },
+    { end: 'stop', warnings: 0 },
+  ])('goes on before a recovery, with $warnings warnings after $end', async ({ end, warnings }) => {
+    const { world, all } = await deploy(1)
+    const newcomer = await world.join({ coordinator: world.coordinator() })
+    const { succession } = newcomer.node.use(Leasing).driver.machine
+    const late = vi.spyOn(succession, 'advance').mockReturnValue()
+    await all[0][end]()
+    await world.advance(30_000)
+    expect(await newcomer.cluster.claim('job', anHour)).toBe(true)
+    late.mockRestore()
+    await world.advance(10_000)
+    expect(recoveriesOf(newcomer)).toHaveLength(warnings)
+  })
+
   it('does not win a claim that expired at the peers while its call waited', async () => {
     const { world, all } = await deploy(1)
     const coordinator = world.coordinator()

@@ -249,9 +249,11 @@ export class Driver implements Feature, Host {
     )
   }
 
-  /** A coordinator decides. */
+  /** A coordinator decides alone. */
   private get isUnused(): boolean {
-    return this.node.state.get(this.node.self.name, STORE) === 'coordinator'
+    const { self, state, view } = this.node
+    const storeOf = ({ name }: { readonly name: string }): unknown => state.get(name, STORE)
+    return storeOf(self) === 'coordinator' && !view.joined.map(storeOf).includes('switching')
   }
 
   private tick(): void {

@@ -141,6 +141,12 @@ export class PeerStore implements LeaseStore {
     return leases.map((lease) => this.ticketOf(lease, now) !== undefined)
   }
 
+  /** The peers are no longer asked, so a recovery that is still due would come too late to warn. */
+  warnOfLostClaims(): void {
+    const lost = this.driver.machine.missingAcceptors
+    if (lost.length > 0) this.driver.recovered(lost)
+  }
+
   /** Whether the lease lasts here for at least as long as its holder relies on it. */
   covers({ held, deadline }: Holding): boolean {
     return this.ticketOf(held, deadline - 1) !== undefined

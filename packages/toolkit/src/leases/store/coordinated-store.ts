@@ -45,6 +45,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   private readonly cancelTicks: CancelTimer
   /** Until then, a process without the coordinator may hold a lease. */
   private mixedUntil = Number.NEGATIVE_INFINITY
+  private wasMixed = false
   /** When it was last found switching. */
   private switchingAt = Number.NEGATIVE_INFINITY
   /** It has been the only store, and this process has not been cut off from a change since. */
@@ -263,6 +264,7 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   }
 
   private stayMixed(): void {
+    this.wasMixed = true
     this.mixedUntil = this.node.clock.now() + this.node.leaseMs + TICK_MS
   }
 
@@ -289,6 +291,10 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     // A newcomer may go by `harmless` until gossip has spread the next announcement.
     if (mayBeMixed || isMixed || this.storeUse === StoreUse.harmless) this.stayMixed()
     this.announce(isMixed)
+    if (this.wasMixed && clock.now() >= this.mixedUntil) {
+      this.wasMixed = false
+      this.peers.warnOfLostClaims()
+    }
     if (this.isCopying) return
     const { claims, cursor, isLast } = this.peers.claims.after(clock.now(), this.cursor)
     const missing = claims.filter(

@@ -106,7 +106,7 @@ export class PeerLiveness {
   hearOfGoodbye(id: string, wasCutOff: boolean): void {
     if (this.hasLeft(id)) return
     this.depart(id, 'left')
-    if (this.host.statusOf(id) !== 'absent') return
+    if (this.host.statusOf(id) !== 'absent' && !wasCutOff) return
     this.departed.set(id, { how: 'left', at: this.host.now(), wasCutOff })
   }
 
@@ -138,6 +138,11 @@ export class PeerLiveness {
   /** It has left, and had no link to this process while it handed over. */
   wasCutOff(id: string): boolean {
     return this.departed.get(id)?.wasCutOff === true
+  }
+
+  /** An acceptor that leaves hands its claims over or warns, but without a link they go to another side. */
+  hasHandedOver(id: string): boolean {
+    return this.hasLeft(id) && !this.wasCutOff(id)
   }
 
   /** It has gone, or its application has not run for a long time. A cut link is not enough. */

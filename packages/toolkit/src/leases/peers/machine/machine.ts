@@ -127,6 +127,16 @@ export class Machine {
       .filter((id) => id !== host.self && host.statusOf(id) !== 'absent')
   }
 
+  /** The acceptors with which claims would be lost, if a recovery ended now. */
+  get missingAcceptors(): string[] {
+    const { epochs, host, liveness } = this
+    const acceptors = epochs.current?.acceptors
+    if (acceptors === undefined) return liveness.failed
+    const absent = acceptors.filter((id) => host.statusOf(id) === 'absent')
+    if (2 * absent.length < acceptors.length || !absent.includes(acceptors[0])) return []
+    return absent.filter((id) => !liveness.hasHandedOver(id))
+  }
+
   /** Notices that this process has stood still. */
   wake(): void {
     if (this.liveness.run() < DOUBT_MS) return

@@ -276,16 +276,12 @@ export class Proposer {
     return [...silent, ...failed].filter((id) => !this.hasAnswered(id) && !liveness.hasLeft(id))
   }
 
-  /**
-   * The leader has all claims. An acceptor that leaves hands them over, or warns by itself, but if it
-   * could not reach us, it has handed them to another side.
-   */
+  /** The leader has all claims. */
   private lostWithClaims(epoch: Epoch): string[] {
-    const { liveness } = this.parts
     const missing = epoch.acceptors.filter((id) => !this.hasAnswered(id))
     const answered = epoch.acceptors.length - missing.length
     if (answered >= halfOf(epoch) && !missing.includes(epoch.acceptors[0])) return []
-    return missing.filter((id) => !liveness.hasLeft(id) || liveness.wasCutOff(id))
+    return missing.filter((id) => !this.parts.liveness.hasHandedOver(id))
   }
 }
 
