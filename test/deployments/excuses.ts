@@ -237,11 +237,17 @@ export class Excuses {
     const { open } = this.outages
     const isLeavingInFault = (each: Replica): boolean =>
       each !== observer && each.state === 'leaving' && troubles.length > 0
+    // A process that was lost does not become an acceptor again while it keeps blocking.
+    const isStillDropped = (each: Replica): boolean =>
+      this.outages.all.some(
+        ({ lost, until }) =>
+          until >= convergedAt && each.stall.until > until && lost.has(observer, each),
+      )
     // The others stop counting an observer that stalls for long, and then fewer crashes are enough.
     const isLost = (each: Replica): boolean =>
       each === observer
         ? replicas.some((other) => open?.lost.has(other, observer))
-        : open?.lost.has(observer, each) === true
+        : open?.lost.has(observer, each) === true || isStillDropped(each)
     return replicas.filter((each) =>
       isAlive(each)
         ? isLost(each) || isLeavingInFault(each)
