@@ -112,7 +112,8 @@ export class Outages {
           // The outage is only sampled, but the beginning of a cut is known exactly.
           const cutMs = fleet.cuts.size > 0 ? fleet.cutSince + SPLIT_MS - fleet.now : Infinity
           const waitMs = Math.max(0, Math.min(earlyMs + TICK_MS, cutMs))
-          fleet.world.after(waitMs, () => fleet.cuts.size > 0 && note())
+          const hasLasted = (): boolean => fleet.cuts.size > 0 || failed.stoppedUntil > fleet.now
+          fleet.world.after(waitMs, () => hasLasted() && note())
         }
       })
     })
