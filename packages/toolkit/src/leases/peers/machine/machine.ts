@@ -314,7 +314,12 @@ export class Machine {
     this.announce(history)
     // It answers the renewals that have waited, and their senders need the new history for that.
     this.acceptor.install(epoch, table)
-    this.leading = { leader: new Leader(host, epoch, table, log, this.tokens), followers }
+    const leader = new Leader(host, epoch, table, log, this.tokens)
+    this.leading = { leader, followers }
+    // No leader has acted on a goodbye that came between two epochs, such as the last leader's own.
+    for (const owner of [...table.sessions.keys()]) {
+      if (this.liveness.hasLeft(owner)) leader.releaseAllOf(owner)
+    }
     if (lost.length > 0) host.recovered(lost)
   }
 
