@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
-import { deploy, untilAborted, winners } from './support.ts'
+import { deploy, deployWithCoordinator, untilAborted, winners } from './support.ts'
 
 /** Works in synchronous steps with one turn of the event loop between them. Returns what ends it. */
 function workInSteps(process: VirtualProcess, stepMs: number) {
@@ -188,4 +188,25 @@ describe('work whose lease ran out while it waited for its turn', () => {
   it('does not run if the call has timed out', async () => {
     expect(await blockBeforeTurn({ timeoutMs: 5_000 })).toEqual(['ERR_TIMEOUT', 0, 0])
   })
+})
+
+describe.each([
+  { count: 3, stepMs: 2_400, acceptors: 'stay' },
+  { count: 2, stepMs: 1_500, acceptors: 'change' },
+])('while the coordinator is removed and the acceptors $acceptors', ({ count, stepMs }) => {
+  it.each([0, 600, 1_200, 1_800])(
+    `a holder keeps its lease in steps of ${stepMs} ms, with a delay of %i ms`,
+    async (delayMs) => {
+      const { world, all } = await deployWithCoordinator(count)
+      const isAborted = await all[1].cluster.lock('batch', async ({ signal }) => {
+        const stop = workInSteps(all[1], stepMs)
+        await world.advance(stepMs + delayMs)
+        world.start()
+        await world.advance(30_000)
+        stop()
+        return signal.aborted
+      })
+      expect(isAborted).toBe(false)
+    },
+  )
 })

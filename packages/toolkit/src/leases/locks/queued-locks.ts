@@ -67,7 +67,9 @@ export class QueuedLocks implements LockOrder {
       waiter.problem = backend.obstacle
       try {
         const asking =
-          waiter.problem === undefined ? peers.ask(request, !ifAvailable, waitedMs) : undefined
+          waiter.problem === undefined
+            ? peers.ask(request, { waits: !ifAvailable, waitedMs })
+            : undefined
         waiter.interrupt = asking?.cancel
         const grant = await asking?.granted
         if (grant !== undefined && !running.has(name)) {

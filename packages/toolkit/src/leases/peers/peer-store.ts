@@ -15,7 +15,7 @@ import { ClaimsFullError, NoQuorumError, noQuorum } from './errors.ts'
 import type { ClaimOutcome } from './machine/claim-client.ts'
 import type { ClaimLog } from './machine/claim-log.ts'
 import { halfOf } from './machine/epochs.ts'
-import type { LeaseOutcome, Ticket } from './machine/lease-client.ts'
+import type { LeaseOutcome, QuestionOptions, Ticket } from './machine/lease-client.ts'
 import type { Machine } from './machine/machine.ts'
 import { nameOf } from './protocol.ts'
 
@@ -100,11 +100,11 @@ export class PeerStore implements LeaseStore {
     return await (this.older.arePresent ? this.older.claim(request, decide, signal) : decide())
   }
 
-  /** @param waits joins the queue for a name that cannot be granted now, until the signal aborts */
+  /** @param isRunning the work has begun, so it queues for a name that cannot be granted now */
   async acquire(
     requests: readonly LeaseRequest[],
     signal: AbortSignal,
-    waits = false,
+    isRunning = false,
   ): Promise<(Grant | undefined)[]> {
     // A listener for each of thousands of requests would be slow.
     const askings: Asking[] = []
@@ -113,7 +113,10 @@ export class PeerStore implements LeaseStore {
     }
     signal.addEventListener('abort', abort)
     try {
-      for (const request of requests) askings.push(this.ask(request, waits))
+      for (const request of requests)
+        askings.push(this.ask(request, { waits: isRunning, isRunning }))
+      // The application may block before the turn ends.
+      if (isRunning && askings.length > 0) this.driver.flush()
       const grants = await Promise.all(askings.map(({ granted }) => granted))
       if (!signal.aborted) return grants.map((grant) => grant && { token: grant.token })
       throw this.noQuorum()
@@ -163,11 +166,7 @@ export class PeerStore implements LeaseStore {
     return Promise.resolve()
   }
 
-  /**
-   * @param waits joins the leader's queue if the lease is held
-   * @param waitedMs how long the call has waited in this process, which counts for its place there
-   */
-  ask(request: LeaseRequest, waits: boolean, waitedMs = 0): Asking {
+  ask(request: LeaseRequest, options: Omit<QuestionOptions, 'floor' | 'done'>): Asking {
     const { driver, node, older } = this
     const known = this.ticketOf(request, driver.holderNow())
     if (known === undefined) this.checkCompany()
@@ -185,10 +184,10 @@ export class PeerStore implements LeaseStore {
           } else node.clock.defer(() => resolve(outcome))
         }
         if (isCancelled) resolve('refused')
-        else driver.call(({ leases }) => leases.ask(ticket, { waits, waitedMs, floor, done }))
+        else driver.call(({ leases }) => leases.ask(ticket, { ...options, waits, floor, done }))
       })
     const decide = async (): Asking['granted'] => {
-      const outcome = await ask(ticket.token, waits)
+      const outcome = await ask(ticket.token, options.waits)
       if (outcome === 'full') throw new Error('The acceptors hold as many leases as they can.')
       if (outcome === 'late') throw new Error('This process was too busy to use the lease in time.')
       if (outcome === 'refused' || isCancelled) return undefined

@@ -46,6 +46,8 @@ export interface QuestionOptions {
   readonly waits: boolean
   /** How long the call had waited before it was asked here. */
   readonly waitedMs?: number
+  /** The work runs already, under a coordinator's lease. Asking for a fresher grant would cost a step. */
+  readonly isRunning?: boolean
   /** The lowest acceptable token. */
   readonly floor: number
   readonly done: (outcome: LeaseOutcome) => void
@@ -107,8 +109,8 @@ export class LeaseClient {
   ask(ticket: Ticket, options: QuestionOptions): void {
     const pending = new Pending(this.host.holderNow())
     pending.isRetry = this.tickets.has(this.keyOf(ticket.owner, ticket.number))
-    const { waits, waitedMs = 0, floor, done } = options
-    ticket.question = { waits, waitedMs, floor, done, pending, refreshedAt: undefined }
+    const { waits, waitedMs = 0, isRunning = false, floor, done } = options
+    ticket.question = { waits, waitedMs, isRunning, floor, done, pending, refreshedAt: undefined }
     this.tickets.set(this.keyOf(ticket.owner, ticket.number), ticket)
     this.asking.add(ticket)
     this.send(ticket)
@@ -262,8 +264,9 @@ export class LeaseClient {
   }
 
   /** A lease counts from the holder's own request, and that may have waited in the queue. */
-  private isTooOld({ leaseMs }: Ticket, { waits, refreshedAt }: Question, ageMs: number): boolean {
-    return ageMs > (waits && refreshedAt === undefined ? FRESH_MS : leaseMs / 2)
+  private isTooOld({ leaseMs }: Ticket, question: Question, ageMs: number): boolean {
+    const { waits, isRunning, refreshedAt } = question
+    return ageMs > (waits && !isRunning && refreshedAt === undefined ? FRESH_MS : leaseMs / 2)
   }
 
   private settle(ticket: Ticket, outcome: LeaseOutcome): void {
