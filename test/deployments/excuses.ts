@@ -55,6 +55,8 @@ export class Excuses {
   private readonly recoveries: Recovery[] = []
   /** The newcomers to a running cluster that reached nobody in time. */
   private readonly loners: Replica[] = []
+  /** These ended while no link reached them. */
+  private readonly endedWalled = new Set<Replica>()
   /** For each process, all that have met it or each other. */
   private readonly clusters = new Map<Replica, ReadonlySet<Replica>>()
   /** When no process that had joined was left, except newcomers that never reached the others. */
@@ -81,6 +83,7 @@ export class Excuses {
       })
     })
     fleet.on('ended', ([ended]) => {
+      if (isFirewalled(ended)) this.endedWalled.add(ended)
       const cluster = [...this.clusterOf(ended)]
       const isStranger = (each: Replica): boolean =>
         !cluster.includes(each) && cluster.some(({ startedAt }) => startedAt < each.startedAt)
@@ -212,9 +215,12 @@ export class Excuses {
   private isWalledOff({ knownSince }: Win, { replica }: Deed): boolean {
     const { convergedAt } = this.fleet
     const isNew = ({ startedAt }: Replica): boolean => startedAt >= convergedAt
-    const knowers = [...knownSince.keys()].filter((each) => isAlive(each) && !isNew(each))
+    const knowers = [...knownSince.keys()].filter(
+      (each) => !isNew(each) && (isAlive(each) || this.endedWalled.has(each)),
+    )
+    const isWalled = (each: Replica): boolean => !isAlive(each) || isFirewalled(each)
     const hasGoneOnAlone = isNew(replica) && this.loners.some(isNew)
-    return hasGoneOnAlone && knowers.length > 0 && knowers.every(isFirewalled)
+    return hasGoneOnAlone && knowers.length > 0 && knowers.every(isWalled)
   }
 
   private clusterOf(replica: Replica): ReadonlySet<Replica> {

@@ -141,6 +141,11 @@ export class Holders {
     } else if (troubles.length === 1 && kind === 'steps') {
       const defaultMs = victims.length === 1 ? LONGEST_STEP_MS : LONGEST_COMMON_STEP_MS
       const longestMs = Math.min((defaultMs * replica.leaseMs) / DEFAULT_LEASE_MS, LOST_STEP_MS)
+      // The manual asks for a `drainTimeoutMs` of 10 s and six steps, or the acceptors may go too soon.
+      const hasLeftTooSoon = ({ leavingSince, endedAt }: Replica): boolean =>
+        leavingSince >= fleet.convergedAt &&
+        Math.min(endedAt, fleet.now) >= leavingSince + DRAIN_MS - 10_000
+      if (10_000 + 6 * stepMs > DRAIN_MS && fleet.replicas.some(hasLeftTooSoon)) return
       if (stepMs <= longestMs) fail(`${lost} in steps of ${stepMs} ms`)
     }
   }
