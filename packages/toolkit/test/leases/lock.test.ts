@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { Leasing } from '../../src/leases/leasing.ts'
 import { anHour, deploy, forever, untilAborted } from './support.ts'
 
 const codeOf = (promise: Promise<unknown>) => promise.catch((error: { code: string }) => error.code)
@@ -196,3 +197,16 @@ it.each([
     expect((await all[1 - index].cluster.lock('x', () => world.now)) - since).toBeLessThan(2_000)
   },
 )
+
+it("a goodbye that was taken for a running holder's frees no lock in a later epoch", async () => {
+  const { world, all } = await deploy(3)
+  const [leader, next, holder] = all
+  const machineOf = ({ node }) => node.use(Leasing).driver.machine
+  machineOf(next).onDeparture(holder.node.use(Leasing).driver.self, 'left')
+  holder.cluster.lock('x', forever).catch(() => undefined)
+  await world.advance(1_000)
+  await leader.stop()
+  expect(await codeOf(next.cluster.lock('x', () => 'ran', { timeoutMs: 10_000 }))).toBe(
+    'ERR_TIMEOUT',
+  )
+})

@@ -106,7 +106,8 @@ export class PeerLiveness {
   hearOfGoodbye(id: string, wasCutOff: boolean): void {
     if (this.hasLeft(id)) return
     this.depart(id, 'left')
-    if (this.host.statusOf(id) !== 'absent' && !wasCutOff) return
+    const status = this.host.statusOf(id)
+    if (status === 'up' || (status !== 'absent' && !wasCutOff)) return
     this.departed.set(id, { how: 'left', at: this.host.now(), wasCutOff })
   }
 

@@ -318,7 +318,9 @@ export class Machine {
     this.leading = { leader, followers }
     // No leader has acted on a goodbye that came between two epochs, such as the last leader's own.
     for (const owner of [...table.sessions.keys()]) {
-      if (this.liveness.hasLeft(owner)) leader.releaseAllOf(owner)
+      // A late goodbye may have been taken for that of the next process of the same name.
+      const isGone = this.liveness.hasLeft(owner) && host.statusOf(owner) === 'absent'
+      if (isGone) leader.releaseAllOf(owner)
     }
     if (lost.length > 0) host.recovered(lost)
   }
