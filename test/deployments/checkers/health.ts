@@ -53,9 +53,9 @@ export function health({ fleet, excuses, fail }: Context): Checker {
       mayBeAlone && state !== 'starting' && cluster.members.length === 1
     if (closed.length < 2 || closed.some(isAlone)) portsOpenAt = now
     if (now - portsOpenAt < NOTICE_MS) return
-    const unaware = closed.find(
-      (each) => each.stall.until < portsOpenAt && statusOf(each) === 'healthy',
-    )
+    // A blocked process would not answer on an open port either.
+    const awake = closed.filter(({ stall }) => stall.until < portsOpenAt)
+    const unaware = awake.find((each) => awake.length > 1 && statusOf(each) === 'healthy')
     if (unaware) fail(`${unaware.id} is healthy although the link ports are closed`)
   }
 
