@@ -193,7 +193,7 @@ it.each([
     all[index].cluster.lock('x', forever).catch(() => undefined)
     await world.advance(2_000)
     const since = world.now
-    await all[index].exit()
+    all[index].exit()
     expect((await all[1 - index].cluster.lock('x', () => world.now)) - since).toBeLessThan(2_000)
   },
 )
