@@ -1,5 +1,5 @@
 import { type Fleet, isAlive, isReady, type Replica } from './fleet.ts'
-import { isFirewalled, type Outage, Outages } from './outages.ts'
+import { isFirewalled, isRefusing, type Outage, Outages } from './outages.ts'
 
 /** The rows of `docs/reference/guarantees.md` that promise less than "once", or than "kept". */
 export const ROWS = [
@@ -79,7 +79,9 @@ export class Excuses {
       this.clusters.set(replica, new Set([replica]))
       replica.cluster.on('join', ({ member: { name } }) => {
         const other = fleet.replicas.findLast(({ process }) => process.name === name)
-        if (other !== undefined) this.meet(replica, other)
+        // A process that refuses connections and is about to end can pass nothing on.
+        const isTooLate = (each: Replica): boolean => each.state === 'leaving' && isRefusing(each)
+        if (other !== undefined && ![replica, other].some(isTooLate)) this.meet(replica, other)
       })
     })
     fleet.on('ended', ([ended]) => {

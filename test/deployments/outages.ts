@@ -223,7 +223,7 @@ function hasMet(one: Replica, other: Replica): boolean {
   return one === other || one.process.node.state.instanceOf(name) === node.instanceId
 }
 
-function isRefusing({ process }: Replica): boolean {
+export function isRefusing({ process }: Replica): boolean {
   return process.machine.rejects !== undefined
 }
 

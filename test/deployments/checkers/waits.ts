@@ -6,14 +6,19 @@ const BLOCKED_MS = 11_000
 /** Without any fault, a call may have to wait for the acceptors to change. */
 const CALM_MS = 2_000
 const ROUND_TRIPS = 10
+/** The first process waits this long if stale DNS lists addresses that refuse. */
+const REFUSED_MS = 6_000
 
 /** How long a call of this replica may wait for a decision in the present episode. */
 export function longestWaitMs(fleet: Fleet, caller: Replica): number {
   const { troubles, plan, episode, running } = fleet
   const travelMs = ROUND_TRIPS * plan.roundTripMs
   if (episode.change !== undefined && plan.minimum > 1) return Infinity
-  if (troubles.length === 0)
-    return episode.change === 'rolling deploy' && plan.size === 1 ? Infinity : CALM_MS + travelMs
+  if (troubles.length === 0) {
+    if (episode.change === 'rolling deploy' && plan.size === 1) return Infinity
+    const isFirst = episode.change === 'one restart' && plan.size === 1 && !plan.hasCoordinator
+    return CALM_MS + travelMs + (isFirst && plan.dnsLagMs > 0 ? REFUSED_MS : 0)
+  }
   const blocked = fleet.onlyBlocked
   const isPromised = blocked !== undefined && blocked !== caller && running.length > plan.minimum
   return isPromised ? BLOCKED_MS + travelMs : Infinity
