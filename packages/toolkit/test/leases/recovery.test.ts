@@ -319,6 +319,15 @@ describe('after the acceptors have left', () => {
   })
 })
 
+it('a survivor whose clock is behind gets no lower token than it has had', async () => {
+  const { world, all } = await deploy(3)
+  const { cluster } = await world.join({}, { wallOffsetMs: -600_000 })
+  const before = await cluster.lock('ledger', ({ token }) => token)
+  await world.advance(1_000)
+  for (const each of all) each.crash()
+  expect(await cluster.lock('ledger', ({ token }) => token)).toBeGreaterThan(before)
+})
+
 it('a failure that gossip reports soon after the last message counts only 5 s after it', async () => {
   const { world, all } = await deploy(2)
   const { driver } = all[1].node.use(Leasing)

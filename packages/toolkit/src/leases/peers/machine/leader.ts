@@ -200,9 +200,12 @@ export class Leader {
   }
 
   /** The wall clock keeps tokens growing through a restart of all processes, if it is about right. */
-  private nextToken({ floor }: Body<'acquire'>): number {
+  private nextToken({ name, floor }: Body<'acquire'>): number {
+    const { table, tokens } = this
     const lowest = floor > 0 ? floor : Math.floor(this.host.wallNow()) * 1_000
-    return Math.max(this.table.highestToken + 1, this.tokens.highestForeign + 1, lowest)
+    // After a recovery, only a former holder may know the name's last token.
+    const highest = Math.max(table.highestToken, tokens.highestForeign, tokens.ownOf(name))
+    return Math.max(highest + 1, lowest)
   }
 
   /** Sends a decision along one chain, or to each acceptor. Returns whether all were sent it. */

@@ -70,6 +70,10 @@ export class Tokens {
     return this.foreign.entries
   }
 
+  ownOf(name: string): number {
+    return this.own.get(name)
+  }
+
   foreignOf(name: string): number {
     return this.foreign.get(name)
   }
