@@ -214,7 +214,13 @@ export class Excuses {
   }
 
   /** A newcomer has gone on alone, and no link has since reached a process that knew the claim. */
-  private isWalledOff({ knownSince }: Win, { replica }: Deed): boolean {
+  private isWalledOff({ knownSince, doneAt }: Win, { replica }: Deed): boolean {
+    const hasOutlivedAll = (loner: Replica): boolean =>
+      loner.startedAt > doneAt &&
+      [...knownSince.keys()].every(
+        (each) => each.startedAt >= loner.startedAt || this.endedWalled.has(each),
+      )
+    if (this.loners.some(hasOutlivedAll)) return true
     const { convergedAt } = this.fleet
     const isNew = ({ startedAt }: Replica): boolean => startedAt >= convergedAt
     const knowers = [...knownSince.keys()].filter(
