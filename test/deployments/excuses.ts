@@ -171,7 +171,11 @@ export class Excuses {
       (at >= first.askedAt && knower.endedAt <= at + COLLECT_MS) ||
       (knower === by && (by.state === 'left' || by.state === 'leaving')) ||
       hasGivenUp(knower) ||
-      (outage !== undefined && separates(outage, outage.lost, knower))
+      (outage !== undefined && separates(outage, outage.lost, knower)) ||
+      // It started on the other side of a split, so that no verdict on it was ever given here.
+      (outage?.isLongSplit === true &&
+        knower.startedAt >= outage.from &&
+        separates(outage, outage.cut, knower))
     const hasMissedAllThatKnew = (recovery: Recovery): boolean =>
       [...first.knownSince].every(
         ([knower, since]) =>
