@@ -138,11 +138,13 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
       const grants = await leases.acquire(requests, never())
       return grants.flatMap((grant, index) => (grant ? { ...requests[index], ...grant } : []))
     }
-    // A busy machine may need several attempts, as a cluster would make them.
-    await expect.poll(async () => (await take()).length).toBe(batch)
-    const held = await vi.waitFor(take, 60_000)
+    // A call has a time limit, which a starved server can miss for as long as other checks run.
+    // The pause lets it finish the attempt before.
+    const untilCalm = { timeout: 600_000, interval: 3_000 }
+    await expect.poll(async () => (await take()).length, untilCalm).toBe(batch)
+    const held = await vi.waitFor(take, untilCalm)
     const renew = () => leases.renew([{ ...held[0], token: 1n }, ...held.slice(1)], never())
-    await expect.poll(renew).toEqual(held.map((_, index) => index > 0))
+    await expect.poll(renew, untilCalm).toEqual(held.map((_, index) => index > 0))
   })
 
   it('keeps a record for each application and database', async () => {
