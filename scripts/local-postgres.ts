@@ -74,6 +74,11 @@ export class LocalPostgres {
     throw new Error(`PostgreSQL did not start in ${this.folder}.`)
   }
 
+  /** SIGSTOP holds up logins and requests to cancel, as an overload does. Open sessions go on. */
+  signal(signal: NodeJS.Signals): void {
+    this.server?.kill(signal)
+  }
+
   /** Stops without a checkpoint, so the next start recovers from the log. */
   async crash(): Promise<void> {
     if (this.server?.kill('SIGQUIT')) await once(this.server, 'exit')

@@ -121,6 +121,36 @@ describe.each(ways)('PostgreSQL %s', (way) => {
   })
 })
 
+// pgbouncer 1.18 dies if the sender of a request to cancel hangs up before the server has taken it.
+it('leaves pgbouncer alive when the server is slow to take a request to cancel', async () => {
+  const name = unique()
+  const url = urlAt(ports['behind pgbouncer'])
+  const connection = await connect(postgres(`${url}?application_name=${name}`))
+  await connection.leases.claim(job, never())
+  const client = await openClient(server.url)
+  defer(() => client.end())
+  const count = async (where: string) => {
+    await client.query('SELECT pg_stat_clear_snapshot()')
+    return (await client.query(`SELECT FROM pg_stat_activity WHERE ${where}`)).rowCount
+  }
+  const waiting = () => count(`wait_event_type = 'Lock' AND application_name = '${name}'`)
+  await client.query('BEGIN; LOCK TABLE hearsay_claims')
+  const caller = new AbortController()
+  const claim = connection.leases.claim(job, caller.signal).catch(String)
+  await expect.poll(waiting).toBe(1)
+  defer(() => server.signal('SIGCONT'))
+  server.signal('SIGSTOP')
+  const forwarded = () => ports.pooler.stderr.split('started sending cancel request').length
+  const before = forwarded()
+  caller.abort()
+  await claim
+  await expect.poll(forwarded).toBeGreaterThan(before)
+  await connection.close()
+  server.signal('SIGCONT')
+  await expect.poll(waiting).toBe(0)
+  expect(await sql(url, 'SELECT 1 AS one')).toEqual([{ one: 1 }])
+})
+
 it('renews on its only connection while the database is full, and names that cause', async () => {
   await sql(server.url, 'CREATE DATABASE shop OWNER limited')
   await sql(server.url, 'ALTER ROLE limited CONNECTION LIMIT 1')

@@ -8,7 +8,7 @@ import { patiently, sql } from './support.ts'
 export const PASSWORD = 'made-up-password'
 export const ways = ['directly', 'behind pgbouncer'] as const
 
-/** Starts it in transaction mode for the roles `postgres` and `limited`. Returns the port of each way. */
+/** Starts it in transaction mode for the roles `postgres` and `limited`. Returns it, and the port of each way. */
 export async function startPgbouncer(server: LocalPostgres, poolSize: number) {
   const port = await freePort()
   const write = (name: string, ...lines: string[]) =>
@@ -24,9 +24,13 @@ export async function startPgbouncer(server: LocalPostgres, poolSize: number) {
     ...['max_client_conn=300', 'auth_type=md5', 'auth_file=users'],
   )
   const options = { ...server.user, cwd: server.folder }
-  await startServer([await installDebian('pgbouncer'), 'pgbouncer.ini'], port, options)
+  const pooler = await startServer(
+    [await installDebian('pgbouncer'), 'pgbouncer.ini'],
+    port,
+    options,
+  )
   await vi.waitFor(() => sql(urlAt(port), 'SELECT'), patiently)
-  return { directly: server.port, 'behind pgbouncer': port }
+  return { directly: server.port, 'behind pgbouncer': port, pooler }
 }
 
 export function urlAt(port: number, database = 'postgres', login = `postgres:${PASSWORD}`) {

@@ -1,8 +1,7 @@
-import type { Socket } from 'node:net'
 import { systemClock } from '@hearsay/memberlist/internal'
 import type { Client, QueryConfig } from 'pg'
 import type { PooledConnection } from '../database/pool.ts'
-import { withDeadline } from '../deadline.ts'
+import type { CancellableClient, CancelRequests } from './cancel-requests.ts'
 
 // Without a timeout, statements of a process that has died would wait for as long as a table is locked.
 // Plans are made once, perhaps while a table is still tiny, so they are told to use its index.
@@ -14,21 +13,7 @@ const CONFIGURE_OWN_SESSION = `
     extract(epoch FROM pg_postmaster_start_time()) AS started
   WHERE pg_backend_pid() = $1`
 
-const CANCEL_TIMEOUT_MS = 1_000
-
-/** The internals behind pg's `cancel`, which itself reports no completion and throws its errors. */
-interface Internals {
-  readonly processID: number
-  readonly secretKey: number
-  /** pg's native binding has none. */
-  readonly connection?: NodeJS.EventEmitter & {
-    readonly stream: Socket
-    connect(portOrPath: number | string, host?: string): void
-    cancel(processID: number, secretKey: number): void
-  }
-  ref(): void
-  unref(): void
-}
+type Internals = CancellableClient & { unref(): void }
 
 export class PostgresConnection implements PooledConnection {
   answeredAt = Number.NEGATIVE_INFINITY
@@ -36,13 +21,17 @@ export class PostgresConnection implements PooledConnection {
   isClosed = false
   /** The server's start time. Behind a pooler, any statement may reach another server. */
   server: string | undefined
-  private readonly createClient: () => Client
-  private readonly client: Client & Internals
+  private readonly client: Internals
+  private readonly cancelRequests: CancelRequests
   private isDirect = false
 
-  constructor(createClient: () => Client, lost: (connection: PostgresConnection) => void) {
-    this.createClient = createClient
-    this.client = createClient() as Client & Internals
+  constructor(
+    client: Client,
+    cancelRequests: CancelRequests,
+    lost: (connection: PostgresConnection) => void,
+  ) {
+    this.client = client as unknown as Internals
+    this.cancelRequests = cancelRequests
     this.client.on('error', () => lost(this))
     this.client.on('notice', ({ routine }) => {
       if (routine === 'SyncRepWaitForLSN') this.obstacle = 'commits wait for a synchronous standby'
@@ -75,22 +64,8 @@ export class PostgresConnection implements PooledConnection {
    * Asks the server to end the running statement, which closing the connection would not do. It works
    * while the database is full. Unless it gives true, the request may still hit a later statement.
    */
-  async cancel(signal: AbortSignal): Promise<boolean> {
-    const { host, port, processID, secretKey } = this.client
-    // A name may stand for several poolers, and only ours knows the key.
-    const address = this.client.connection?.stream.remoteAddress ?? host
-    let request: Internals['connection']
-    const send = (): Promise<boolean> =>
-      new Promise((resolve, reject) => {
-        request = (this.createClient() as Client & Internals).connection
-        request.on('error', reject).on('end', () => resolve(true))
-        request.on('connect', () => request?.cancel(processID, secretKey))
-        if (host.startsWith('/')) request.connect(`${host}/.s.PGSQL.${port}`)
-        else request.connect(port, address)
-      })
-    const isDelivered = await withDeadline(signal, send, CANCEL_TIMEOUT_MS).catch(() => false)
-    request?.stream.destroy()
-    return isDelivered
+  cancel(signal: AbortSignal): Promise<boolean> {
+    return this.cancelRequests.send(this.client, signal)
   }
 
   /** If a login fails on our side, as without a password, pg's `end` alone leaves the socket open. */

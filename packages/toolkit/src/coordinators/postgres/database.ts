@@ -1,5 +1,6 @@
 import type { Client, QueryConfig } from 'pg'
 import { SqlDatabase } from '../database/sql-database.ts'
+import { CancelRequests } from './cancel-requests.ts'
 import { PostgresConnection } from './connection.ts'
 import { prepareTables, type SchemaChoice } from './schema.ts'
 
@@ -15,10 +16,11 @@ export function createDatabase(
   choice: SchemaChoice,
   warn: (text: string) => void,
 ): Database {
+  const cancelRequests = new CancelRequests(createClient)
   return new SqlDatabase<QueryConfig<unknown[]>>(
     {
       name: 'PostgreSQL',
-      createConnection: (lost) => new PostgresConnection(createClient, lost),
+      createConnection: (lost) => new PostgresConnection(createClient(), cancelRequests, lost),
       prepare: (send) => prepareTables(send, choice),
       conflicts: CONFLICTS,
       missingTable: UNDEFINED_TABLE,

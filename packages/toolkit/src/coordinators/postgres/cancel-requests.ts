@@ -1,0 +1,78 @@
+import type { Socket } from 'node:net'
+import type { Client } from 'pg'
+import { withDeadline } from '../deadline.ts'
+
+const TIMEOUT_MS = 1_000
+/** A server that leaves this many unanswered would not take one more. */
+const MAX_UNANSWERED = 8
+const KEEP_ALIVE_MS = 10_000
+
+/** The internals behind pg's `cancel`, which itself reports no completion and throws its errors. */
+export interface CancellableClient extends Omit<Client, 'connection'> {
+  readonly processID: number
+  readonly secretKey: number
+  /** pg's native binding has none. */
+  readonly connection?: Wire
+}
+
+/** pg's option `stream` may give something less than a socket. */
+type Stream = Omit<Socket, 'setKeepAlive'> & Partial<Pick<Socket, 'setKeepAlive'>>
+
+interface Wire extends NodeJS.EventEmitter {
+  readonly stream: Stream
+  connect(portOrPath: number | string, host?: string): void
+  cancel(processID: number, secretKey: number): void
+}
+
+interface Request {
+  readonly socket: Stream
+  /** The server answers by closing the connection. */
+  readonly isAnswered: Promise<boolean>
+}
+
+/**
+ * Requests to end a statement, each on a connection of its own. One that was sent stays open until the
+ * server closes it, because pgbouncer 1.18 and 1.19.0 crash if its sender hangs up first.
+ */
+export class CancelRequests {
+  private readonly createClient: () => Client
+  private readonly unanswered = new Map<CancellableClient, Request>()
+
+  constructor(createClient: () => Client) {
+    this.createClient = createClient
+  }
+
+  /** Gives true if the server has taken the request in time. It never rejects. */
+  async send(client: CancellableClient, signal: AbortSignal): Promise<boolean> {
+    const { unanswered } = this
+    const answer = async (): Promise<boolean> =>
+      (await (unanswered.get(client) ?? this.open(client))?.isAnswered) ?? false
+    const isDelivered = await withDeadline(signal, answer, TIMEOUT_MS).catch(() => false)
+    const socket = unanswered.get(client)?.socket
+    socket?.unref()
+    if (socket?.connecting === true) socket.destroy()
+    else socket?.setKeepAlive?.(true, KEEP_ALIVE_MS)
+    return isDelivered
+  }
+
+  private open(client: CancellableClient): Request | undefined {
+    if (this.unanswered.size >= MAX_UNANSWERED) return undefined
+    const wire = (this.createClient() as unknown as CancellableClient).connection
+    if (wire === undefined) return undefined
+    const { host, port, processID, secretKey } = client
+    const isAnswered = new Promise<boolean>((resolve) => {
+      wire.on('error', () => resolve(false))
+      wire.on('end', () => {
+        this.unanswered.delete(client)
+        resolve(true)
+      })
+    })
+    wire.on('connect', () => wire.cancel(processID, secretKey))
+    if (host.startsWith('/')) wire.connect(`${host}/.s.PGSQL.${port}`)
+    // A name may stand for several poolers, and only ours knows the key.
+    else wire.connect(port, client.connection?.stream.remoteAddress ?? host)
+    const request = { socket: wire.stream, isAnswered }
+    this.unanswered.set(client, request)
+    return request
+  }
+}
