@@ -2,7 +2,7 @@
 //   npm run check -- [--all] [--list] [NAME ...]
 // Most checks use the built packages, so name `build` too after a change. Nothing is tried twice.
 import { parseArgs } from 'node:util'
-import { Runner, summarize } from './check/runner.ts'
+import { IDLE, Runner, summarize } from './check/runner.ts'
 import { alone, lint, patient, prelude, sensitive, untimed } from './check/table.mjs'
 
 const { values, positionals: names } = parseArgs({
@@ -45,7 +45,7 @@ async function runChosen() {
   await Promise.all([
     runner.drain(chosen(sensitive)).then(() => runner.drain(waiting, 5)),
     runner.drain(waiting, 5),
-    runner.drain(computing, 19),
+    runner.drain(computing, IDLE),
   ])
   await runner.drain(chosen(alone))
   summarize(runner.results)

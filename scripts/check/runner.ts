@@ -25,6 +25,8 @@ const root = join(import.meta.dirname, '../..')
 const LOGS = '.cache/check'
 const SHOWN_LINES = 1_500
 const PROGRESS_MS = 60_000
+/** A check with this niceness gets only the time that others leave, so it may wait for most of a run. */
+export const IDLE = 19
 const BROKEN: Counts = { passed: 0, failed: 1, skipped: 0 }
 const IS_CI = !['', '0', 'false'].includes(process.env.CI ?? '')
 
@@ -57,10 +59,11 @@ export class Runner {
   private async spawn(name: string, niceness: number): Promise<Counts> {
     const log = openSync(join(root, logOf(name)), 'w')
     const output = this.total === 1 ? 'inherit' : log
+    const patience = niceness === IDLE ? { CHECK_TIMEOUT_MINUTES: '120' } : {}
     const child = spawn(process.execPath, [...process.execArgv, process.argv[1], `--run=${name}`], {
       cwd: root,
       // With CI set, Vitest refuses a forgotten `.only`.
-      env: { ...process.env, CI: 'true', NO_COLOR: '1' },
+      env: { ...patience, ...process.env, CI: 'true', NO_COLOR: '1' },
       stdio: ['ignore', output, output, 'ipc'],
     })
     closeSync(log)

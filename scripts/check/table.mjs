@@ -28,8 +28,8 @@ const suites = findSuites().flatMap(({ name, files }) => {
     ...(long.length > 0 ? [slow(`${name}-slow`, () => suite(`${name}-slow`, long))] : []),
   ]
 })
-/** These suites look for false alarms, which a busy machine would cause. */
-const isSensitive = ({ name }) => /^(chaos|interop|runbook)\b/.test(name)
+/** A busy machine would cause false alarms in these suites, or outlast a wait that they rely on. */
+const isSensitive = ({ name }) => /^(chaos|interop|objects|runbook)\b/.test(name)
 
 const slowInBrowser = ['connection', 'everyone', 'foreign', 'now', 'thousand'].map(
   (name) => `${name}.test.ts`,

@@ -65,6 +65,8 @@ async function replay(seed: number): Promise<void> {
 async function runShare(job: number): Promise<void> {
   // Refused connections and the like make many errors. A replay shows their stacks.
   Error.stackTraceLimit = 0
+  // Without its parent, a job would go on and report each seed as a failure.
+  process.on('disconnect', () => process.exit()).channel?.unref()
   // The large seeds are evenly spaced, so plain turns would give them all to one job.
   for (const seed of seeds.filter((each) => (each + Math.floor(each / 100)) % jobs === job - 1)) {
     const { violations, excuses } = await runCatching(seed)
