@@ -136,6 +136,7 @@ export class Process implements Host {
       else if (!this.failed.has(other)) {
         this.failed.add(other)
         machine.onDeparture(other.self, other.hasLeft ? 'left' : 'failed')
+        if (other.hasLeft) machine.onEnded(other.self)
       }
     }
     machine.tick()

@@ -29,6 +29,8 @@ export interface LinkEffects extends SubscriberEffects, RequestEffects {
   crowded(): void
   /** Links to the peer keep stalling, although new ones open. */
   stalling(peer: string): void
+  /** That process has said on its link that it leaves the cluster. */
+  bye?(peer: string, instanceId: string): void
   /** Call `tick` after this time, instead of the time that was given before. */
   wakeAfter(delayMs: number): void
 }
@@ -67,8 +69,10 @@ export class Links {
   private readonly reassembly: Reassembly
   private readonly limits: LinkLimits
   private readonly alarm: Alarm
+  private readonly effects: LinkEffects
 
   constructor(options: LinksOptions, effects: LinkEffects) {
+    this.effects = effects
     this.alarm = new Alarm((delayMs) => effects.wakeAfter(delayMs))
     const { limits = linkLimits, budgets = noBudgets } = options
     this.limits = fitted(limits, budgets)
@@ -283,6 +287,7 @@ export class Links {
           this.topics.subscriber.receivedBye(now, peer)
         }
         this.connector.drop(now, link, frame.reason === 'limit')
+        if (frame.reason === 'leaving') this.effects.bye?.(peer.name, link.instanceId)
         return true
       case 'welcome':
       case 'ping':

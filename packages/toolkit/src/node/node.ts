@@ -20,6 +20,7 @@ import { Lag } from './load/lag.ts'
 import { Memory } from './load/memory.ts'
 import { Slices } from './load/slices.ts'
 import { Capabilities } from './members/capabilities.ts'
+import { Goodbyes } from './members/goodbyes.ts'
 import type { MemberState } from './members/member-state.ts'
 import { connectMemberState } from './members/member-state-wire.ts'
 import { type Member, Membership } from './members/membership.ts'
@@ -82,6 +83,7 @@ export class ClusterNode {
   readonly departures = new Emitter<
     [name: string, instanceId: string | undefined, how: 'left' | 'failed']
   >((error) => this.failed('Removing a member', error))
+  readonly goodbyes = new Goodbyes((error) => this.failed('Removing a member', error))
   /** Emits what a peer has sent with `sendDirect`. The data is valid only during the call. */
   readonly direct = new Emitter<[from: string, instanceId: string, data: Uint8Array]>((error) =>
     this.failed('Reading a message', error),
@@ -137,10 +139,15 @@ export class ClusterNode {
     this.capabilities = new Capabilities(this.state)
     this.view = new View(this)
     this.view.changes.add(() => this.changed.notify())
-    this.membership.present.add((member) => this.connect(member))
+    this.membership.present.add((member) => {
+      this.goodbyes.present(member.name)
+      this.connect(member)
+    })
     this.membership.absent.add((name, how) => {
       this.links?.absent(name, how === 'failed')
-      this.departures.emit(name, this.state.instanceOf(name), how)
+      const instanceId = this.state.instanceOf(name)
+      this.departures.emit(name, instanceId, how)
+      this.goodbyes.absent(name, instanceId, how)
       this.state.absent(name)
     })
   }
@@ -237,6 +244,7 @@ export class ClusterNode {
       gap: (topic, from, reason) => this.pubsub.gap(topic, from, reason),
       warn: (_code, text) => this.logger.warn(text),
       direct: (from, instanceId, data) => this.direct.emit(from, instanceId, data),
+      bye: (from, instanceId) => this.goodbyes.bye(from, instanceId),
       requested: (incoming) => {
         if (messages?.take(incoming) !== true) this.requests.receive(incoming)
       },

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Leasing } from '../../src/leases/leasing.ts'
-import { anHour, deploy, forever, untilAborted } from './support.ts'
+import { anHour, deploy, untilAborted } from './support.ts'
 
 const codeOf = (promise: Promise<unknown>) => promise.catch((error: { code: string }) => error.code)
 
@@ -180,33 +179,4 @@ it('a free lock takes four socket writes, and a hand-over three', async () => {
   }
   expect(await writesPerTurn([all[4]])).toBeLessThanOrEqual(4)
   expect(await writesPerTurn([all[3], all[4]])).toBeLessThan(3.5)
-})
-
-it.each([
-  [2, 0],
-  [3, 0],
-  [3, 1],
-])(
-  'among %i processes, the lock moves within 2 s if its holder at %i exits',
-  async (count, index) => {
-    const { world, all } = await deploy(count)
-    all[index].cluster.lock('x', forever).catch(() => undefined)
-    await world.advance(2_000)
-    const since = world.now
-    all[index].exit()
-    expect((await all[1 - index].cluster.lock('x', () => world.now)) - since).toBeLessThan(2_000)
-  },
-)
-
-it("a goodbye that was taken for a running holder's frees no lock in a later epoch", async () => {
-  const { world, all } = await deploy(3)
-  const [leader, next, holder] = all
-  const machineOf = ({ node }) => node.use(Leasing).driver.machine
-  machineOf(next).onDeparture(holder.node.use(Leasing).driver.self, 'left')
-  holder.cluster.lock('x', forever).catch(() => undefined)
-  await world.advance(1_000)
-  await leader.stop()
-  expect(await codeOf(next.cluster.lock('x', () => 'ran', { timeoutMs: 10_000 }))).toBe(
-    'ERR_TIMEOUT',
-  )
 })

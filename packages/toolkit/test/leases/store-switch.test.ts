@@ -108,6 +108,30 @@ describe('a process that joins without the coordinator', () => {
     expect(events).toEqual(['begins', 'ends', 'begins', 'ends'])
   })
 
+  const hearOldGoodbye = ({ node }: VirtualProcess, name: string) =>
+    node.membership.hear({ type: 'absent', name, how: 'left' })
+
+  it('nor with one whose namesake said goodbye', async () => {
+    const { world, all } = await deployWithCoordinator(3)
+    const lease = await hold(all[2])
+    const newcomer = await joinBeside(world, all[2], 2_000)
+    world.after(2_500, world.partition([all[2]]))
+    for (const each of [all[0], all[1], newcomer]) hearOldGoodbye(each, all[2].name)
+    expect(await takeOver(newcomer, lease, 40_000)).not.toBe('shared')
+  })
+
+  it('is told to wait for a holder whose namesake said goodbye, but not for one that left', async () => {
+    const { all } = await deployWithCoordinator(3)
+    const announcedWait = ({ node, name }) => {
+      node.membership.present.emit({ name: 'newcomer', storeUse: StoreUse.peers, linkPort: 0 })
+      return node.state.get(name, NEWCOMER_WAIT)
+    }
+    await all[1].stop()
+    expect(announcedWait(all[0])).toBeUndefined()
+    hearOldGoodbye(all[0], all[2].name)
+    expect(announcedWait(all[0])).toBeGreaterThan(10_000)
+  })
+
   it('nor with one that gossip hides from it, of which it tells later newcomers', async () => {
     const { world, all } = await deployWithCoordinator(3)
     const lease = await hold(all[2])

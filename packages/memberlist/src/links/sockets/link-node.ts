@@ -36,6 +36,8 @@ export interface LinkNodeOptions extends SubscriberEffects, ResponderEffects {
   readonly ports: readonly number[]
   /** Where the links count what they keep. Default: nowhere. */
   readonly budgets?: LinkBudgets
+  /** That process has said on its link that it leaves the cluster. */
+  bye?(peer: string, instanceId: string): void
   /** The text says what happened and what to do. The address is given if it concerns one member. */
   warn(code: LinkWarning, text: string, host?: string, port?: number): void
 }

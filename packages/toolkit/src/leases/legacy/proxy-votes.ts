@@ -42,7 +42,7 @@ export class ProxyVotes implements Feature {
         ? this.back(request.back.key, request.back.id)
         : this.take(request.taken)
     })
-    node.departures.add((_name, instanceId, how) => {
+    node.goodbyes.verdicts.add((_name, instanceId, how) => {
       for (const [key, { ticket }] of this.proxied) {
         const hasLeft = how === 'left' && instanceId && ticket.owner.startsWith(instanceId)
         if (hasLeft) this.back(key, ticket.owner)

@@ -121,6 +121,10 @@ export class Driver implements Feature, Host {
       const isReplaced = (state.instanceOf(name) ?? instanceId) !== instanceId
       this.call((machine) => machine.onDeparture(id, how, isReplaced))
     })
+    node.goodbyes.verdicts.add((name, instanceId, how) => {
+      if (how === 'failed' || instanceId === undefined) return
+      this.call((machine) => machine.onEnded(processId(name, instanceId)))
+    })
     this.cancelTicks = every(node.clock, TICK_MS, () => this.tick())
   }
 

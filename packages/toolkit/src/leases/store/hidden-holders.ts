@@ -41,7 +41,7 @@ export class HiddenHolders implements Feature {
       if (isSuspected) this.hide(name, Number.POSITIVE_INFINITY)
       else this.waits.delete(name)
     })
-    membership.absent.add((name, how) => {
+    node.goodbyes.verdicts.add((name, _instanceId, how) => {
       if (how === 'left') this.waits.delete(name)
       else this.rememberSplit(this.hide(name, 0))
       this.leasesMs.delete(name)

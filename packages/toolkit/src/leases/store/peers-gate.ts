@@ -55,7 +55,7 @@ export class PeersGate implements Gate {
     this.peers = peers
     this.hidden = hidden
     membership.present.add((member) => this.note(member))
-    membership.absent.add((name, how) => this.noteAbsent(name, how))
+    node.goodbyes.verdicts.add((name, _instanceId, how) => this.noteAbsent(name, how))
     state.watch(STORE, text, (_member, _id, store) => {
       this.hasSeenCoordinator ||= !usesPeers(store)
       if (this.hasSeenCoordinator) this.update()

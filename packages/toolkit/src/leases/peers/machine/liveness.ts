@@ -22,6 +22,14 @@ const MAX_DEPARTED = 1_000
 /** How long a departure is remembered, unless it is that of an acceptor. */
 const DEPARTED_MS = 600_000
 
+interface Departure {
+  readonly how: 'left' | 'failed'
+  readonly at: number
+  readonly wasCutOff: boolean
+  /** The process itself has confirmed it. */
+  hasEnded?: true
+}
+
 /** Judges which processes are worth waiting for. It decides about time, and about recovery. */
 export class PeerLiveness {
   private readonly host: Host
@@ -29,10 +37,7 @@ export class PeerLiveness {
   private readonly stuckSince = new Map<string, number>()
   private readonly stuckAt = new Map<string, number>()
   private readonly heardAt = new Map<string, number>()
-  private readonly departed = new Map<
-    string,
-    { readonly how: 'left' | 'failed'; readonly at: number; readonly wasCutOff: boolean }
-  >()
+  private readonly departed = new Map<string, Departure>()
   private ranAt: number
   private wokeAt = Number.NEGATIVE_INFINITY
   private sleptMs = 0
@@ -102,6 +107,19 @@ export class PeerLiveness {
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
   }
 
+  end(id: string): void {
+    const departure = this.departed.get(id)
+    if (departure !== undefined) departure.hasEnded = true
+  }
+
+  /** If gossip lists it and links reach it well after a goodbye, that was the goodbye of a namesake. */
+  noteListed(id: string): void {
+    const departure = this.departed.get(id)
+    if (departure?.how !== 'left' || this.host.statusOf(id) !== 'up') return
+    const sinceMs = this.host.now() - Math.max(departure.at, this.wokeAt)
+    if (sinceMs >= UNREACHABLE_MS) this.departed.delete(id)
+  }
+
   /** The silence of a process that gossip does not list says nothing of links, so the witness judges. */
   hearOfGoodbye(id: string, wasCutOff: boolean): void {
     if (this.hasLeft(id)) return
@@ -134,6 +152,10 @@ export class PeerLiveness {
 
   hasLeft(id: string): boolean {
     return this.departed.get(id)?.how === 'left'
+  }
+
+  hasEnded(id: string): boolean {
+    return this.departed.get(id)?.hasEnded === true
   }
 
   /** It has left, and had no link to this process while it handed over. */

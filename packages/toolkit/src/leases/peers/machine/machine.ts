@@ -169,7 +169,10 @@ export class Machine {
   /** The host's view of the processes may have changed. */
   reconsider(): void {
     const ids = new Set<string>()
-    for (const { id } of this.host.peers()) ids.add(id)
+    for (const { id } of this.host.peers()) {
+      ids.add(id)
+      this.liveness.noteListed(id)
+    }
     for (const { acceptors } of [...this.epochs.open, ...this.merging.unmerged]) {
       for (const id of acceptors) ids.add(id)
     }
@@ -177,11 +180,16 @@ export class Machine {
     this.advance()
   }
 
-  /** A process that has failed may still be running, so its leases have to expire. */
+  /** Whatever gossip says, the process may still be running, so this frees none of its leases. */
   onDeparture(id: string, how: 'left' | 'failed', isReplaced = false): void {
     this.liveness.depart(id, how, isReplaced)
     this.replication.forget(id)
-    if (how === 'left') this.leading?.leader.releaseAllOf(id)
+  }
+
+  /** A process that has departed has also said so itself, which it does after its work has ended. */
+  onEnded(id: string): void {
+    this.liveness.end(id)
+    this.leading?.leader.releaseAllOf(id)
   }
 
   /** Takes in what another process knows of the epochs. */
@@ -318,9 +326,7 @@ export class Machine {
     this.leading = { leader, followers }
     // No leader has acted on a goodbye that came between two epochs, such as the last leader's own.
     for (const owner of [...table.sessions.keys()]) {
-      // A late goodbye may have been taken for that of the next process of the same name.
-      const isGone = this.liveness.hasLeft(owner) && host.statusOf(owner) === 'absent'
-      if (isGone) leader.releaseAllOf(owner)
+      if (this.liveness.hasEnded(owner)) leader.releaseAllOf(owner)
     }
     if (lost.length > 0) host.recovered(lost)
   }

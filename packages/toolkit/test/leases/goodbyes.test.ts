@@ -1,0 +1,104 @@
+import { describe, expect, it } from 'vitest'
+import type { Lease } from '../../src/index.ts'
+import { Leasing } from '../../src/leases/leasing.ts'
+import { anHour, deploy, forever, LINK_PORT, recoveriesOf, untilAborted } from './support.ts'
+
+function cutLinks({ machine }) {
+  for (const ports of [machine.filteredPorts, machine.filteredOutboundPorts]) ports.add(LINK_PORT)
+  machine.resetConnections()
+}
+
+/** In 8 s, a paused process wakes and passes on the goodbye of the holder's predecessor. */
+async function withNamesake({ world, all }, options = {}) {
+  const [paused, former] = all.slice(-2)
+  paused.pause(53_000)
+  await former.stop()
+  await world.advance(45_000)
+  const machine = { host: former.machine.host, wallOffsetMs: -600_000 }
+  const holder = await world.join({ ...options, name: former.name }, machine)
+  const leases: Lease[] = []
+  holder.cluster.lock('x', (lease) => leases.push(lease) && untilAborted(lease)).catch(() => 0)
+  await world.advance(300)
+  const goodbyes: string[] = []
+  all[0].cluster.on('leave', ({ member }) => goodbyes.push(member.name))
+  return { paused, holder, leases, goodbyes }
+}
+
+describe('an old goodbye, and a namesake whose clock is behind', () => {
+  const links = ['intact', 'cut before', 'reset after']
+  it.each(links.flatMap((link) => [0, 1].map((waiter) => ({ link, waiter }))))(
+    'its lock is not given away: links $link, waiter $waiter',
+    async ({ link, waiter }) => {
+      const { world, all } = await deploy(4)
+      const { holder, leases, goodbyes } = await withNamesake({ world, all })
+      if (link === 'cut before') world.after(6_000, () => cutLinks(holder))
+      if (link === 'reset after') {
+        all[0].cluster.on('leave', () => world.after(500, () => holder.machine.resetConnections()))
+      }
+      let overlaps = 0
+      const check = () => (overlaps += Number(!leases[0].signal.aborted))
+      all[waiter].cluster.lock('x', check).catch(() => undefined)
+      await world.advance(60_000)
+      expect(goodbyes).toEqual([holder.name])
+      expect(leases).toHaveLength(1)
+      expect(overlaps).toBe(0)
+    },
+  )
+
+  it('it counts towards the minimum again', async () => {
+    const options = { minimum: 2 }
+    const { world, all } = await deploy(4, options)
+    const { paused, holder, goodbyes } = await withNamesake({ world, all }, options)
+    await world.advance(30_000)
+    expect(goodbyes).toEqual([holder.name])
+    await paused.stop()
+    await all[1].stop()
+    expect(await all[0].cluster.claim('key', anHour)).toBe(true)
+  })
+})
+
+describe('a holder that exits', () => {
+  it.each([
+    [2, 0],
+    [3, 0],
+    [3, 1],
+  ])('frees its lock within 2 s: %i processes, holder %i', async (count, index) => {
+    const { world, all } = await deploy(count)
+    all[index].cluster.lock('x', forever).catch(() => undefined)
+    await world.advance(2_000)
+    const since = world.now
+    all[index].exit()
+    expect((await all[1 - index].cluster.lock('x', () => world.now)) - since).toBeLessThan(2_000)
+  })
+
+  it.each([
+    ['frees its lock when a late `bye` arrives', 1_000, 1_000, 1_500],
+    ['leaves its lease to run out if the `bye` is lost', 60_000, 5_000, 7_500],
+  ])('%s', async (_title, delayMs, fromMs, toMs) => {
+    const { world, all } = await deploy(3)
+    const [leader, , holder] = all
+    holder.cluster.lock('x', forever).catch(() => undefined)
+    await world.advance(2_000)
+    const { goodbyes } = leader.node
+    const bye = goodbyes.bye.bind(goodbyes)
+    goodbyes.bye = (...given) => void world.after(delayMs, () => bye(...given))
+    const since = world.now
+    holder.exit()
+    const waitedMs = (await leader.cluster.lock('x', () => world.now)) - since
+    expect(waitedMs).toBeGreaterThanOrEqual(fromMs)
+    expect(waitedMs).toBeLessThan(toMs)
+    expect(recoveriesOf(leader)).toEqual([])
+  })
+})
+
+it("a goodbye that was taken for a running holder's frees no lock in a later epoch", async () => {
+  const { world, all } = await deploy(3)
+  const [leader, next, holder] = all
+  next.node.use(Leasing).driver.machine.onDeparture(holder.node.use(Leasing).driver.self, 'left')
+  holder.cluster.lock('x', forever).catch(() => undefined)
+  await world.advance(1_000)
+  await leader.stop()
+  await expect(next.cluster.lock('x', () => 'ran', { timeoutMs: 10_000 })).rejects.toMatchObject({
+    code: 'ERR_TIMEOUT',
+  })
+})
