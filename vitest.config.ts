@@ -36,7 +36,11 @@ export default defineConfig({
         },
       },
       { extends: true, test: { name: 'alone', include: measuresMemory } },
-      { extends: true, test: { name: 'long', include: long, isolate: false } },
+      // CI runs these beside other suites, where a simulation can take many times as long as alone.
+      {
+        extends: true,
+        test: { name: 'long', include: long, isolate: false, testTimeout: 120_000 },
+      },
     ],
   },
 })
