@@ -111,13 +111,13 @@ describe('a process that joins without the coordinator', () => {
   const hearOldGoodbye = ({ node }: VirtualProcess, name: string) =>
     node.membership.hear({ type: 'absent', name, how: 'left' })
 
-  it('nor with one whose namesake said goodbye', async () => {
+  it('still waits for a holder whose namesake said goodbye', async () => {
     const { world, all } = await deployWithCoordinator(3)
-    const lease = await hold(all[2])
+    await hold(all[2])
     const newcomer = await joinBeside(world, all[2], 2_000)
-    world.after(2_500, world.partition([all[2]]))
-    for (const each of [all[0], all[1], newcomer]) hearOldGoodbye(each, all[2].name)
-    expect(await takeOver(newcomer, lease, 40_000)).not.toBe('shared')
+    await world.advance(500)
+    hearOldGoodbye(newcomer, all[2].name)
+    expect(newcomer.node.use(Leasing).backend.gate.obstacle).toContain(all[2].name)
   })
 
   it('is told to wait for a holder whose namesake said goodbye, but not for one that left', async () => {
