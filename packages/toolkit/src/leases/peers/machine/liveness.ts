@@ -143,13 +143,14 @@ export class PeerLiveness {
     this.stuckSince.delete(id)
   }
 
-  /** The processes that have gone without a goodbye, and may be running behind a split. */
+  /** The processes that have gone without a confirmed goodbye, and may be running behind a split. */
   get failed(): string[] {
     return [...this.departed.keys()].filter(
-      (id) => !this.hasLeft(id) && this.host.statusOf(id) === 'absent',
+      (id) => !this.hasEnded(id) && this.host.statusOf(id) === 'absent',
     )
   }
 
+  /** Gossip says so, which may be false. */
   hasLeft(id: string): boolean {
     return this.departed.get(id)?.how === 'left'
   }
@@ -165,13 +166,13 @@ export class PeerLiveness {
 
   /** An acceptor that leaves hands its claims over or warns, but without a link they go to another side. */
   hasHandedOver(id: string): boolean {
-    return this.hasLeft(id) && !this.wasCutOff(id)
+    return this.hasEnded(id) && !this.wasCutOff(id)
   }
 
   /** It has gone, or its application has not run for a long time. A cut link is not enough. */
   isLost(id: string): boolean {
     const status = this.host.statusOf(id)
-    if (this.hasLeft(id)) return true
+    if (this.hasEnded(id)) return true
     if (status === 'absent' && this.departed.has(id)) {
       const silentMs = this.host.now() - (this.silentSince.get(id) ?? Number.NEGATIVE_INFINITY)
       return !this.isWaking && !this.heardAt.has(id) && silentMs >= UNREACHABLE_MS

@@ -234,7 +234,10 @@ export class Machine {
   private onState(from: string, message: Body<'state'>): void {
     if (from !== this.host.self) this.changingAt = this.host.now()
     for (const id of message.left) {
-      this.liveness.hearOfGoodbye(id, message.cutOff?.includes(id) === true)
+      const wasCutOff = message.cutOff?.includes(id) === true
+      this.liveness.hearOfGoodbye(id, wasCutOff)
+      // Releases that name none as cut off pass on gossip's word, too.
+      if (message.cutOff !== undefined && !wasCutOff) this.liveness.end(id)
     }
     this.learn(message.history)
     for (const [name, token] of message.sealed?.tokens ?? []) {
@@ -271,7 +274,7 @@ export class Machine {
     const isSealed = proposal !== undefined && acceptor.seal(proposal)
     this.stepDownIfReplaced()
     const left = this.epochs.open.flatMap(({ acceptors }) =>
-      acceptors.filter((id) => this.liveness.hasLeft(id)),
+      acceptors.filter((id) => this.liveness.hasEnded(id) || this.liveness.wasCutOff(id)),
     )
     host.send(from, {
       type: 'state',

@@ -80,7 +80,7 @@ interface State {
   readonly isDoubtful: boolean
   /** The cursor of a reader that has all its claims. */
   readonly end: number
-  /** The acceptors whose goodbye it has heard. */
+  /** The acceptors whose goodbye it has heard, and unless they were cut off, has had confirmed. */
   readonly left: readonly string[]
   /** Those of them that left while no link reached them. Releases before 0.5 name none. */
   readonly cutOff?: readonly string[] | undefined

@@ -273,7 +273,7 @@ export class Proposer {
     if (epochs.current !== undefined) return []
     const silent = host.peers().flatMap(({ id }) => (liveness.isOverdue(id) ? [id] : []))
     const failed = [...this.answers.values()].flatMap(({ failed = [] }) => failed)
-    return [...silent, ...failed].filter((id) => !this.hasAnswered(id) && !liveness.hasLeft(id))
+    return [...silent, ...failed].filter((id) => !this.hasAnswered(id) && !liveness.hasEnded(id))
   }
 
   /** The leader has all claims. */
