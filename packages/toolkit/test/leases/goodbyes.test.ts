@@ -106,9 +106,10 @@ describe('a holder that exits', () => {
     const [leader, , holder] = all
     holder.cluster.lock('x', forever).catch(() => undefined)
     await world.advance(2_000)
-    const { goodbyes } = leader.node
-    const bye = goodbyes.bye.bind(goodbyes)
-    goodbyes.bye = (...given) => void world.after(delayMs, () => bye(...given))
+    for (const { goodbyes } of all.map(({ node }) => node)) {
+      const bye = goodbyes.bye.bind(goodbyes)
+      goodbyes.bye = (...given) => void world.after(delayMs, () => bye(...given))
+    }
     const since = world.now
     holder.exit()
     const waitedMs = (await leader.cluster.lock('x', () => world.now)) - since
