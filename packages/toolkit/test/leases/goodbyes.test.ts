@@ -45,32 +45,35 @@ describe('an old goodbye, and a namesake whose clock is behind', () => {
     },
   )
 
-  it('if it leads two and its links are cut, the other does not recover without it', async () => {
-    const { world, all } = await deploy(3)
-    const [first, paused, former] = all
-    const wakesAt = world.now + 53_000
-    paused.pause(53_000)
-    await former.stop()
-    await world.advance(40_000)
-    const machine = { host: former.machine.host, wallOffsetMs: -600_000 }
-    const holder = await world.join({ name: former.name }, machine)
-    await first.stop()
-    const other = await world.join()
-    const leases: Lease[] = []
-    holder.cluster.lock('x', (lease) => leases.push(lease) && untilAborted(lease)).catch(() => 0)
-    await world.advance(300)
-    let overlaps = 0
-    other.cluster.lock('x', () => (overlaps += Number(!leases[0].signal.aborted))).catch(() => 0)
-    await world.advance(wakesAt - 1_000 - world.now)
-    cutLinks(holder)
-    await world.during(new Promise((resolve) => other.cluster.on('leave', resolve)))
-    await world.advance(2_000)
-    const claims = [holder, other].map(({ cluster }) =>
-      cluster.claim('k', anHour).catch(() => false),
-    )
-    expect((await world.during(Promise.all(claims))).filter(Boolean)).toHaveLength(1)
-    expect(overlaps).toBe(0)
-  })
+  it.each([1_000, 8_000])(
+    'nobody recovers without it as leader of two, cut off for %i ms',
+    async (cutMs) => {
+      const { world, all } = await deploy(3)
+      const [first, paused, former] = all
+      const wakesAt = world.now + 53_000
+      paused.pause(53_000)
+      await former.stop()
+      await world.advance(40_000)
+      const machine = { host: former.machine.host, wallOffsetMs: -600_000 }
+      const holder = await world.join({ name: former.name }, machine)
+      await first.stop()
+      const other = await world.join()
+      const leases: Lease[] = []
+      holder.cluster.lock('x', (lease) => leases.push(lease) && untilAborted(lease)).catch(() => 0)
+      await world.advance(300)
+      let overlaps = 0
+      other.cluster.lock('x', () => (overlaps += Number(!leases[0].signal.aborted))).catch(() => 0)
+      await world.advance(wakesAt - cutMs - world.now)
+      cutLinks(holder)
+      await world.during(new Promise((resolve) => other.cluster.on('leave', resolve)))
+      await world.advance(2_000)
+      const claims = [holder, other].map(({ cluster }) =>
+        cluster.claim('k', anHour).catch(() => false),
+      )
+      expect((await world.during(Promise.all(claims))).filter(Boolean)).toHaveLength(1)
+      expect(overlaps).toBe(0)
+    },
+  )
 
   it('it counts towards the minimum again', async () => {
     const options = { minimum: 2 }

@@ -101,7 +101,7 @@ export class PeerLiveness {
     const at = this.host.now()
     const silentMs = at - Math.max(this.silentSince.get(id) ?? at, this.wokeAt)
     const wasCutOff = how === 'left' && silentMs >= GOODBYE_MS && !this.wasStuckLately(id)
-    if (!this.hasLeft(id)) departed.set(id, { how, at, wasCutOff })
+    if (!this.hasLeft(id)) departed.set(id, { ...departed.get(id), how, at, wasCutOff })
     if (isReplaced) this.silentSince.set(id, at - Math.max(silentMs, UNREACHABLE_MS))
     const [first] = departed.keys()
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
@@ -122,7 +122,7 @@ export class PeerLiveness {
 
   /** The silence of a process that gossip does not list says nothing of links, so the witness judges. */
   hearOfGoodbye(id: string, wasCutOff: boolean): void {
-    if (this.hasLeft(id)) return
+    if (this.hasLeft(id) || this.hasEnded(id)) return
     this.depart(id, 'left')
     const status = this.host.statusOf(id)
     if (status === 'up' || (status !== 'absent' && !wasCutOff)) return
@@ -138,7 +138,7 @@ export class PeerLiveness {
 
   /** It was running behind a split after all, so gossip gets the time to find it again. */
   revive(id: string): void {
-    if (this.hasLeft(id) || !this.departed.delete(id)) return
+    if (this.hasEnded(id) || !this.departed.delete(id)) return
     this.silentSince.delete(id)
     this.stuckSince.delete(id)
   }
@@ -173,8 +173,11 @@ export class PeerLiveness {
   isLost(id: string): boolean {
     const status = this.host.statusOf(id)
     if (this.hasEnded(id)) return true
-    if (status === 'absent' && this.departed.has(id)) {
-      const silentMs = this.host.now() - (this.silentSince.get(id) ?? Number.NEGATIVE_INFINITY)
+    const departure = this.departed.get(id)
+    if (status === 'absent' && departure !== undefined) {
+      // Unlike a failure, a goodbye comes without the time to refute it.
+      const from = departure.how === 'left' ? departure.at : Number.NEGATIVE_INFINITY
+      const silentMs = this.host.now() - Math.max(this.silentSince.get(id) ?? from, from)
       return !this.isWaking && !this.heardAt.has(id) && silentMs >= UNREACHABLE_MS
     }
     return isDown(status) && this.hasLasted(this.stuckSince.get(id))
