@@ -45,35 +45,47 @@ describe('an old goodbye, and a namesake whose clock is behind', () => {
     },
   )
 
-  it.each([1_000, 8_000])(
-    'nobody recovers without it as leader of two, cut off for %i ms',
-    async (cutMs) => {
-      const { world, all } = await deploy(3)
-      const [first, paused, former] = all
-      const wakesAt = world.now + 53_000
-      paused.pause(53_000)
-      await former.stop()
-      await world.advance(40_000)
-      const machine = { host: former.machine.host, wallOffsetMs: -600_000 }
-      const holder = await world.join({ name: former.name }, machine)
-      await first.stop()
-      const other = await world.join()
-      const leases: Lease[] = []
-      holder.cluster.lock('x', (lease) => leases.push(lease) && untilAborted(lease)).catch(() => 0)
-      await world.advance(300)
-      let overlaps = 0
-      other.cluster.lock('x', () => (overlaps += Number(!leases[0].signal.aborted))).catch(() => 0)
-      await world.advance(wakesAt - cutMs - world.now)
-      cutLinks(holder)
-      await world.during(new Promise((resolve) => other.cluster.on('leave', resolve)))
-      await world.advance(2_000)
-      const claims = [holder, other].map(({ cluster }) =>
-        cluster.claim('k', anHour).catch(() => false),
-      )
-      expect((await world.during(Promise.all(claims))).filter(Boolean)).toHaveLength(1)
-      expect(overlaps).toBe(0)
-    },
-  )
+  it('if it leads two and its links are cut, the other does not recover without it', async () => {
+    const { world, all } = await deploy(3)
+    const [first, paused, former] = all
+    const wakesAt = world.now + 53_000
+    paused.pause(53_000)
+    await former.stop()
+    await world.advance(40_000)
+    const machine = { host: former.machine.host, wallOffsetMs: -600_000 }
+    const holder = await world.join({ name: former.name }, machine)
+    await first.stop()
+    const other = await world.join()
+    const leases: Lease[] = []
+    holder.cluster.lock('x', (lease) => leases.push(lease) && untilAborted(lease)).catch(() => 0)
+    await world.advance(300)
+    let overlaps = 0
+    other.cluster.lock('x', () => (overlaps += Number(!leases[0].signal.aborted))).catch(() => 0)
+    await world.advance(wakesAt - 1_000 - world.now)
+    cutLinks(holder)
+    await world.during(new Promise((resolve) => other.cluster.on('leave', resolve)))
+    await world.advance(2_000)
+    const claims = [holder, other].map(({ cluster }) =>
+      cluster.claim('k', anHour).catch(() => false),
+    )
+    expect((await world.during(Promise.all(claims))).filter(Boolean)).toHaveLength(1)
+    expect(overlaps).toBe(0)
+  })
+
+  it('has time to refute it, even if its links have been cut for long', async () => {
+    const { world, all } = await deploy(2)
+    const [leader, other] = all
+    cutLinks(leader)
+    await world.advance(6_000)
+    const { membership } = other.node
+    const [member] = membership.peers
+    membership.hear({ type: 'absent', name: leader.name, how: 'left' })
+    await world.advance(2_000)
+    membership.hear({ type: 'present', member })
+    const claims = all.map(({ cluster }) => cluster.claim('k', anHour).catch(() => false))
+    expect(await world.during(Promise.all(claims))).toEqual([true, false])
+    expect(recoveriesOf(other)).toEqual([])
+  })
 
   it('it counts towards the minimum again', async () => {
     const options = { minimum: 2 }
