@@ -30,8 +30,6 @@ const suites = findSuites().flatMap(({ name, files }) => {
 })
 /** A busy machine would cause false alarms in these suites, or outlast a wait that they rely on. */
 const isSensitive = ({ name }) => /^(chaos|interop|objects|runbook)\b/.test(name)
-/** These race leases against the real clock, and lose beside checks of a higher priority. */
-const isUrgent = ({ name }) => name === 'coordinators' || name === 'hosts'
 
 const slowInBrowser = ['connection', 'everyone', 'foreign', 'now', 'thousand'].map(
   (name) => `${name}.test.ts`,
@@ -69,7 +67,6 @@ export const sensitive = [
   check('next', () => next(['16'])),
   check('kv-crash', crash),
   check('installing', () => typeScriptTool('test/install/main.ts', '--short')),
-  ...suites.filter(isUrgent),
   slow('tarballs-slow', () => tool('scripts/test-tarballs.mjs')),
   slow('next-older', () => next(['14', '15'])),
   slow('host-versions', () => typeScriptTool('scripts/check/host-versions.ts')),
@@ -80,7 +77,7 @@ export const sensitive = [
 ]
 
 /** Beside those. They wait for as long as a busy machine needs. */
-export const patient = suites.filter((each) => !isSensitive(each) && !isUrgent(each))
+export const patient = suites.filter((each) => !isSensitive(each))
 
 /** In virtual time, on what is left of the processor. */
 export const untimed = [
