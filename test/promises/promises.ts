@@ -122,7 +122,8 @@ export const promises: Record<string, (setting: Setting) => Promise<void>> = {
     const calls = []
     for (const name of ['a2', 'a3', 'b4', 'a5', 'b6']) {
       calls.push((name.startsWith('a') ? a : b).lock('x', () => order.push(name)))
-      await sleep(500)
+      // In steps, since after a stall one timer would fire before the other process has read the news.
+      for (let step = 0; step < 10; step++) await sleep(50)
     }
     await Promise.all([release(), ...calls])
     expect(order).toEqual(['a2', 'a3', 'b4', 'a5', 'b6'])
