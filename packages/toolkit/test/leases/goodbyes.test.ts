@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import type { Lease } from '../../src/index.ts'
 import { Leasing } from '../../src/leases/leasing.ts'
-import { anHour, deploy, forever, LINK_PORT, recoveriesOf, untilAborted } from './support.ts'
+import { anHour, deploy, filterLinks, forever, recoveriesOf, untilAborted } from './support.ts'
 
-function cutLinks({ machine }) {
-  for (const ports of [machine.filteredPorts, machine.filteredOutboundPorts]) ports.add(LINK_PORT)
-  machine.resetConnections()
+function cutLinks(process) {
+  filterLinks(process)
+  process.machine.resetConnections()
 }
 
 /** In 8 s, a paused process wakes and passes on the goodbye of the holder's predecessor. */

@@ -10,19 +10,11 @@ import {
   codesOf,
   deploy,
   deployWithCoordinator,
+  filterLinks,
   forever,
-  LINK_PORT,
   Runs,
   recoveriesOf,
 } from './support.ts'
-
-function filterLinks({ machine }: VirtualProcess) {
-  const filters = [machine.filteredPorts, machine.filteredOutboundPorts]
-  for (const ports of filters) ports.add(LINK_PORT)
-  return () => {
-    for (const ports of filters) ports.clear()
-  }
-}
 
 function cutLinks(process: VirtualProcess) {
   process.machine.forgetConnections()

@@ -29,6 +29,15 @@ export async function deployWithCoordinator(
   return { world, coordinator, all }
 }
 
+/** Returns a function that lets the links through again. */
+export function filterLinks({ machine }: VirtualProcess) {
+  const filters = [machine.filteredPorts, machine.filteredOutboundPorts]
+  for (const ports of filters) ports.add(LINK_PORT)
+  return () => {
+    for (const ports of filters) ports.clear()
+  }
+}
+
 export const forever = () => new Promise(() => undefined)
 
 export async function winners(all: readonly VirtualProcess[], key: string, options = anHour) {
