@@ -13,7 +13,7 @@ it('a stuck member that has begun to leave ignores a late answer of the applicat
   await world.during(host.hear({ type: 'open', request: { ...request, settings: {} } }))
   await host.hear({ type: 'take-links', port: 9_000 })
   await world.advance(5_000)
-  await world.during(host.hear({ type: 'leave' }))
+  await world.during(host.hear({ type: 'leave', bye: { instanceId: 'a', to: [] } }))
   await expect(host.hear({ type: 'here' })).resolves.toBeUndefined()
 })
 

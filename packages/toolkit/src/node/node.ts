@@ -9,7 +9,7 @@ import { Emitter } from '../common/emitter.ts'
 import { HearsayError, messageOf } from '../common/errors.ts'
 import { Condition, every, within } from '../common/timing.ts'
 import { defaultTimeouts, type Logger } from '../config/settings.ts'
-import type { OpenRequest, PlainMember } from '../runtime/member/messages.ts'
+import type { Bye, OpenRequest, PlainMember } from '../runtime/member/messages.ts'
 import type { CancelTimer, Clock, Runtime } from '../runtime/runtime.ts'
 import { Failures, type Source } from './failures.ts'
 import type { Feature } from './feature.ts'
@@ -143,6 +143,7 @@ export class ClusterNode {
       this.goodbyes.present(member.name)
       this.connect(member)
     })
+    this.membership.byes.add((from, instanceId) => this.goodbyes.bye(from, instanceId))
     this.membership.absent.add((name, how) => {
       this.links?.absent(name, how === 'failed')
       const instanceId = this.state.instanceOf(name)
@@ -301,7 +302,7 @@ export class ClusterNode {
     if (this.isClosed) return
     const losses = this.all.flatMap((each) => each.exit?.() ?? [])
     this.pubsub.end()
-    this.membership.leaveNow(timeoutMs, this.links?.leaveNow() ?? [])
+    this.membership.leaveNow(timeoutMs, this.bye, this.links?.leaveNow() ?? [])
     if (losses.length === 0) return
     this.logger.warn(
       `This process exits before it has handed over ${losses.join(', and ')}. ` +
@@ -311,6 +312,13 @@ export class ClusterNode {
 
   private get all(): Feature[] {
     return [...this.parts, ...this.features.values()]
+  }
+
+  /** Other members, such as Go's, would take the packet for a message of the application. */
+  private get bye(): Bye {
+    const names = this.membership.peers.map(({ name }) => name)
+    const to = names.filter((name) => this.state.instanceOf(name) !== undefined)
+    return { instanceId: this.instanceId, to }
   }
 
   private async shutDown(): Promise<void> {
@@ -328,7 +336,7 @@ export class ClusterNode {
     this.state.stop()
     this.changed.notify()
     await this.links?.close(CLOSE_STEP_MS).catch(() => undefined)
-    await this.membership.leave(CLOSE_STEP_MS)
+    await this.membership.leave(CLOSE_STEP_MS, this.bye)
     this.pubsub.close()
   }
 

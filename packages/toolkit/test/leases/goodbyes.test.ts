@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { Lease } from '../../src/index.ts'
 import { Leasing } from '../../src/leases/leasing.ts'
 import { anHour, deploy, filterLinks, forever, recoveriesOf, untilAborted } from './support.ts'
@@ -96,6 +96,38 @@ describe('an old goodbye, and a namesake whose clock is behind', () => {
     await paused.stop()
     await all[1].stop()
     expect(await all[0].cluster.claim('key', anHour)).toBe(true)
+  })
+})
+
+describe.each(['stop', 'exit'])('a holder whose links are cut, at its %s', (end) => {
+  async function waitAfterEnd(count, index, arrange) {
+    const { world, all } = await deploy(count)
+    const [holder, waiter] = [all[index], all[1 - index]]
+    holder.cluster.lock('x', untilAborted).catch(() => undefined)
+    await world.advance(2_000)
+    const ran = waiter.cluster.lock('x', () => world.now)
+    let leftAt = Number.NaN
+    waiter.cluster.on('leave', () => (leftAt = world.now))
+    arrange?.(all)
+    cutLinks(holder)
+    await holder[end]()
+    return (await ran) - leftAt
+  }
+
+  it.each([
+    [2, 0],
+    [2, 1],
+    [3, 0],
+    [3, 1],
+  ])('frees its lock with its goodbye: %i processes, holder %i', async (count, index) => {
+    expect(await waitAfterEnd(count, index)).toBeLessThan(500)
+  })
+
+  it('does so if its first packet is lost', async () => {
+    const loseFirst = (all) => {
+      for (const { node } of all) vi.spyOn(node.goodbyes, 'bye').mockReturnValueOnce()
+    }
+    expect(await waitAfterEnd(3, 1, loseFirst)).toBeLessThan(1_000)
   })
 })
 

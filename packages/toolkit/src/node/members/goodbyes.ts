@@ -6,12 +6,12 @@ const MAX_UNMATCHED = 1_000
 /**
  * Tells a process that has certainly ended from one that gossip only says has left. Gossip's goodbye
  * names no instance, so an old one can pass for that of a running namesake whose clock is behind. The
- * `bye` on a link does name it, and may come before or after.
+ * process's own `bye`, on a link or by packet, does name it, and may come before, after, or several times.
  */
 export class Goodbyes {
-  /** Like a departure, but a goodbye is `failed` until the link confirms it, and then `left`. */
+  /** Like a departure, but a goodbye is `failed` until a `bye` confirms it, and then `left`. */
   readonly verdicts: Emitter<[name: string, instanceId: string | undefined, 'left' | 'failed']>
-  private readonly unmatched = new Map<string, { instanceId: string; from: 'gossip' | 'link' }>()
+  private readonly unmatched = new Map<string, { instanceId: string; from: 'gossip' | 'process' }>()
 
   constructor(failed: (error: unknown) => void) {
     this.verdicts = new Emitter(failed)
@@ -30,10 +30,10 @@ export class Goodbyes {
   }
 
   bye(name: string, instanceId: string): void {
-    if (this.match(name, instanceId, 'link')) this.verdicts.emit(name, instanceId, 'left')
+    if (this.match(name, instanceId, 'process')) this.verdicts.emit(name, instanceId, 'left')
   }
 
-  private match(name: string, instanceId: string, from: 'gossip' | 'link'): boolean {
+  private match(name: string, instanceId: string, from: 'gossip' | 'process'): boolean {
     const { unmatched } = this
     const earlier = unmatched.get(name)
     unmatched.delete(name)

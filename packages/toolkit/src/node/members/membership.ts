@@ -5,6 +5,7 @@ import { every, within } from '../../common/timing.ts'
 import type { Logger } from '../../config/settings.ts'
 import type { MemberThread } from '../../runtime/member/member-thread.ts'
 import type {
+  Bye,
   FromMember,
   JoinReport,
   OpenRequest,
@@ -52,6 +53,8 @@ export class Membership {
   readonly otherApps: Emitter<[host: string | undefined]>
   /** Emits when another process says that this one lacks its writes to maps. */
   readonly notices: Emitter<[from: string]>
+  /** Emits when another process has said by packet that it leaves. */
+  readonly byes: Emitter<[from: string, instanceId: string]>
   private readonly byName = new Map<string, Member>()
   private readonly plain = new Map<string, PlainMember>()
   private readonly clock: Clock
@@ -87,6 +90,7 @@ export class Membership {
     this.suspicions = new Emitter(failed)
     this.otherApps = new Emitter(failed)
     this.notices = new Emitter(failed)
+    this.byes = new Emitter(failed)
     this.emitters = {
       join: new Emitter(failed),
       leave: new Emitter(failed),
@@ -197,17 +201,17 @@ export class Membership {
   }
 
   /** Says goodbye and ends the member within the given time. Never rejects. */
-  async leave(withinMs: number): Promise<void> {
+  async leave(withinMs: number, bye: Bye): Promise<void> {
     const left = new Promise<void>((resolve) => (this.left = resolve))
     this.stopReporting?.()
-    this.thread.send({ type: 'leave' })
+    this.thread.send({ type: 'leave', bye })
     await within(this.clock, withinMs, left)
     await this.thread.stop()
   }
 
   /** Leaves while the process is exiting. */
-  leaveNow(withinMs: number, tails: readonly AddressedTail[]): void {
-    this.thread.leaveNow(withinMs, tails)
+  leaveNow(withinMs: number, bye: Bye, tails: readonly AddressedTail[]): void {
+    this.thread.leaveNow(withinMs, { type: 'leave', bye, tails })
   }
 
   private hear(message: FromMember): void {
@@ -258,6 +262,9 @@ export class Membership {
         return
       case 'noted':
         this.sentNotices.get(message.id)?.()
+        return
+      case 'bye':
+        this.byes.emit(message.from, message.instanceId)
         return
       case 'left':
         this.left()

@@ -10,10 +10,12 @@ import {
   defaultMemberEnvironment,
   systemClock,
 } from '@hearsay/memberlist/internal'
-import { type AddressedTail, OWN_HANDSHAKES, sendTails } from '@hearsay/memberlist/links'
+import { OWN_HANDSHAKES, sendTails } from '@hearsay/memberlist/links'
 import { AddressJoiner } from './address-joiner.ts'
+import { reportByes, sendBye } from './bye.ts'
 import type {
   FromMember,
+  Leave,
   OpenRequest,
   PlainMember,
   Problem,
@@ -111,7 +113,7 @@ export class MemberHost {
         this.stopWatching?.()
         for (const cancel of this.countdowns.values()) cancel()
         if (this.given === undefined && this.list !== undefined) {
-          await leave(this.environment.clock, this.list, message.tails ?? [])
+          await leave(this.environment.clock, this.list, message)
         }
         this.tell({ type: 'left' })
     }
@@ -124,7 +126,10 @@ export class MemberHost {
       this.list = list
       this.joiner = new AddressJoiner(list, this.environment.clock, request?.port !== undefined)
       this.report(list)
-      if (this.given === undefined) answerNotices(list, this.tell)
+      if (this.given === undefined) {
+        answerNotices(list, this.tell)
+        reportByes(list, this.tell)
+      }
       this.tell({ type: 'opened', self: plain(list.local), boundPort: list.bound.port })
     } catch (error) {
       this.tell({ type: 'not-opened', problem: problemOf(error) })
@@ -198,14 +203,13 @@ export class MemberHost {
   }
 }
 
-async function leave(
-  clock: Clock,
-  list: Memberlist,
-  tails: readonly AddressedTail[],
-): Promise<void> {
+async function leave(clock: Clock, list: Memberlist, { bye, tails = [] }: Leave): Promise<void> {
   const said = sendTails(list.linkSecurity, tails)
   await Promise.race([said, new Promise<void>((resolve) => clock.after(HEAD_START_MS, resolve))])
+  sendBye(list, bye)
   await list.leave({ timeoutMs: LEAVE_MS }).catch(() => undefined)
+  // Nobody passes it on, so one lost packet would delay the leases.
+  sendBye(list, bye)
   await Promise.all([said, list.shutdown()])
 }
 

@@ -1,13 +1,12 @@
 import { Worker, type WorkerOptions } from 'node:worker_threads'
-import type { AddressedTail } from '@hearsay/memberlist/links'
-import type { FromMember, SharedCounters, ToMember } from './messages.ts'
+import type { FromMember, Leave, SharedCounters, ToMember } from './messages.ts'
 import { workerProgram } from './worker-program.ts'
 
 /** The connection to the member, wherever it runs. */
 export interface MemberThread {
   send(message: ToMember): void
   /** Leaves while the process exits, and blocks for at most this time. */
-  leaveNow(withinMs: number, tails: readonly AddressedTail[]): void
+  leaveNow(withinMs: number, message: Leave): void
   stop(): Promise<void>
   /** Whether a notice is on its way from the member. After a block, sockets may be read before it. */
   hasUnreadNotice?(): boolean
@@ -58,8 +57,8 @@ export function onWorker(hear: (message: FromMember) => void): MemberThread {
   return {
     send,
     hasUnreadNotice: () => Atomics.load(notices, 0) > noticesRead,
-    leaveNow: (withinMs, tails) => {
-      send({ type: 'leave', tails })
+    leaveNow: (withinMs, message) => {
+      send(message)
       Atomics.wait(hasLeft, 0, 0, withinMs)
     },
     stop: async () => {

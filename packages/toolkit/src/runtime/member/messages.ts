@@ -97,13 +97,25 @@ export interface JoinReport {
   readonly addressProblem?: string | undefined
 }
 
+/** Which process leaves, and the members that should hear so from itself. */
+export interface Bye {
+  readonly instanceId: string
+  readonly to: readonly string[]
+}
+
+export interface Leave {
+  readonly type: 'leave'
+  readonly bye: Bye
+  readonly tails?: readonly AddressedTail[]
+}
+
 export type ToMember =
   /** A member that the caller runs needs no request. */
   | { readonly type: 'open'; readonly request: OpenRequest | undefined }
   | { readonly type: 'take-links'; readonly port: number }
   | { readonly type: 'use-store'; readonly store: StoreAnnouncement }
   | { readonly type: 'join'; readonly id: number; readonly addresses: readonly string[] }
-  | { readonly type: 'leave'; readonly tails?: readonly AddressedTail[] }
+  | Leave
   | { readonly type: 'notify'; readonly name: string; readonly id: string }
   /** The application's thread runs. */
   | { readonly type: 'here' }
@@ -135,4 +147,6 @@ export type FromMember =
   | { readonly type: 'notice'; readonly from: string }
   /** The member's thread of another process has acknowledged our notice. */
   | { readonly type: 'noted'; readonly id: string }
+  /** That process says itself that it leaves. */
+  | { readonly type: 'bye'; readonly from: string; readonly instanceId: string }
   | { readonly type: 'left' }

@@ -72,7 +72,7 @@ export class VirtualRuntime implements Runtime {
     const host = new MemberHost(tell, isWorker, undefined, this.hostEnvironment())
     return {
       send,
-      leaveNow: () => send({ type: 'leave' }),
+      leaveNow: (_withinMs, { bye }) => send({ type: 'leave', bye }),
       stop: () => {
         if (isWorker) memberThread.end()
         return Promise.resolve()
