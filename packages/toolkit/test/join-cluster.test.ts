@@ -51,6 +51,19 @@ describe('joinCluster', () => {
     expect(await acts()).toEqual([true, true])
   })
 
+  it('sends its bye to no agent, which would take it for a message', async () => {
+    const list = await Memberlist.create({ label: 'test', bind: { host: HOST, port: 0 } })
+    const { cluster: agent } = await connectCluster(list)
+    open.push(() => agent.leave().then(() => list.shutdown()))
+    const messages: string[] = []
+    list.on('message', ({ bytes }) => messages.push(Buffer.from(bytes).toString()))
+    const left = new Promise((resolve) => list.on('leave', resolve))
+    const one = await join({ ...here, name: 'one', join: [agent.self] })
+    await one.leave()
+    await left
+    expect(messages).toEqual([])
+  })
+
   it('warns whoever asks for something else than what the process joined with', async () => {
     const warnings: string[] = []
     const logger = { info: () => undefined, warn: (text: string) => warnings.push(text) }

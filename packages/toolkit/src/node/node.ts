@@ -314,10 +314,10 @@ export class ClusterNode {
     return [...this.parts, ...this.features.values()]
   }
 
-  /** Other members, such as Go's, would take the packet for a message of the application. */
+  /** An agent or a user of the library would take the packet for a message of the application. */
   private get bye(): Bye {
     const names = this.membership.peers.map(({ name }) => name)
-    const to = names.filter((name) => this.state.instanceOf(name) !== undefined)
+    const to = names.filter((name) => this.capabilities.has(name, 'leases'))
     return { instanceId: this.instanceId, to }
   }
 

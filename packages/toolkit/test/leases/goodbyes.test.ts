@@ -132,6 +132,17 @@ describe.each(['stop', 'exit'])('a holder whose links are cut, at its %s', (end)
 })
 
 describe('a holder that exits', () => {
+  it('frees its lock at once even if only others can reach the leader', async () => {
+    const { world, all } = await deploy(4)
+    const [leader, waiter, , holder] = all
+    holder.cluster.lock('x', forever).catch(() => undefined)
+    await world.advance(2_000)
+    world.partition([leader], [holder])
+    const since = world.now
+    holder.exit()
+    expect((await waiter.cluster.lock('x', () => world.now)) - since).toBeLessThan(1_000)
+  })
+
   it.each([
     [2, 0],
     [3, 0],

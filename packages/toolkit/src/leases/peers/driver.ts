@@ -124,6 +124,12 @@ export class Driver implements Feature, Host {
     node.goodbyes.verdicts.add((name, instanceId, how) => {
       if (how === 'failed' || instanceId === undefined) return
       this.call((machine) => machine.onEnded(processId(name, instanceId)))
+      // Gossip reaches an acceptor that the leaver cannot reach, so the bye has to as well.
+      const acceptors = (this.machine.epochs.current?.acceptors ?? []).map(nameOf)
+      const to = acceptors.filter(
+        (each) => each !== node.self.name && capabilities.has(each, 'epochs'),
+      )
+      node.membership.passOn({ name, instanceId, to })
     })
     this.cancelTicks = every(node.clock, TICK_MS, () => this.tick())
   }

@@ -196,6 +196,10 @@ export class Membership {
     this.sentNotices.delete(id)
   }
 
+  passOn(bye: Bye): void {
+    this.thread.send({ type: 'pass-on', bye })
+  }
+
   get hasUnreadNotice(): boolean {
     return this.thread.hasUnreadNotice?.() ?? false
   }

@@ -104,6 +104,9 @@ export class MemberHost {
       case 'notify':
         if (this.list !== undefined) sendNotice(this.list, message.name, message.id)
         return
+      case 'pass-on':
+        if (this.list !== undefined) sendBye(this.list, message.bye)
+        return
       case 'here':
         this.heardAt = this.environment.clock.now()
         this.setStuck(false)
@@ -208,7 +211,7 @@ async function leave(clock: Clock, list: Memberlist, { bye, tails = [] }: Leave)
   await Promise.race([said, new Promise<void>((resolve) => clock.after(HEAD_START_MS, resolve))])
   sendBye(list, bye)
   await list.leave({ timeoutMs: LEAVE_MS }).catch(() => undefined)
-  // Nobody passes it on, so one lost packet would delay the leases.
+  // Nothing acknowledges it, and a lost one would delay the leases.
   sendBye(list, bye)
   await Promise.all([said, list.shutdown()])
 }

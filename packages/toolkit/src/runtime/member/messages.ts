@@ -97,8 +97,10 @@ export interface JoinReport {
   readonly addressProblem?: string | undefined
 }
 
-/** Which process leaves, and the members that should hear so from itself. */
+/** Which process leaves, and the members that should hear so. */
 export interface Bye {
+  /** Default: this member. */
+  readonly name?: string
   readonly instanceId: string
   readonly to: readonly string[]
 }
@@ -116,6 +118,7 @@ export type ToMember =
   | { readonly type: 'use-store'; readonly store: StoreAnnouncement }
   | { readonly type: 'join'; readonly id: number; readonly addresses: readonly string[] }
   | Leave
+  | { readonly type: 'pass-on'; readonly bye: Bye }
   | { readonly type: 'notify'; readonly name: string; readonly id: string }
   /** The application's thread runs. */
   | { readonly type: 'here' }
@@ -147,6 +150,6 @@ export type FromMember =
   | { readonly type: 'notice'; readonly from: string }
   /** The member's thread of another process has acknowledged our notice. */
   | { readonly type: 'noted'; readonly id: string }
-  /** That process says itself that it leaves. */
+  /** That process has said itself that it leaves. */
   | { readonly type: 'bye'; readonly from: string; readonly instanceId: string }
   | { readonly type: 'left' }
