@@ -14,7 +14,11 @@ it('the lock of a holder that exits behind cut links moves long before its lease
     (cluster) =>
       new Promise((held) => void cluster.lock('x', () => new Promise(() => held(undefined)))),
   )
-  for (const side of ['sport', 'dport']) hosts[2].drop(`tcp ${side} 8946`)
+  // A firewall drops only what comes in, so it has to stand at the others.
+  for (const host of hosts.slice(0, 2)) {
+    for (const side of ['sport', 'dport'])
+      host.drop(`ip saddr ${hosts[2].address} tcp ${side} 8946`)
+  }
   await holder.run(() => void setTimeout(() => process.exit(), 100))
   const next = waiter.run((cluster) => cluster.lock('x', () => 'ran', { timeoutMs: 20_000 }))
   expect(await next).toBe('ran')
