@@ -46,11 +46,13 @@ export function health({ fleet, excuses, fail }: Context): Checker {
     )
     if (late) fail(`joinCluster has not resolved at ${late.id}`)
     const closed = alive.filter(({ process }) => process.machine.filteredPorts.has(LINK_PORT))
-    // After a split, or the goodbye of the last other process, there is nobody to link to.
+    // After a split or a goodbye, the members that remain may all have open ports.
     const mayBeAlone =
       excuses.outages.open !== undefined || alive.some(({ state }) => state === 'leaving')
+    const isClosed = ({ name }: { readonly name: string }): boolean =>
+      closed.some(({ process }) => process.name === name)
     const isAlone = ({ cluster, state }: Replica): boolean =>
-      mayBeAlone && state !== 'starting' && cluster.members.length === 1
+      mayBeAlone && state !== 'starting' && cluster.members.filter(isClosed).length <= 1
     if (closed.length < 2 || closed.some(isAlone)) portsOpenAt = now
     if (now - portsOpenAt < NOTICE_MS) return
     // A blocked process would not answer on an open port either.
