@@ -48,7 +48,7 @@ export const limits = {
   candidatesPinged: 32,
   /** Names said to be at another address than we know that are remembered; the oldest goes. */
   conflicts: 1_024,
-  /** How many members that only we suspect are notified at each probe; the others have to wait. */
+  /** How many members that we suspected first are told at each probe; the others have to wait. */
   accusationsAgain: 8,
   /** Watches that other members keep on this one; the oldest is released. */
   watchers: 16,

@@ -20,6 +20,7 @@ import { Members } from './table/members.ts'
 import type { Name, NodeRecord, Registry } from './table/registry.ts'
 import { Slab } from './table/slab.ts'
 import { ALIVE, DEAD, LEFT, SUSPECT } from './table/state.ts'
+import { RecentReturns } from './verdicts/recent-returns.ts'
 import type { Suspicion } from './verdicts/suspicion.ts'
 
 /** Callbacks into the application, which return at once. */
@@ -90,6 +91,9 @@ export class Core {
   readonly suspicions = new Map<number, Suspicion>()
   /** By slot: when the next timer of its suspicions fires, in monotonic ms. */
   readonly suspicionTimers = new Map<number, number>()
+  /** The slots of the members that we ping before we believe a verdict on them. */
+  readonly checkedVerdicts = new Set<number>()
+  readonly recentReturns = new RecentReturns(this)
   readonly sync = new Sync(this)
   readonly ackHandlers: AckHandlers
   readonly builder: PacketBuilder

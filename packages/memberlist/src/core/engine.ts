@@ -288,7 +288,7 @@ export class Engine {
     core.leaving = true
     this.watches?.end()
     const incarnation = core.members.incarnation(core.self)
-    declareDead(core, core.self, incarnation, core.selfSpan, OURSELVES, finished)
+    declareDead(core, core.self, incarnation, core.selfSpan, OURSELVES, { finished })
     this.gossip.arm()
   }
 

@@ -31,7 +31,7 @@ function accusing(names: readonly string[], options: BenchOptions = {}, by = 'me
 
 const OURS = ['l at 10.0.0.22:7946 by me']
 
-describe('a suspicion of ours that nobody shares', () => {
+describe('a suspicion that we began', () => {
   it('is told to its member again at each probe', () => {
     const scene = accusing(['l'])
     expect(accusedAtNextProbe(scene)).toEqual(OURS)
@@ -45,10 +45,10 @@ describe('a suspicion of ours that nobody shares', () => {
     expect(accusedAtNextProbe(scene)).toEqual([])
   })
 
-  it('is not told again when another one shares it: the member is likely to be down', () => {
+  it('is told again when another one shares it, who may only have copied it', () => {
     const scene = accusing(['l'])
     scene.me.hear([suspect('l', 5, 'b')])
-    expect(accusedAtNextProbe(scene)).toEqual([])
+    expect(accusedAtNextProbe(scene)).toEqual(OURS)
   })
 
   it('is that of others, who tell it themselves, when they accused first', () => {
@@ -56,9 +56,9 @@ describe('a suspicion of ours that nobody shares', () => {
     expect(accusedAtNextProbe(scene)).toEqual([])
   })
 
-  it('is not told again where there are too few others to share it', () => {
+  it('is told again where there are too few others to share it', () => {
     const scene = accusing(['b'], { names: ['a', 'b'] })
-    expect(accusedAtNextProbe(scene)).toEqual([])
+    expect(accusedAtNextProbe(scene)).toEqual([`b at ${at('b')}:7946 by me`])
   })
 
   it('is told to no more members at a time than the limit', () => {

@@ -252,8 +252,8 @@ describe('what arrives between two steps of a merge', () => {
     const merge = me.engine.beginMerge(bytes, 1, bytes.length, '10.0.0.9')
     merge.verify(10)
     merge.apply(0, 1)
-    me.hear([alive('b', { incarnation: 9 }), alive('c', { incarnation: 9 })])
     me.hear([dead('a', 6, 'b')])
+    me.hear([alive('b', { incarnation: 9 }), alive('c', { incarnation: 9 })])
     while (!merge.apply(0, 1));
     expect([me.state('a'), me.incarnation('b'), me.state('c')]).toEqual(['dead', 9, 'alive'])
   })

@@ -20,7 +20,7 @@ import { copyBytes } from '../../wire/span.ts'
 import type { Core } from '../core.ts'
 import type { PingResponder } from '../probe/ping-responder.ts'
 import type { AliveMessages } from '../verdicts/alive.ts'
-import { declareDead } from '../verdicts/dead.ts'
+import { receiveDead } from '../verdicts/dead-messages.ts'
 import { suspectMember } from '../verdicts/suspect.ts'
 import type { Address } from './source.ts'
 
@@ -86,7 +86,7 @@ export class Receiver {
       case SUSPECT:
       case DEAD:
         if (!decodeAccusation(reader, accusation)) return false
-        this.accused(type === DEAD ? declareDead : suspectMember)
+        this.accused(type === DEAD ? receiveDead : suspectMember)
         return true
       case INDIRECT_PING:
         if (!decodePing(reader, ping)) return false

@@ -176,6 +176,11 @@ export class Sync {
     this.failed.delete(oldest)
   }
 
+  /** Whether a member of this name has failed and is not back, even if the table has forgotten it. */
+  misses(name: string): boolean {
+    return this.failed.has(name)
+  }
+
   memberIsBackOrLeft(record: NodeRecord): void {
     // Check the size first: the text of a name takes memory once it was read.
     if (this.failed.size > 0) this.failed.delete(record.name.text)

@@ -18,6 +18,7 @@ export function applyAlive(
   const before = members.state(slot)
   const previous = members.record(slot)
   const isNew = members.incarnation(slot) === 0
+  if (isBack(core, slot, record)) core.recentReturns.add(record.name.text)
   members.setRecord(slot, record)
   members.setIncarnation(slot, incarnation)
   if (before !== ALIVE) members.setState(slot, ALIVE, core.now)
@@ -37,6 +38,13 @@ export function applyAlive(
   if (!isSameRecord(previous, record)) {
     effects.emit({ type: 'update', member: core.known(slot), previous })
   }
+}
+
+/** Whether this alive message answers a suspicion or a verdict, even one that we have not heard. */
+function isBack({ members, sync }: Core, slot: number, record: NodeRecord): boolean {
+  if (members.incarnation(slot) === 0) return sync.failedCount > 0 && sync.misses(record.name.text)
+  const state = members.state(slot)
+  return state === ALIVE ? isSameRecord(members.record(slot), record) : state !== LEFT
 }
 
 export function reportConflict(core: Core, slot: number, claimant: NodeRecord): void {

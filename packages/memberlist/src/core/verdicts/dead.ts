@@ -8,6 +8,12 @@ import { announceSelf, isPlausible, refute } from '../self.ts'
 import { DEAD, LEFT } from '../table/state.ts'
 import { ProvisionalVerdict, provisionalMs } from './provisional.ts'
 
+interface VerdictOptions {
+  /** Called when its gossip has ended. */
+  readonly finished?: (outcome: BroadcastOutcome) => void
+  readonly provisionalForMs?: number
+}
+
 /**
  * Handles dead(name, incarnation, from), and our own conclusion that a member is dead. Go:
  * `deadNode`.
@@ -23,7 +29,7 @@ export function declareDead(
   incarnation: number,
   from: Span,
   source: Source,
-  finished?: (outcome: BroadcastOutcome) => void,
+  { finished, provisionalForMs = provisionalMs(core, slot) }: VerdictOptions = {},
 ): void {
   if (!isCurrent(core, slot, incarnation, source)) return
   if (slot === core.self && !core.leaving) {
@@ -33,7 +39,6 @@ export function declareDead(
   const { members } = core
   const record = members.record(slot)
   const { name } = record
-  const provisionalForMs = provisionalMs(core, slot)
   core.suspicions.delete(slot)
   if (slot === core.self && core.nameHolder !== undefined) {
     // For the others our name belongs to another process, which stays.

@@ -98,15 +98,15 @@ export function accuse(
 }
 
 /**
- * Tells members that only we suspect about our suspicion once more, so that they can refute before
- * it times out. If a member is really down, others soon suspect it as well. If nobody else does,
- * our first message may have been lost. Called at each probe interval. Unlike Go.
+ * Tells the members that we were the first to suspect once more, so that they can refute in time:
+ * gossip can miss them. A confirmation does not show that they are down, because a push/pull turns
+ * one member's suspicion into another's. Called at each probe interval. Unlike Go.
  */
 export function accuseAgain(core: Core): void {
   if (!core.rules.beyondGo || core.suspicions.size === 0) return
   let told = 0
   for (const suspicion of core.suspicions.values()) {
-    if (!suspicion.isOnlyOf(core.selfSpan)) continue
+    if (!suspicion.wasBegunBy(core.selfSpan)) continue
     if (told++ === limits.accusationsAgain) return
     accuse(core, suspicion)
   }

@@ -42,9 +42,8 @@ export class Suspicion {
     return this.accusers.length - 1
   }
 
-  /** Whether only this accuser suspects it, although others could have confirmed it. */
-  isOnlyOf(accuser: Span): boolean {
-    return this.expected > 0 && this.confirmations === 0 && accuser.equals(this.accusers[0])
+  wasBegunBy(accuser: Span): boolean {
+    return accuser.equals(this.accusers[0])
   }
 
   /** The names of the accusers, the first one first. */

@@ -1,0 +1,56 @@
+import { Span } from '../../wire/span.ts'
+import { spanText } from '../../wire/text.ts'
+import { LivenessCheck } from '../admission/liveness-check.ts'
+import type { Core } from '../core.ts'
+import type { Source } from '../packets/source.ts'
+import { ALIVE, LEFT } from '../table/state.ts'
+import { sameAddress } from './apply-alive.ts'
+import { declareDead, isCurrent } from './dead.ts'
+import { provisionalMs } from './provisional.ts'
+import { accuse } from './suspect.ts'
+
+/**
+ * Handles a dead message from the network. A member that was cut off suspects everybody on our
+ * side, and its verdicts still arrive after the split has healed. So if the accuser was suspected or
+ * failed lately, we ping the accused first, and believe the verdict only if no ack comes. Unlike Go.
+ */
+export function receiveDead(
+  core: Core,
+  slot: number,
+  incarnation: number,
+  from: Span,
+  source: Source,
+): void {
+  if (!needsCheck(core, slot, from)) {
+    declareDead(core, slot, incarnation, from, source)
+    return
+  }
+  const { members, checkedVerdicts } = core
+  if (!isCurrent(core, slot, incarnation, source) || checkedVerdicts.has(slot)) return
+  checkedVerdicts.add(slot)
+  const record = members.record(slot)
+  const accuser = new Span()
+  accuser.set(from.copy(), 0, from.length)
+  const sender = { ...source }
+  // Taken now: a push/pull during the check starts a suspicion, which would make it final too soon.
+  const finalAt = core.now + provisionalMs(core, slot)
+  // Only a refutation changes the accuser's mind.
+  accuse(core, { record, incarnation })
+  new LivenessCheck(core, record, (isAlive) => {
+    checkedVerdicts.delete(slot)
+    if (isAlive || !members.holds(slot, record.name)) return
+    if (!sameAddress(members.record(slot), record)) return
+    const provisionalForMs = Math.max(0, finalAt - core.now)
+    declareDead(core, slot, incarnation, accuser, sender, { provisionalForMs })
+  })
+}
+
+function needsCheck(core: Core, slot: number, from: Span): boolean {
+  const { members, rules, self, sync, recentReturns } = core
+  if (!rules.beyondGo || slot === self || members.isGone(slot)) return false
+  const accuser = members.find(from.bytes, from.start, from.end)
+  if (accuser === slot || accuser === self) return false
+  if (accuser < 0) return sync.misses(spanText(from))
+  const state = members.state(accuser)
+  return state === ALIVE ? recentReturns.has(spanText(from)) : state !== LEFT
+}

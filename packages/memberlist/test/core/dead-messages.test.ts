@@ -1,0 +1,175 @@
+import { describe, expect, it } from 'vitest'
+import { goRules } from '../../src/core/rules.ts'
+import { ack, alive, dead, suspect } from './messages.ts'
+import { at, pingOf, pingsIn } from './probe-bench.ts'
+import { LONGEST_MS, solo } from './solo.ts'
+import { World } from './world.ts'
+import type { NodeOptions, WorldNode } from './world-node.ts'
+
+/** Four pings, half a probe time-out apart. */
+const CHECK_MS = 1_000
+
+const aliveAt = (name: string, incarnation: number): Uint8Array =>
+  alive(name, { host: at(name), incarnation })
+
+/** `me` knows a, b and c, has heard these messages, and then hears b declare a dead. */
+function verdictAfter(messages: readonly Uint8Array[], options: NodeOptions = {}, laterMs = 0) {
+  const scene = solo(options)
+  const { me, world } = scene
+  me.hear(['a', 'b', 'c'].map((name) => aliveAt(name, 5)))
+  me.hear(messages)
+  world.run(laterMs)
+  me.core.membership.clear()
+  me.told()
+  me.said()
+  me.hear([dead('a', 5, 'b')])
+  return scene
+}
+
+describe.each([
+  ['is suspected', [suspect('b', 5, 'c')]],
+  ['has failed', [dead('b', 5, 'c')]],
+  ['has refuted a suspicion', [suspect('b', 5, 'c'), aliveAt('b', 6)]],
+  ['has refuted a verdict', [dead('b', 5, 'c'), aliveAt('b', 6)]],
+  ['has refuted what we never heard', [aliveAt('b', 6)]],
+])('the verdict of a member that %s', (_what, messages) => {
+  it('is neither believed nor passed on if the accused answers', () => {
+    const { me, world } = verdictAfter(messages)
+    me.hear([ack(pingOf(me).sequence)], at('a'))
+    world.run(10 * CHECK_MS)
+    expect(me.state('a')).toBe('alive')
+    expect(me.told()).toEqual([])
+    expect(me.said().filter(({ type }) => type === 'dead')).toEqual([])
+  })
+
+  it('is believed, with its accuser, if the accused is silent', () => {
+    const { me, world } = verdictAfter(messages)
+    world.run(CHECK_MS - 1)
+    expect(me.told()).toEqual([])
+    world.run(1)
+    expect(me.told()).toEqual(['fail a by b'])
+  })
+})
+
+it('checks the verdict of a failed member that the table has forgotten', () => {
+  const world = new World()
+  const [a, b, c] = world.cluster(['a', 'b', 'c'])
+  world.partition([b], [a, c])
+  world.runUntil(() => c.state('b') === 'unknown', 120_000)
+  c.told()
+  c.hear([dead('a', a.incarnation(), 'b')])
+  world.run(2 * CHECK_MS)
+  expect(c.told().filter((text) => text.startsWith('fail'))).toEqual([])
+})
+
+describe('a verdict that is being checked', () => {
+  const doubted = [suspect('b', 5, 'c')]
+
+  it('is told to the accused once, however often it comes', () => {
+    const { me } = verdictAfter(doubted)
+    me.hear([dead('a', 5, 'b'), dead('a', 5, 'b')])
+    expect(me.said()).toMatchObject([
+      { type: 'suspect', node: 'a', incarnation: 5 },
+      { type: 'ping', node: 'a' },
+    ])
+  })
+
+  it('is dropped when the refutation comes without an ack', () => {
+    const { me, world } = verdictAfter(doubted)
+    me.hear([aliveAt('a', 6)])
+    world.run(CHECK_MS)
+    expect(me.state('a')).toBe('alive')
+  })
+
+  it('becomes final no sooner than an unchecked one, though a push/pull starts a suspicion', () => {
+    const finalAt = ({ events }: WorldNode): number[] =>
+      events.flatMap(({ at, event }) =>
+        event.type === 'fail' && event.from === 'b' ? [at + event.provisionalMs] : [],
+      )
+    const unchecked = finalAt(verdictAfter([aliveAt('b', 5)]).me)
+    const { me, world } = verdictAfter(doubted)
+    me.hear([suspect('a', 5, 'me')])
+    world.run(CHECK_MS)
+    expect(unchecked).toHaveLength(1)
+    expect(finalAt(me)).toEqual(unchecked)
+  })
+
+  it('is dropped when the name has moved to another address meanwhile', () => {
+    const { me, world } = solo()
+    me.hear(['a', 'b', 'c'].map((name) => aliveAt(name, 5)))
+    me.hear(doubted)
+    me.said()
+    me.hear([alive('a', { host: at('z'), incarnation: 1 })])
+    const ping = me.sent().find(({ to }) => to.startsWith(`${at('z')}:`))?.messages ?? []
+    me.hear([ack(pingsIn(ping)[0].sequence)], at('z'))
+    world.run(CHECK_MS / 2)
+    me.told()
+    me.hear([dead('a', 5, 'b')])
+    world.run(CHECK_MS)
+    expect(me.told()).toEqual(['update a'])
+  })
+
+  it('does not hold up the verdict of another member', () => {
+    const { me, world } = verdictAfter(doubted)
+    me.hear([dead('a', 5, 'c')])
+    expect(me.told()).toEqual(['fail a by c'])
+    world.run(CHECK_MS)
+    expect(me.told()).toEqual([])
+  })
+
+  it('does not hold up a goodbye', () => {
+    const { me } = verdictAfter(doubted)
+    me.hear([dead('b', 5, 'b'), dead('a', 5, 'a')])
+    expect(me.told()).toEqual(['leave b', 'leave a'])
+  })
+})
+
+describe('a verdict is believed at once', () => {
+  it.each([
+    ['has only changed its metadata', [alive('b', { host: at('b'), incarnation: 6, meta: 'new' })]],
+    ['has left', [dead('b', 5, 'b')]],
+    ['has left and joined again', [dead('b', 5, 'b'), aliveAt('b', 6)]],
+  ])('if its accuser %s', (_what, messages) => {
+    expect(verdictAfter(messages).me.told()).toEqual(['fail a by b'])
+  })
+
+  it('when all suspicions that its accuser had at its return are over', () => {
+    expect(verdictAfter([aliveAt('b', 6)], {}, LONGEST_MS).me.told()).toEqual([])
+    expect(verdictAfter([aliveAt('b', 6)], {}, LONGEST_MS + 1).me.told()).toEqual(['fail a by b'])
+  })
+
+  it("by Go's rules", () => {
+    const { me } = verdictAfter([suspect('b', 5, 'c')], { rules: goRules })
+    expect(me.told()).toEqual(['fail a by b'])
+  })
+})
+
+describe('a split of five members that heals', () => {
+  const failuresWithin = (side: readonly WorldNode[]): string[] =>
+    side
+      .flatMap((node) => node.told())
+      .filter((text) => side.some(({ name }) => text.startsWith(`fail ${name} `)))
+
+  function heal(seed: number, cutOff: number, durationMs: number): string[] {
+    const world = new World(seed)
+    const nodes = world.cluster(['a', 'b', 'c', 'd', 'e'])
+    world.run(5_000 + 137 * seed)
+    const majority = nodes.slice(cutOff)
+    world.partition(nodes.slice(0, cutOff), majority)
+    world.run(durationMs)
+    world.heal()
+    world.runUntil(() => world.agrees(nodes), 60_000, 200)
+    world.run(30_000)
+    return failuresWithin(majority)
+  }
+
+  // Each ends about when the suspicions of the smaller side do. After 45 s, it is forgotten too.
+  it.each([
+    [2, 12_000],
+    [1, 26_000],
+    [1, 45_000],
+  ])('makes none of the others fail after %i were cut off for %i ms', (cutOff, durationMs) => {
+    const seeds = Array.from({ length: 60 }, (_, index) => index + 1)
+    expect(seeds.flatMap((seed) => heal(seed, cutOff, durationMs))).toEqual([])
+  })
+})
