@@ -137,8 +137,11 @@ clusterTest(
 clusterTest(
   'over TLS, the example reads and makes a silence, and an agent joins',
   async (cluster) => {
-    // Its frequent push/pulls may meet a member that is just closing.
-    cluster.expectLine(/Push\/Pull with .* failed: .*(reset|refused|EOF|broken pipe)/)
+    // Over TLS, packets need a connection as push/pulls do, and either may meet a member that is just
+    // closing: as in Go, a member probes until it shuts down, so an ack can come too late.
+    cluster.expectLine(
+      /(Push\/Pull with .* failed|Failed to send .*): .*(reset|refused|EOF|broken pipe)/,
+    )
     const issue = authority(temporaryFolder())
     const [theirs, ours] = [issue(), issue()]
     const pair = { cert_file: theirs.certFile, key_file: theirs.keyFile }
