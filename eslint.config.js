@@ -74,6 +74,25 @@ const aboveFeatures = ['adapters', 'coordinators', 'diagnostics', 'testing']
 /** Matches an import that climbs this many folders, to anything but the node and what is below. */
 const sideways = (depth) => `^(\\.\\./){${depth}}(?!(node|${belowNode.join('|')})/)`
 
+/** The folders of `leases/`, from the bottom up, and those that each may import. None imports `legacy`. */
+const leaseLayers = {
+  store: [],
+  peers: ['store'],
+  identity: ['store'],
+  switch: ['store', 'peers', 'identity'],
+  legacy: ['store', 'peers', 'switch'],
+  holder: ['store', 'peers', 'identity', 'switch'],
+  claims: ['store', 'peers', 'identity', 'holder'],
+  locks: ['store', 'peers', 'holder'],
+  singletons: ['store', 'holder'],
+}
+const leaseLayer = (files, forbidden) => {
+  const config = toolkitLayer([`leases/${files}`], sideways(files.split('/').length))
+  const message = 'Imports in leases/ point down: see `leaseLayers` in eslint.config.js.'
+  config.rules['no-restricted-imports'][1].patterns.push({ regex: forbidden, message })
+  return config
+}
+
 export default tseslint.config(
   {
     ignores: [
@@ -190,6 +209,10 @@ export default tseslint.config(
   // Every other folder is the node or a feature, so a new one is covered without being listed.
   toolkitLayer(['*/*.ts'], sideways(1), [...belowNode, ...aboveFeatures]),
   toolkitLayer(['*/*/*.ts'], sideways(2), [...belowNode, ...aboveFeatures]),
+  ...Object.entries(leaseLayers).map(([folder, below]) =>
+    leaseLayer(`${folder}/*.ts`, `^\\.\\./(?!(${['\\.\\.', ...below].join('|')})/)`),
+  ),
+  leaseLayer('peers/machine/*.ts', '^\\.\\./(?!\\.\\./(store|\\.\\./common)/)'),
   // Objects are built on leases.
   toolkitLayer(['objects/*.ts'], `${sideways(1)}(?!leases/)`),
   {
@@ -201,7 +224,7 @@ export default tseslint.config(
           patterns: [
             {
               // The options name the type of a coordinator.
-              regex: `^(\\.\\./)+(?!(\\.\\.|member|${belowNode.join('|')})/|runtime\\.ts|leases/coordinator\\.ts)`,
+              regex: `^(\\.\\./)+(?!(\\.\\.|member|${belowNode.join('|')})/|runtime\\.ts|leases/store/coordinator\\.ts)`,
               message: 'This folder lies below the node, and knows neither it nor the features.',
             },
           ],

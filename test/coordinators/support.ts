@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import pg from 'pg'
 import { it } from 'vitest'
-import type { Coordinator } from '../../packages/toolkit/src/leases/coordinator.ts'
+import type { Coordinator } from '../../packages/toolkit/src/leases/store/coordinator.ts'
 import { builtInStoreChecks } from '../../packages/toolkit/test/coordinators/built-in-checks.ts'
 import { defer } from '../support/index.ts'
 

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { Holding } from '../../packages/toolkit/src/leases/holding.ts'
-import { Backend } from '../../packages/toolkit/src/leases/store/backend.ts'
-import { CoordinatedStore } from '../../packages/toolkit/src/leases/store/coordinated-store.ts'
+import { Backend } from '../../packages/toolkit/src/leases/holder/backend.ts'
+import { Holding } from '../../packages/toolkit/src/leases/holder/holding.ts'
+import { CoordinatedStore } from '../../packages/toolkit/src/leases/switch/coordinated-store.ts'
 import { lockScenarios, searchLocks } from './coordinator-search.ts'
 
 vi.setConfig({ testTimeout: 120_000 })

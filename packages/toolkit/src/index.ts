@@ -23,16 +23,16 @@ export type { ClusterStats, LinkState } from './diagnostics/statistics.ts'
 export type { Discovery, DiscoveryContext, JoinAddress, Lookup } from './discovery/discovery.ts'
 export { joinCluster } from './join-cluster.ts'
 export type { ClaimOptions, ClaimStats } from './leases/claims/claims.ts'
+export type { LockOptions, LockStats } from './leases/locks/locks.ts'
+export type { Run } from './leases/singletons/singleton.ts'
+export type { SingletonStats, StopSingleton } from './leases/singletons/singletons.ts'
 export type {
   Coordinator,
   CoordinatorConnection,
   CoordinatorContext,
   StoreRecord,
   StoreRegistry,
-} from './leases/coordinator.ts'
-export type { LockOptions, LockStats } from './leases/locks/locks.ts'
-export type { Run } from './leases/singletons/singleton.ts'
-export type { SingletonStats, StopSingleton } from './leases/singletons/singletons.ts'
+} from './leases/store/coordinator.ts'
 export type {
   ClaimRequest,
   Grant,

@@ -7,7 +7,7 @@ import type { JoinAddress, Lookup } from '../discovery/discovery.ts'
 import { checkLoopback, isLoopback } from '../discovery/loopback.ts'
 import { Neighbours } from '../discovery/neighbours.ts'
 import { type Circumstances, type DiscoveryPlan, discover } from '../discovery/platforms.ts'
-import type { Coordinator } from '../leases/coordinator.ts'
+import type { Coordinator } from '../leases/store/coordinator.ts'
 import { type App, findApp } from './app.ts'
 import {
   type Environment,

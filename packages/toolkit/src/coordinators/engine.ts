@@ -1,6 +1,6 @@
 import { systemClock } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../common/errors.ts'
-import type { CoordinatorConnection, CoordinatorContext } from '../leases/coordinator.ts'
+import type { CoordinatorConnection, CoordinatorContext } from '../leases/store/coordinator.ts'
 import { withDeadline } from './deadline.ts'
 
 const CONNECT_WAIT_MS = 1_900

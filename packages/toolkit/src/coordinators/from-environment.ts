@@ -1,5 +1,5 @@
 import { HearsayError } from '../common/errors.ts'
-import type { Coordinator } from '../leases/coordinator.ts'
+import type { Coordinator } from '../leases/store/coordinator.ts'
 
 /**
  * The coordinator that HEARSAY_COORDINATOR, or text in the option `coordinator`, names. Only that one is loaded.

@@ -1,6 +1,6 @@
 import { checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
-import type { Coordinator } from '../leases/coordinator.ts'
+import type { Coordinator } from '../leases/store/coordinator.ts'
 import { startEngine } from './engine.ts'
 import { type AccessOptions, findAccess } from './kubernetes/access.ts'
 import { Api } from './kubernetes/api.ts'

@@ -1,4 +1,4 @@
-import type { Coordinator } from '../leases/coordinator.ts'
+import type { Coordinator } from '../leases/store/coordinator.ts'
 import { type MongodbOptions, mongodbCoordinator } from './mongodb/coordinator.ts'
 
 export type { MongodbOptions } from './mongodb/coordinator.ts'

@@ -1,4 +1,4 @@
-import type { Coordinator } from '../leases/coordinator.ts'
+import type { Coordinator } from '../leases/store/coordinator.ts'
 import { type MysqlOptions, mysqlCoordinator } from './mysql/coordinator.ts'
 
 export type { LibraryTransaction } from './database/libraries.ts'

@@ -1,4 +1,4 @@
-import type { Coordinator } from '../leases/coordinator.ts'
+import type { Coordinator } from '../leases/store/coordinator.ts'
 import { type PostgresOptions, postgresCoordinator } from './postgres/coordinator.ts'
 
 export type { LibraryTransaction } from './database/libraries.ts'

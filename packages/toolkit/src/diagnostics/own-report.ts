@@ -1,5 +1,5 @@
 import { RESERVED } from '../common/checks.ts'
-import type { Holding } from '../leases/holding.ts'
+import type { Holding } from '../leases/holder/holding.ts'
 import type { Leasing } from '../leases/leasing.ts'
 import { SINGLETON } from '../leases/singletons/singleton.ts'
 import type { ClusterNode } from '../node/node.ts'

@@ -6,10 +6,13 @@ import type { ClusterNode } from '../node/node.ts'
 import { SharedWrites } from '../node/shared-writes.ts'
 import { ClaimCalls } from './claims/claim-calls.ts'
 import { Claims } from './claims/claims.ts'
-import type { Coordinator, CoordinatorContext } from './coordinator.ts'
-import { HolderClock } from './holder-clock.ts'
-import { Leases } from './leases.ts'
+import { Backend } from './holder/backend.ts'
+import { Grants } from './holder/grants.ts'
+import { Leases } from './holder/leases.ts'
+import { Releases } from './holder/releases.ts'
+import { StoreAgreement } from './identity/store-agreement.ts'
 import { ClaimCopies } from './legacy/claim-copies.ts'
+import { seesListingRenewed } from './legacy/listing.ts'
 import { OlderReleases } from './legacy/older-releases.ts'
 import { ProxyVotes } from './legacy/proxy-votes.ts'
 import { Locks } from './locks/locks.ts'
@@ -20,11 +23,10 @@ import { ClaimHandover } from './peers/claim-handover.ts'
 import { Driver } from './peers/driver.ts'
 import { PeerStore } from './peers/peer-store.ts'
 import { Singletons } from './singletons/singletons.ts'
-import { Backend } from './store/backend.ts'
-import { CoordinatedStore } from './store/coordinated-store.ts'
-import { Grants } from './store/grants.ts'
-import { HiddenHolders } from './store/hidden-holders.ts'
-import { Releases } from './store/releases.ts'
+import type { Coordinator, CoordinatorContext } from './store/coordinator.ts'
+import { HolderClock } from './store/holder-clock.ts'
+import { CoordinatedStore } from './switch/coordinated-store.ts'
+import { HiddenHolders } from './switch/hidden-holders.ts'
 
 /** Puts claims, singletons and locks together, from the store upwards. */
 export class Leasing {
@@ -89,7 +91,17 @@ export class Leasing {
         ? error
         : new HearsayError('ERR_COORDINATOR', messageOf(error), error)
     })
-    const store = new CoordinatedStore(node, { joining, peers, held: leases.held }, connection)
+    const { registry } = connection
+    const agreement =
+      registry &&
+      new StoreAgreement(node, registry, connection.leases, (member) =>
+        seesListingRenewed(node, registry, member),
+      )
+    const store = new CoordinatedStore(
+      node,
+      { joining, peers, agreement, held: leases.held },
+      connection.leases,
+    )
     const releases = node.add(new Releases(node, backend, store))
     this.locks.order = new PolledLocks(node, backend, leases, node.use(InitialCopy))
     return backend.switchTo(coordinator.name, connection, store, releases)

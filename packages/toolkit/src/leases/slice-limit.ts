@@ -1,6 +1,6 @@
 import type { Limit } from '../node/load/slices.ts'
 import type { Claims } from './claims/claims.ts'
-import type { Leases } from './leases.ts'
+import type { Leases } from './holder/leases.ts'
 import type { Locks } from './locks/locks.ts'
 import type { Driver } from './peers/driver.ts'
 

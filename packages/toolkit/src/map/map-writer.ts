@@ -2,7 +2,7 @@ import { type EmbeddedStore, kvLimits } from '@hearsay/kv/internal'
 import { RESERVED } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import { WarningInterval } from '../common/warning-interval.ts'
-import { tooManyCalls, type Wait, Waits } from '../node/load/waits.ts'
+import { tooManyCalls, type Wait, WaitBudget } from '../node/load/wait-budget.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { SetOptions } from './replicated-map.ts'
 
@@ -19,7 +19,7 @@ export class MapWriter {
   waiting = 0
   private readonly node: ClusterNode
   private readonly store: EmbeddedStore
-  private readonly waits: Waits
+  private readonly waits: WaitBudget
   private isClosed = false
   private readonly warnings = new WarningInterval()
   private hasWarnedOfTtl = false
@@ -29,7 +29,7 @@ export class MapWriter {
   constructor(node: ClusterNode, store: EmbeddedStore) {
     this.node = node
     this.store = store
-    this.waits = new Waits(node)
+    this.waits = new WaitBudget(node)
     node.membership.absent.add((_name, how) => {
       this.mayBeCutOff = how === 'failed'
     })

@@ -1,7 +1,7 @@
-import { Batcher } from '../leases/batcher.ts'
-import type { Holding } from '../leases/holding.ts'
-import type { Decision, Leases } from '../leases/leases.ts'
-import type { Backend } from '../leases/store/backend.ts'
+import type { Backend } from '../leases/holder/backend.ts'
+import type { Holding } from '../leases/holder/holding.ts'
+import type { Decision, Leases } from '../leases/holder/leases.ts'
+import { Batcher } from '../leases/store/batcher.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { leaseNameOf } from './protocol.ts'
 

@@ -6,7 +6,7 @@ import { labelOf } from '../common/ids.ts'
 import { anything } from '../common/shapes.ts'
 import { Condition, sleep } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
-import { tooManyCalls, type Wait, Waits } from '../node/load/waits.ts'
+import { tooManyCalls, type Wait, WaitBudget } from '../node/load/wait-budget.ts'
 import type { ClusterNode } from '../node/node.ts'
 import { unsent } from '../node/requests/request-errors.ts'
 import { type Asking, headroomOf } from '../node/requests/requests.ts'
@@ -78,7 +78,7 @@ export class ObjectRouter implements Feature {
   private readonly tasks: Tasks
   private readonly canReopen: Parts['canReopen']
   private readonly routes = new Map<string, Route>()
-  private readonly waits: Waits
+  private readonly waits: WaitBudget
   private searches = 0
   private lastNumber = 0
   private hasStopped = false
@@ -89,7 +89,7 @@ export class ObjectRouter implements Feature {
     this.counts = counts
     this.tasks = tasks
     this.canReopen = canReopen
-    this.waits = new Waits(node)
+    this.waits = new WaitBudget(node)
     directory.changes.add((key) => {
       const route = this.routes.get(key)
       route?.search?.changed.notify()

@@ -1,6 +1,6 @@
 import { HearsayError } from '../common/errors.ts'
 import { sleep } from '../common/timing.ts'
-import { tooManyCalls, type Wait, Waits } from '../node/load/waits.ts'
+import { tooManyCalls, type Wait, WaitBudget } from '../node/load/wait-budget.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { AskOptions } from '../node/requests/requests.ts'
 import { causeOf } from '../node/requests/responses.ts'
@@ -54,13 +54,13 @@ const MOST_FAILED_PULLS = 3
 /** Finds streams at whichever process has them, and reads them. */
 export class StreamClient {
   /** The calls and readers that wait for an answer. */
-  readonly waits: Waits
+  readonly waits: WaitBudget
   private readonly node: ClusterNode
   private readonly pulls: Pulls
 
   constructor(node: ClusterNode) {
     this.node = node
-    this.waits = new Waits(node)
+    this.waits = new WaitBudget(node)
     this.pulls = new Pulls(node)
   }
 

@@ -4,7 +4,7 @@ import type {
   CoordinatorConnection,
   CoordinatorContext,
   StoreRecord,
-} from '../leases/coordinator.ts'
+} from '../leases/store/coordinator.ts'
 import type { VirtualRuntime } from '../runtime/virtual/runtime.ts'
 import type { VirtualWorld } from '../runtime/virtual/world.ts'
 import { MemoryStore } from './memory-store.ts'

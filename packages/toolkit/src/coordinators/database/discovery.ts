@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { endpointText, systemClock } from '@hearsay/memberlist/internal'
 import type { Discovery, DiscoveryContext } from '../../discovery/discovery.ts'
 import { isLoopback } from '../../discovery/loopback.ts'
-import type { CoordinatorContext } from '../../leases/coordinator.ts'
+import type { CoordinatorContext } from '../../leases/store/coordinator.ts'
 import { withDeadline } from '../deadline.ts'
 
 /** How long a process stays listed after a lookup. */

@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from 'node:crypto'
-import type { StoreRegistry } from '../../leases/coordinator.ts'
+import type { StoreRegistry } from '../../leases/store/coordinator.ts'
 
 export interface RecordRow {
   /** The random text of the record, and whatever else tells it from a copy on the same server. */

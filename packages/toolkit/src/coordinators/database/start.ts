@@ -1,4 +1,4 @@
-import type { CoordinatorConnection, CoordinatorContext } from '../../leases/coordinator.ts'
+import type { CoordinatorConnection, CoordinatorContext } from '../../leases/store/coordinator.ts'
 import type { LeaseRequest, LeaseStore } from '../../leases/store/lease-store.ts'
 import { type Engine, startEngine } from '../engine.ts'
 import { LONGEST_CLAIM_MS, storedName } from '../records.ts'

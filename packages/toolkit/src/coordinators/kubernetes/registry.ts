@@ -1,5 +1,5 @@
 import { RESERVED } from '../../common/checks.ts'
-import type { StoreRecord, StoreRegistry } from '../../leases/coordinator.ts'
+import type { StoreRecord, StoreRegistry } from '../../leases/store/coordinator.ts'
 import { type Api, unavailable } from './api.ts'
 import type { LeaseObjects, LeaseRecord } from './lease-objects.ts'
 

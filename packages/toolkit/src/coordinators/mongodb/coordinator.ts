@@ -1,5 +1,5 @@
 import { checkOptionsOf } from '../../common/checks.ts'
-import type { Coordinator } from '../../leases/coordinator.ts'
+import type { Coordinator } from '../../leases/store/coordinator.ts'
 import { findDriver } from '../database/driver.ts'
 import { DEFAULT_LEASE_MS, startDatabase } from '../database/start.ts'
 import { checkLeaseMs, storedName } from '../records.ts'

@@ -1,7 +1,7 @@
 import { endpointText } from '@hearsay/memberlist/internal'
 import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
-import type { Coordinator } from '../../leases/coordinator.ts'
+import type { Coordinator } from '../../leases/store/coordinator.ts'
 import { DEFAULT_LEASE_MS, startDatabase } from '../database/start.ts'
 import { parametersOf } from '../database/url.ts'
 import { checkLeaseMs, storedName } from '../records.ts'

@@ -5,14 +5,14 @@ import { HearsayError, messageOf } from '../../common/errors.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
 import type { Feature } from '../../node/feature.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
-import { type Wait, Waits } from '../../node/load/waits.ts'
+import { type Wait, WaitBudget } from '../../node/load/wait-budget.ts'
 import type { ClusterNode } from '../../node/node.ts'
+import type { Backend } from '../holder/backend.ts'
+import { OtherStoreError } from '../identity/store-agreement.ts'
 import { ClaimsFullError, UnconfirmedClaimError } from '../peers/peer-store.ts'
 import { ATTEMPT_MS } from '../store/attempt.ts'
-import type { Backend } from '../store/backend.ts'
 import { CLAIM_RETENTION_MS } from '../store/lease-store.ts'
 import { Semaphore } from '../store/semaphore.ts'
-import { OtherStoreError } from '../store/store-agreement.ts'
 import type { ClaimCalls } from './claim-calls.ts'
 
 export interface ClaimOptions {
@@ -68,7 +68,7 @@ export class Claims implements Feature {
   private readonly backend: Backend
   private readonly calls: ClaimCalls
   private readonly inFlight = new Semaphore(MAX_IN_FLIGHT)
-  private readonly waits: Waits
+  private readonly waits: WaitBudget
   /** What gives up each waiting call. */
   private readonly open = new Map<Call, (reason: Error) => void>()
   private readonly counts = { won: 0, lost: 0, undecided: 0 }
@@ -81,7 +81,7 @@ export class Claims implements Feature {
     this.joining = joining
     this.backend = backend
     this.calls = calls
-    this.waits = new Waits(node)
+    this.waits = new WaitBudget(node)
   }
 
   async claim(key: string, options: ClaimOptions): Promise<boolean> {

@@ -4,6 +4,7 @@ import type { ClusterNode } from '../../node/node.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import type { Driver } from '../peers/driver.ts'
 import { TRAVEL_MS } from '../peers/machine/claim-log.ts'
+import type { OlderCopies } from '../peers/older-processes.ts'
 import { instanceOf, isProcessId } from '../peers/protocol.ts'
 import type { OlderReleases } from './older-releases.ts'
 import { type Claim, isPage, isPull, PULL, type Pull, type Reservation, VOTE } from './wire.ts'
@@ -20,7 +21,7 @@ class Transfer {
 }
 
 /** Copies claims to and from processes of versions 0.1 and 0.2. */
-export class ClaimCopies implements Feature {
+export class ClaimCopies implements Feature, OlderCopies {
   /** When a page last came or went that had more behind it. */
   progressAt = Number.NEGATIVE_INFINITY
   private readonly node: ClusterNode

@@ -1,8 +1,8 @@
 import { endpointText } from '@hearsay/memberlist/internal'
 import { sleep } from '../../common/timing.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import type { StoreRegistry } from '../coordinator.ts'
 import { attempt } from '../store/attempt.ts'
+import type { StoreRegistry } from '../store/coordinator.ts'
 
 /** A listed process renews its row every 5 s, so this covers two renewals. */
 const POLLS = 24

@@ -4,13 +4,13 @@ import { HearsayError } from '../../common/errors.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
 import type { Feature } from '../../node/feature.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
-import { tooManyCalls, Waits } from '../../node/load/waits.ts'
+import { tooManyCalls, WaitBudget } from '../../node/load/wait-budget.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import type { Holding } from '../holding.ts'
-import { checkRoom, type Leases } from '../leases.ts'
+import type { Holding } from '../holder/holding.ts'
+import { checkRoom, type Leases } from '../holder/leases.ts'
 import type { Lease } from '../store/lease-store.ts'
-import { LockCalls, type LockHost } from './lock-calls.ts'
-import type { LockOrder } from './lock-waiter.ts'
+import { LocalQueue, type LockHost } from './local-queue.ts'
+import type { LockOrder } from './lock-request.ts'
 
 /** The lease ran out while the work waited for its turn behind a block, so the call asks again. */
 const NOT_BEGUN = Symbol('not begun')
@@ -41,11 +41,11 @@ export class Locks implements Feature {
   order: LockOrder
   private readonly node: ClusterNode
   private readonly joining: Joining
-  private readonly waits: Waits
+  private readonly budget: WaitBudget
   private readonly host: LockHost
   /** The locks that calls of this process hold or wait for. */
-  private readonly byName = new Map<string, LockCalls>()
-  private readonly waiters = new Set<{ readonly name: string; reject(error: Error): void }>()
+  private readonly byName = new Map<string, LocalQueue>()
+  private readonly waitingCalls = new Set<{ readonly name: string; reject(error: Error): void }>()
   private readonly counts = { held: 0, acquired: 0, lost: 0 }
   private readonly warnings = new WarningInterval()
   private hasStopped = false
@@ -54,7 +54,7 @@ export class Locks implements Feature {
     this.node = node
     this.joining = joining
     this.order = order
-    this.waits = new Waits(node)
+    this.budget = new WaitBudget(node)
     this.host = {
       clock: node.clock,
       release: (holding) => leases.release(holding),
@@ -75,16 +75,16 @@ export class Locks implements Feature {
     const options = { ...given }
     checkFunction(work, 'The work of a lock')
     this.check(name, options)
-    const calls = byName.get(name) ?? new LockCalls(name, this.host, this.order)
-    if (options.ifAvailable === true && calls.isTaken) return undefined
-    const holding = await this.acquire(calls, options, calledAt)
+    const queue = byName.get(name) ?? new LocalQueue(name, this.host, this.order)
+    if (options.ifAvailable === true && queue.isTaken) return undefined
+    const holding = await this.acquire(queue, options, calledAt)
     if (holding === undefined) return undefined
     counts.held++
     try {
       const result = await this.run(name, work, holding)
       if (result !== NOT_BEGUN) return result
     } finally {
-      await node.keepAlive.during(calls.release(holding))
+      await node.keepAlive.during(queue.release(holding))
       counts.held--
       node.leaving.idle.notify()
     }
@@ -99,11 +99,11 @@ export class Locks implements Feature {
 
   /** The calls that wait, each with the name of its lock. */
   get waiting(): Iterable<{ readonly name: string }> {
-    return this.waiters
+    return this.waitingCalls
   }
 
   stats(): LockStats {
-    return { ...this.counts, waiting: this.waiters.size }
+    return { ...this.counts, waiting: this.waitingCalls.size }
   }
 
   /** A process that is leaving may still take locks, to finish the requests that it has accepted. */
@@ -114,7 +114,7 @@ export class Locks implements Feature {
   /** A waiter may have got its lock while other features were handing over. */
   completeWork(deadline: number): Promise<unknown> {
     this.hasStopped = true
-    for (const waiter of this.waiters) waiter.reject(closed())
+    for (const call of this.waitingCalls) call.reject(closed())
     return this.handOver(deadline)
   }
 
@@ -163,21 +163,21 @@ export class Locks implements Feature {
 
   /** @throws HearsayError ERR_OVERLOAD, at once */
   private acquire(
-    calls: LockCalls,
+    queue: LocalQueue,
     options: LockOptions,
     calledAt: number,
   ): Promise<Holding | undefined> {
     const { clock, keepAlive } = this.node
-    const { name } = calls
+    const { name } = queue
     const { signal, timeoutMs } = options
-    const wait = this.waits.begin(name, calls.isTaken ? 0 : REQUEST_BYTES)
+    const wait = this.budget.begin(name, queue.isTaken ? 0 : REQUEST_BYTES)
     if (wait === undefined) throw tooManyCalls(`the lock "${name}"`)
-    this.byName.set(name, calls)
+    this.byName.set(name, queue)
     keepAlive.began()
     return new Promise((resolve, reject) => {
       const end = (): void => {
         wait.end()
-        this.waiters.delete(waiter)
+        this.waitingCalls.delete(call)
         keepAlive.finished()
       }
       const settle = (holding: Holding | undefined): void => {
@@ -189,17 +189,17 @@ export class Locks implements Feature {
         end()
         reject(error)
       }
-      const waiter = { name, reject: giveUp }
+      const call = { name, reject: giveUp }
       const ifAvailable = options.ifAvailable === true
       const askedAt = clock.now()
-      const withdraw = calls.add({ ifAvailable, calledAt: askedAt, settle })
-      this.waiters.add(waiter)
+      const withdraw = queue.add({ ifAvailable, calledAt: askedAt, settle })
+      this.waitingCalls.add(call)
       if (signal !== undefined) wait.watch(signal, () => giveUp(aborted(name, signal)))
       if (timeoutMs === undefined) return
       const check = (): void => {
         const leftMs = this.leftMs(calledAt, timeoutMs)
         if (this.joining.heldMs(calledAt) > 0 && leftMs > 0) wait.limit(Math.ceil(leftMs), check)
-        else giveUp(this.late(name, timeoutMs, calls.problem))
+        else giveUp(this.late(name, timeoutMs, queue.problem))
       }
       wait.limit(Math.max(0, timeoutMs - Math.floor(askedAt - calledAt)), check)
     })

@@ -2,13 +2,14 @@ import { backoff } from '@hearsay/memberlist/internal'
 import { number } from '../../common/shapes.ts'
 import type { InitialCopy } from '../../node/initial-copy.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import { Batcher } from '../batcher.ts'
-import type { Holding } from '../holding.ts'
-import type { Decision, Leases } from '../leases.ts'
-import type { Backend } from '../store/backend.ts'
+import type { Backend } from '../holder/backend.ts'
+import type { Holding } from '../holder/holding.ts'
+import type { Decision, Leases } from '../holder/leases.ts'
+import { LAST_PLACE, PLACE } from '../peers/protocol.ts'
+import { Batcher } from '../store/batcher.ts'
 import { MAX_NAMES } from '../store/lease-store.ts'
-import { LAST_PLACE, LockQueue, PLACE } from './lock-queue.ts'
-import type { LockOrder, Waiter } from './lock-waiter.ts'
+import type { LockOrder, LockRequest } from './lock-request.ts'
+import { PollingPlaces } from './polling-places.ts'
 
 /** The first waiter polls, because a holder that has crashed wakes nobody. */
 const pollMs = backoff(5, 500)
@@ -28,7 +29,7 @@ export class PolledLocks implements LockOrder {
   private readonly copy: InitialCopy
   /** The polls of all locks share a few calls, which leaves the store's connections free for claims. */
   private readonly polls: Batcher<string, Decision>
-  private readonly queues = new Map<string, LockQueue>()
+  private readonly byName = new Map<string, PollingPlaces>()
 
   constructor(node: ClusterNode, backend: Backend, leases: Leases, copy: InitialCopy) {
     this.node = node
@@ -36,78 +37,78 @@ export class PolledLocks implements LockOrder {
     this.leases = leases
     this.copy = copy
     this.polls = new Batcher(BATCHES, (names) => leases.acquire(names))
-    this.watch(PLACE, (queue, member, place) => queue.notePlace(member, place))
-    this.watch(LAST_PLACE, (queue, member, place) => queue.noteLastPlace(member, place))
+    this.watch(PLACE, (places, member, place) => places.notePlace(member, place))
+    this.watch(LAST_PLACE, (places, member, place) => places.noteLastPlace(member, place))
   }
 
   enqueue(name: string): number {
-    return this.queueOf(name).enqueue()
+    return this.placesOf(name).enqueue()
   }
 
   stepAside(name: string): void {
-    this.queues.get(name)?.stepAside()
+    this.byName.get(name)?.stepAside()
   }
 
   unused(name: string): void {
-    const queue = this.queueOf(name)
-    queue.clear()
-    if (queue.isUnused) this.queues.delete(name)
+    const places = this.placesOf(name)
+    places.clear()
+    if (places.isUnused) this.byName.delete(name)
   }
 
-  async acquire(waiter: Waiter): Promise<Holding | undefined> {
-    const { name, leaseName, ifAvailable } = waiter
-    const isOver = (): boolean => waiter.isCancelled
-    const queue = this.queueOf(name)
-    queue.advanceTo(waiter.place)
-    waiter.interrupt = () => queue.turn.notify()
+  async acquire(request: LockRequest): Promise<Holding | undefined> {
+    const { name, leaseName, ifAvailable } = request
+    const isOver = (): boolean => request.isCancelled
+    const places = this.placesOf(name)
+    places.advanceTo(request.place)
+    request.interrupt = () => places.turn.notify()
     let polls = 0
-    const yields = ifAvailable && !(await queue.turn.until(() => queue.isFirst, PLACE_LAG_MS))
-    const isBehind = (): boolean => !ifAvailable && !queue.isFirst && !this.backend.isFailing
+    const yields = ifAvailable && !(await places.turn.until(() => places.isFirst, PLACE_LAG_MS))
+    const isBehind = (): boolean => !ifAvailable && !places.isFirst && !this.backend.isFailing
     let gaveWayAt: number | undefined
     while (!isOver() && !yields) {
       if (isBehind()) {
-        const { moves } = queue
-        queue.announce()
-        await queue.turn.until(() => queue.isFirst || isOver(), BEHIND_POLL_MS)
-        if (isOver() || queue.moves !== moves) continue
+        const { moves } = places
+        places.announce()
+        await places.turn.until(() => places.isFirst || isOver(), BEHIND_POLL_MS)
+        if (isOver() || places.moves !== moves) continue
       }
       const wasBehind = isBehind()
       const decision = await this.polls.add(leaseName)
       if (typeof decision === 'string') {
-        waiter.problem = decision
+        request.problem = decision
         // A process that cannot use its turn must not hold up those that can.
-        if (this.backend.isFailing || this.copy.isWaiting) queue.stepAside()
+        if (this.backend.isFailing || this.copy.isWaiting) places.stepAside()
       } else if (decision !== undefined) {
-        if (!wasBehind || !isBehind() || gaveWayAt === queue.moves) {
-          queue.hold()
+        if (!wasBehind || !isBehind() || gaveWayAt === places.moves) {
+          places.hold()
           return decision
         }
         // It may have become free just now, so the waiter ahead gets one more interval to take it.
         await this.leases.release(decision)
-        gaveWayAt = queue.moves
+        gaveWayAt = places.moves
       } else if (ifAvailable) break
-      else queue.announce()
-      if (!isOver()) await queue.turn.wait(pollMs(polls++))
+      else places.announce()
+      if (!isOver()) await places.turn.wait(pollMs(polls++))
     }
     return undefined
   }
 
   private watch(
     prefix: string,
-    note: (queue: LockQueue, member: string, place: number | undefined) => void,
+    note: (places: PollingPlaces, member: string, place: number | undefined) => void,
   ): void {
     this.node.state.watch(prefix, number, (member, id, place) => {
       if (member === this.node.self.name) return
       const name = id.slice(prefix.length)
-      const queue = this.queueOf(name)
-      note(queue, member, place)
-      if (queue.isUnused) this.queues.delete(name)
+      const places = this.placesOf(name)
+      note(places, member, place)
+      if (places.isUnused) this.byName.delete(name)
     })
   }
 
-  private queueOf(name: string): LockQueue {
-    const queue = this.queues.get(name) ?? new LockQueue(this.node, name)
-    this.queues.set(name, queue)
-    return queue
+  private placesOf(name: string): PollingPlaces {
+    const places = this.byName.get(name) ?? new PollingPlaces(this.node, name)
+    this.byName.set(name, places)
+    return places
   }
 }

@@ -5,13 +5,13 @@ import { Condition } from '../../common/timing.ts'
 import type { InitialCopy } from '../../node/initial-copy.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Clock } from '../../runtime/runtime.ts'
-import type { Holding } from '../holding.ts'
-import type { Leases } from '../leases.ts'
-import type { OlderReleases } from '../legacy/older-releases.ts'
+import type { Backend } from '../holder/backend.ts'
+import type { Holding } from '../holder/holding.ts'
+import type { Leases } from '../holder/leases.ts'
+import type { OlderVoters } from '../peers/older-processes.ts'
 import type { PeerStore } from '../peers/peer-store.ts'
-import type { Backend } from '../store/backend.ts'
-import { PLACE } from './lock-queue.ts'
-import type { LockOrder, Waiter } from './lock-waiter.ts'
+import { PLACE } from '../peers/protocol.ts'
+import type { LockOrder, LockRequest } from './lock-request.ts'
 
 const retryMs = backoff(10, 500)
 /** Version 0.2 polls twice a second, and gets a lock only if it then finds nobody in the queue. */
@@ -21,7 +21,7 @@ interface Parts {
   readonly backend: Backend
   readonly leases: Leases
   readonly peers: PeerStore
-  readonly older: OlderReleases
+  readonly older: OlderVoters
   readonly copy: InitialCopy
 }
 
@@ -32,7 +32,7 @@ export class QueuedLocks implements LockOrder {
   private readonly backend: Backend
   private readonly leases: Leases
   private readonly peers: PeerStore
-  private readonly older: OlderReleases
+  private readonly older: OlderVoters
   private readonly copy: InitialCopy
   private readonly pause: Condition
   /** The locks whose work runs here, with or without its lease. */
@@ -54,44 +54,44 @@ export class QueuedLocks implements LockOrder {
     return this.peers.obstacle?.message
   }
 
-  async acquire(waiter: Waiter): Promise<Holding | undefined> {
+  async acquire(request: LockRequest): Promise<Holding | undefined> {
     const { backend, leases, peers, running } = this
-    const { name, ifAvailable } = waiter
+    const { name, ifAvailable } = request
     // The leader tells the requests of one holder apart by their numbers.
-    const request = { name: waiter.leaseName, holder: backend.newHolder() }
-    const isOver = (): boolean => waiter.isCancelled
+    const lease = { name: request.leaseName, holder: backend.newHolder() }
+    const isOver = (): boolean => request.isCancelled
     if (!ifAvailable && this.older.waitsFor(name)) {
-      waiter.interrupt = () => this.pause.notify()
+      request.interrupt = () => this.pause.notify()
       await this.pause.until(() => isOver() || !this.older.waitsFor(name), GIVE_WAY_MS)
     }
     for (let retries = 0; ; retries++) {
       if (isOver()) return undefined
       // A request that has failed goes to the back of the queue.
-      const waitedMs = retries === 0 ? this.clock.now() - waiter.calledAt : 0
-      waiter.problem = backend.obstacle ?? this.copy.obstacle()
+      const waitedMs = retries === 0 ? this.clock.now() - request.calledAt : 0
+      request.problem = backend.obstacle ?? this.copy.obstacle()
       try {
         const asking =
-          waiter.problem === undefined
-            ? peers.ask(request, { waits: !ifAvailable, waitedMs })
+          request.problem === undefined
+            ? peers.ask(lease, { waits: !ifAvailable, waitedMs })
             : undefined
-        waiter.interrupt = asking?.cancel
+        request.interrupt = asking?.cancel
         const grant = await asking?.granted
         if (grant !== undefined && !running.has(name)) {
           leases.checkInTime(grant.since)
-          const holding = leases.hold({ token: grant.token, ...request }, grant.since)
+          const holding = leases.hold({ token: grant.token, ...lease }, grant.since)
           const decision = leases.isBehind ? await leases.catchUp(holding) : holding
           if (typeof decision === 'string') throw new Error(decision)
           running.add(name)
           return holding
         }
         // Work that has outlasted its lease still keeps out the other calls of this process.
-        if (grant !== undefined) await peers.release(request)
+        if (grant !== undefined) await peers.release(lease)
         if (asking !== undefined && ifAvailable) return undefined
       } catch (error) {
-        waiter.problem = messageOf(error)
-        await peers.release(request)
+        request.problem = messageOf(error)
+        await peers.release(lease)
       }
-      waiter.interrupt = () => this.pause.notify()
+      request.interrupt = () => this.pause.notify()
       if (!isOver()) await this.pause.wait(retryMs(retries))
     }
   }

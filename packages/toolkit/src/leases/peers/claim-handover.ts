@@ -1,10 +1,10 @@
 import type { Feature } from '../../node/feature.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import type { ClaimCopies } from '../legacy/claim-copies.ts'
 import type { BusyHolders } from './busy-holders.ts'
 import type { Driver } from './driver.ts'
 import { acceptorCount } from './machine/choose.ts'
+import type { OlderCopies } from './older-processes.ts'
 import { nameOf } from './protocol.ts'
 
 /** How long a leaving acceptor whose claims are safe waits for successors that do not answer. */
@@ -22,7 +22,7 @@ const WARNING =
 interface Parts {
   readonly joining: Joining
   readonly driver: Driver
-  readonly older: ClaimCopies
+  readonly older: OlderCopies
   readonly busy: BusyHolders
 }
 
@@ -31,7 +31,7 @@ export class ClaimHandover implements Feature {
   private readonly node: ClusterNode
   private readonly joining: Joining
   private readonly driver: Driver
-  private readonly older: ClaimCopies
+  private readonly older: OlderCopies
   private readonly busy: BusyHolders
   /** When each successor was last found unreachable, while this process leaves. */
   private readonly cutOffAt = new Map<string, number>()

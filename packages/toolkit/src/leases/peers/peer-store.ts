@@ -1,8 +1,6 @@
 import { type HealthReason, listNames } from '../../node/health.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import type { Holding } from '../holding.ts'
-import type { OlderReleases } from '../legacy/older-releases.ts'
 import type {
   ClaimRequest,
   Grant,
@@ -17,6 +15,7 @@ import type { ClaimLog } from './machine/claim-log.ts'
 import { halfOf } from './machine/epochs.ts'
 import type { LeaseOutcome, QuestionOptions, Ticket } from './machine/lease-client.ts'
 import type { Machine } from './machine/machine.ts'
+import type { OlderVoters } from './older-processes.ts'
 import { nameOf } from './protocol.ts'
 
 export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
@@ -44,11 +43,11 @@ export class PeerStore implements LeaseStore {
   private readonly node: ClusterNode
   private readonly joining: Joining
   private readonly driver: Driver
-  private readonly older: OlderReleases
+  private readonly older: OlderVoters
   /** The leases that were granted, by name. Their holder releases each one, even a lost one. */
   private readonly granted = new Map<string, { readonly holder: string; readonly ticket: Ticket }>()
 
-  constructor(node: ClusterNode, joining: Joining, driver: Driver, older: OlderReleases) {
+  constructor(node: ClusterNode, joining: Joining, driver: Driver, older: OlderVoters) {
     this.node = node
     this.joining = joining
     this.driver = driver
@@ -151,8 +150,8 @@ export class PeerStore implements LeaseStore {
   }
 
   /** Whether the lease lasts here for at least as long as its holder relies on it. */
-  covers({ held, deadline }: Holding): boolean {
-    return this.ticketOf(held, deadline - 1) !== undefined
+  covers(lease: LeaseRequest, deadline: number): boolean {
+    return this.ticketOf(lease, deadline - 1) !== undefined
   }
 
   /** Whether the lease was granted, and is neither over nor released. */

@@ -18,6 +18,10 @@ export const STAYS = 'acceptor-stays'
 export const ANNOUNCEMENT = 'lease-leader'
 /** The entry of the member state that names the lineage whose leader has a process's claims. */
 export const MERGED = 'lease-merged'
+/** With a lock's name: the place of a process's first call, or 0 while it holds and others wait. */
+export const PLACE = 'lock:'
+/** The place of its latest call, if that is further back. Releases before 0.5 do not know it. */
+export const LAST_PLACE = 'lock-last:'
 
 const INSTANCE_LENGTH = 16
 /** Stands for the instance of a member whose state has not arrived. */

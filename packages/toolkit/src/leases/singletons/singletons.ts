@@ -6,8 +6,8 @@ import { oncePerTurn } from '../../common/timing.ts'
 import type { Feature } from '../../node/feature.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
-import { checkRoom, type Leases } from '../leases.ts'
-import type { Backend } from '../store/backend.ts'
+import type { Backend } from '../holder/backend.ts'
+import { checkRoom, type Leases } from '../holder/leases.ts'
 import { type Run, SINGLETON, Singleton } from './singleton.ts'
 
 export interface SingletonStats {

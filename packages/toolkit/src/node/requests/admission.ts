@@ -1,6 +1,6 @@
 import type { Clock } from '../../runtime/runtime.ts'
 import type { Share } from '../load/memory.ts'
-import type { WaitParts } from '../load/waits.ts'
+import type { WaitParts } from '../load/wait-budget.ts'
 import type { Caller } from './caller.ts'
 
 /** What a request takes beside its data, while it waits or runs. */

@@ -5,7 +5,7 @@ import { fitsName } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { onAbort } from '../../common/shared-signal.ts'
 import type { Clock } from '../../runtime/runtime.ts'
-import type { Waits } from '../load/waits.ts'
+import type { WaitBudget } from '../load/wait-budget.ts'
 import { abortedError, requestError, unsent } from './request-errors.ts'
 import { NO_HANDLER } from './responses.ts'
 
@@ -26,7 +26,7 @@ export interface Route {
 
 export interface CallHost {
   readonly clock: Clock
-  readonly waits: Pick<Waits, 'endings'>
+  readonly waits: Pick<WaitBudget, 'endings'>
   /** Returns a function that cancels the request, and tells whether it was never sent. */
   dispatch(member: string, request: OutgoingRequest): () => boolean
 }

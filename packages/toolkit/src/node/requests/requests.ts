@@ -13,7 +13,7 @@ import type { Check } from '../../common/shapes.ts'
 import { Condition } from '../../common/timing.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 import type { KeepAlive } from '../lifecycle/keep-alive.ts'
-import { tooManyCalls, type Wait, type WaitParts, Waits } from '../load/waits.ts'
+import { tooManyCalls, type Wait, WaitBudget, type WaitParts } from '../load/wait-budget.ts'
 import { type AskOptions, Call, type Route } from './call.ts'
 import { type Asking, Caller } from './caller.ts'
 import { HandlerQueue } from './handler-queue.ts'
@@ -79,7 +79,7 @@ interface Registration {
 /** The requests that this process sends, and its handlers for those of others. */
 export class Requests {
   readonly clock: Clock
-  readonly waits: Waits
+  readonly waits: WaitBudget
   /** Is called before a request, a response or a one-way message goes to another member. */
   beforeSend: ((member: string, handler: string) => void) | undefined
   private readonly host: RequestHost
@@ -91,7 +91,7 @@ export class Requests {
   constructor(host: RequestHost) {
     this.host = host
     this.clock = host.clock
-    this.waits = new Waits(host)
+    this.waits = new WaitBudget(host)
     this.idle = new Condition(host.clock)
   }
 

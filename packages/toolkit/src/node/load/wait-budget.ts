@@ -24,7 +24,7 @@ interface Account {
  * The waiting calls of one feature. Each is admitted by the memory budget, where a busy name uses up
  * only its own allowance. Calls that give up together are ended in slices.
  */
-export class Waits {
+export class WaitBudget {
   /** The number of calls that wait. */
   size = 0
   readonly clock: Clock
@@ -80,13 +80,13 @@ export class Waits {
 /** One waiting call. */
 export class Wait {
   isOver = false
-  private readonly waits: Waits
+  private readonly waits: WaitBudget
   private readonly account: Account
   private readonly bytes: number
   private cancelTimer: CancelTimer | undefined
   private stopWatching: (() => void) | undefined
 
-  constructor(waits: Waits, account: Account, bytes: number) {
+  constructor(waits: WaitBudget, account: Account, bytes: number) {
     this.waits = waits
     this.account = account
     this.bytes = bytes
@@ -124,7 +124,7 @@ export class Wait {
   }
 }
 
-/** The error for a call that `Waits` has not admitted. */
+/** The error for a call that `WaitBudget` has not admitted. */
 export function tooManyCalls(what: string): HearsayError {
   const text = `Too many calls wait for ${what} already. Nothing ran.`
   return new HearsayError('ERR_OVERLOAD', text, undefined, false)

@@ -2,10 +2,8 @@ import { RESERVED } from '../../common/checks.ts'
 import { text, where } from '../../common/shapes.ts'
 import { within } from '../../common/timing.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import type { StoreRegistry } from '../coordinator.ts'
-import { seesListingRenewed } from '../legacy/listing.ts'
-import { attempt } from './attempt.ts'
-import type { LeaseStore } from './lease-store.ts'
+import { attempt } from '../store/attempt.ts'
+import type { LeaseStore } from '../store/lease-store.ts'
 
 /** Asks a process to claim a trial key at its store. It is part of the wire. */
 const TRIAL = `${RESERVED}store-trial`
@@ -26,10 +24,13 @@ export interface Reference {
   readonly answersTrials: boolean
 }
 
+/** Whether this process sees the writes of a member that answers no trials. */
+export type WriteCheck = (member: string) => Promise<boolean>
+
 interface Parts {
   readonly node: ClusterNode
   readonly leases: LeaseStore
-  readonly registry: StoreRegistry
+  readonly seesWritesOf: WriteCheck
   /** In the order in which they are tried. */
   references(): readonly Reference[]
   found(isCopy: boolean): void
@@ -95,7 +96,7 @@ export class CopyCheck {
       const { answersTrials } = references[0]
       const isShared = await (answersTrials
         ? this.holdTrial()
-        : seesListingRenewed(node, parts.registry, references[0].name))
+        : parts.seesWritesOf(references[0].name))
       if (generation !== this.generation) return 0
       if (parts.references()[0]?.name !== references[0].name) return 0
       this.hasWatched ||= !answersTrials

@@ -1,7 +1,7 @@
 import { detached } from '@hearsay/memberlist/internal'
-import { HearsayError } from '../common/errors.ts'
+import { HearsayError } from '../../common/errors.ts'
+import { type HeldLease, type Lease, SAFE_SHARE } from '../store/lease-store.ts'
 import { watchedSignal } from './signal.ts'
-import { type HeldLease, type Lease, SAFE_SHARE } from './store/lease-store.ts'
 
 /** What a holding needs to know of its process. */
 export interface Holder {

@@ -5,16 +5,16 @@ import type { Feature } from '../../node/feature.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import type { CoordinatorConnection } from '../coordinator.ts'
+import { OtherStoreError } from '../identity/store-agreement.ts'
 import { NoQuorumError } from '../peers/errors.ts'
 import { ClaimsFullError, type PeerStore } from '../peers/peer-store.ts'
 import { STORE } from '../peers/protocol.ts'
-import { attempt } from './attempt.ts'
-import { type CoordinatedStore, processesWith } from './coordinated-store.ts'
-import type { HiddenHolders } from './hidden-holders.ts'
-import type { HeldLease, LeaseStore } from './lease-store.ts'
-import { PeersGate, usesPeers } from './peers-gate.ts'
-import { OtherStoreError } from './store-agreement.ts'
+import { attempt } from '../store/attempt.ts'
+import type { CoordinatorConnection } from '../store/coordinator.ts'
+import type { HeldLease, LeaseStore } from '../store/lease-store.ts'
+import { type CoordinatedStore, processesWith } from '../switch/coordinated-store.ts'
+import type { HiddenHolders } from '../switch/hidden-holders.ts'
+import { PeersGate, usesPeers } from '../switch/peers-gate.ts'
 
 /** Shorter failures are normal while the acceptors change. */
 const TRANSIENT_MS = 1_000
@@ -54,7 +54,7 @@ export class Backend implements Feature {
   /** Lookups go on in an idle process too, so they show an outage that nobody has run into. */
   private lookupProblem: string | undefined
   private calls = 0
-  /** When the first call began that was made since the store last settled one. */
+  /** Since when calls have been waiting for the store without any of them being settled. */
   private awaitedSince: number | undefined
 
   constructor(node: ClusterNode, joining: Joining, peers: PeerStore, hidden: HiddenHolders) {

@@ -1,18 +1,13 @@
 import { Condition } from '../../common/timing.ts'
 import type { ClusterNode } from '../../node/node.ts'
-
-// The prefixes of two entries of the member state. They are part of the wire.
-/** The place of a process's first call, or 0 while it holds a lock that others wait for. */
-export const PLACE = 'lock:'
-/** The place of its latest call, if that is further back. Releases before 0.5 do not know it. */
-export const LAST_PLACE = 'lock-last:'
+import { LAST_PLACE, PLACE } from '../peers/protocol.ts'
 
 /**
- * The order in which calls get one lock. Each takes a numbered place behind all that its process
- * knows of, as in Lamport's bakery, and giving a place up wakes the next. This makes the lock fair
- * and quick; only the store makes it exclusive. A lock without contention announces no place.
+ * The order in which processes poll a coordinator for one lock. Each call takes a numbered place behind
+ * all that its process knows of, as in Lamport's bakery, and giving a place up wakes the next. This makes
+ * the lock fair and quick; only the store makes it exclusive. A lock without contention announces no place.
  */
-export class LockQueue {
+export class PollingPlaces {
   /** Is notified when it may be this process's turn. */
   readonly turn: Condition
   /** How often another process has moved on from its place. */

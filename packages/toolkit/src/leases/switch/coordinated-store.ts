@@ -4,15 +4,19 @@ import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import { announcesPeers, type PlainMember, StoreUse } from '../../runtime/member/messages.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
-import type { CoordinatorConnection } from '../coordinator.ts'
-import type { Holding } from '../holding.ts'
+import { reachesMinimum, type StoreAgreement } from '../identity/store-agreement.ts'
 import type { ClaimEntry } from '../peers/machine/messages.ts'
 import type { PeerStore } from '../peers/peer-store.ts'
 import { MISSED_CLAIMS, STORE } from '../peers/protocol.ts'
-import { attempt } from './attempt.ts'
-import type { ClaimRequest, Grant, HeldLease, LeaseRequest, LeaseStore } from './lease-store.ts'
+import { attempt } from '../store/attempt.ts'
+import type {
+  ClaimRequest,
+  Grant,
+  HeldLease,
+  LeaseRequest,
+  LeaseStore,
+} from '../store/lease-store.ts'
 import { usesPeers } from './peers-gate.ts'
-import { reachesMinimum, StoreAgreement } from './store-agreement.ts'
 
 const TICK_MS = 500
 const COPIES_AT_ONCE = 16
@@ -21,7 +25,14 @@ const COORDINATED = '+'
 const UNRECORDED =
   'This process could not tell the coordinator that others run without it. If you return to it later, stop all processes first.'
 
+interface Holding {
+  readonly held: HeldLease
+  readonly deadline: number
+  readonly lost: unknown
+}
+
 interface Parts {
+  readonly agreement: StoreAgreement | undefined
   readonly joining: Joining
   readonly peers: PeerStore
   /** The leases that this process holds at any moment. */
@@ -59,15 +70,11 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   private cursor = 0
   private isCopying = false
 
-  constructor(
-    node: ClusterNode,
-    { joining, peers, held }: Parts,
-    { leases, registry }: CoordinatorConnection,
-  ) {
+  constructor(node: ClusterNode, { joining, peers, held, agreement }: Parts, leases: LeaseStore) {
     this.node = node
     this.joining = joining
     this.store = leases
-    this.agreement = registry && new StoreAgreement(node, registry, leases)
+    this.agreement = agreement
     this.peers = peers
     this.held = held
     node.view.changes.add(() => this.update())
@@ -270,7 +277,8 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
 
   /** Processes without the coordinator decide nothing until this one says that it is harmless. */
   private announce(isMixed: boolean): void {
-    const isCovered = (each: Holding): boolean => each.lost !== undefined || this.peers.covers(each)
+    const isCovered = (each: Holding): boolean =>
+      each.lost !== undefined || this.peers.covers(each.held, each.deadline)
     const isHarmless = isMixed && [...this.held].every(isCovered)
     const storeUse = isHarmless ? StoreUse.harmless : coordinatorUse(this.store.leaseMs)
     if (storeUse !== this.storeUse) this.node.membership.announceStore({ storeUse })

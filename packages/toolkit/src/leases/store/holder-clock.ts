@@ -1,5 +1,5 @@
-import type { ClusterNode } from '../node/node.ts'
-import type { Clock } from '../runtime/runtime.ts'
+import type { ClusterNode } from '../../node/node.ts'
+import type { Clock } from '../../runtime/runtime.ts'
 
 /** Smaller differences between the two clocks are rounding, or the slewing of the wall clock. */
 const JUMP_MS = 250

@@ -1,8 +1,8 @@
 import { RESERVED } from '../../common/checks.ts'
-import type { Holding } from '../holding.ts'
+import type { Holding } from '../holder/holding.ts'
 
 /** A process's request for a lock, until it has the lease. There is one at a time for each lock. */
-export class Waiter {
+export class LockRequest {
   readonly name: string
   /** The lock's name at the store. */
   readonly leaseName: string
@@ -39,8 +39,8 @@ export interface LockOrder {
   readonly problem?: string | undefined
   /** Gives a new call its place, for a store that does not order the calls itself. */
   enqueue?(name: string): number
-  /** Resolves with undefined if the waiter is cancelled in time, or the lock is not available. */
-  acquire(waiter: Waiter): Promise<Holding | undefined>
+  /** Resolves with undefined if the request is cancelled in time, or the lock is not available. */
+  acquire(request: LockRequest): Promise<Holding | undefined>
   /** The lease is lost, but the work goes on. Other processes should not wait for it. */
   stepAside?(name: string): void
   /** The work has ended, and the lease is released. */

@@ -3,9 +3,9 @@
 // work runs only under a holder that was named in exactly one request, and that request was answered.
 import { Expiring } from '../../common/expiring.ts'
 import type { InitialCopy } from '../../node/initial-copy.ts'
-import type { HolderClock } from '../holder-clock.ts'
+import type { HolderClock } from '../store/holder-clock.ts'
+import type { HeldLease, LeaseRequest } from '../store/lease-store.ts'
 import type { Backend } from './backend.ts'
-import type { HeldLease, LeaseRequest } from './lease-store.ts'
 
 /** Forgetting a request only means that its lease, if it got one, has to run out. */
 const MAX_UNANSWERED = 20_000

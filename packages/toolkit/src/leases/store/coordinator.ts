@@ -1,5 +1,5 @@
-import type { Discovery } from '../discovery/discovery.ts'
-import type { LeaseStore } from './store/lease-store.ts'
+import type { Discovery } from '../../discovery/discovery.ts'
+import type { LeaseStore } from './lease-store.ts'
 
 /** An engine outside the cluster that decides on claims and leases, and lists the processes. */
 export interface Coordinator {

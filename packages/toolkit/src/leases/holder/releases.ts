@@ -5,10 +5,10 @@ import { sleep } from '../../common/timing.ts'
 import type { Feature } from '../../node/feature.ts'
 import { LONGEST_EXIT_MS } from '../../node/members/exits.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import { Batcher } from '../batcher.ts'
+import { Batcher } from '../store/batcher.ts'
+import { type HeldLease, MAX_NAMES } from '../store/lease-store.ts'
+import type { CoordinatedStore } from '../switch/coordinated-store.ts'
 import type { Backend, Releaser } from './backend.ts'
-import type { CoordinatedStore } from './coordinated-store.ts'
-import { type HeldLease, MAX_NAMES } from './lease-store.ts'
 
 /** The topic on which an exiting process lists its leases. It is part of the wire. */
 const EXITED = 'hearsay:leases-exited'

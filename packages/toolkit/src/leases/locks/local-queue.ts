@@ -1,8 +1,8 @@
 import { detached } from '@hearsay/memberlist/internal'
 import { Queue } from '../../common/queue.ts'
 import type { Clock } from '../../runtime/runtime.ts'
-import type { Holding } from '../holding.ts'
-import { type LockOrder, Waiter } from './lock-waiter.ts'
+import type { Holding } from '../holder/holding.ts'
+import { type LockOrder, LockRequest } from './lock-request.ts'
 
 /** Telling a nested call from a concurrent one would need async hooks, which slow every promise. */
 const HELD_HERE =
@@ -29,12 +29,12 @@ export interface LockHost {
  * The calls of this process for one lock, in the order in which they were made. Only the first is
  * known to the store, so the others cost little and nobody else has to keep them.
  */
-export class LockCalls {
+export class LocalQueue {
   readonly name: string
   readonly waiting = new Queue<PlacedCall>()
   private readonly host: LockHost
   private readonly order: LockOrder
-  private waiter: Waiter | undefined
+  private request: LockRequest | undefined
   private isHeld = false
 
   constructor(name: string, host: LockHost, order: LockOrder) {
@@ -49,7 +49,7 @@ export class LockCalls {
 
   /** Why a call has to wait, unless another process holds the lock. */
   get problem(): string | undefined {
-    return this.isHeld ? HELD_HERE : this.waiter?.problem
+    return this.isHeld ? HELD_HERE : this.request?.problem
   }
 
   /** Returns a function that withdraws the call. */
@@ -59,7 +59,7 @@ export class LockCalls {
     this.advance()
     return () => {
       const wasFirst = this.waiting.first === call
-      if (this.waiting.remove(entry) && wasFirst && !this.passesOn()) this.waiter?.cancel()
+      if (this.waiting.remove(entry) && wasFirst && !this.passesOn()) this.request?.cancel()
     }
   }
 
@@ -75,15 +75,15 @@ export class LockCalls {
    * So the next call takes over its request, if that call has waited at least half as long.
    */
   private passesOn(): boolean {
-    const { waiter } = this
+    const { request } = this
     const next = this.waiting.first
-    if (waiter === undefined || next === undefined || waiter.ifAvailable) return false
-    return next.calledAt - waiter.calledAt <= this.host.clock.now() - next.calledAt
+    if (request === undefined || next === undefined || request.ifAvailable) return false
+    return next.calledAt - request.calledAt <= this.host.clock.now() - next.calledAt
   }
 
   private advance(): void {
     const { first } = this.waiting
-    if (this.waiter !== undefined || (this.isHeld && !this.order.asksAhead)) return
+    if (this.request !== undefined || (this.isHeld && !this.order.asksAhead)) return
     // The request may serve a later call, so it does not belong to this one's context.
     if (first !== undefined) void detached(() => this.acquire(first))
     else if (!this.isHeld) this.host.unused(this.name)
@@ -91,11 +91,11 @@ export class LockCalls {
 
   private async acquire({ ifAvailable, calledAt, place }: PlacedCall): Promise<void> {
     const { order, name } = this
-    const waiter = new Waiter(name, ifAvailable, calledAt, place)
-    this.waiter = waiter
-    const holding = await order.acquire(waiter)
-    this.waiter = undefined
-    const call = holding !== undefined || !waiter.isCancelled ? this.waiting.shift() : undefined
+    const request = new LockRequest(name, ifAvailable, calledAt, place)
+    this.request = request
+    const holding = await order.acquire(request)
+    this.request = undefined
+    const call = holding !== undefined || !request.isCancelled ? this.waiting.shift() : undefined
     this.isHeld ||= holding !== undefined
     call?.settle(holding)
     if (holding !== undefined && call === undefined) await this.release(holding)

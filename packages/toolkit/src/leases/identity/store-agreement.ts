@@ -4,10 +4,10 @@ import { every, oncePerTurn, sleep } from '../../common/timing.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
-import type { StoreRecord, StoreRegistry } from '../coordinator.ts'
-import { attempt } from './attempt.ts'
-import { CopyCheck, type Reference } from './copy-check.ts'
-import type { LeaseStore } from './lease-store.ts'
+import { attempt } from '../store/attempt.ts'
+import type { StoreRecord, StoreRegistry } from '../store/coordinator.ts'
+import type { LeaseStore } from '../store/lease-store.ts'
+import { CopyCheck, type Reference, type WriteCheck } from './copy-check.ts'
 
 /** The entry of the member state that holds an `Announcement`. It is part of the wire. */
 const IDENTITY = 'store-identity'
@@ -65,7 +65,12 @@ export class StoreAgreement {
   private writing: Promise<void> | undefined
   private isAnnounced = false
 
-  constructor(node: ClusterNode, registry: StoreRegistry, leases: LeaseStore) {
+  constructor(
+    node: ClusterNode,
+    registry: StoreRegistry,
+    leases: LeaseStore,
+    seesWritesOf: WriteCheck,
+  ) {
     this.node = node
     this.registry = registry
     const found = (isCopy: boolean): void => {
@@ -73,7 +78,7 @@ export class StoreAgreement {
       this.compare()
     }
     const references = (): readonly Reference[] => this.references
-    this.copyCheck = new CopyCheck({ node, leases, registry, references, found })
+    this.copyCheck = new CopyCheck({ node, leases, seesWritesOf, references, found })
     const compare = oncePerTurn(node.clock, () => this.compare())
     node.state.watch(IDENTITY, isAnnouncement, compare)
     node.view.changes.add(() => this.compare())
