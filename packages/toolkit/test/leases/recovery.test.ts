@@ -318,7 +318,8 @@ describe('after the acceptors have left', () => {
     liveness.observe(new Set(['acceptor']))
     now += 5_000
     liveness.hearOfGoodbye('acceptor', false)
-    expect([liveness.hasLeft('acceptor'), liveness.wasCutOff('acceptor')]).toEqual([true, false])
+    liveness.end('acceptor')
+    expect(liveness.handoverOf('acceptor')).toBe('done')
   })
 })
 

@@ -26,7 +26,7 @@ export function chooseAcceptors(
   const isFit = ({ id }: Peer): boolean =>
     host.statusOf(id) === 'up' || (present.includes(id) && !liveness.isOverdue(id))
   const isWanted = (peer: Peer): boolean =>
-    isFit(peer) && (present.includes(peer.id) || !liveness.wasStuckLately(peer.id))
+    isFit(peer) && (present.includes(peer.id) || liveness.blockOf(peer.id) === 'none')
   const chosen = new Set(living.filter(({ id }) => id === host.self))
   const fill = (size: number, peers: readonly Peer[], accepts: (peer: Peer) => boolean): void => {
     for (const peer of peers) if (chosen.size < size && accepts(peer)) chosen.add(peer)

@@ -25,17 +25,35 @@ const DEPARTED_MS = 600_000
 interface Departure {
   readonly how: 'left' | 'failed'
   readonly at: number
+  /** It had no link to this process while it left. */
   readonly wasCutOff: boolean
   /** The process itself has confirmed it. */
   hasEnded?: true
 }
 
-/** Judges which processes are worth waiting for. It decides about time, and about recovery. */
+/**
+ * Judges whether another process is gone or only slow. Invariants are those of docs/internals/leases.md.
+ * There are three degrees of "gone". Each implies those below it, and allows more:
+ *
+ * |             | evidence                                    | what it allows                        |
+ * | ----------- | ------------------------------------------- | ------------------------------------- |
+ * | `hasEnded`  | its own `bye` confirmed gossip's goodbye    | freeing its leases at once (6)        |
+ * | `isLost`    | failed and silent for 4 s, or blocked 10 s  | a recovery without its vote (3)       |
+ * | `isOverdue` | no link has reached it for 10 s             | going on where a quorum remains (1)   |
+ *
+ * `handoverOf` says where the claims of a departed process are. `blockOf` and `wasSilentBeforeStall`
+ * describe a process that is slow. All waits count only time in which this process was awake: after
+ * its own stall, every other process would look silent.
+ */
 export class PeerLiveness {
   private readonly host: Host
+  /** Since when a process has been anything but `up`. */
   private readonly silentSince = new Map<string, number>()
-  private readonly stuckSince = new Map<string, number>()
+  /** Since when it has been `stuck` or `absent`. A cut link does not count here. */
+  private readonly downSince = new Map<string, number>()
+  /** The processes that were stuck within `NEXT_STEP_MS`. */
   private readonly stuckAt = new Map<string, number>()
+  /** The processes that sent a message within `REFUTING_MS`. */
   private readonly heardAt = new Map<string, number>()
   private readonly departed = new Map<string, Departure>()
   private ranAt: number
@@ -47,6 +65,7 @@ export class PeerLiveness {
     this.ranAt = host.holderNow()
   }
 
+  /** This process has just stood still, so its view of the others may be out of date. */
   get isWaking(): boolean {
     return this.host.now() < this.wokeAt + WAKING_MS
   }
@@ -79,9 +98,9 @@ export class PeerLiveness {
       const status = this.host.statusOf(id)
       if (status === 'stuck') this.stuckAt.set(id, now)
       track(this.silentSince, id, status !== 'up' && now)
-      track(this.stuckSince, id, isDown(status) && now - (status === 'stuck' ? STUCK_AFTER_MS : 0))
+      track(this.downSince, id, isDown(status) && now - (status === 'stuck' ? STUCK_AFTER_MS : 0))
     }
-    for (const times of [this.silentSince, this.stuckSince]) {
+    for (const times of [this.silentSince, this.downSince]) {
       for (const id of times.keys()) if (!ids.has(id)) times.delete(id)
     }
     for (const [id, at] of this.heardAt) if (now - at >= REFUTING_MS) this.heardAt.delete(id)
@@ -91,7 +110,7 @@ export class PeerLiveness {
   /** A message shows that its sender runs, whatever gossip says. */
   heard(id: string): void {
     this.silentSince.delete(id)
-    this.stuckSince.delete(id)
+    this.downSince.delete(id)
     this.heardAt.set(id, this.host.now())
   }
 
@@ -100,13 +119,17 @@ export class PeerLiveness {
     const { departed } = this
     const at = this.host.now()
     const silentMs = at - Math.max(this.silentSince.get(id) ?? at, this.wokeAt)
-    const wasCutOff = how === 'left' && silentMs >= GOODBYE_MS && !this.wasStuckLately(id)
-    if (!this.hasLeft(id)) departed.set(id, { ...departed.get(id), how, at, wasCutOff })
+    // A blocked process is silent too, but its links work, and carry its claims when it leaves.
+    const wasCutOff = how === 'left' && silentMs >= GOODBYE_MS && !this.stuckAt.has(id)
+    // The first goodbye stands. A later verdict would count the silence since then as a cut link.
+    if (departed.get(id)?.how !== 'left')
+      departed.set(id, { ...departed.get(id), how, at, wasCutOff })
     if (isReplaced) this.silentSince.set(id, at - Math.max(silentMs, UNREACHABLE_MS))
     const [first] = departed.keys()
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
   }
 
+  /** The process itself has confirmed its goodbye. */
   end(id: string): void {
     const departure = this.departed.get(id)
     if (departure !== undefined) departure.hasEnded = true
@@ -120,9 +143,12 @@ export class PeerLiveness {
     if (sinceMs >= UNREACHABLE_MS) this.departed.delete(id)
   }
 
-  /** The silence of a process that gossip does not list says nothing of links, so the witness judges. */
+  /**
+   * Another process has seen this one leave. If gossip does not list the leaver here, our own count of
+   * its silence says nothing about its links, so the witness's `wasCutOff` replaces ours.
+   */
   hearOfGoodbye(id: string, wasCutOff: boolean): void {
-    if (this.hasLeft(id) || this.hasEnded(id)) return
+    if (this.departed.get(id)?.how === 'left' || this.hasEnded(id)) return
     this.depart(id, 'left')
     const status = this.host.statusOf(id)
     if (status === 'up' || (status !== 'absent' && !wasCutOff)) return
@@ -140,7 +166,7 @@ export class PeerLiveness {
   revive(id: string): void {
     if (this.hasEnded(id) || !this.departed.delete(id)) return
     this.silentSince.delete(id)
-    this.stuckSince.delete(id)
+    this.downSince.delete(id)
   }
 
   /** The processes that have gone without a confirmed goodbye, and may be running behind a split. */
@@ -150,61 +176,63 @@ export class PeerLiveness {
     )
   }
 
-  /** Gossip says so, which may be false. */
-  hasLeft(id: string): boolean {
-    return this.departed.get(id)?.how === 'left'
-  }
-
+  /**
+   * Invariant 6: gossip's goodbye is not enough. It names no instance, so an old one could free the
+   * leases of a running process with the same name.
+   */
   hasEnded(id: string): boolean {
     return this.departed.get(id)?.hasEnded === true
   }
 
-  /** It has left, and had no link to this process while it handed over. */
-  wasCutOff(id: string): boolean {
-    return this.departed.get(id)?.wasCutOff === true
-  }
-
-  /** An acceptor that leaves hands its claims over or warns, but without a link they go to another side. */
-  hasHandedOver(id: string): boolean {
-    return this.hasEnded(id) && !this.wasCutOff(id)
-  }
-
-  /** It has gone, or its application has not run for a long time. A cut link is not enough. */
+  /** Invariant 1: a cut link is never enough, or the processes at both ends of it would recover. */
   isLost(id: string): boolean {
-    const status = this.host.statusOf(id)
     if (this.hasEnded(id)) return true
+    const status = this.host.statusOf(id)
     const departure = this.departed.get(id)
-    if (status === 'absent' && departure !== undefined) {
-      // Unlike a failure, a goodbye comes without the time to refute it.
-      const from = departure.how === 'left' ? departure.at : Number.NEGATIVE_INFINITY
-      const silentMs = this.host.now() - Math.max(this.silentSince.get(id) ?? from, from)
-      return !this.isWaking && !this.heardAt.has(id) && silentMs >= UNREACHABLE_MS
+    if (status !== 'absent' || departure === undefined) {
+      return isDown(status) && this.hasLasted(this.downSince.get(id))
     }
-    return isDown(status) && this.hasLasted(this.stuckSince.get(id))
+    // Invariant 3: gossip's verdict may be false. It is out of date if we have just woken, and about
+    // to be refuted if the process has just sent a message.
+    if (this.isWaking || this.heardAt.has(id)) return false
+    // The link has to be silent too, or an outage of under 5 s could cause a recovery. A goodbye
+    // follows no suspicion that the process could have refuted, so only silence after it counts.
+    const from = departure.how === 'left' ? departure.at : Number.NEGATIVE_INFINITY
+    return this.host.now() - Math.max(this.silentSince.get(id) ?? from, from) >= UNREACHABLE_MS
   }
 
-  /** It is lost, or has not been reachable for a long time. */
+  /** For progress: one process behind a firewall must not hold up the others for ever. */
   isOverdue(id: string): boolean {
     return this.isLost(id) || this.hasLasted(this.silentSince.get(id))
   }
 
-  /** It may be only between two steps. */
-  wasStuckLately(id: string): boolean {
-    return this.stuckAt.has(id)
+  /**
+   * An acceptor that leaves hands its claims over, or warns itself: `done`. Without a link to us, it
+   * may have given them to a process that we cannot reach: `elsewhere`. Taking that for `done` would
+   * lose claims without the warning of invariant 3.
+   */
+  handoverOf(id: string): 'done' | 'elsewhere' | 'none' {
+    if (this.departed.get(id)?.wasCutOff) return 'elsewhere'
+    return this.hasEnded(id) ? 'done' : 'none'
   }
 
-  isInLongStep(id: string): boolean {
-    const since = this.host.statusOf(id) === 'stuck' ? this.stuckSince.get(id) : undefined
-    return since !== undefined && this.host.now() - Math.max(since, this.wokeAt) >= LONG_STEP_MS
+  /**
+   * `recent`: it is blocked, or may be only between two steps, so it would be a slow acceptor.
+   * `long`: it is in a step of `LONG_STEP_MS` or more. Both only affect how soon an epoch begins.
+   */
+  blockOf(id: string): 'long' | 'recent' | 'none' {
+    const isStuck = this.host.statusOf(id) === 'stuck'
+    if (isStuck && this.hasLasted(this.downSince.get(id), LONG_STEP_MS)) return 'long'
+    return this.stuckAt.has(id) ? 'recent' : 'none'
   }
 
-  /** It was out of reach even before this process last stood still. */
+  /** It was out of reach even before this process last stood still, so that stall is not the cause. */
   wasSilentBeforeStall(id: string): boolean {
     return (this.silentSince.get(id) ?? this.wokeAt) < this.wokeAt
   }
 
-  private hasLasted(since: number | undefined): boolean {
-    return since !== undefined && this.host.now() - Math.max(since, this.wokeAt) >= PATIENCE_MS
+  private hasLasted(since: number | undefined, durationMs = PATIENCE_MS): boolean {
+    return since !== undefined && this.host.now() - Math.max(since, this.wokeAt) >= durationMs
   }
 }
 

@@ -134,7 +134,7 @@ export class Machine {
     if (acceptors === undefined) return liveness.failed
     const absent = acceptors.filter((id) => host.statusOf(id) === 'absent')
     if (2 * absent.length < acceptors.length || !absent.includes(acceptors[0])) return []
-    return absent.filter((id) => !liveness.hasHandedOver(id))
+    return absent.filter((id) => liveness.handoverOf(id) !== 'done')
   }
 
   /** Notices that this process has stood still. */
@@ -274,7 +274,7 @@ export class Machine {
     const isSealed = proposal !== undefined && acceptor.seal(proposal)
     this.stepDownIfReplaced()
     const left = this.epochs.open.flatMap(({ acceptors }) =>
-      acceptors.filter((id) => this.liveness.hasEnded(id) || this.liveness.wasCutOff(id)),
+      acceptors.filter((id) => this.liveness.handoverOf(id) !== 'none'),
     )
     host.send(from, {
       type: 'state',
@@ -284,7 +284,7 @@ export class Machine {
       isDoubtful: acceptor.isDoubtful,
       end: this.log.end,
       left,
-      cutOff: left.filter((id) => this.liveness.wasCutOff(id)),
+      cutOff: left.filter((id) => this.liveness.handoverOf(id) === 'elsewhere'),
       ...(this.epochs.current === undefined && {
         failed: this.liveness.failed,
         mayHaveMissedOthers: host.mayHaveMissedOthers(),
