@@ -80,7 +80,7 @@ const leaseLayers = {
   peers: ['store'],
   identity: ['store'],
   switch: ['store', 'peers', 'identity'],
-  legacy: ['store', 'peers', 'switch'],
+  legacy: ['store', 'peers'],
   holder: ['store', 'peers', 'identity', 'switch'],
   claims: ['store', 'peers', 'identity', 'holder'],
   locks: ['store', 'peers', 'holder'],
@@ -213,6 +213,10 @@ export default tseslint.config(
     leaseLayer(`${folder}/*.ts`, `^\\.\\./(?!(${['\\.\\.', ...below].join('|')})/)`),
   ),
   leaseLayer('peers/machine/*.ts', '^\\.\\./(?!\\.\\./(store|\\.\\./common)/)'),
+  {
+    files: ['packages/toolkit/src/leases/switch/{machine,unregistered}.ts'],
+    rules: { 'no-restricted-syntax': ['error', ...asynchronous] },
+  },
   // Objects are built on leases.
   toolkitLayer(['objects/*.ts'], `${sideways(1)}(?!leases/)`),
   {

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Backend } from '../../packages/toolkit/src/leases/holder/backend.ts'
 import { Holding } from '../../packages/toolkit/src/leases/holder/holding.ts'
-import { CoordinatedStore } from '../../packages/toolkit/src/leases/switch/coordinated-store.ts'
+import { StoreSwitch } from '../../packages/toolkit/src/leases/switch/store-switch.ts'
 import { lockScenarios, searchLocks } from './coordinator-search.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
@@ -33,8 +33,7 @@ describe('there is a counterexample without the safeguard that', () => {
     {
       name: 'the peers are asked too during the switch',
       where: 'switching',
-      remove: () =>
-        vi.spyOn(CoordinatedStore.prototype, 'isSwitching', 'get').mockReturnValue(false),
+      remove: () => vi.spyOn(StoreSwitch.prototype, 'asksPeers', 'get').mockReturnValue(false),
     },
   ])('$name', async ({ where, remove }) => {
     remove()

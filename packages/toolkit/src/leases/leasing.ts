@@ -26,7 +26,8 @@ import { Singletons } from './singletons/singletons.ts'
 import type { Coordinator, CoordinatorContext } from './store/coordinator.ts'
 import { HolderClock } from './store/holder-clock.ts'
 import { CoordinatedStore } from './switch/coordinated-store.ts'
-import { HiddenHolders } from './switch/hidden-holders.ts'
+import { PeersGate } from './switch/peers-gate.ts'
+import { Reservations } from './switch/reservations.ts'
 
 /** Puts claims, singletons and locks together, from the store upwards. */
 export class Leasing {
@@ -56,8 +57,7 @@ export class Leasing {
     const peers = new PeerStore(node, joining, driver, older)
 
     // The store in use, and the leases that this process holds there.
-    const hidden = node.add(new HiddenHolders(node))
-    const backend = node.add(new Backend(node, joining, peers, hidden))
+    const backend = node.add(new Backend(node, joining, peers, new PeersGate(node, peers)))
     const grants = new Grants(clock, backend, copy)
     const leases = node.add(new Leases(node, { backend, grants, clock, writes }))
 
@@ -97,13 +97,11 @@ export class Leasing {
       new StoreAgreement(node, registry, connection.leases, (member) =>
         seesListingRenewed(node, registry, member),
       )
-    const store = new CoordinatedStore(
-      node,
-      { joining, peers, agreement, held: leases.held },
-      connection.leases,
-    )
+    const reservations = new Reservations(peers, leases.held)
+    const parts = { node, joining, peers, agreement, reservations }
+    const store = new CoordinatedStore({ ...parts, coordinator: connection.leases })
     const releases = node.add(new Releases(node, backend, store))
     this.locks.order = new PolledLocks(node, backend, leases, node.use(InitialCopy))
-    return backend.switchTo(coordinator.name, connection, store, releases)
+    return backend.switchTo(coordinator.name, connection, store, agreement, releases)
   }
 }

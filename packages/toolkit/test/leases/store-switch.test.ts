@@ -36,8 +36,8 @@ const takeOver = ({ cluster }: VirtualProcess, { signal }: Lease, timeoutMs: num
 function makeOlder({ node }: VirtualProcess) {
   node.membership.announceStore({ storeUse: StoreUse.unknown, storeTag: undefined })
   vi.spyOn(node.membership, 'announceStore').mockReturnValue()
-  const store = node.use(Leasing).backend.coordinator?.store
-  if (store) vi.spyOn(store, 'listsPeersUser', 'get').mockReturnValue(false)
+  const { coordinator } = node.use(Leasing).backend
+  if (coordinator) vi.spyOn(coordinator.switch, 'gossipShowsVoter', 'get').mockReturnValue(false)
 }
 
 const impatient = { bootstrapTimeoutMs: 5_000 }
@@ -214,7 +214,7 @@ describe('a process that joins without the coordinator', () => {
 
   it('is recorded even if it is still joining when the last other process leaves', async () => {
     const { world, all } = await deployWithCoordinator(1)
-    const { agreement } = all[0].node.use(Leasing).backend.coordinator.store
+    const { agreement } = all[0].node.use(Leasing).backend.coordinator
     const newcomer = world.start()
     vi.spyOn(newcomer.node, 'becomeReady').mockReturnValue()
     await world.advance(1_000)

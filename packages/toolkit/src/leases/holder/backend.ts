@@ -5,16 +5,16 @@ import type { Feature } from '../../node/feature.ts'
 import { type HealthReason, listNames } from '../../node/health.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
-import { OtherStoreError } from '../identity/store-agreement.ts'
+import { OtherStoreError, type StoreAgreement } from '../identity/store-agreement.ts'
 import { NoQuorumError } from '../peers/errors.ts'
 import { ClaimsFullError, type PeerStore } from '../peers/peer-store.ts'
-import { STORE } from '../peers/protocol.ts'
+import { STORE, usesPeers } from '../peers/protocol.ts'
 import { attempt } from '../store/attempt.ts'
 import type { CoordinatorConnection } from '../store/coordinator.ts'
 import type { HeldLease, LeaseStore } from '../store/lease-store.ts'
-import { type CoordinatedStore, processesWith } from '../switch/coordinated-store.ts'
-import type { HiddenHolders } from '../switch/hidden-holders.ts'
-import { PeersGate, usesPeers } from '../switch/peers-gate.ts'
+import type { CoordinatedStore } from '../switch/coordinated-store.ts'
+import type { PeersGate } from '../switch/peers-gate.ts'
+import { othersWith, type StoreSwitch } from '../switch/store-switch.ts'
 
 /** Shorter failures are normal while the acceptors change. */
 const TRANSIENT_MS = 1_000
@@ -34,6 +34,13 @@ export interface Releaser {
   releaseAtExit?(leases: readonly HeldLease[]): void
 }
 
+interface Connected {
+  readonly name: string
+  readonly switch: StoreSwitch
+  readonly agreement: StoreAgreement | undefined
+  close(): Promise<void>
+}
+
 /** The store that claims, singletons and locks use, and how it is doing. They never ask which it is. */
 export class Backend implements Feature {
   /** The addresses of the processes that the coordinator listed last, and that have not left since. */
@@ -41,13 +48,10 @@ export class Backend implements Feature {
   private readonly node: ClusterNode
   private readonly joining: Joining
   private readonly peers: PeerStore
-  private readonly hidden: HiddenHolders
-  private gate: PeersGate | undefined
+  private readonly gate: PeersGate
   private store: Decider
   private releaser: Releaser
-  private coordinator:
-    | { readonly name: string; readonly store: CoordinatedStore; close(): Promise<void> }
-    | undefined
+  private coordinator: Connected | undefined
   private failure:
     | { readonly error: unknown; readonly since: number; readonly at: number }
     | undefined
@@ -57,11 +61,11 @@ export class Backend implements Feature {
   /** Since when calls have been waiting for the store without any of them being settled. */
   private awaitedSince: number | undefined
 
-  constructor(node: ClusterNode, joining: Joining, peers: PeerStore, hidden: HiddenHolders) {
+  constructor(node: ClusterNode, joining: Joining, peers: PeerStore, gate: PeersGate) {
     this.node = node
     this.joining = joining
     this.peers = peers
-    this.hidden = hidden
+    this.gate = gate
     this.store = peers
     this.releaser = peers
   }
@@ -71,6 +75,7 @@ export class Backend implements Feature {
     name: string,
     connection: CoordinatorConnection,
     store: CoordinatedStore,
+    agreement: StoreAgreement | undefined,
     releaser: Releaser,
   ): Discovery {
     const { discovery } = connection
@@ -81,13 +86,15 @@ export class Backend implements Feature {
       await withdrawal
     }
     const close = async (): Promise<void> => {
-      store.stop()
+      store.switch.stop()
+      agreement?.stop()
+      store.switch.warnIfStillMarked()
       await withdraw()
       await connection.close()
     }
     this.store = store
     this.releaser = releaser
-    this.coordinator = { name, store, close }
+    this.coordinator = { name, switch: store.switch, agreement, close }
     return {
       description: discovery.description,
       get warning() {
@@ -109,25 +116,27 @@ export class Backend implements Feature {
   }
 
   start(): void {
-    if (this.coordinator) this.coordinator.store.start()
-    else this.gate = new PeersGate(this.node, this.peers, this.hidden)
-    this.peers.gate = this.gate
+    if (this.coordinator) this.coordinator.switch.announce()
+    else this.gate.becomeVoter()
     this.node.state.set(STORE, this.coordinator === undefined ? 'peers' : 'coordinator')
   }
 
   /** Updates the coordinator's record, and waits a moment for that: a script may exit right away. */
   async register(): Promise<void> {
     const { coordinator, node } = this
-    if (coordinator) await within(node.clock, REGISTER_MS, coordinator.store.register())
+    if (coordinator?.agreement === undefined) return
+    const read = coordinator.agreement.identify().catch(() => undefined)
+    const marked = read.then(() => coordinator.switch.updateMark())
+    await within(node.clock, REGISTER_MS, marked)
   }
 
   /** Whether the peers have a say, so that a change of the members concerns the leases. */
   get involvesPeers(): boolean {
-    return this.coordinator?.store.isSwitching ?? true
+    return this.coordinator?.switch.asksPeers ?? true
   }
 
   get needsNoPeers(): boolean {
-    return this.coordinator?.store.needsNoPeers === true
+    return this.coordinator?.switch.needsNoPeers === true
   }
 
   get leaseMs(): number {
@@ -143,7 +152,7 @@ export class Backend implements Feature {
     const mayDecide = (hasJoined && !isUnsure) || (this.needsNoPeers && hasResolved)
     if (!mayDecide) return this.lookupProblem ?? 'This process has not joined yet.'
     const present = view.active.length + (hasJoined ? 0 : 1)
-    if (present >= minimum) return this.gate?.obstacle
+    if (present >= minimum) return this.coordinator ? undefined : this.gate.obstacle
     return `Only ${present} of the ${minimum} processes that \`minimum\` asks for are present.`
   }
 
@@ -203,7 +212,7 @@ export class Backend implements Feature {
     if (failure?.error instanceof ClaimsFullError) return [{ code: 'claims-full', message }]
     const failing: HealthReason[] = isFailing ? [{ code: 'no-quorum', message }] : []
     if (coordinator !== undefined) {
-      const conflicts = coordinator.store.reasons()
+      const conflicts = coordinator.agreement?.reasons() ?? []
       if (conflicts.length > 0) return conflicts
       const isOfPeers = failure?.error instanceof NoQuorumError
       if ((isFailing && !isOfPeers) || lookupProblem !== undefined) {
@@ -215,12 +224,12 @@ export class Backend implements Feature {
     if (this.node.phase !== 'ready') return failing
     const { obstacle } = this.peers
     if (obstacle !== undefined) return [obstacle]
-    const wait = this.gate?.obstacle ?? this.gate?.obstacleToClaims
+    const wait = this.gate.obstacle ?? this.gate.obstacleToClaims
     return wait === undefined ? failing : [{ code: 'coordinator-mixed', message: wait }]
   }
 
   async stop(): Promise<void> {
-    this.gate?.stop()
+    this.gate.stop()
     await this.coordinator?.close()
   }
 
@@ -229,7 +238,7 @@ export class Backend implements Feature {
   }
 
   exit(): undefined {
-    this.coordinator?.store.warnIfUnrecorded()
+    this.coordinator?.switch.warnIfStillMarked()
   }
 
   private recovered(): void {
@@ -240,7 +249,7 @@ export class Backend implements Feature {
 
   /** A misspelt variable in one process would otherwise weaken the guarantee unnoticed. */
   private mixedReasons(engine: string): HealthReason[] {
-    const without = processesWith(this.node, usesPeers)
+    const without = othersWith(this.node, usesPeers)
     if (without.length === 0) return []
     const message = `Jobs are not strict until every process uses ${engine}. Set HEARSAY_COORDINATOR for ${listNames(without)}.`
     return [{ code: 'coordinator-mixed', message }]

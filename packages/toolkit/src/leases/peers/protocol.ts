@@ -4,7 +4,7 @@
 export const MESSAGES = 'hearsay:leases'
 /** The entry of the member state that says which store a process uses. Version 0.1 has none. */
 export const STORE = 'lease-store'
-/** How long a newcomer without a coordinator has to wait, in ms. See `HiddenHolders`. */
+/** How long a newcomer without a coordinator has to wait, in ms. See `PeersGate`. */
 export const NEWCOMER_WAIT = 'newcomer-wait'
 /** The same wait, for a member that failed at any time and may run behind a split. */
 export const SPLIT_WAIT = 'split-wait'
@@ -22,6 +22,11 @@ export const MERGED = 'lease-merged'
 export const PLACE = 'lock:'
 /** The place of its latest call, if that is further back. Releases before 0.5 do not know it. */
 export const LAST_PLACE = 'lock-last:'
+
+/** Reads a value of `STORE`. */
+export function usesPeers(store: unknown): boolean {
+  return store === undefined || store === 'peers'
+}
 
 const INSTANCE_LENGTH = 16
 /** Stands for the instance of a member whose state has not arrived. */

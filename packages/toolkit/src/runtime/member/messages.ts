@@ -27,6 +27,12 @@ export function announcesPeers(storeUse: number | undefined): boolean {
   return storeUse === StoreUse.peers || storeUse === StoreUse.peersWithClaims
 }
 
+/** What a member announces that relies on a coordinator alone, with leases of this length. */
+export function coordinatorUse(leaseMs: number): number {
+  const use = Math.ceil(Math.log2(leaseMs / 1_000)) + 1
+  return Math.min(Math.max(use, StoreUse.coordinator), StoreUse.highest)
+}
+
 /** The longest lease of a member that announces a coordinator alone. */
 export function announcedLeaseMs(storeUse: number): number {
   return 2 ** (storeUse - 1) * 1_000

@@ -1,0 +1,54 @@
+import type { Clock } from '../../runtime/runtime.ts'
+import type { ClaimEntry } from '../peers/machine/messages.ts'
+import type { PeerStore } from '../peers/peer-store.ts'
+import { attempt } from '../store/attempt.ts'
+import type { LeaseStore } from '../store/lease-store.ts'
+
+const COPIES_AT_ONCE = 16
+/** Marks the holder of a claim at the peers that the coordinator has already. */
+export const COORDINATED = '+'
+
+/** Copies the peers' live claims to the coordinator, which would otherwise let them be won again. */
+export class ClaimCopier {
+  /** As of the last `advance`. */
+  isBehind = false
+  private readonly clock: Clock
+  private readonly peers: PeerStore
+  private readonly coordinator: LeaseStore
+  private readonly onPage: () => void
+  private cursor = 0
+  private isCopying = false
+
+  constructor(clock: Clock, peers: PeerStore, coordinator: LeaseStore, onPage: () => void) {
+    this.clock = clock
+    this.peers = peers
+    this.coordinator = coordinator
+    this.onPage = onPage
+  }
+
+  /** Begins to copy the next page of claims, if there is one. */
+  advance(): void {
+    if (this.isCopying) return
+    const { claims, cursor, isLast } = this.peers.claims.after(this.clock.now(), this.cursor)
+    const missing = claims.filter(([, leftMs, by]) => leftMs > 0 && !by.startsWith(COORDINATED))
+    this.isBehind = !isLast || missing.length > 0
+    if (this.isBehind) void this.copy(missing, cursor)
+    else this.cursor = cursor
+  }
+
+  private async copy(claims: ClaimEntry[], cursor: number): Promise<void> {
+    const copyOne = ([name, ttlMs]: ClaimEntry): Promise<boolean> =>
+      attempt(this.clock, (signal) =>
+        this.coordinator.claim({ name, holder: 'peers', ttlMs, ageMs: 0 }, signal),
+      )
+    this.isCopying = true
+    try {
+      while (claims.length > 0) await Promise.all(claims.splice(0, COPIES_AT_ONCE).map(copyOne))
+      this.cursor = cursor
+      this.onPage()
+    } catch {
+      // The next call repeats this page, and until then the peers are still asked.
+    }
+    this.isCopying = false
+  }
+}

@@ -1,0 +1,172 @@
+import { text } from '../../common/shapes.ts'
+import { every, oncePerTurn } from '../../common/timing.ts'
+import type { Joining } from '../../node/lifecycle/joining.ts'
+import type { ClusterNode } from '../../node/node.ts'
+import {
+  announcesPeers,
+  coordinatorUse,
+  type PlainMember,
+  StoreUse,
+} from '../../runtime/member/messages.ts'
+import type { CancelTimer } from '../../runtime/runtime.ts'
+import { reachesMinimum, type StoreAgreement } from '../identity/store-agreement.ts'
+import type { PeerStore } from '../peers/peer-store.ts'
+import { MISSED_CLAIMS, STORE, usesPeers } from '../peers/protocol.ts'
+import type { LeaseStore } from '../store/lease-store.ts'
+import { ClaimCopier } from './claim-copier.ts'
+import { type Facts, STATES, SwitchMachine } from './machine.ts'
+import type { Reservations } from './reservations.ts'
+
+const TICK_MS = 500
+const UNRECORDED =
+  'This process could not tell the coordinator that others run without it. If you return to it later, stop all processes first.'
+
+export interface SwitchParts {
+  readonly node: ClusterNode
+  readonly joining: Joining
+  readonly peers: PeerStore
+  readonly coordinator: LeaseStore
+  readonly agreement: StoreAgreement | undefined
+  readonly reservations: Reservations
+}
+
+/** Runs the `SwitchMachine`: it gathers the facts, and tells the others and the coordinator the state. */
+export class StoreSwitch {
+  readonly machine: SwitchMachine
+  readonly stop: CancelTimer
+  private readonly parts: SwitchParts
+  private readonly copier: ClaimCopier
+
+  constructor(parts: SwitchParts) {
+    const { clock, membership, state, view, leaseMs, minimum } = parts.node
+    const stepSoon = oncePerTurn(clock, () => this.step())
+    this.parts = parts
+    this.machine = new SwitchMachine(leaseMs + TICK_MS)
+    this.copier = new ClaimCopier(clock, parts.peers, parts.coordinator, stepSoon)
+    this.stop = every(clock, TICK_MS, () => this.step())
+    view.changes.add(() => this.step())
+    state.watch(STORE, text, stepSoon)
+    // After a block, a voter may be gone again before the view changes, and its lease still last.
+    membership.present.add(({ storeUse }) => {
+      if (announcesPeers(storeUse)) this.step()
+    })
+    // A voter that comes back from a split would win the claims of the meantime again.
+    membership.on('join', ({ member: { name } }) => {
+      if (!this.machine.hasDecidedAlone || minimum === 1) return
+      const { storeUse } = membership.peers.find((each) => each.name === name) ?? {}
+      if (announcesPeers(storeUse)) state.set(MISSED_CLAIMS + name, true)
+    })
+    membership.absent.add((name) => state.set(MISSED_CLAIMS + name, undefined))
+  }
+
+  get asksPeers(): boolean {
+    return this.machine.asksPeers(this.parts.node.clock.now(), this.facts(false))
+  }
+
+  /** Whether this process can decide before it has joined: the record says that no voter runs. */
+  get needsNoPeers(): boolean {
+    return this.mark === true && !this.asksPeers
+  }
+
+  /** Voters wait for this process until it gossips `harmless`, or its leases have run out. */
+  announce(): void {
+    const { node, coordinator } = this.parts
+    const isHarmless = this.machine.state === 'registered'
+    const storeUse = isHarmless ? StoreUse.harmless : coordinatorUse(coordinator.leaseMs)
+    node.membership.announceStore({ storeUse })
+  }
+
+  /**
+   * A mark in the record lets a newcomer decide before it has met anybody. So it is cleared beside a
+   * voter, and set only by a process that knows every member. This never rejects.
+   */
+  async updateMark(): Promise<void> {
+    const { node, agreement, joining } = this.parts
+    if (this.hasVoter || this.leavesToVoter) return await agreement?.setEstablished(false)
+    const hasLooked = node.phase === 'ready' && joining.looksForOthers && !joining.isUnsure
+    const knowsAll = hasLooked && node.view.unknown.length === 0
+    if (knowsAll && !this.asksPeers) await agreement?.setEstablished(true)
+  }
+
+  /** This may be the last process that could clear the mark. */
+  warnIfStillMarked(): void {
+    const { agreement, node } = this.parts
+    if (!node.isStarted || agreement === undefined || this.mark === false) return
+    if (this.hasVoter || this.leavesToVoter) node.leaving.warn(UNRECORDED)
+  }
+
+  private step(): void {
+    const { machine } = this
+    const { node, peers, reservations } = this.parts
+    if (!node.isStarted || node.isClosed) return
+    const wasRegistered = machine.state === 'registered'
+    this.copier.advance()
+    // Invariant 3: claims that only crashed voters knew are lost, and no recovery may come to say so.
+    if (machine.step(node.clock.now(), this.facts(reservations.areComplete)))
+      peers.warnOfLostClaims()
+    const { asksPeers, reports } = STATES[machine.state]
+    if (wasRegistered !== (machine.state === 'registered')) this.announce()
+    node.state.set(STORE, reports)
+    if (!asksPeers) reservations.releaseAll()
+    void this.updateMark()
+  }
+
+  /** @param isRegistered takes a look at every lease, and does not affect who is asked */
+  private facts(isRegistered: boolean): Facts {
+    const { node } = this.parts
+    return {
+      hasVoter: this.hasVoter,
+      isRegistered,
+      hasProvisionalFailure: node.view.provisional.size > 0,
+      hasUncopiedClaims: this.copier.isBehind,
+      othersSwitch: othersWith(node, (store) => store !== 'coordinator').length > 0,
+      isMarked: this.mark === true,
+      isCutOff: this.mark === false && !reachesMinimum(node),
+      isReady: node.phase === 'ready',
+    }
+  }
+
+  /** Undefined until the record has been read. */
+  private get mark(): boolean | undefined {
+    return this.parts.agreement?.record?.isEstablished
+  }
+
+  private get hasVoter(): boolean {
+    return this.gossipShowsVoter || othersWith(this.parts.node, usesPeers).length > 0
+  }
+
+  /** The member state alone would miss a voter that no link reaches. */
+  private get gossipShowsVoter(): boolean {
+    const { membership, state, phase } = this.parts.node
+    // An older release says it only in its member state, which normally arrives while we join.
+    const isFirstUse = phase !== 'joining' && this.mark === false
+    return membership.peers.some(
+      ({ name, storeUse }) =>
+        announcesPeers(storeUse) ||
+        (storeUse === StoreUse.unknown && isFirstUse && state.instanceOf(name) === undefined),
+    )
+  }
+
+  /** The last user of the coordinator may leave to a voter that has yet to join and announce itself. */
+  private get leavesToVoter(): boolean {
+    const { membership, state, view, phase } = this.parts.node
+    if (phase !== 'leaving') return false
+    const successors = new Set(view.successors())
+    const staying = membership.peers.filter(({ name }) => successors.has(name))
+    const isUser = ({ name, storeUse }: PlainMember): boolean =>
+      storeUse >= StoreUse.coordinator || !usesPeers(state.get(name, STORE))
+    const mayBeVoter = ({ name }: PlainMember): boolean =>
+      state.instanceOf(name) === undefined || state.get(name, STORE) === 'peers'
+    return staying.some(mayBeVoter) && !staying.some(isUser)
+  }
+}
+
+/** Names the other processes whose member state reports such a store. */
+export function othersWith(node: ClusterNode, matches: (store: unknown) => boolean): string[] {
+  const { view, state } = node
+  const isKnown = (name: string): boolean =>
+    name !== node.self.name && state.instanceOf(name) !== undefined
+  return view.joined
+    .map(({ name }) => name)
+    .filter((name) => isKnown(name) && matches(state.get(name, STORE)))
+}
