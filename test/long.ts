@@ -25,7 +25,7 @@ export const long = [
   'packages/toolkit/test/{early-verdicts,starting}.test.ts',
   'packages/toolkit/test/adapters/*-differential.test.ts',
   'packages/toolkit/test/leases/{heal,load,map-writes,memory,recovery,steps,with-coordinator}.test.ts',
-  'packages/toolkit/test/leases/{busy,claims,goodbyes,store-switch}.test.ts',
+  'packages/toolkit/test/leases/{busy,claims,goodbyes,store-switch,switch-order}.test.ts',
   'packages/toolkit/test/limiter/{handover,last-seen,reserves}.test.ts',
   'test/deployments/*.test.ts',
   'test/differential/virtual.test.ts',

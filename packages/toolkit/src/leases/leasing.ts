@@ -101,7 +101,12 @@ export class Leasing {
     const parts = { node, joining, peers, agreement, reservations }
     const store = new CoordinatedStore({ ...parts, coordinator: connection.leases })
     const releases = node.add(new Releases(node, backend, store))
-    this.locks.order = new PolledLocks(node, backend, leases, node.use(InitialCopy))
+    this.locks.order = new PolledLocks(node, {
+      backend,
+      leases,
+      peers,
+      copy: node.use(InitialCopy),
+    })
     return backend.switchTo(coordinator.name, connection, store, agreement, releases)
   }
 }

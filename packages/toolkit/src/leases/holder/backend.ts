@@ -9,7 +9,7 @@ import { OtherStoreError, type StoreAgreement } from '../identity/store-agreemen
 import { NoQuorumError } from '../peers/errors.ts'
 import { ClaimsFullError, type PeerStore } from '../peers/peer-store.ts'
 import { STORE, usesPeers } from '../peers/protocol.ts'
-import { attempt } from '../store/attempt.ts'
+import { ATTEMPT_MS, attempt } from '../store/attempt.ts'
 import type { CoordinatorConnection } from '../store/coordinator.ts'
 import type { HeldLease, LeaseStore } from '../store/lease-store.ts'
 import type { CoordinatedStore } from '../switch/coordinated-store.ts'
@@ -58,6 +58,8 @@ export class Backend implements Feature {
   /** Lookups go on in an idle process too, so they show an outage that nobody has run into. */
   private lookupProblem: string | undefined
   private calls = 0
+  /** A turn at a lock that ends in a timeout holds up all waiters, so they get twice that time back. */
+  private skipsTurnsUntil = Number.NEGATIVE_INFINITY
   /** Since when calls have been waiting for the store without any of them being settled. */
   private awaitedSince: number | undefined
 
@@ -135,6 +137,16 @@ export class Backend implements Feature {
     return this.coordinator?.switch.asksPeers ?? true
   }
 
+  /**
+   * Whether this user of a coordinator has to queue for locks at the peers' leader, as the processes
+   * without one do. Like them, it lets holders register their leases first, or those would be lost.
+   */
+  get sharesQueue(): boolean {
+    if (this.coordinator?.switch.machine.state !== 'registered') return false
+    if (this.node.clock.now() < this.skipsTurnsUntil) return false
+    return (this.gate.obstacle ?? this.obstacle) === undefined
+  }
+
   get needsNoPeers(): boolean {
     return this.coordinator?.switch.needsNoPeers === true
   }
@@ -188,7 +200,12 @@ export class Backend implements Feature {
       return result
     } catch (error) {
       if (error instanceof OtherStoreError) throw error
-      this.failure = { error, since: this.recentFailure?.since ?? beganAt, at: clock.now() }
+      const at = clock.now()
+      this.failure = { error, since: this.recentFailure?.since ?? beganAt, at }
+      this.skipsTurnsUntil = Math.max(
+        this.skipsTurnsUntil,
+        at + 2 * Math.min(at - beganAt, ATTEMPT_MS),
+      )
       throw error
     } finally {
       this.awaitedSince = undefined

@@ -5,9 +5,11 @@ import type { ClusterNode } from '../../node/node.ts'
 import type { Backend } from '../holder/backend.ts'
 import type { Holding } from '../holder/holding.ts'
 import type { Decision, Leases } from '../holder/leases.ts'
+import type { PeerStore } from '../peers/peer-store.ts'
 import { LAST_PLACE, PLACE } from '../peers/protocol.ts'
 import { Batcher } from '../store/batcher.ts'
 import { MAX_NAMES } from '../store/lease-store.ts'
+import { LeaderTurn } from './leader-turn.ts'
 import type { LockOrder, LockRequest } from './lock-request.ts'
 import { PollingPlaces } from './polling-places.ts'
 
@@ -20,25 +22,37 @@ const PLACE_LAG_MS = 20
 /** The second batch keeps one call that hangs from holding up all others. */
 const BATCHES = { size: MAX_NAMES, concurrency: 2 }
 
+interface Parts {
+  readonly backend: Backend
+  readonly leases: Leases
+  readonly peers: PeerStore
+  readonly copy: InitialCopy
+}
+
 /** Locks on a coordinator, which has no queue. The processes agree on an order among themselves. */
 export class PolledLocks implements LockOrder {
-  readonly asksAhead = false
   private readonly node: ClusterNode
   private readonly backend: Backend
   private readonly leases: Leases
+  private readonly peers: PeerStore
   private readonly copy: InitialCopy
   /** The polls of all locks share a few calls, which leaves the store's connections free for claims. */
   private readonly polls: Batcher<string, Decision>
   private readonly byName = new Map<string, PollingPlaces>()
 
-  constructor(node: ClusterNode, backend: Backend, leases: Leases, copy: InitialCopy) {
+  constructor(node: ClusterNode, { backend, leases, peers, copy }: Parts) {
     this.node = node
     this.backend = backend
     this.leases = leases
+    this.peers = peers
     this.copy = copy
     this.polls = new Batcher(BATCHES, (names) => leases.acquire(names))
     this.watch(PLACE, (places, member, place) => places.notePlace(member, place))
     this.watch(LAST_PLACE, (places, member, place) => places.noteLastPlace(member, place))
+  }
+
+  get asksAhead(): boolean {
+    return this.backend.sharesQueue
   }
 
   enqueue(name: string): number {
@@ -49,6 +63,12 @@ export class PolledLocks implements LockOrder {
     this.byName.get(name)?.stepAside()
   }
 
+  leave(name: string): void {
+    const places = this.placesOf(name)
+    places.isWorking = false
+    places.turn.notify()
+  }
+
   unused(name: string): void {
     const places = this.placesOf(name)
     places.clear()
@@ -56,11 +76,35 @@ export class PolledLocks implements LockOrder {
   }
 
   async acquire(request: LockRequest): Promise<Holding | undefined> {
-    const { name, leaseName, ifAvailable } = request
-    const isOver = (): boolean => request.isCancelled
-    const places = this.placesOf(name)
-    places.advanceTo(request.place)
+    const { node, backend, peers } = this
+    const places = this.placesOf(request.name)
+    const turn = new LeaderTurn({ clock: node.clock, backend, peers }, request, places)
     request.interrupt = () => places.turn.notify()
+    try {
+      // A call that asks ahead only queues, until the work of this process's earlier call has ended.
+      while (places.isWorking) {
+        turn.join()
+        await places.turn.wait(BEHIND_POLL_MS)
+        if (request.isCancelled) return undefined
+      }
+      return await this.poll(request, places, turn)
+    } finally {
+      turn.end()
+    }
+  }
+
+  private async poll(
+    request: LockRequest,
+    places: PollingPlaces,
+    turn: LeaderTurn,
+  ): Promise<Holding | undefined> {
+    const { leaseName, ifAvailable } = request
+    const isOver = (): boolean => request.isCancelled
+    const queueUp = (): void => {
+      places.announce()
+      turn.join()
+    }
+    places.advanceTo(request.place)
     let polls = 0
     const yields = ifAvailable && !(await places.turn.until(() => places.isFirst, PLACE_LAG_MS))
     const isBehind = (): boolean => !ifAvailable && !places.isFirst && !this.backend.isFailing
@@ -68,11 +112,12 @@ export class PolledLocks implements LockOrder {
     while (!isOver() && !yields) {
       if (isBehind()) {
         const { moves } = places
-        places.announce()
+        queueUp()
         await places.turn.until(() => places.isFirst || isOver(), BEHIND_POLL_MS)
         if (isOver() || places.moves !== moves) continue
       }
       const wasBehind = isBehind()
+      turn.isDue = false
       const decision = await this.polls.add(leaseName)
       if (typeof decision === 'string') {
         request.problem = decision
@@ -80,6 +125,7 @@ export class PolledLocks implements LockOrder {
         if (this.backend.isFailing || this.copy.isWaiting) places.stepAside()
       } else if (decision !== undefined) {
         if (!wasBehind || !isBehind() || gaveWayAt === places.moves) {
+          places.isWorking = true
           places.hold()
           return decision
         }
@@ -87,8 +133,8 @@ export class PolledLocks implements LockOrder {
         await this.leases.release(decision)
         gaveWayAt = places.moves
       } else if (ifAvailable) break
-      else places.announce()
-      if (!isOver()) await places.turn.wait(pollMs(polls++))
+      else queueUp()
+      if (!isOver() && !turn.isDue) await places.turn.wait(pollMs(polls++))
     }
     return undefined
   }

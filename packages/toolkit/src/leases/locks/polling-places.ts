@@ -10,6 +10,10 @@ import { LAST_PLACE, PLACE } from '../peers/protocol.ts'
 export class PollingPlaces {
   /** Is notified when it may be this process's turn. */
   readonly turn: Condition
+  /** Is notified whenever a process moves on from its place, this one included. */
+  readonly changed: Condition
+  /** The lock's work runs in this process, with or without its lease. */
+  isWorking = false
   /** How often another process has moved on from its place. */
   moves = 0
   private readonly node: ClusterNode
@@ -28,18 +32,29 @@ export class PollingPlaces {
     this.node = node
     this.name = name
     this.turn = new Condition(node.clock)
+    this.changed = new Condition(node.clock)
   }
 
   get isUnused(): boolean {
     return this.lastPlace === 0 && this.places.size + this.lastPlaces.size === 0
   }
 
-  /** A process that cannot answer keeps its place, but holds nobody up. */
+  get isAnnounced(): boolean {
+    return this.standing === 'announced'
+  }
+
+  /** Whether some process is known to hold the lock, or to be releasing it. */
+  get hasHolder(): boolean {
+    return (
+      this.isHeld || [...this.places].some(([member, place]) => place === 0 && this.answers(member))
+    )
+  }
+
   get isFirst(): boolean {
     const { node, place: own } = this
     for (const [member, place] of this.places) {
       const isAhead = place < own || (place === own && member < node.self.name)
-      if (isAhead && node.canReach(member) && !node.membership.isStuck(member)) return false
+      if (isAhead && this.answers(member)) return false
     }
     return true
   }
@@ -59,6 +74,7 @@ export class PollingPlaces {
     this.place = place
     this.isHeld = false
     this.publish()
+    this.changed.notify()
   }
 
   announce(): void {
@@ -92,6 +108,7 @@ export class PollingPlaces {
     if (place !== undefined) this.places.set(member, place)
     if (this.isHeld) this.hold()
     else if (this.isFirst) this.turn.notify()
+    this.changed.notify()
   }
 
   noteLastPlace(member: string, place: number | undefined): void {
@@ -99,9 +116,13 @@ export class PollingPlaces {
     else this.lastPlaces.set(member, place)
   }
 
+  /** A process that cannot answer keeps its place, but holds nobody up. */
+  private answers(member: string): boolean {
+    return this.node.canReach(member) && !this.node.membership.isStuck(member)
+  }
+
   private publish(): void {
-    const { node, name, lastPlace } = this
-    const isAnnounced = this.standing === 'announced'
+    const { node, name, lastPlace, isAnnounced } = this
     // Each turn changes the entry, so that waiters can tell a long queue from one that stands still.
     const place = this.isHeld && this.places.size > 0 ? 0 : this.place
     node.state.set(PLACE + name, isAnnounced ? place : undefined)

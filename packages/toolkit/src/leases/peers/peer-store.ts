@@ -36,6 +36,13 @@ export interface Gate {
   readonly obstacleToClaims: string | undefined
 }
 
+interface Granted {
+  readonly holder: string
+  readonly ticket: Ticket
+  /** No work runs under it. See `keepForNextRequest`. */
+  isKept?: true
+}
+
 /** The default store: the oldest processes decide. It turns calls into inputs of the state machine. */
 export class PeerStore implements LeaseStore {
   /** Set in a process without a coordinator. A request can outlast the check before it. */
@@ -45,7 +52,7 @@ export class PeerStore implements LeaseStore {
   private readonly driver: Driver
   private readonly older: OlderVoters
   /** The leases that were granted, by name. Their holder releases each one, even a lost one. */
-  private readonly granted = new Map<string, { readonly holder: string; readonly ticket: Ticket }>()
+  private readonly granted = new Map<string, Granted>()
 
   constructor(node: ClusterNode, joining: Joining, driver: Driver, older: OlderVoters) {
     this.node = node
@@ -112,8 +119,12 @@ export class PeerStore implements LeaseStore {
     }
     signal.addEventListener('abort', abort)
     try {
-      for (const request of requests)
+      for (const request of requests) {
+        const { name, holder } = request
+        const known = this.granted.get(name)
+        if (known?.isKept) this.granted.set(name, { holder, ticket: known.ticket })
         askings.push(this.ask(request, { waits: isRunning, isRunning }))
+      }
       // The application may block before the turn ends.
       if (isRunning && askings.length > 0) this.driver.flush()
       const grants = await Promise.all(askings.map(({ granted }) => granted))
@@ -163,6 +174,12 @@ export class PeerStore implements LeaseStore {
     const known = this.granted.get(name)
     if (known?.holder === holder) this.giveUp(known.ticket)
     return Promise.resolve()
+  }
+
+  /** The next `acquire` of the name adopts this grant, and has the acceptors confirm it afresh. */
+  keepForNextRequest({ name, holder }: LeaseRequest): void {
+    const known = this.granted.get(name)
+    if (known?.holder === holder) known.isKept = true
   }
 
   ask(request: LeaseRequest, options: Omit<QuestionOptions, 'floor' | 'done'>): Asking {

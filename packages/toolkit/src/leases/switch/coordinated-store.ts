@@ -56,13 +56,20 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     const reserved = await peers.acquire(requests, signal)
     const wanted = requests.filter((_, index) => reserved[index] !== undefined)
     let grants: (Grant | undefined)[] = []
+    const giveBack = (): void => {
+      for (const [index, each] of wanted.entries()) if (!grants[index]) void peers.release(each)
+    }
+    // A coordinator that hangs must not keep the name from the voters.
+    signal.addEventListener('abort', giveBack)
     try {
       if (wanted.length > 0) grants = await coordinator.acquire(wanted, signal)
     } finally {
-      // After a timeout the reservations may belong to the next attempt already.
-      const refused = wanted.filter((_, index) => grants[index] === undefined && !signal.aborted)
-      for (const request of refused) void peers.release(request)
+      signal.removeEventListener('abort', giveBack)
+      // After a timeout, a reservation under this holder belongs to the next attempt.
+      if (!signal.aborted) giveBack()
     }
+    // A grant that comes after the timeout has lost its reservation.
+    signal.throwIfAborted()
     return reserved.map((reservation) => reservation && grants.shift())
   }
 

@@ -1,0 +1,88 @@
+import type { Clock } from '../../runtime/runtime.ts'
+import type { Backend } from '../holder/backend.ts'
+import type { Asking, PeerStore } from '../peers/peer-store.ts'
+import type { LockRequest } from './lock-request.ts'
+import type { PollingPlaces } from './polling-places.ts'
+
+/** How long a turn is kept for the last holder's release at the coordinator, and then for the poll. */
+const KEEP_MS = 1_000
+/** After a turn that went unused, the others get this long unless the places move. */
+const PAUSE_MS = 500
+
+interface Parts {
+  readonly clock: Clock
+  readonly backend: Backend
+  readonly peers: PeerStore
+}
+
+/**
+ * During a switch of store, processes without the coordinator queue at the peers' leader, so a poll
+ * would never find a contended lock free. This waits in the same queue, and keeps its grant for the
+ * next poll. It only sets the order: that poll still has to win at both stores.
+ */
+export class LeaderTurn {
+  /** The turn has come, and no poll has begun since. */
+  isDue = false
+  private readonly parts: Parts
+  private readonly request: LockRequest
+  private readonly places: PollingPlaces
+  private asking: Asking | undefined
+  private isQueueing = false
+  private isOver = false
+
+  constructor(parts: Parts, request: LockRequest, places: PollingPlaces) {
+    this.parts = parts
+    this.request = request
+    this.places = places
+  }
+
+  /** It does nothing outside a switch. */
+  join(): void {
+    if (this.isQueueing || !this.isWanted) return
+    this.isQueueing = true
+    // The polls meet the same failure, report it, and join again.
+    void this.queue()
+      .catch(() => undefined)
+      .finally(() => (this.isQueueing = false))
+  }
+
+  end(): void {
+    this.isOver = true
+    this.asking?.cancel()
+    if (this.isQueueing) this.places.changed.notify()
+  }
+
+  private get isWanted(): boolean {
+    return !this.isOver && this.places.isAnnounced && this.parts.backend.sharesQueue
+  }
+
+  private async queue(): Promise<void> {
+    const { clock, backend, peers } = this.parts
+    const { places, request } = this
+    while (this.isWanted) {
+      const lease = { name: request.leaseName, holder: backend.newHolder() }
+      this.asking = peers.ask(lease, { waits: true, waitedMs: clock.now() - request.calledAt })
+      // Cancelling it later could take the grant from the poll that has adopted it.
+      const grant = await this.asking.granted.finally(() => (this.asking = undefined))
+      if (grant !== undefined && (await this.isUsable())) {
+        peers.keepForNextRequest(lease)
+        this.isDue = true
+        places.turn.notify()
+        await places.changed.until(() => this.isOver, KEEP_MS)
+      }
+      await peers.release(lease)
+      const { moves } = places
+      await places.changed.until(() => this.isOver || places.moves !== moves, PAUSE_MS)
+    }
+  }
+
+  /**
+   * The last holder gives up its place once the coordinator has released it. A waiter with an earlier
+   * place goes first, because one of version 0.5 does not queue at the leader and would starve.
+   */
+  private async isUsable(): Promise<boolean> {
+    const { places } = this
+    await places.changed.until(() => !places.hasHolder || !this.isWanted, KEEP_MS)
+    return this.isWanted && !places.hasHolder && places.isFirst
+  }
+}

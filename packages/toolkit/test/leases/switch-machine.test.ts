@@ -1,0 +1,77 @@
+import { readFileSync } from 'node:fs'
+import { describe, expect, it } from 'vitest'
+import { STATES, SwitchMachine, TRANSITIONS } from '../../src/leases/switch/machine.ts'
+
+const DRAIN_MS = 6_500
+const names = [
+  'hasVoter',
+  'isRegistered',
+  'hasProvisionalFailure',
+  'hasUncopiedClaims',
+  'othersSwitch',
+  'isMarked',
+  'isCutOff',
+  'isReady',
+]
+const allFacts = Array.from({ length: 2 ** names.length }, (_, bits) =>
+  Object.fromEntries(names.map((name, index) => [name, Boolean((bits >> index) & 1)])),
+)
+const steps = Object.keys(STATES).flatMap((from) =>
+  allFacts.map((facts) => {
+    const machine = Object.assign(new SwitchMachine(DRAIN_MS), { state: from })
+    const askedBefore = machine.asksPeers(0, facts)
+    machine.step(0, facts)
+    return { from, ...facts, askedBefore, to: machine.state, ...STATES[machine.state] }
+  }),
+)
+
+describe('in every state and with all facts, the switch', () => {
+  it.each(['hasVoter', 'hasUncopiedClaims', 'othersSwitch'])(
+    'asks the peers at once if %s',
+    (fact) => {
+      expect(steps.filter((each) => each[fact] && !(each.askedBefore && each.asksPeers))).toEqual(
+        [],
+      )
+    },
+  )
+
+  it('lets voters decide only while its leases are registered', () => {
+    expect(steps.filter(({ to, isRegistered }) => to === 'registered' && !isRegistered)).toEqual([])
+  })
+
+  it('drains after the last voter', () => {
+    const after = steps.filter(({ from, hasVoter }) => from.startsWith('register') && !hasVoter)
+    expect(new Set(after.map(({ to }) => to))).toEqual(new Set(['draining']))
+  })
+
+  it('never makes others wait merely because they make it wait', () => {
+    const idle = steps.filter(
+      (each) => each.from === 'following' && !each.hasVoter && !each.hasUncopiedClaims,
+    )
+    expect(new Set(idle.map(({ reports }) => reports))).toEqual(new Set(['coordinator']))
+  })
+})
+
+it('a crash of the last voter ends the switch one lease after the crash is certain', () => {
+  const machine = new SwitchMachine(DRAIN_MS)
+  const at = (now, facts = {}) => [machine.step(now, facts), machine.state]
+  expect(at(0, { hasVoter: true, isRegistered: true })).toEqual([false, 'registered'])
+  expect(at(1_000, { hasProvisionalFailure: true })).toEqual([false, 'draining'])
+  expect(at(5_000, { hasProvisionalFailure: true })).toEqual([false, 'draining'])
+  expect(at(11_499)).toEqual([false, 'draining'])
+  expect(at(11_500, { hasUncopiedClaims: true })).toEqual([true, 'copying'])
+  expect(at(12_000, { othersSwitch: true })).toEqual([false, 'following'])
+  expect(at(12_500)).toEqual([false, 'settled'])
+  expect(machine.askedPeersAt).toBe(12_500)
+})
+
+it('the page on leases has the table of transitions', () => {
+  const page = readFileSync(
+    new URL('../../../../docs/internals/leases.md', import.meta.url),
+    'utf8',
+  )
+  const rows = [...page.matchAll(/^\| \d+ \| `?(\w+)`? \|.+?\| `(\w+)`(, and the timer starts)?/gm)]
+  expect(rows.map(([, from, to, timer]) => [from, to, Boolean(timer)])).toEqual(
+    TRANSITIONS.map(([from, , to, timer]) => [from, to, Boolean(timer)]),
+  )
+})
