@@ -394,6 +394,17 @@ describe('a process that joins with a coordinator', () => {
     expect(recoveriesOf(newcomer)).toHaveLength(warnings)
   })
 
+  it('waits for the whole of a longer lease that a split hides', async () => {
+    const { world } = await deploy(0)
+    const holder = world.start({ minimum: 2, leaseMs: 60_000 })
+    const options = { minimum: 2, coordinator: world.coordinator() }
+    const [newcomer] = [1, 2].map(() => world.start(options))
+    await world.advance(10_000)
+    const lease = await world.during(hold(holder))
+    world.partition([holder])
+    expect(await takeOver(newcomer, lease, 90_000)).toBe('alone')
+  })
+
   it('does not win a claim that expired at the peers while its call waited', async () => {
     const { world, all } = await deploy(1)
     const coordinator = world.coordinator()

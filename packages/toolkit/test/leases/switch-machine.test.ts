@@ -1,12 +1,14 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { STATES, SwitchMachine, TRANSITIONS } from '../../src/leases/switch/machine.ts'
+import { UnregisteredMembers } from '../../src/leases/switch/unregistered.ts'
 
 const DRAIN_MS = 6_500
 const names = [
   'hasVoter',
   'isRegistered',
   'hasProvisionalFailure',
+  'hasOrphanedLease',
   'hasUncopiedClaims',
   'othersSwitch',
   'isMarked',
@@ -63,6 +65,15 @@ it('a crash of the last voter ends the switch one lease after the crash is certa
   expect(at(12_000, { othersSwitch: true })).toEqual([false, 'following'])
   expect(at(12_500)).toEqual([false, 'settled'])
   expect(machine.askedPeersAt).toBe(12_500)
+})
+
+it('a voter waits for a long blocked member as long as its failure is provisional', () => {
+  const members = new UnregisteredMembers()
+  members.note(0, 'older', { condition: 'blocked', leaseMs: 15_000, newcomerMs: 0 })
+  members.fail(20_000, 'older')
+  members.sweep(20_000, 0, ['older'])
+  expect(members.awaited(20_000, 0, ['older'])).toBe('older')
+  expect(members.awaited(20_000, 0, [])).toBeUndefined()
 })
 
 it('the page on leases has the table of transitions', () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { sleep } from '../../src/common/timing.ts'
+import { OtherStoreError } from '../../src/leases/identity/store-agreement.ts'
 import { Leasing } from '../../src/leases/leasing.ts'
 import { deploy, deployWithCoordinator, forever, untilAborted } from './support.ts'
 
@@ -93,6 +94,21 @@ describe('a contended lock during a switch of store', () => {
     await world.advance(10_000)
     expect(turns).not.toContain(X)
     expect(turns.length).toBeGreaterThan(100)
+  })
+
+  it('is not held up by a waiter that gives way to another coordinator', async () => {
+    const { world, a, b, X } = await halfway()
+    const turns = contend(a, b, X)
+    await world.advance(1_000)
+    while (turns.at(-1) !== X) await world.advance(10)
+    await world.advance(75)
+    const { agreement } = X.node.use(Leasing).backend.coordinator
+    vi.spyOn(agreement, 'check').mockImplementation(() => {
+      throw new OtherStoreError()
+    })
+    turns.length = 0
+    await world.advance(5_000)
+    expect(turns.length).toBeGreaterThan(90)
   })
 
   it('keeps out the next call of a process whose work has outlasted its lease', async () => {

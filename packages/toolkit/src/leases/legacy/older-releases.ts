@@ -9,7 +9,7 @@ import type { ClusterNode } from '../../node/node.ts'
 import type { Driver } from '../peers/driver.ts'
 import { ClaimsFullError, noQuorum, UnconfirmedClaimError } from '../peers/errors.ts'
 import type { Ticket } from '../peers/machine/lease-client.ts'
-import type { OlderVoters } from '../peers/older-processes.ts'
+import type { OlderAcceptors } from '../peers/older-processes.ts'
 import { PLACE } from '../peers/protocol.ts'
 import type { ClaimRequest } from '../store/lease-store.ts'
 import {
@@ -27,7 +27,7 @@ const TIMEOUT = { timeoutMs: 1_500 }
 const PAUSE_MS = 20
 
 /** Knows the older processes, and reserves at them what this process wins. */
-export class OlderReleases implements OlderVoters {
+export class OlderReleases implements OlderAcceptors {
   private readonly node: ClusterNode
   private readonly driver: Driver
 

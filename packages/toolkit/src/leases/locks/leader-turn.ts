@@ -21,8 +21,8 @@ interface Parts {
  * next poll. It only sets the order: that poll still has to win at both stores.
  */
 export class LeaderTurn {
-  /** The turn has come, and no poll has begun since. */
-  isDue = false
+  /** `due`: the grant is kept, and waits for a poll. `polling`: a poll has begun since. */
+  private grant: 'none' | 'due' | 'polling' = 'none'
   private readonly parts: Parts
   private readonly request: LockRequest
   private readonly places: PollingPlaces
@@ -34,6 +34,20 @@ export class LeaderTurn {
     this.parts = parts
     this.request = request
     this.places = places
+  }
+
+  get isDue(): boolean {
+    return this.grant === 'due'
+  }
+
+  /** A poll may fail before it adopts the grant, which then has to go to the next waiter at once. */
+  async during<Result>(poll: Promise<Result>): Promise<Result> {
+    if (!this.isDue) return await poll
+    this.grant = 'polling'
+    const result = await poll
+    if (!this.isDue) this.grant = 'none'
+    this.places.changed.notify()
+    return result
   }
 
   /** It does nothing outside a switch. */
@@ -66,9 +80,9 @@ export class LeaderTurn {
       const grant = await this.asking.granted.finally(() => (this.asking = undefined))
       if (grant !== undefined && (await this.isUsable())) {
         peers.keepForNextRequest(lease)
-        this.isDue = true
+        this.grant = 'due'
         places.turn.notify()
-        await places.changed.until(() => this.isOver, KEEP_MS)
+        await places.changed.until(() => this.isOver || this.grant === 'none', KEEP_MS)
       }
       await peers.release(lease)
       const { moves } = places
@@ -78,7 +92,7 @@ export class LeaderTurn {
 
   /**
    * The last holder gives up its place once the coordinator has released it. A waiter with an earlier
-   * place goes first, because one of version 0.5 does not queue at the leader and would starve.
+   * place goes first, because one of version 0.5 only polls, and relies on us to respect its place.
    */
   private async isUsable(): Promise<boolean> {
     const { places } = this

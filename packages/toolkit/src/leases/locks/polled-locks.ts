@@ -117,8 +117,7 @@ export class PolledLocks implements LockOrder {
         if (isOver() || places.moves !== moves) continue
       }
       const wasBehind = isBehind()
-      turn.isDue = false
-      const decision = await this.polls.add(leaseName)
+      const decision = await turn.during(this.polls.add(leaseName))
       if (typeof decision === 'string') {
         request.problem = decision
         // A process that cannot use its turn must not hold up those that can.

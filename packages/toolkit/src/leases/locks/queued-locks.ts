@@ -8,7 +8,7 @@ import type { Clock } from '../../runtime/runtime.ts'
 import type { Backend } from '../holder/backend.ts'
 import type { Holding } from '../holder/holding.ts'
 import type { Leases } from '../holder/leases.ts'
-import type { OlderVoters } from '../peers/older-processes.ts'
+import type { OlderAcceptors } from '../peers/older-processes.ts'
 import type { PeerStore } from '../peers/peer-store.ts'
 import { PLACE } from '../peers/protocol.ts'
 import type { LockOrder, LockRequest } from './lock-request.ts'
@@ -21,7 +21,7 @@ interface Parts {
   readonly backend: Backend
   readonly leases: Leases
   readonly peers: PeerStore
-  readonly older: OlderVoters
+  readonly older: OlderAcceptors
   readonly copy: InitialCopy
 }
 
@@ -32,7 +32,7 @@ export class QueuedLocks implements LockOrder {
   private readonly backend: Backend
   private readonly leases: Leases
   private readonly peers: PeerStore
-  private readonly older: OlderVoters
+  private readonly older: OlderAcceptors
   private readonly copy: InitialCopy
   private readonly pause: Condition
   /** The locks whose work runs here, with or without its lease. */

@@ -3,7 +3,7 @@ import type { ClaimRequest } from '../store/lease-store.ts'
 import type { Ticket } from './machine/lease-client.ts'
 
 /** Reserves at the older processes what this one wins. */
-export interface OlderVoters {
+export interface OlderAcceptors {
   readonly arePresent: boolean
   /** The longest lease that they allow. */
   readonly leaseMs: number

@@ -15,7 +15,7 @@ import type { ClaimLog } from './machine/claim-log.ts'
 import { halfOf } from './machine/epochs.ts'
 import type { LeaseOutcome, QuestionOptions, Ticket } from './machine/lease-client.ts'
 import type { Machine } from './machine/machine.ts'
-import type { OlderVoters } from './older-processes.ts'
+import type { OlderAcceptors } from './older-processes.ts'
 import { nameOf } from './protocol.ts'
 
 export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
@@ -50,11 +50,11 @@ export class PeerStore implements LeaseStore {
   private readonly node: ClusterNode
   private readonly joining: Joining
   private readonly driver: Driver
-  private readonly older: OlderVoters
+  private readonly older: OlderAcceptors
   /** The leases that were granted, by name. Their holder releases each one, even a lost one. */
   private readonly granted = new Map<string, Granted>()
 
-  constructor(node: ClusterNode, joining: Joining, driver: Driver, older: OlderVoters) {
+  constructor(node: ClusterNode, joining: Joining, driver: Driver, older: OlderAcceptors) {
     this.node = node
     this.joining = joining
     this.driver = driver
@@ -68,6 +68,12 @@ export class PeerStore implements LeaseStore {
   /** The claims that this process knows. */
   get claims(): Pick<ClaimLog, 'after' | 'size'> {
     return this.driver.machine.log
+  }
+
+  /** Whether this acceptor knows a live lease of a process that gossip does not list. */
+  get hasOrphanedLease(): boolean {
+    const { driver } = this
+    return driver.machine.owners.some((id) => driver.statusOf(id) === 'absent')
   }
 
   /** Says why no decision is possible, even while nobody asks for one. */

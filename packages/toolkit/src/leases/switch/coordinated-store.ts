@@ -32,9 +32,10 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     await agreement?.verify()
     agreement?.check(request.ageMs)
     const calledAt = node.clock.now() - request.ageMs
-    if (!(await coordinator.claim(request, signal))) return false
     // Only live claims are copied, so a call from the time of the switch still has to ask the peers.
-    if (!this.switch.asksPeers && calledAt > this.switch.machine.askedPeersAt) return true
+    const wasSwitching = this.switch.asksPeers || calledAt <= this.switch.machine.askedPeersAt
+    if (!(await coordinator.claim(request, signal))) return false
+    if (!wasSwitching && !this.switch.asksPeers) return true
     return await peers.claim({ ...request, holder: COORDINATED + request.holder }, signal)
   }
 
@@ -52,25 +53,26 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
       // We may have gossiped `harmless` meanwhile, without counting these leases.
       throw new Error('A process without the coordinator has just joined.')
     }
-    // The peers go first, because a reservation there is free to take back.
-    const reserved = await peers.acquire(requests, signal)
-    const wanted = requests.filter((_, index) => reserved[index] !== undefined)
     let grants: (Grant | undefined)[] = []
     const giveBack = (): void => {
-      for (const [index, each] of wanted.entries()) if (!grants[index]) void peers.release(each)
+      for (const [index, each] of requests.entries()) if (!grants[index]) void peers.release(each)
     }
     // A coordinator that hangs must not keep the name from the voters.
     signal.addEventListener('abort', giveBack)
     try {
-      if (wanted.length > 0) grants = await coordinator.acquire(wanted, signal)
+      // The peers go first, because a reservation there is free to take back.
+      const reserved = await peers.acquire(requests, signal)
+      const wanted = requests.filter((_, index) => reserved[index] !== undefined)
+      const answers = wanted.length > 0 ? await coordinator.acquire(wanted, signal) : []
+      // A grant that comes after the timeout has lost its reservation.
+      signal.throwIfAborted()
+      grants = reserved.map((reservation) => reservation && answers.shift())
+      return grants
     } finally {
       signal.removeEventListener('abort', giveBack)
       // After a timeout, a reservation under this holder belongs to the next attempt.
       if (!signal.aborted) giveBack()
     }
-    // A grant that comes after the timeout has lost its reservation.
-    signal.throwIfAborted()
-    return reserved.map((reservation) => reservation && grants.shift())
   }
 
   async renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {

@@ -1,7 +1,8 @@
 // The switch between the peers and a coordinator, as a process with the coordinator sees it. It does no
 // I/O. The rule is invariant 7 of docs/internals/leases.md: any two processes that gossip connects have
-// a store in common before both decide. A "voter" is a process without the coordinator, which has only
-// the peers' vote. So this process asks the peers too, and voters wait until it is `registered`.
+// a store in common before both decide. A "voter" is a process that has no coordinator and relies on the
+// vote alone, whether or not it is an acceptor. So this process asks the peers too, and voters wait until
+// it is `registered`.
 
 /**
  * `asksPeers`: a name has to be won and renewed at the peers as well as at the coordinator.
@@ -16,9 +17,9 @@ export const STATES = {
   registered: { asksPeers: true, reports: 'switching' },
   /** The last voter has left or failed, and its leases get the time to run out. */
   draining: { asksPeers: true, reports: 'switching' },
-  /** It knows claims of the peers that the coordinator lacks. */
+  /** The peers' claims are copied in every state. This one waits for the last of them. */
   copying: { asksPeers: true, reports: 'switching' },
-  /** Its own part is done, but a switch goes on elsewhere. */
+  /** Its own part is done, but a switch goes on elsewhere, perhaps beyond a split. */
   following: { asksPeers: true, reports: 'coordinator' },
   /** The coordinator decides alone. */
   settled: { asksPeers: false, reports: 'coordinator' },
@@ -34,6 +35,8 @@ export interface Facts {
   readonly isRegistered: boolean
   /** Some member seems to have crashed, and may yet refute that. */
   readonly hasProvisionalFailure: boolean
+  /** As an acceptor, it knows a live lease of a process that gossip has dropped. */
+  readonly hasOrphanedLease: boolean
   readonly hasUncopiedClaims: boolean
   /** Another process reports `switching`. */
   readonly othersSwitch: boolean
@@ -66,7 +69,8 @@ export const TRANSITIONS: readonly Transition[] = [
     'draining',
     'starts',
   ],
-  ['draining', (_, timerRuns) => timerRuns, 'draining'],
+  // The timer lasts one of our leases, but the voter may have had a longer `leaseMs`.
+  ['draining', (facts, timerRuns) => timerRuns || facts.hasOrphanedLease, 'draining'],
   // The coordinator would let a voter's claim be won again.
   ['any', (facts) => facts.hasUncopiedClaims, 'copying'],
   // The same, for a voter or a claim that only the other process knows.

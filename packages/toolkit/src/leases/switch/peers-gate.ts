@@ -14,6 +14,9 @@ const NOTICE_MS = 3_000
 /** Every connected member has heard an announcement by then. */
 const SPREAD_MS = 5_000
 const TICK_MS = 500
+/** A user of the coordinator announces no vote, so no wait counts from that. */
+const NO_VOTER = Number.NEGATIVE_INFINITY
+/** Until a voter has announced itself, none of its waits can end. */
 const NOT_YET = Number.POSITIVE_INFINITY
 
 const isWait = where(amount, (ms) => ms <= announcedLeaseMs(StoreUse.highest) + NOTICE_MS)
@@ -30,7 +33,7 @@ export class PeersGate implements Gate {
   private readonly ahead = new Set<string>()
   private hasSeenCoordinator = false
   /** When this process gossiped that it is a voter. Its waits count from then. */
-  private announcedAt = Number.NEGATIVE_INFINITY
+  private announcedAt = NO_VOTER
   /** This voter's wait for members that only the others know of. */
   private toldMs = 0
   private splitWaitMs = 0
@@ -115,7 +118,7 @@ export class PeersGate implements Gate {
     const { clock, membership, view } = this.node
     for (const each of membership.peers)
       this.members.note(clock.now(), each.name, this.reportOn(each))
-    this.members.sweep(clock.now(), this.announcedAt)
+    this.members.sweep(clock.now(), this.announcedAt, view.provisional.names)
     if (this.announcedAt !== NOT_YET) return
     // A voter that cannot decide anyway announces nothing, and so costs the coordinator's users nothing.
     const hasJoined = view.standingOf(membership.self.name)?.rank !== undefined

@@ -98,7 +98,9 @@ export class StoreSwitch {
   private step(): void {
     const { machine } = this
     const { node, peers, reservations } = this.parts
-    if (!node.isStarted || node.isClosed) return
+    if (node.isClosed) return
+    // A voter that is seen during the start has to be remembered, but nothing can be announced yet.
+    if (!node.isStarted) return void machine.step(node.clock.now(), this.facts(false))
     const wasRegistered = machine.state === 'registered'
     this.copier.advance()
     // Invariant 3: claims that only crashed voters knew are lost, and no recovery may come to say so.
@@ -113,13 +115,15 @@ export class StoreSwitch {
 
   /** @param isRegistered takes a look at every lease, and does not affect who is asked */
   private facts(isRegistered: boolean): Facts {
-    const { node } = this.parts
+    const { node, peers } = this.parts
+    const othersSwitch = othersWith(node, (store) => store !== 'coordinator').length > 0
     return {
-      hasVoter: this.hasVoter,
+      hasVoter: othersSwitch ? this.hasVoter : this.gossipShowsVoter,
       isRegistered,
       hasProvisionalFailure: node.view.provisional.size > 0,
+      hasOrphanedLease: node.isStarted && peers.hasOrphanedLease,
       hasUncopiedClaims: this.copier.isBehind,
-      othersSwitch: othersWith(node, (store) => store !== 'coordinator').length > 0,
+      othersSwitch,
       isMarked: this.mark === true,
       isCutOff: this.mark === false && !reachesMinimum(node),
       isReady: node.phase === 'ready',

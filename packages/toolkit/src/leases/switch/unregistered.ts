@@ -65,10 +65,11 @@ export class UnregisteredMembers {
     return undefined
   }
 
-  sweep(now: number, announcedAt: number): void {
+  sweep(now: number, announcedAt: number, provisional: readonly string[]): void {
     for (const [name, member] of this.byName) {
-      const isOver = now >= Math.max(endOfWait(member, announcedAt), member.hiddenUntil)
-      if (isOver && member.condition === 'failed') this.byName.delete(name)
+      if (member.condition !== 'failed' || provisional.includes(name)) continue
+      if (now >= Math.max(endOfWait(member, announcedAt), member.hiddenUntil))
+        this.byName.delete(name)
     }
   }
 

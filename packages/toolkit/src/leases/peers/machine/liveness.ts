@@ -35,15 +35,16 @@ interface Departure {
  * Judges whether another process is gone or only slow. Invariants are those of docs/internals/leases.md.
  * There are three degrees of "gone". Each implies those below it, and allows more:
  *
- * |             | evidence                                    | what it allows                        |
- * | ----------- | ------------------------------------------- | ------------------------------------- |
- * | `hasEnded`  | its own `bye` confirmed gossip's goodbye    | freeing its leases at once (6)        |
- * | `isLost`    | failed and silent for 4 s, or blocked 10 s  | a recovery without its vote (3)       |
- * | `isOverdue` | no link has reached it for 10 s             | going on where a quorum remains (1)   |
+ * - `hasEnded`: its own `bye` has confirmed gossip's goodbye. Its leases are freed at once (invariant 6).
+ * - `isLost`: gossip says that it has failed or left, and its link has been silent for 4 s or a new
+ *   process has its name. Or it has been blocked or unlisted for 10 s. A recovery may go on without
+ *   its vote (invariant 3).
+ * - `isOverdue`: no link has reached it for 10 s. It still counts for every majority (invariant 1), but
+ *   the next epoch drops it as an acceptor, and a proposer may stop waiting for its answer.
  *
- * `handoverOf` says where the claims of a departed process are. `blockOf` and `wasSilentBeforeStall`
- * describe a process that is slow. All waits count only time in which this process was awake: after
- * its own stall, every other process would look silent.
+ * The 10 s count only time in which this process was awake, because after its own stall every other
+ * process looks silent. `handoverOf` says where the claims of a departed process are. `blockOf` and
+ * `wasSilentBeforeStall` describe a process that is slow.
  */
 export class PeerLiveness {
   private readonly host: Host
@@ -218,7 +219,7 @@ export class PeerLiveness {
 
   /**
    * `recent`: it is blocked, or may be only between two steps, so it would be a slow acceptor.
-   * `long`: it is in a step of `LONG_STEP_MS` or more. Both only affect how soon an epoch begins.
+   * `long`: it is in a step of `LONG_STEP_MS` or more. Neither matters for safety.
    */
   blockOf(id: string): 'long' | 'recent' | 'none' {
     const isStuck = this.host.statusOf(id) === 'stuck'

@@ -117,14 +117,18 @@ export class Machine {
     return this.merging.hasUnoffered || this.epochs.open.some(isAcceptor)
   }
 
-  /** The other processes that renew leases with this acceptor. */
-  get holders(): string[] {
-    const { host } = this
-    const now = host.now()
+  /** The processes of which this acceptor knows live leases. */
+  get owners(): string[] {
+    const now = this.host.now()
     return [...this.acceptor.table.sessions.values()]
       .filter(({ leases, until }) => leases.size > 0 && until > now)
       .map(({ owner }) => owner)
-      .filter((id) => id !== host.self && host.statusOf(id) !== 'absent')
+  }
+
+  /** The other processes that renew leases with this acceptor. */
+  get holders(): string[] {
+    const { host } = this
+    return this.owners.filter((id) => id !== host.self && host.statusOf(id) !== 'absent')
   }
 
   /** The acceptors with which claims would be lost, if a recovery ended now. */

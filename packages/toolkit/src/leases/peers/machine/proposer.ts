@@ -34,7 +34,7 @@ const INCOMPLETE_MS = 30_000
  * The guards name the invariants of docs/internals/leases.md:
  * 1. Silence never shrinks a majority.
  * 2. A new epoch has the state of a majority of each earlier one, which votes there no more.
- * 3. Recovery is the only other way. It needs a majority to be lost, and warns if claims may be.
+ * 3. Recovery is the only other way. It begins when no majority remains, and warns if claims may be lost.
  * 4. A holder stops before its lease ends anywhere else.
  */
 export class Proposer {
@@ -186,7 +186,7 @@ export class Proposer {
 
   /**
    * Whether "everybody" can leave out processes that gossip lists, but that have not answered. Always
-   * waiting would be safe, but one closed link port would stop the cluster. Each guard keeps invariant 1.
+   * waiting would be safe, but one closed link port would stop the cluster. The guards serve invariant 1.
    */
   private maySkip(silent: readonly Peer[], livingCount: number): boolean {
     const { host, liveness } = this.parts
@@ -198,7 +198,7 @@ export class Proposer {
     if (silent.some(({ id }) => this.mayHaveLastCopy(id))) return false
     // The silent ones must not be deciding in an epoch of their own. Fewer than the minimum cannot.
     if (silent.length < host.minimum()) return true
-    return !this.mayHaveUnknownEpoch() || this.rulesOutEpochOf(silent)
+    return !this.mayHaveUnknownEpoch() || this.canDoWithout(silent)
   }
 
   /** Whether a silent process may know a claim that none of the answers has. */
@@ -228,7 +228,7 @@ export class Proposer {
   }
 
   /** Invariants 2 and 3 leave the silent processes two ways to an epoch of their own. */
-  private rulesOutEpochOf(silent: readonly Peer[]): boolean {
+  private canDoWithout(silent: readonly Peer[]): boolean {
     const { earlier } = this
     // A numbered step seals a majority, so any half would know of it. A first epoch seals nobody here.
     if (earlier.length === 0 || !earlier.every((epoch) => this.hasHalf(epoch))) return false
