@@ -31,7 +31,7 @@ installPeers()
 const report = new Report(TITLE, flags, {
   load: `${whole(flags.rate)} calls a second, evenly spaced; messages of about 100 bytes`,
   network: 'TCP on 127.0.0.1; hearsay encrypted, Redis and NATS unencrypted',
-  figures: `of all calls in ${flags.turns} turns of ${whole(flags.calls)}, after a warm-up`,
+  figures: `computed over all calls of ${flags.turns} turns of ${whole(flags.calls)} calls each, after a warm-up`,
 })
 const all = await startContenders(NAMES)
 const sleeper = new Int32Array(new SharedArrayBuffer(4))

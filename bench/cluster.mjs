@@ -28,7 +28,7 @@ const stressTurns = Math.max(1, flags.turns - 1)
 const report = new Report('Many members join at once', flags, {
   setup: `${flags.members} members on loopback sockets with LAN settings; the seed in one process, the others in another`,
   stress: `a user state of random bytes in each member, or a seed that is stopped for ${STOPPED_MS} of every ${STOPPED_MS + RUNNING_MS} ms`,
-  figures: `medians of ${flags.turns} runs in turn, and of ${stressTurns} under stress; CPU of both processes`,
+  figures: `medians of ${flags.turns} alternating runs, or of ${stressTurns} for the rows with stress. The CPU time is that of both processes together`,
   idle: `${flags.rest} s of one run, from ${SETTLE_MS / 1_000} s after all members saw each other`,
 })
 

@@ -64,7 +64,7 @@ class Cluster {
 const report = new Report(TITLE, flags, {
   setup: "one process for each member, on 127.0.0.1, with encryption and Go's LAN settings",
   time: 'from `kill -9` until the last survivor has dropped the member',
-  turns: `the median of ${flags.turns} crashes, with Go and hearsay in turn`,
+  turns: `the median of ${flags.turns} crashes, alternating between the Go and hearsay clusters`,
 })
 const rows: string[][] = []
 for (const size of [flags.small, flags.large].filter((each) => each > 0)) {

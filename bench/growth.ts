@@ -20,7 +20,8 @@ const flags = readFlags(TITLE, {
 })
 const report = new Report(TITLE, flags, {
   processes: 'one of two fills the feature, then a third joins and uses it; with a key, by TCP',
-  figures: 'CPU of all three; peak resident memory and longest event loop delay of the worst one',
+  figures:
+    'the CPU time is that of all three processes. The peak resident memory and the longest event loop delay are those of the worst process',
   newcomer: 'from the start of its join until it has found or used everything',
   'CPU ratio':
     'the larger run over the smaller, after subtracting the baseline; empty if too close to it',

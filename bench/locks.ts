@@ -83,7 +83,7 @@ installPeers()
 const report = new Report(TITLE, flags, {
   'busy lock': `${flags.processes} processes; each holds it for ${flags.work} ms, and then asks again at once`,
   'free lock': 'only the process that joined last takes it, again and again',
-  figures: `means of ${flags.turns} runs, of ${BUSY_MS / 1_000} s for the busy lock and ${FREE_MS / 1_000} s for the free one; the longest wait is that of all runs`,
+  figures: `means of ${flags.turns} runs. A run lasts ${BUSY_MS / 1_000} s for the busy lock and ${FREE_MS / 1_000} s for the free one. The longest wait is the maximum over all runs`,
   setup:
     'hearsay by encrypted TCP; Redis without TLS or a disk; each database with fsync, MySQL with its binary log, MongoDB as a replica set of one',
 })

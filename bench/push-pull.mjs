@@ -13,7 +13,7 @@ const flags = readFlags('CPU of a push/pull', {
 
 const report = new Report(`CPU of a push/pull with ${flags.members} members`, flags, {
   state: `${whole(flags.members)} members without metadata, compressed and encrypted`,
-  figures: `medians of ${flags.rounds} processes of each kind, in turn; a stall counts only the time in which the process had a processor`,
+  figures: `medians of ${flags.rounds} processes of each kind, run alternately. The length of a stall leaves out time in which the process was waiting for a CPU`,
 })
 
 const mode = { compression: true, key: randomBytes(32).toString('base64') }
