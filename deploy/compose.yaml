@@ -21,8 +21,8 @@ x-agent: &agent
     gossip:
       aliases: [agents]
   restart: unless-stopped
-  # Leaving in good order takes up to five seconds.
-  stop_grace_period: 15s
+  # Leaving takes up to five seconds, or 30 if a successor has to copy all keys first.
+  stop_grace_period: 30s
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
