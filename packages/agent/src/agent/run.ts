@@ -6,6 +6,7 @@ import type { Output } from '../output/output.ts'
 import { aborted, type Sink, type Surroundings } from '../output/streams.ts'
 import type { Agent } from './agent.ts'
 import { EventLog } from './event-log.ts'
+import { keepTicksFast } from './fast-ticks.ts'
 import { createLog, type Log } from './log.ts'
 import { type StartOptions, withAgent } from './start.ts'
 
@@ -23,6 +24,7 @@ const leaveTimeoutMs = 5_000
 export async function runAgent(options: RunOptions): Promise<undefined> {
   const { configuration, notes, output, report, surroundings } = options
   const { interrupted, stderr, stdout } = surroundings
+  keepTicksFast()
   const log = createLog(stderr, configuration, output.narrationPaint)
   for (const note of notes) log.warn(note)
   const events = new EventLog()
