@@ -93,9 +93,23 @@ export function write(
   const bytes = bytesOf(body)
   outgoing.writeHead(status, headerList([headers, more, constantHeaders], status, bytes.length))
   if (claim !== undefined) outgoing.once('close', claim.release)
-  if (typeof bytes === 'string') outgoing.end(bytes, 'latin1')
+  if (typeof bytes === 'string') endWith(outgoing, bytes)
   else if (claim === undefined) outgoing.end(bytes)
   else Readable.from(partsOf(bytes, partBytes, claim.moved)).pipe(outgoing)
+}
+
+/**
+ * `end(text)` would add an empty chunk, and two chunks take Node's slower path for vectored writes.
+ * Without the cork, `write` would hold the text back until the next tick, with the same result.
+ */
+function endWith(outgoing: ServerResponse, text: string): void {
+  if (text !== '') {
+    const { socket } = outgoing
+    socket?.cork()
+    outgoing.write(text, 'latin1')
+    socket?.uncork()
+  }
+  outgoing.end()
 }
 
 /** The bytes of the body. A small one comes as a Latin-1 string, which Node joins with the head. */

@@ -67,6 +67,18 @@ describe('Although requests are served at the end of the turn,', () => {
   })
 })
 
+test('Pipelined requests are answered in order, and HEAD without the value', async () => {
+  const { answer, call } = apiOf()
+  for (const key of ['a', 'b', 'c']) await call('PUT', `/v1/kv/${key}`, { body: `<${key}>` })
+  const socket = await connectTo(answer)
+  const head = get('/v1/kv/b').replace('GET', 'HEAD')
+  const last = get('/v1/kv/c').replace('Host', 'Connection: close\r\nHost')
+  socket.write(get('/v1/kv/a') + head + last)
+  const answers = await text(socket)
+  expect(statusesIn(answers)).toEqual([200, 200, 200])
+  expect(answers.match(/<.>/g)).toEqual(['<a>', '<c>'])
+})
+
 test('The requests of a connection share one signal, which aborts when it closes', async () => {
   const signals: AbortSignal[] = []
   const socket = await connectTo((incoming, outgoing) => {
