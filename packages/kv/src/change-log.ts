@@ -31,9 +31,10 @@ export class ChangeLog {
   readonly subscriptions = new Subscriptions()
   /** Identifies this process. Cursors of other processes are not valid here. */
   private readonly life: string
-  /** By number, without gaps. */
-  private readonly changes = new Map<number, KeyChange | Happened | LazyPut>()
+  /** A ring: see `slotOf`. */
+  private readonly changes: (KeyChange | Happened | LazyPut | undefined)[] = []
   private first = 0
+  private next = 0
   private bytes = 0
 
   constructor(life: string) {
@@ -46,7 +47,7 @@ export class ChangeLog {
   }
 
   get end(): number {
-    return this.first + this.changes.size
+    return this.next
   }
 
   /** The cursor for somebody who has read all changes before this number. */
@@ -64,8 +65,8 @@ export class ChangeLog {
 
   /** Returns the number of the change. */
   append(change: Happened | LazyPut): number {
-    const number = this.end
-    this.changes.set(number, change)
+    const number = this.next++
+    this.changes[slotOf(number)] = change
     this.bytes += bytesOf(change)
     while (this.isOverfull) this.dropFirst()
     this.subscriptions.tell('appended', change.key, number)
@@ -74,28 +75,34 @@ export class ChangeLog {
 
   /** All readers of a change get the same object. */
   at(number: number): KeyChange | undefined {
-    const kept = this.changes.get(number)
+    if (number < this.first || number >= this.next) return undefined
+    const kept = this.changes[slotOf(number)]
     if (kept === undefined || 'cursor' in kept) return kept
     const happened = kept.type === 'lazy' ? kept.build() : kept
     // With a spread, Node 20 makes a new hidden class for each of these.
     const change = Object.assign({}, happened, { cursor: this.cursor(number + 1) })
-    this.changes.set(number, change)
+    this.changes[slotOf(number)] = change
     return change
   }
 
   private get isOverfull(): boolean {
-    const count = this.changes.size
+    const count = this.next - this.first
     return count > kvLimits.changes || (count > 1 && this.bytes > kvLimits.changeBytes)
   }
 
   private dropFirst(): void {
-    const dropped = this.changes.get(this.first)
+    const dropped = this.changes[slotOf(this.first)]
     if (dropped !== undefined) {
       this.bytes -= bytesOf(dropped)
       this.subscriptions.tell('dropped', dropped.key, this.first)
     }
-    this.changes.delete(this.first++)
+    this.changes[slotOf(this.first++)] = undefined
   }
+}
+
+/** There is one spare slot, because a change is appended before the oldest is dropped. */
+function slotOf(number: number): number {
+  return number % (kvLimits.changes + 1)
 }
 
 function bytesOf(change: Happened | LazyPut): number {

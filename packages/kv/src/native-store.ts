@@ -102,8 +102,10 @@ export class NativeStore extends BaseStore implements KeyValueStore {
 
   getPacked(key: string): PackedEntry | undefined {
     checkKey(key)
-    const write = this.replica.state.live(key, this.time)
-    return write && packedEntryOf(write)
+    const write = this.replica.state.entries.get(key)
+    if (write?.hasValue !== true) return undefined
+    // Only a key that can expire needs the clocks.
+    return write.expiresAt > 0 && write.isOver(this.time) ? undefined : packedEntryOf(write)
   }
 
   spread(version: string): Spread | undefined {

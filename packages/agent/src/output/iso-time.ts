@@ -1,5 +1,5 @@
 const dayMs = 86_400_000
-const twoDigits = Array.from({ length: 60 }, (_, number) => String(number).padStart(2, '0'))
+const [zero, colon, dot, utc] = [0x30, 0x3a, 0x2e, 0x5a]
 let latest = { day: Number.NaN, date: '' }
 
 /** The same as `new Date(ms).toISOString()`, and much faster while the day stays the same. */
@@ -8,8 +8,13 @@ export function isoTime(ms: number): string {
   if (day !== latest.day) {
     latest = { day, date: new Date(ms).toISOString().slice(0, -'00:00:00.000Z'.length) }
   }
-  const time = Math.floor(ms - day * dayMs)
-  const part = (unitMs: number) => twoDigits[Math.floor(time / unitMs) % 60] ?? ''
-  const fraction = String(time % 1_000).padStart(3, '0')
-  return `${latest.date}${part(3_600_000)}:${part(60_000)}:${part(1_000)}.${fraction}Z`
+  const time = ms - day * dayMs
+  const digit = (unitMs: number, base = 10) => zero + (((time / unitMs) | 0) % base)
+  // biome-ignore format: one line for each part of the time
+  return latest.date + String.fromCharCode(
+    digit(36_000_000), digit(3_600_000), colon,
+    digit(600_000, 6), digit(60_000), colon,
+    digit(10_000, 6), digit(1_000), dot,
+    digit(100), digit(10), digit(1), utc,
+  )
 }

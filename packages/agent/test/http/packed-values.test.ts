@@ -1,5 +1,5 @@
 import { openNativeStore } from '@hearsay/kv'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { apiOf } from '../fakes/api.ts'
 
 test.each([0, 256, 512, 513, 20_000])(
@@ -16,3 +16,17 @@ test.each([0, 256, 512, 513, 20_000])(
     }
   },
 )
+
+test('A real store hides a deleted key, and an expired one before it has removed it', async () => {
+  vi.useFakeTimers({ toFake: ['Date'] })
+  onTestFinished(() => void vi.useRealTimers())
+  await using store = await openNativeStore()
+  const { call } = apiOf({ store: store as never })
+  const statuses = () =>
+    Promise.all(['a', 'b', 'c'].map(async (key) => (await call('GET', `/v1/kv/${key}`)).status))
+  for (const path of ['a', 'b?ttl=1h', 'c']) await call('PUT', `/v1/kv/${path}`, { body: 'x' })
+  await store.delete('c')
+  expect(await statuses()).toEqual([200, 200, 404])
+  vi.setSystemTime(Date.now() + 3_600_000)
+  expect(await statuses()).toEqual([200, 404, 404])
+})

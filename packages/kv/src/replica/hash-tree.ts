@@ -30,12 +30,17 @@ export class HashTree {
     for (const writes of this.writes) yield* writes?.values() ?? []
   }
 
-  /** The previous write of its key must have been removed. */
-  add(write: Write): void {
+  /** @param before the write that its key has now. Removing that first would rebuild the leaf's Map. */
+  add(write: Write, before?: Write): void {
     const { leaf } = write
     const writes = this.writes[leaf] ?? new Map<string, Write>()
+    if (before === undefined) this.size++
+    else {
+      this.count(leaf, MODULUS - before.digest)
+      // The Map keeps its string, so a second one would only take memory.
+      write.key = before.key
+    }
     this.writes[leaf] = writes.set(write.key, write)
-    this.size++
     this.count(leaf, write.digest)
   }
 

@@ -143,6 +143,7 @@ export class ReplicaState {
   restore(write: Write, time: number): void {
     this.own(write)
     this.history.add(write.origin.id, write.number)
+    this.entries.add(write)
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
   }
@@ -289,6 +290,7 @@ export class ReplicaState {
   }
 
   private remove(write: Write): void {
+    this.entries.remove(write)
     this.release(write)
     if (write.hasValue) this.keys?.remove(write.key)
     this.save(write.key, undefined)
@@ -299,6 +301,7 @@ export class ReplicaState {
     const wasListed = current?.hasValue === true
     if (current !== undefined) this.release(current)
     this.history.add(write.origin.id, write.number)
+    this.entries.add(write, current)
     this.hold(write, time)
     if (wasListed && !write.hasValue) this.keys?.remove(write.key)
     if (!wasListed && write.hasValue) this.keys?.add(write.key)
@@ -309,7 +312,6 @@ export class ReplicaState {
   }
 
   private hold(write: Write, time: number): void {
-    this.entries.add(write)
     this.retention.add(write, time)
     write.isHeld = true
     this.count(write, cost(write), 1)
@@ -317,7 +319,6 @@ export class ReplicaState {
   }
 
   private release(write: Write): void {
-    this.entries.remove(write)
     this.retention.remove(write)
     write.isHeld = false
     this.count(write, -cost(write), -1)

@@ -45,7 +45,7 @@ const IS_HELD = 1 << 29
 
 /** A write of a key. It is the same on every replica, except that its value may be missing. */
 export class Write implements WriteFields, Stamp {
-  readonly key: string
+  key: string
   readonly ms: number
   origin: Origin
   readonly number: number
@@ -174,12 +174,20 @@ export function leafOf(key: string): number {
 
 /** The version that users see. Sorted as text, versions have the same order as the writes. */
 export function versionText({ ms, counter, origin }: Write): string {
-  return `${hex(ms / 2 ** 32)}${hex(ms >>> 16)}${hex(ms)}-${hex(counter)}-${origin.id}`
+  const high = ms / 2 ** 32
+  // One call is much faster than `toString(16)`, or than joining pieces.
+  // biome-ignore format: 16 bits on each line
+  return String.fromCharCode(
+    hex(high, 12), hex(high, 8), hex(high, 4), hex(high, 0),
+    hex(ms, 28), hex(ms, 24), hex(ms, 20), hex(ms, 16),
+    hex(ms, 12), hex(ms, 8), hex(ms, 4), hex(ms, 0), DASH,
+    hex(counter, 12), hex(counter, 8), hex(counter, 4), hex(counter, 0), DASH,
+  ) + origin.id
 }
 
-const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
+const DASH = 0x2d
 
-/** The lowest 16 bits in four digits. A table is much faster than `toString(16)`. */
-function hex(value: number): string {
-  return HEX[(value >>> 8) & 0xff] + HEX[value & 0xff]
+/** The character code of the hexadecimal digit that begins at this bit. */
+function hex(value: number, bit: number): number {
+  return '0123456789abcdef'.charCodeAt((value >>> bit) & 0xf)
 }

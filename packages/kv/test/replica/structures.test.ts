@@ -117,6 +117,14 @@ describe('the hash tree', () => {
     )
   })
 
+  it('keeps nothing of a write that was replaced', () => {
+    const [tree, before, after] = [new HashTree(), write('k', 1), write('k', 2)]
+    tree.add(before)
+    tree.add(after, before)
+    expect([...tree.values()]).toEqual([after])
+    expect([tree.size, tree.total]).toEqual([1, after.digest])
+  })
+
   it('spreads keys over its leaves', () => {
     const leaves = new Set(Array.from({ length: 4_096 }, (_none, at) => write(`user/${at}`).leaf))
     expect(leaves.size).toBeGreaterThan(2_300)

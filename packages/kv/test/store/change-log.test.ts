@@ -30,6 +30,14 @@ describe('the log of changes', () => {
     expect(log.place('a-1')).toBe(1)
   })
 
+  it('has exactly the last changes after it was full twice', () => {
+    const log = new ChangeLog('a')
+    const keys = Array.from({ length: 2.5 * kvLimits.changes }, (_, number) => `${number}`)
+    for (const key of keys) log.append({ ...put(0), key })
+    const read = Array.from({ length: 2 * keys.length }, (_, number) => log.at(number)?.key ?? [])
+    expect(read.flat()).toEqual(keys.slice(-kvLimits.changes))
+  })
+
   it('wakes only the watchers of the changed key, and none that has gone', () => {
     const log = new ChangeLog('a')
     const woken: string[] = []
