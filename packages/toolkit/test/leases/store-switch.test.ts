@@ -394,15 +394,31 @@ describe('a process that joins with a coordinator', () => {
     expect(recoveriesOf(newcomer)).toHaveLength(warnings)
   })
 
-  it('waits for the whole of a longer lease that a split hides', async () => {
+  it.each([0, 2])('waits out a longer lease behind a split (%i replaced)', async (replaced) => {
     const { world } = await deploy(0)
     const holder = world.start({ minimum: 2, leaseMs: 60_000 })
     const options = { minimum: 2, coordinator: world.coordinator() }
-    const [newcomer] = [1, 2].map(() => world.start(options))
+    const others = [1, 2].map(() => world.start(options))
     await world.advance(10_000)
     const lease = await world.during(hold(holder))
-    world.partition([holder])
-    expect(await takeOver(newcomer, lease, 90_000)).toBe('alone')
+    world.drop((from, to) => from === holder || to === holder)
+    await world.advance(12_000)
+    for (const each of others.slice(0, replaced)) {
+      others.push(await world.join(options))
+      await each.stop()
+    }
+    expect(lease.signal.aborted).toBe(false)
+    expect(await takeOver(others.at(-1), lease, 90_000)).toBe('alone')
+  })
+
+  it('ends the switch although it keeps a lease for a process of version 0.2', async () => {
+    const { world, all } = await deploy(1)
+    const { node } = await world.join({ coordinator: world.coordinator() })
+    const { driver, backend } = node.use(Leasing)
+    vi.spyOn(driver.machine, 'owners', 'get').mockReturnValue([backend.newHolder()])
+    await all[0].stop()
+    await world.advance(8_000)
+    expect(backend.involvesPeers).toBe(false)
   })
 
   it('does not win a claim that expired at the peers while its call waited', async () => {

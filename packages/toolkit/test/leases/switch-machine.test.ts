@@ -48,7 +48,11 @@ describe('in every state and with all facts, the switch', () => {
 
   it('never makes others wait merely because they make it wait', () => {
     const idle = steps.filter(
-      (each) => each.from === 'following' && !each.hasVoter && !each.hasUncopiedClaims,
+      (each) =>
+        each.from === 'following' &&
+        !each.hasVoter &&
+        !each.hasUncopiedClaims &&
+        !each.hasOrphanedLease,
     )
     expect(new Set(idle.map(({ reports }) => reports))).toEqual(new Set(['coordinator']))
   })

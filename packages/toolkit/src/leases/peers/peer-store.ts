@@ -16,7 +16,7 @@ import { halfOf } from './machine/epochs.ts'
 import type { LeaseOutcome, QuestionOptions, Ticket } from './machine/lease-client.ts'
 import type { Machine } from './machine/machine.ts'
 import type { OlderAcceptors } from './older-processes.ts'
-import { nameOf } from './protocol.ts'
+import { isProcessId, nameOf } from './protocol.ts'
 
 export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
 
@@ -73,7 +73,8 @@ export class PeerStore implements LeaseStore {
   /** Whether this acceptor knows a live lease of a process that gossip does not list. */
   get hasOrphanedLease(): boolean {
     const { driver } = this
-    return driver.machine.owners.some((id) => driver.statusOf(id) === 'absent')
+    // The leases of version 0.2 name no process, so they would always seem orphaned.
+    return driver.machine.owners.some((id) => isProcessId(id) && driver.statusOf(id) === 'absent')
   }
 
   /** Says why no decision is possible, even while nobody asks for one. */

@@ -53,6 +53,8 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
       // We may have gossiped `harmless` meanwhile, without counting these leases.
       throw new Error('A process without the coordinator has just joined.')
     }
+    // After a timeout, nothing would give a reservation back.
+    signal.throwIfAborted()
     let grants: (Grant | undefined)[] = []
     const giveBack = (): void => {
       for (const [index, each] of requests.entries()) if (!grants[index]) void peers.release(each)

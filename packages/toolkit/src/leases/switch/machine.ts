@@ -71,6 +71,9 @@ export const TRANSITIONS: readonly Transition[] = [
   ],
   // The timer lasts one of our leases, but the voter may have had a longer `leaseMs`.
   ['draining', (facts, timerRuns) => timerRuns || facts.hasOrphanedLease, 'draining'],
+  // The acceptors that saw that voter go may leave, and hand its lease over to this process.
+  ['copying', (facts) => facts.hasOrphanedLease, 'draining'],
+  ['following', (facts) => facts.hasOrphanedLease, 'draining'],
   // The coordinator would let a voter's claim be won again.
   ['any', (facts) => facts.hasUncopiedClaims, 'copying'],
   // The same, for a voter or a claim that only the other process knows.
