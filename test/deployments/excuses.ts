@@ -1,21 +1,6 @@
+import { EXCUSES, type Excuse } from './excuse-names.ts'
 import { type Fleet, isAlive, isReady, type Replica } from './fleet.ts'
 import { isFirewalled, isRefusing, type Outage, Outages } from './outages.ts'
-
-/** The rows of `docs/reference/guarantees.md` that promise less than "once", or than "kept". */
-export const ROWS = [
-  'a long split: once on each side',
-  'a majority of the acceptors is lost: a holder on each side',
-  'a majority of the acceptors is lost: a claim is forgotten',
-  'all processes are lost: a claim is forgotten',
-  'a holder is paused beyond its lease: aborted when it wakes',
-  'maps: all copies of a write crash',
-  'maps: a side whose processes all end loses its writes',
-  'maps: not handed over, with a warning',
-  'a newcomer goes on alone: it knows no claim of the others',
-  'the coordinator is removed: the claims that only it knows are lost',
-] as const
-
-export type Row = (typeof ROWS)[number]
 
 const RECOVERY_WARNING = 'A majority of the acceptors was lost'
 const HAND_OVER_WARNING = 'This process leaves with claims'
@@ -49,9 +34,10 @@ interface Recovery {
  * processes must really have been lost.
  */
 export class Excuses {
-  readonly used = new Map<Row, number>()
+  readonly used = new Map<Excuse, number>()
   readonly outages: Outages
   private readonly fleet: Fleet
+  private readonly occasions = new Set<string>()
   private readonly recoveries: Recovery[] = []
   /** The newcomers to a running cluster that reached nobody in time. */
   private readonly loners: Replica[] = []
@@ -94,16 +80,23 @@ export class Excuses {
     })
   }
 
-  /** Counts the row, if there is one, and returns whether there is. */
-  use(row: Row | undefined): boolean {
-    if (row === undefined) return false
-    this.used.set(row, (this.used.get(row) ?? 0) + 1)
-    this.fleet.log('', `EXCUSED: ${row}`)
+  /** Counts the excuse, if there is one, and returns whether there is. */
+  use(excuse: Excuse | undefined): boolean {
+    if (excuse === undefined) return false
+    this.used.set(excuse, (this.used.get(excuse) ?? 0) + 1)
+    this.fleet.log('', `EXCUSED ${excuse}: ${EXCUSES[excuse]}`)
     return true
   }
 
-  /** The row that lets both hold one lease now. */
-  forHolders(one: Replica, other: Replica): Row | undefined {
+  /** For a checker that sees the same thing again and again. */
+  useOnce(excuse: Excuse, occasion: string | number | bigint): void {
+    const key = `${excuse} ${occasion}`
+    if (!this.occasions.has(key)) this.use(excuse)
+    this.occasions.add(key)
+  }
+
+  /** The excuse that lets both hold one lease now. */
+  forHolders(one: Replica, other: Replica): Excuse | undefined {
     const { plan, now, replicas } = this.fleet
     const { open } = this.outages
     if (areStrict(one, other) || plan.minimum > 1 || open === undefined) return undefined
@@ -115,30 +108,30 @@ export class Excuses {
       open.separates(by, from, to, now, replicas) || hasJoinedOtherSide(by, from, to)
     const areApart = (by: Outage['cut']): boolean =>
       isApart(by, one, other) || isApart(by, other, one)
-    if (open.isLongSplit && areApart(open.cut)) return ROWS[0]
+    if (open.isLongSplit && areApart(open.cut)) return 'holdersInSplit'
     const hasRecovered = this.recoveries.some(({ outage }) => outage === open)
-    return hasRecovered && areApart(open.lost) ? ROWS[1] : undefined
+    return hasRecovered && areApart(open.lost) ? 'holdersAfterRecovery' : undefined
   }
 
-  /** The row that lets the second win a claim that the first has won. */
-  forClaim(first: Win, second: Win): Row | undefined {
+  /** The excuse that lets the second win a claim that the first has won. */
+  forClaim(first: Win, second: Win): Excuse | undefined {
     const { plan, replicas } = this.fleet
     if (areStrict(first.replica, second.replica)) return undefined
     const isLostWithCoordinator = ({ replica, isAtPeers }: Win): boolean =>
       replica.hasCoordinator &&
       !isAtPeers &&
       replicas.some((each) => !each.hasCoordinator && each.startedAt > replica.startedAt)
-    if (isLostWithCoordinator(first)) return ROWS[9]
+    if (isLostWithCoordinator(first)) return 'claimLostWithCoordinator'
     // The second asked sooner, and was blocked before it read the coordinator's answer.
     const { from, until } = second.replica.stall
     const wasReadLate = second.askedAt <= from && from <= first.askedAt && first.doneAt <= until
-    if (wasReadLate && isLostWithCoordinator(second)) return ROWS[9]
+    if (wasReadLate && isLostWithCoordinator(second)) return 'claimLostWithCoordinator'
     const separates = (outage: Outage, by: Outage['cut'], knower = first.replica): boolean =>
       first.askedAt <= outage.until &&
       outage.separates(by, knower, second.replica, second.askedAt, replicas)
     const isOnEachSide = (outage: Outage): boolean =>
       outage.isLongSplit && first.doneAt >= outage.from && separates(outage, outage.cut)
-    if (plan.minimum === 1 && this.outages.all.some(isOnEachSide)) return ROWS[0]
+    if (plan.minimum === 1 && this.outages.all.some(isOnEachSide)) return 'claimInSplit'
     // Only processes that were still joining have outlived the split, and none had the claim.
     const isNeverCopied = (outage: Outage): boolean =>
       outage.isLongSplit &&
@@ -149,20 +142,21 @@ export class Excuses {
           since > outage.from ||
           outage.survivors.every((each) => outage.cut.hasEither(knower, each)),
       )
-    if (plan.minimum === 1 && this.outages.all.some(isNeverCopied)) return ROWS[0]
+    if (plan.minimum === 1 && this.outages.all.some(isNeverCopied)) return 'claimInSplit'
     const isWithOneOf = (outage: Outage, newcomers: Iterable<Replica>): boolean =>
       outage.isLongSplit &&
       [...first.knownSince.keys()].some((knower) => separates(outage, outage.cut, knower)) &&
       [...newcomers].some((each) => outage.isBeside(outage.cut, each, second.replica))
     const isSplitOff = (outage: Outage): boolean => isWithOneOf(outage, outage.splitOff)
-    if (plan.minimum === 1 && this.outages.all.some(isSplitOff)) return ROWS[0]
-    if (this.outages.all.some((outage) => isWithOneOf(outage, this.loners))) return ROWS[8]
+    if (plan.minimum === 1 && this.outages.all.some(isSplitOff)) return 'claimInSplit'
+    if (this.outages.all.some((outage) => isWithOneOf(outage, this.loners)))
+      return 'claimByLoneNewcomer'
     // The cut may end so shortly before the newcomer gives up that it does not try again.
     const isUnmet =
       this.loners.includes(second.replica) && this.clusterOf(second.replica).size === 1
     const wasCut = ({ cut }: Outage): boolean => cut.hasEither(first.replica, second.replica)
-    if (isUnmet && this.outages.all.some(wasCut)) return ROWS[8]
-    if (this.isWalledOff(first, second)) return ROWS[8]
+    if (isUnmet && this.outages.all.some(wasCut)) return 'claimByLoneNewcomer'
+    if (this.isWalledOff(first, second)) return 'claimByLoneNewcomer'
     // It has warned that it leaves without handing over, though it may not have ended yet.
     const hasGivenUp = (knower: Replica): boolean =>
       this.recoveries.some(({ by }) => by === knower) &&
@@ -181,26 +175,26 @@ export class Excuses {
         ([knower, since]) =>
           (since > recovery.at && knower !== first.replica) || isLostTo(recovery, knower),
       )
-    if (this.recoveries.some(hasMissedAllThatKnew)) return ROWS[2]
-    return this.wereAllLost(first.askedAt) ? ROWS[3] : undefined
+    if (this.recoveries.some(hasMissedAllThatKnew)) return 'claimAfterRecovery'
+    return this.wereAllLost(first.askedAt) ? 'claimAfterTotalLoss' : undefined
   }
 
-  /** Whether a process may know nothing of a token that was granted at that time. */
-  mayBeUnheardOf(grantedAt: number): boolean {
+  /** The excuse that lets a process know nothing of a token that was granted at that time. */
+  forToken(grantedAt: number): Excuse | undefined {
     const isSplit = ({ isLongSplit, until }: Outage): boolean => isLongSplit && until >= grantedAt
     const isLater = ({ at, outage }: Recovery): boolean => (outage?.until ?? at) >= grantedAt
-    return (
-      this.outages.all.some(isSplit) || this.recoveries.some(isLater) || this.wereAllLost(grantedAt)
-    )
+    if (this.outages.all.some(isSplit)) return 'tokenInSplit'
+    if (this.recoveries.some(isLater)) return 'tokenAfterRecovery'
+    return this.wereAllLost(grantedAt) ? 'tokenAfterTotalLoss' : undefined
   }
 
-  /** The row that lets a write to a map be lost although one other process had confirmed it. */
-  forWrite({ replica, askedAt, doneAt }: Deed): Row | undefined {
+  /** The excuse that lets a write to a map be lost although one other process had confirmed it. */
+  forWrite({ replica, askedAt, doneAt }: Deed): Excuse | undefined {
     const { replicas, now } = this.fleet
     const crashes = replicas.filter((each) => each.state === 'crashed' && each.endedAt >= askedAt)
     const hasCrashed = !isAlive(replica) && crashes.length >= (crashes.includes(replica) ? 2 : 1)
     if (this.wereAllLost(askedAt) || (hasCrashed && this.mayBeOnlyCopies(crashes, doneAt))) {
-      return ROWS[5]
+      return 'writeLostWithCopies'
     }
     const isCutOff = (outage: Outage, survivor: Replica): boolean =>
       (outage.isLongSplit && outage.separates(outage.cut, replica, survivor, now, replicas)) ||
@@ -210,7 +204,7 @@ export class Excuses {
       askedAt <= outage.until &&
       !isAlive(replica) &&
       outage.survivors.every((each) => isCutOff(outage, each))
-    return this.outages.all.some(hasSideEnded) ? ROWS[6] : undefined
+    return this.outages.all.some(hasSideEnded) ? 'writeLostWithSide' : undefined
   }
 
   wereAllLost(since: number): boolean {

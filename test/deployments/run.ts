@@ -1,9 +1,10 @@
 import { Generator } from '@hearsay/virtual'
+import type { Counts } from './ceilings.ts'
 import { changes, coldStart, coordinatorChanges, hostChanges } from './changes.ts'
 import { checkers } from './checkers/all.ts'
 import type { Checker } from './checkers/checker.ts'
 import { drawPlan } from './draw-plan.ts'
-import { Excuses, type Row } from './excuses.ts'
+import { Excuses } from './excuses.ts'
 import { injectFault } from './faults.ts'
 import { Fleet } from './fleet.ts'
 import { TICK_MS } from './outages.ts'
@@ -20,8 +21,7 @@ const LONGEST_RUN_MS = 1_500_000
 export interface Outcome {
   /** The first violation that each checker found. */
   readonly violations: readonly string[]
-  /** How often each row of the guarantees has excused something. */
-  readonly excuses: readonly (readonly [row: Row, count: number])[]
+  readonly excuses: Counts
   readonly trace: readonly string[]
 }
 

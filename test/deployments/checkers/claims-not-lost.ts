@@ -16,7 +16,7 @@ interface Call {
 
 /** Somebody wins each claim. If all give up, there is a warning: no job is skipped in silence. */
 export function claimsNotLost(context: Context): Checker {
-  const { fleet } = context
+  const { fleet, excuses } = context
   const jobs = new Map<number, Call[]>()
   const warnedAt = new Map<Replica, number>()
   fleet.on('warning', (replica, text) => {
@@ -43,9 +43,18 @@ export function claimsNotLost(context: Context): Checker {
     replica.process.runtime.clock.after(delayMs, () => attach(replica))
   }
 
+  const countExcuse = (job: number, calls: readonly Call[]): void => {
+    const results = calls.map(({ result }) => result)
+    if (results.includes('won')) return
+    excuses.useOnce(results.includes('gave up') ? 'claimGivenUp' : 'claimOfCrashedCaller', job)
+  }
+
   const unsettled = (): string | undefined => {
     for (const [job, calls] of jobs) {
-      if (calls.some(isAccountedFor) && !calls.some(isWaiting)) continue
+      if (calls.some(isAccountedFor) && !calls.some(isWaiting)) {
+        countExcuse(job, calls)
+        continue
+      }
       const results = calls.map(({ replica, result }) => `${replica.id} ${result ?? 'waits'}`)
       return `the job of second ${(job * JOB_INTERVAL_MS) / 1_000} is lost or open: ${results.join(', ')}`
     }

@@ -8,7 +8,7 @@ const ROUND_TRIPS = 10
  * After a crash, a power loss or a split with `minimum`, the singleton moves in the promised time.
  * It does not keep going to a process that keeps crashing.
  */
-export function failover({ fleet, fail }: Context): Checker {
+export function failover({ fleet, excuses, fail }: Context): Checker {
   const runs: { readonly replica: Replica; readonly signal: AbortSignal }[] = []
   fleet.on('singleton', (replica, signal) => runs.push({ replica, signal }))
   fleet.on('failover', (gone, promisedMs) => {
@@ -18,20 +18,18 @@ export function failover({ fleet, fail }: Context): Checker {
     if (holder !== undefined && !gone.includes(holder.replica)) return
     const { troubles } = fleet
     fleet.world.after(withinMs, () => {
-      if (
-        troubles.length > 1 ||
-        runs.slice(before).some(({ replica }) => !gone.includes(replica))
-      ) {
-        return
-      }
-      fail(`the singleton did not move from ${ids(gone)} within ${withinMs} ms`)
+      if (runs.slice(before).some(({ replica }) => !gone.includes(replica))) return
+      if (troubles.length > 1) excuses.use('failoverInFaults')
+      else fail(`the singleton did not move from ${ids(gone)} within ${withinMs} ms`)
     })
   })
   fleet.on('looped', (restarts) => {
     const { episode, running, plan } = fleet
-    if (episode.faults.length > 0 || running.length < Math.max(2, plan.minimum)) return
     const chosen = restarts.filter((each) => runs.some(({ replica }) => replica === each))
-    if (chosen.length > 1) fail(`the singleton went to ${ids(chosen)} of a crash loop`)
+    if (chosen.length <= 1) return
+    const hasTooFew = running.length < Math.max(2, plan.minimum)
+    if (episode.faults.length > 0 || hasTooFew) excuses.use('crashLoopChosen')
+    else fail(`the singleton went to ${ids(chosen)} of a crash loop`)
   })
   return {}
 }

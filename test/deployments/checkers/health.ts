@@ -14,6 +14,8 @@ const ALERT_MS = 60_000
  */
 export function health({ fleet, excuses, fail }: Context): Checker {
   let portsOpenAt = 0
+  /** When a process last had no way to notice closed ports. */
+  let hiddenAt = 0
   const healthyAt = new Map<Replica, number>()
 
   const attach = (replica: Replica): void => {
@@ -53,12 +55,16 @@ export function health({ fleet, excuses, fail }: Context): Checker {
       closed.some(({ process }) => process.name === name)
     const isAlone = ({ cluster, state }: Replica): boolean =>
       mayBeAlone && state !== 'starting' && cluster.members.filter(isClosed).length <= 1
-    if (closed.length < 2 || closed.some(isAlone)) portsOpenAt = now
+    if (closed.length < 2) portsOpenAt = now
+    if (closed.length < 2 || closed.some(isAlone)) hiddenAt = now
     if (now - portsOpenAt < NOTICE_MS) return
     // A blocked process would not answer on an open port either.
-    const awake = closed.filter(({ stall }) => stall.until < portsOpenAt)
-    const unaware = awake.find((each) => awake.length > 1 && statusOf(each) === 'healthy')
-    if (unaware) fail(`${unaware.id} is healthy although the link ports are closed`)
+    const awake = closed.filter(({ stall }) => stall.until < hiddenAt)
+    const isUnaware = (each: Replica): boolean => statusOf(each) === 'healthy'
+    const unaware = awake.find(isUnaware)
+    if (unaware && awake.length > 1 && now - hiddenAt >= NOTICE_MS) {
+      fail(`${unaware.id} is healthy although the link ports are closed`)
+    } else if (closed.some(isUnaware)) excuses.useOnce('closedPortsUnnoticed', portsOpenAt)
   }
 
   const unsettled = (): string | undefined => {

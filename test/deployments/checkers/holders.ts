@@ -1,5 +1,6 @@
 import type { Lease } from '../../../packages/toolkit/src/index.ts'
 import { Leasing } from '../../../packages/toolkit/src/leases/leasing.ts'
+import type { Excuse } from '../excuse-names.ts'
 import { isAlive, type Replica } from '../fleet.ts'
 import { DEFAULT_LEASE_MS } from '../plan.ts'
 import type { Context } from './checker.ts'
@@ -39,6 +40,7 @@ export class Holders {
   private readonly holders = new Set<Holder>()
   private readonly tokens: Tokens
   private heldAt = 0
+  private catchingUpAt = 0
   /** The last holder that exited, and when its lease would have run out. */
   private exiting: { readonly replica: Replica; readonly deadline: number } | undefined
 
@@ -69,12 +71,14 @@ export class Holders {
 
   /** Holds the lease until the signal aborts or the time is over. Returns whether it was lost. */
   async hold(replica: Replica, { signal, token }: Lease, durationMs = Infinity): Promise<boolean> {
-    const { fleet } = this.context
+    const { fleet, excuses } = this.context
     const { clock } = replica.process.runtime
     const holder = { replica, signal, token, isEnding: false, excused: new Set<Holder>() }
     fleet.log(replica.id, `takes the ${this.name} with ${token}`)
     this.tokens.add(holder)
     for (const former of this.holders) this.checkAtWaking(former)
+    const isBesideEnding = [...this.holders].some((each) => each.isEnding && isAlive(each.replica))
+    if (isBesideEnding && fleet.troubles.length > 0) excuses.use('holderEndingInFault')
     this.checkAfterExit(replica)
     this.holders.add(holder)
     this.check()
@@ -100,10 +104,10 @@ export class Holders {
         fail(`${one.replica.id} holds the ${this.name}, which the coordinator has freed`)
       }
       for (const other of active.slice(index + 1)) {
-        const row = excuses.forHolders(one.replica, other.replica)
-        if (row === undefined) {
+        const excuse = excuses.forHolders(one.replica, other.replica)
+        if (excuse === undefined) {
           fail(`${one.replica.id} and ${other.replica.id} both hold the ${this.name}`)
-        } else if (!one.excused.has(other)) excuses.use(row)
+        } else if (!one.excused.has(other)) excuses.use(excuse)
         one.excused.add(other)
       }
     }
@@ -111,18 +115,21 @@ export class Holders {
 
   /** A process has the lease, although its work has yet to begin. */
   noteHeld(): void {
-    this.heldAt = this.context.fleet.now
+    this.catchingUpAt = this.context.fleet.now
   }
 
   /** The replica has wanted the lease since that time. */
   checkVacancy(replica: Replica, since: number): void {
-    const { fleet, fail } = this.context
+    const { fleet, excuses, fail } = this.context
     if ([...this.holders].some((each) => isAlive(each.replica))) this.heldAt = fleet.now
     const vacantMs = fleet.now - Math.max(since, this.heldAt, fleet.convergedAt)
     // A process that blocks while its grant is on the way has the lease without knowing it.
     const limitMs = longestWaitMs(fleet, replica) + fleet.extraLeaseMs
-    if (vacantMs <= limitMs || fleet.convergedAt === 0 || fleet.episode.change !== undefined) return
-    fail(`${replica.id} has waited ${Math.round(vacantMs)} ms for a free ${this.name}`)
+    if (vacantMs <= limitMs || fleet.convergedAt === 0) return
+    if (fleet.episode.change !== undefined) excuses.useOnce('vacantInChange', this.heldAt)
+    else if (fleet.now - this.catchingUpAt <= limitMs)
+      excuses.useOnce('vacantWhileCatchingUp', this.heldAt)
+    else fail(`${replica.id} has waited ${Math.round(vacantMs)} ms for a free ${this.name}`)
   }
 
   private noteExit(replica: Replica): void {
@@ -147,17 +154,23 @@ export class Holders {
     const { fleet, excuses } = this.context
     const stalledMs = replica.stall.until - fleet.now
     if (stalledMs < 0 || !isAlive(replica)) return
-    excuses.use('a holder is paused beyond its lease: aborted when it wakes')
+    excuses.use('holderPaused')
     fleet.world.after(stalledMs + 0.01, () => this.check())
   }
 
+  /** The excuse for a lost lease that needs no fault. */
+  private excuseForLoss(replica: Replica): Excuse | undefined {
+    const { plan, episode, running, convergedAt, now } = this.context.fleet
+    if (convergedAt === 0) return 'leaseLostAtColdStart'
+    const mayLackMinimum = episode.change !== undefined || running.length <= plan.minimum
+    if (plan.minimum > 1 && mayLackMinimum) return 'leaseLostBelowMinimum'
+    return now >= replica.leavingSince + DRAIN_MS ? 'leaseLostAfterDrain' : undefined
+  }
+
   private checkLoss(replica: Replica): void {
-    const { fleet, fail } = this.context
-    const { troubles, plan, episode, onlyBlocked } = fleet
-    // With too few processes, or before they have found each other, no lease is promised.
-    const mayLackMinimum = episode.change !== undefined || fleet.running.length <= plan.minimum
-    if (fleet.convergedAt === 0 || (plan.minimum > 1 && mayLackMinimum)) return
-    if (fleet.now >= replica.leavingSince + DRAIN_MS) return
+    const { fleet, excuses, fail } = this.context
+    const { troubles, onlyBlocked } = fleet
+    if (excuses.use(this.excuseForLoss(replica))) return
     const lost = `${replica.id} lost the ${this.name}`
     const [{ kind, victims, stepMs = Infinity } = { kind: 'none', victims: [] }] = troubles
     if (kind === 'none') fail(`${lost} without any fault`)
@@ -170,8 +183,10 @@ export class Holders {
       const hasLeftTooSoon = ({ leavingSince, endedAt }: Replica): boolean =>
         leavingSince >= fleet.convergedAt &&
         Math.min(endedAt, fleet.now) >= leavingSince + DRAIN_MS - 10_000
-      if (10_000 + 6 * stepMs > DRAIN_MS && fleet.replicas.some(hasLeftTooSoon)) return
-      if (stepMs <= longestMs) fail(`${lost} in steps of ${stepMs} ms`)
-    }
+      const isDrainShort = 10_000 + 6 * stepMs > DRAIN_MS && fleet.replicas.some(hasLeftTooSoon)
+      if (stepMs > longestMs) excuses.use('leaseLostInFault')
+      else if (isDrainShort) excuses.use('leaseLostToShortDrain')
+      else fail(`${lost} in steps of ${stepMs} ms`)
+    } else excuses.use('leaseLostInFault')
   }
 }

@@ -32,6 +32,7 @@ export function lockedWrites(context: Context): Checker {
       const read = map.get('last')?.[0]
       if (signal.aborted) return
       if (last && read !== last.count) fail(`${id} reads ${read} instead of ${last.count}`)
+      else if ((read ?? 0) !== count) excuses.use('staleReadUnderLock')
       const own = { count: ++count, at: fleet.now }
       last = own
       // After a lost lease there is no such promise.

@@ -9,7 +9,7 @@ const SAME_TIME_MS = 20
 
 /** One process holds a lock at a time, no waiter starves, and without faults none is overtaken. */
 export function locks(context: Context): Checker {
-  const { fleet, draws, fail } = context
+  const { fleet, excuses, draws, fail } = context
   const holders = new Holders(context, 'lock')
   const batches = new Holders(context, 'lock')
   const waiting = new Map<Replica, number>()
@@ -17,14 +17,13 @@ export function locks(context: Context): Checker {
 
   const checkOrder = (replica: Replica, askedAt: number): void => {
     const { troubles, episode, plan, convergedAt } = fleet
-    if (troubles.length > 0 || episode.change !== undefined || convergedAt === 0) return
     const latest = askedAt - SAME_TIME_MS - 2 * plan.roundTripMs
-    for (const [other, at] of waiting) {
-      if (other.state !== 'running' || at >= latest) continue
-      fail(
-        `${replica.id} overtook ${other.id}, which had asked ${Math.round(askedAt - at)} ms before`,
-      )
-    }
+    const overtaken = [...waiting].find(([{ state }, at]) => state === 'running' && at < latest)
+    if (overtaken === undefined) return
+    const [{ id }, at] = overtaken
+    if (troubles.length > 0) excuses.use('overtakenInFault')
+    else if (episode.change !== undefined || convergedAt === 0) excuses.use('overtakenInChange')
+    else fail(`${replica.id} overtook ${id}, which had asked ${Math.round(askedAt - at)} ms before`)
   }
 
   const lock = async (replica: Replica): Promise<void> => {

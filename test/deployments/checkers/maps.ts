@@ -44,8 +44,7 @@ export function maps(context: Context): Checker {
       const map = first.cluster.map('flags')
       for (const [key, write] of confirmed) {
         if (map.has(key) === write.isSet) continue
-        const warned =
-          write.askedAt < warnedAt ? 'maps: not handed over, with a warning' : undefined
+        const warned = write.askedAt < warnedAt ? 'writeNotHandedOver' : undefined
         if (excuses.use(warned ?? excuses.forWrite(write))) confirmed.delete(key)
         else return `the confirmed ${write.isSet ? 'write' : 'delete'} of "${key}" is lost`
       }

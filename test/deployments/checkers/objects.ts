@@ -1,4 +1,5 @@
 import type { HearsayError, Lease, ObjectLife } from '../../../packages/toolkit/src/index.ts'
+import type { Excuse } from '../excuse-names.ts'
 import { isAlive, type Replica } from '../fleet.ts'
 import type { Checker, Context } from './checker.ts'
 
@@ -88,9 +89,10 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
     for (const [index, one] of active.entries()) {
       const other = active.slice(index + 1).find(({ key }) => key === one.key)
       if (other === undefined) continue
-      const row = excuses.forHolders(one.replica, other.replica)
-      if (row === undefined) fail(`${one.key} is open at ${one.replica.id} and ${other.replica.id}`)
-      else if (excused.get(one) !== other) excuses.use(row)
+      const excuse = excuses.forHolders(one.replica, other.replica)
+      if (excuse === undefined)
+        fail(`${one.key} is open at ${one.replica.id} and ${other.replica.id}`)
+      else if (excused.get(one) !== other) excuses.use(excuse)
       excused.set(one, other)
     }
   }
@@ -157,8 +159,10 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
     for (const [number, of] of confirmed) {
       if (of.key !== key || moves.includes(number)) continue
       // A map ends with the last process.
-      if (kind.isInMap === true && excuses.wereAllLost(of.at)) confirmed.delete(number)
-      else fail(`${key} opened without confirmed call ${number}`)
+      if (kind.isInMap === true && excuses.wereAllLost(of.at)) {
+        excuses.useOnce('objectAfterTotalLoss', `${key} ${lease.token}`)
+        confirmed.delete(number)
+      } else fail(`${key} opened without confirmed call ${number}`)
     }
     await pause(replica, 20)
     await misbehave(kind, key)
@@ -178,13 +182,23 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
   /** The errors that the manual allows without a fault. */
   const isExpected = ({ code, cause }: HearsayError, { isFaulty }: Kind, deed: Deed): boolean => {
     const isBroken = (cause as { code?: string } | undefined)?.code === 'BROKEN'
-    // Below the minimum, and for a lease afterwards, no object opens. A relay waits for one, and
-    // its own object may have to close meanwhile.
-    const hasWaited = code === 'ERR_TIMEOUT' || (code === 'ERR_ABORTED' && deed === 'relay')
-    if (hasWaited && fleet.fewestReady < fleet.plan.minimum) return true
     if (isFaulty === true) return isBroken || (deed === 'hang' && code === 'ERR_LEASE_LOST')
     if (deed === 'deaf poll') return code === 'ERR_ABORTED' || code === 'ERR_TIMEOUT'
     return deed === 'throw' && isBroken
+  }
+
+  const excuseForError = (
+    { code }: HearsayError,
+    deed: Deed,
+    hungMs: number,
+  ): Excuse | undefined => {
+    if (fleet.convergedAt === 0 || fleet.troubles.length > 0) return 'objectCallInFault'
+    // Below the minimum, and for a lease afterwards, no object opens. A relay waits for one, and
+    // its own object may have to close meanwhile.
+    const hasWaited = code === 'ERR_TIMEOUT' || (code === 'ERR_ABORTED' && deed === 'relay')
+    if (lacksPeers() || (hasWaited && fleet.fewestReady < fleet.plan.minimum))
+      return 'objectBelowMinimum'
+    return code === 'ERR_TIMEOUT' && hungMs >= HELD_UP_MS ? 'objectHeldUp' : undefined
   }
 
   const call = async (replica: Replica, type: string, id: string): Promise<void> => {
@@ -199,13 +213,16 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
       if (isGraceful() && kind.isFaulty !== true)
         confirmed.set(number, { key: `${type} ${id}`, at: fleet.now })
     } catch (error) {
-      const { code, mayHaveRun, message } = error as HearsayError
+      const { mayHaveRun, message } = error as HearsayError
       if (mayHaveRun !== true) denied.add(number)
       if (mayHaveRun !== true && ran.has(number)) fail(`call ${number} ran, but: ${message}`)
       const hungMs = (hangsOf(`${type} ${id}`) - hangsBefore) * STUCK_MS
-      const wasHeldUp = code === 'ERR_TIMEOUT' && hungMs >= HELD_UP_MS
-      const isWrong = isGraceful() && !wasHeldUp && !isExpected(error as HearsayError, kind, deed)
-      if (isWrong && replica.state === 'running') fail(`${deed} at ${replica.id}: ${message}`)
+      if (replica.state === 'running' && !isExpected(error as HearsayError, kind, deed)) {
+        const excuse = excuseForError(error as HearsayError, deed, hungMs)
+        if (excuse === undefined) fail(`${deed} at ${replica.id}: ${message}`)
+        // One long outage fails hundreds of calls, so each caller counts once for each object.
+        else excuses.useOnce(excuse, `${replica.id} ${type} ${id}`)
+      }
     }
     pending.delete(number)
   }

@@ -43,6 +43,7 @@ export function reserves(context: Context) {
     const { allowed } = await limiterAt(replica, trial).take(trial.key)
     // The manual lets a process count alone while the owner does not answer.
     if (allowed && limiters.stats().fallbacks === fallbacks) trial.allowed++
+    else if (allowed) excuses.use('reserveCountedAlone')
     return allowed
   }
 
@@ -58,6 +59,7 @@ export function reserves(context: Context) {
   const expectAtMost = async (trial: Trial, most: number): Promise<void> => {
     for (let round = 0; round <= most && (await takeEverywhere(trial)); round++);
     if (trial.allowed > most) fail(`"${trial.key}" was allowed ${trial.allowed} times of ${most}`)
+    else if (trial.allowed > limit) excuses.use('reserveLostInCrash')
   }
 
   /** The client stays with one process until it is refused, and then tries all. */

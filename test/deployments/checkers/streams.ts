@@ -15,7 +15,7 @@ interface Started {
 }
 
 /** A reader gets exactly the chunks after its cursor, or an error in time. Only a fault causes one. */
-export function streams({ fleet, draws, fail }: Context): Checker {
+export function streams({ fleet, excuses, draws, fail }: Context): Checker {
   const started: Started[] = []
   const readers = new Set<{ readonly replica: Replica; readonly id: string; heardAt: number }>()
   /** Streams from before this may be gone: there was a fault, or no process to take them. */
@@ -46,7 +46,9 @@ export function streams({ fleet, draws, fail }: Context): Checker {
     const reader = { replica, id, heardAt: fleet.now }
     const missed = (why: string): void => {
       const isPromised = at > safeSince && fleet.troubles.length === 0
-      if (isPromised && replica.state === 'running') fail(`${replica.id} reads ${id}: ${why}`)
+      if (replica.state !== 'running') return
+      if (isPromised) fail(`${replica.id} reads ${id}: ${why}`)
+      else excuses.use('streamMissed')
     }
     readers.add(reader)
     try {
@@ -91,11 +93,11 @@ export function streams({ fleet, draws, fail }: Context): Checker {
       // A producer that works in long steps is slow, not gone.
       const slow = troubles.flatMap(({ stepMs = 0, victims }) => (stepMs > 2_500 ? victims : []))
       for (const { replica, id, heardAt } of readers) {
-        const stalls = [replica, ...slow].map(({ stall }) => stall.until)
-        const silentMs = now - Math.max(heardAt, ...stalls)
-        if (replica.state === 'running' && silentMs > LONGEST_SILENCE_MS) {
-          fail(`${replica.id} hangs in ${id}`)
-        }
+        const isLongAgo = (at: number): boolean => now - at > LONGEST_SILENCE_MS
+        if (replica.state !== 'running' || !isLongAgo(Math.max(heardAt, replica.stall.until)))
+          continue
+        if (slow.every(({ stall }) => isLongAgo(stall.until))) fail(`${replica.id} hangs in ${id}`)
+        else excuses.useOnce('streamOfSlowProducer', id)
       }
     },
   }

@@ -35,17 +35,27 @@ export class Tokens {
         ({ state, endedAt, endedInFault }) =>
           state === 'left' && endedInFault && endedAt >= given.at,
       )
-    const higher = this.above({ replica, token: token - 1n })
+    const all = this.grants.filter((each) => each.token >= token)
+    const higher = all.filter((each) => this.areComparable(each.replica, replica))
     const last = higher.at(-1)
-    const isExcused = !last || excuses.mayBeUnheardOf(last.at) || isNotHandedOver(last)
-    const rival = isExcused ? higher.find((each) => areStrict(each.replica, replica)) : last
+    const excuse =
+      last &&
+      (excuses.forToken(last.at) ?? (isNotHandedOver(last) ? 'tokenNotHandedOver' : undefined))
+    const rival =
+      excuse === undefined ? last : higher.find((each) => areStrict(each.replica, replica))
     if (rival) fail(`${replica.id} gets the ${this.name} with ${token} after ${rival.token}`)
+    else if (all.length > 0) excuses.use(excuse ?? 'tokenOfOtherStore')
     this.grants.push({ replica, token, at: fleet.now, lineage })
   }
 
   /** Once the cluster has recovered, only a token whose holder has ended can be unknown. */
   outdated(holder: Grant): string | undefined {
-    const higher = this.above(holder).findLast((each) => isAlive(each.replica))
+    const above = this.grants.filter(
+      ({ token, replica }) => token > holder.token && this.areComparable(replica, holder.replica),
+    )
+    const higher = above.findLast((each) => isAlive(each.replica))
+    if (!higher && above.length > 0)
+      this.context.excuses.useOnce('tokenOfEndedHolder', holder.token)
     return (
       higher &&
       `${holder.replica.id} holds the ${this.name} with ${holder.token}, below the ${higher.token} of ${higher.replica.id}`
@@ -53,13 +63,10 @@ export class Tokens {
   }
 
   /** The peers' tokens follow their wall clocks, so they compare with a coordinator's if those are right. */
-  private above({ replica, token }: Grant): Given[] {
+  private areComparable(one: Replica, other: Replica): boolean {
     const { hasWrongClocks, episodes } = this.context.fleet.plan
     const areRight =
       !hasWrongClocks && !episodes.some(({ faults }) => faults.includes('clock jump'))
-    return this.grants.filter(
-      (each) =>
-        each.token > token && (areRight || each.replica.hasCoordinator === replica.hasCoordinator),
-    )
+    return areRight || one.hasCoordinator === other.hasCoordinator
   }
 }

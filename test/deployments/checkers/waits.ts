@@ -26,7 +26,7 @@ export function longestWaitMs(fleet: Fleet, caller: Replica): number {
 
 /** A claim or a free lock is decided soon, also while one other process is blocked or cut off. */
 export function waits(context: Context): Checker {
-  const { fleet, draws, fail } = context
+  const { fleet, excuses, draws, fail } = context
   let count = 0
 
   const call = async (replica: Replica): Promise<void> => {
@@ -39,9 +39,11 @@ export function waits(context: Context): Checker {
     await (isClaim ? cluster.claim(name, { ttlMs: 100_000 }) : cluster.lock(name, () => undefined))
     const tookMs = Math.round(fleet.now - askedAt)
     if (replica.state !== 'running' || troubles !== fleet.troubles) return
+    const waitedMs = tookMs - ROUND_TRIPS * fleet.plan.roundTripMs
     if (tookMs > longestWaitMs(fleet, replica)) {
       fail(`a ${isClaim ? 'claim' : 'free lock'} at ${id} took ${tookMs} ms`)
-    }
+    } else if (troubles.length === 0 && waitedMs > CALM_MS) excuses.use('slowWithTooFew')
+    else if (waitedMs > BLOCKED_MS) excuses.use('slowInFault')
   }
 
   const failed = allowing(context, 'ERR_LEASE_LOST', 'ERR_CLOSED')
