@@ -40,10 +40,18 @@ async function holding(url: string) {
   return { leases, lease, acquire, client, expire }
 }
 
+async function age(app: string, durationMs: number) {
+  for (const table of ['hearsay_claims', 'hearsay_leases']) {
+    const text = `UPDATE ${table} SET expires_at = expires_at - $2 * interval '1 ms' WHERE app = $1`
+    await sql(server.url, text, app, durationMs)
+  }
+}
+
 describe.each(ways)('PostgreSQL %s', (way) => {
   const url = (database?: string, login?: string) => urlAt(ports[way], database, login)
 
-  conforms(() => postgres(url(), { leaseMs: 5_000 }))
+  // No stall outlasts these leases. postgres-servers.suite.ts lets short ones really expire.
+  conforms(() => postgres(url(), { leaseMs: 300_000 }), 0, age)
 
   it.each([
     ['read committed', undefined],

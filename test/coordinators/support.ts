@@ -36,13 +36,19 @@ export async function firstClaim(coordinator: Coordinator) {
   return (await connect(coordinator)).leases.claim(job, never())
 }
 
-export function conforms(coordinator: () => Coordinator, slackMs = 0) {
+/** @param age makes an application's claims and leases older, in place of a real wait */
+export function conforms(
+  coordinator: () => Coordinator,
+  slackMs = 0,
+  age?: (app: string, durationMs: number) => Promise<unknown>,
+) {
   const checks = builtInStoreChecks(async () => {
     const context = { app: unique(), warn: console.warn }
     const connections = await Promise.all([1, 2, 3].map(() => coordinator().connect(context)))
     return {
       stores: connections.map(({ leases }) => leases),
       slackMs,
+      advance: age && ((durationMs) => age(context.app, durationMs)),
       close: () => Promise.all(connections.map((each) => each.close())),
     }
   })

@@ -2,7 +2,9 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster, Coordinator } from 'hearsay'
 import { it } from 'vitest'
+import { internalsOf } from '../../packages/toolkit/src/adapters/support/internals.ts'
 import { startOnNodejs } from '../../packages/toolkit/src/start-on-nodejs.ts'
+import { until } from '../support/until.ts'
 import { promises, type Setting } from './promises.ts'
 
 /** Fails the calls for claims and leases while `isCut` says so. */
@@ -20,6 +22,14 @@ function cuttable(engine: Coordinator, isCut: () => boolean): Coordinator {
     return { ...connection, leases }
   }
   return { name: engine.name, connect }
+}
+
+/** On a coordinator, the processes announce their places in a lock's queue in the member state. */
+const untilQueued: Setting['untilQueued'] = (lock, caller, other) => {
+  const { state } = internalsOf(other).node
+  const lastPlaceOf = ({ self }: Cluster) =>
+    state.get(self.name, `lock-last:${lock}`) ?? state.get(self.name, `lock:${lock}`) ?? 0
+  return until('the call has its place', () => lastPlaceOf(caller) > lastPlaceOf(other))
 }
 
 /** Runs the table with real members in this process. The engine must not have a `leaseMs` of its own. */
@@ -47,7 +57,7 @@ export function keepsPromises(engine: () => Coordinator) {
         return () => void cut.delete(cluster)
       }
       try {
-        await check({ start, sleep, cutOff })
+        await check({ start, sleep, untilQueued, cutOff })
       } finally {
         cut.clear()
         await Promise.all(all.map((each) => each.leave()))

@@ -8,6 +8,8 @@ export interface Setting {
   /** Starts the processes one after the other, and waits until they know each other. */
   start(count: number, options?: JoinClusterOptions): Promise<Cluster[]>
   sleep(durationMs: number): Promise<unknown>
+  /** Waits until `other` would queue behind the calls that `caller` has made for this lock. */
+  untilQueued(lock: string, caller: Cluster, other: Cluster): Promise<unknown>
   /** Keeps the process from reaching the store, and returns how to end that. */
   cutOff(cluster: Cluster): () => void
 }
@@ -115,15 +117,18 @@ export const promises: Record<string, (setting: Setting) => Promise<void>> = {
       expect(tokens.every((token, index) => index === 0 || token > tokens[index - 1])).toBe(true)
     },
 
-  'a lock serves its callers in order, also several of one process': async ({ start, sleep }) => {
+  'a lock serves its callers in order, also several of one process': async ({
+    start,
+    untilQueued,
+  }) => {
     const [a, b] = await start(2)
     const { release } = await hold(a)
     const order: string[] = []
     const calls = []
     for (const name of ['a2', 'a3', 'b4', 'a5', 'b6']) {
-      calls.push((name.startsWith('a') ? a : b).lock('x', () => order.push(name)))
-      // In steps, since after a stall one timer would fire before the other process has read the news.
-      for (let step = 0; step < 10; step++) await sleep(50)
+      const [caller, other] = name.startsWith('a') ? [a, b] : [b, a]
+      calls.push(caller.lock('x', () => order.push(name)))
+      await untilQueued('x', caller, other)
     }
     await Promise.all([release(), ...calls])
     expect(order).toEqual(['a2', 'a3', 'b4', 'a5', 'b6'])

@@ -55,6 +55,7 @@ export function settingIn(world: Deployment, store: string, state = idle): Virtu
       return all.map(({ cluster }) => cluster)
     },
     sleep: (durationMs) => world.advance(durationMs),
+    untilQueued: () => world.advance(500),
     cutOff: (cluster) => {
       const process = processOf(cluster)
       return coordinator === undefined ? cutLinks(process) : coordinator.cut([process.runtime])

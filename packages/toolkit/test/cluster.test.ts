@@ -239,6 +239,8 @@ describe.concurrent('a process that stops', () => {
 
   it.for(keys)(
     'is seen to leave however it ends, but for a crash; only then something may be missing: %s',
+    // A goodbye has a time limit, which nine processes that end beside nine others can miss.
+    { concurrent: false },
     async ([, key], { machine }) => {
       const shop = machine.checkout('shop')
       const stays = machine.start(shop, key)
