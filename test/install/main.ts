@@ -1,6 +1,6 @@
 // Installs every built package by the steps in its README, and the last commit from a git URL.
-//   npm run check -- build installing        the git URL, and only the toolkit with pnpm
-//   npm run check -- build installing-slow   the other packages, and npm
+//   npm run check -- build installing        the toolkit and the command, with pnpm
+//   npm run check -- build installing-slow   the other packages, npm, and the git URL
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
@@ -50,7 +50,7 @@ function tarballsInReadme(folder: string): string[] {
 for (const [installer, install] of Object.entries(installers)) {
   for (const folder of published) {
     const { name, bin } = manifest(folder)
-    if (isShort !== (name === 'hearsay' && installer === 'pnpm')) continue
+    if (isShort !== ((name === 'hearsay' || bin !== undefined) && installer === 'pnpm')) continue
     await test(`${name} installs with ${installer}`, async (context) => {
       const project = newProject()
       await run(project, [...install, ...tarballsInReadme(folder)])
@@ -84,8 +84,9 @@ await test('hearsay installs beside old hosts of adapters that are not used', as
   }
 })
 
+// npm installs and builds the whole checkout for it. root-manifest.test.ts is the quick check.
 await test('a git URL gives the toolkit, its subpaths and types, and the command', {
-  skip: !isShort,
+  skip: isShort,
 }, async (context) => {
   const project = newProject()
   await run(project, [...installers.npm, `git+${pathToFileURL(root).href}`, '@types/node@20'])

@@ -10,6 +10,7 @@ import {
   root,
   temporaryFolder,
 } from '../support/index.ts'
+import { IS_ALL } from '../support/variants.ts'
 import { clusterTest } from './support/cluster.ts'
 import { build } from './support/go.ts'
 import { bothWays } from './support/kinds.ts'
@@ -122,7 +123,7 @@ async function startPair(cluster, first, second) {
 }
 
 /** Each with the other, and two agents with each other. */
-const pairs = [...bothWays(['the Go example']), ['node', 'node']].map((pair) =>
+const pairs = [...bothWays(['the Go example']), ...(IS_ALL ? [['node', 'node']] : [])].map((pair) =>
   pair.map((kind) => (kind === 'node' ? 'a Node agent' : kind)),
 )
 pairs.push(['the Go example', 'the same in TypeScript'])

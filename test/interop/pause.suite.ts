@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { eventually } from '../support/index.ts'
 import { clusterTest } from './support/cluster.ts'
 import { suspicionMaxMs } from './support/formulas.ts'
-import { bothWays } from './support/kinds.ts'
+import { NEW_AND_OLD } from './support/kinds.ts'
 import { hasty, quick } from './support/settings.ts'
 
 const PAUSE_MS = 10_000
@@ -99,7 +99,7 @@ clusterTest(
   },
 )
 
-for (const [sleeper] of bothWays(['v0.7.0', 'v0.2.2']).filter(([kind]) => kind !== 'node')) {
+for (const sleeper of NEW_AND_OLD) {
   clusterTest(
     `a member of ${sleeper} that stood still for 10 s is declared dead, and back when it wakes`,
     async (cluster) => {

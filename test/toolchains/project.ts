@@ -2,6 +2,7 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { installNpm, root, run, temporaryFolder } from '../support/index.ts'
+import { IS_ALL } from '../support/variants.ts'
 
 const tools = [
   'close-with-grace@2',
@@ -9,9 +10,8 @@ const tools = [
   'crossws@0.4',
   'esbuild@0.28',
   'jest@30',
-  'nitropack@2',
   'vite@8',
-  'webpack@5',
+  ...(IS_ALL ? ['nitropack@2', 'webpack@5'] : []),
 ]
 const folders = ['toolkit', 'memberlist', 'kv', 'serf']
 

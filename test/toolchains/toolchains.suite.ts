@@ -3,6 +3,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { Process, run } from '../support/index.ts'
+import { slowIt, variants } from '../support/variants.ts'
 import { createProject, deploy, hosts, manifests } from './project.ts'
 
 const node = process.execPath
@@ -27,22 +28,24 @@ beforeAll(async () => {
 describe('every entry point works', () => {
   const works = `${entryPoints.length} entry points, heard hello`
 
-  it.for(['esbuild esm', 'esbuild esm production', 'esbuild cjs production', 'vite', 'webpack'])(
-    'bundled by %s',
-    async (words) => {
-      const bundler = words.split(' ')
-      const output = join(project, `built-${bundler.join('-')}`)
-      await inProject('bundle.js', output, hosts.join(), ...bundler)
-      const programs = readdirSync(output).filter((file) => file.startsWith('main.'))
-      expect(await run([node, ...programs], { cwd: deploy(output, hosts) })).toBe(works)
-      // The text of one error shows whether the modules and CommonJS were both taken.
-      const files = readdirSync(output).map((file) => readFileSync(join(output, file), 'utf8'))
-      const copies = files.join().split('joinCluster was called before').length - 1
-      expect(copies).toBeLessThanOrEqual(bundler.includes('production') ? 2 : 1)
-    },
-  )
+  it.for([
+    'esbuild esm',
+    'esbuild esm production',
+    'esbuild cjs production',
+    ...variants('vite', 'webpack'),
+  ])('bundled by %s', async (words) => {
+    const bundler = words.split(' ')
+    const output = join(project, `built-${bundler.join('-')}`)
+    await inProject('bundle.js', output, hosts.join(), ...bundler)
+    const programs = readdirSync(output).filter((file) => file.startsWith('main.'))
+    expect(await run([node, ...programs], { cwd: deploy(output, hosts) })).toBe(works)
+    // The text of one error shows whether the modules and CommonJS were both taken.
+    const files = readdirSync(output).map((file) => readFileSync(join(output, file), 'utf8'))
+    const copies = files.join().split('joinCluster was called before').length - 1
+    expect(copies).toBeLessThanOrEqual(bundler.includes('production') ? 2 : 1)
+  })
 
-  it("in Nitro's default build, which Nuxt uses", async () => {
+  slowIt("in Nitro's default build, which Nuxt uses", async () => {
     await inProject(tool('nitropack/dist/cli/index.mjs'), 'build')
     const env = { HOST: '127.0.0.1', PORT: '3000' }
     const cwd = deploy(join(project, '.output'))
