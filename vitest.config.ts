@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
 import { sources } from './scripts/typescript-hooks.mjs'
-import { long } from './test/long.ts'
+import { long, simulations } from './test/long.ts'
 
 const source = (path: string) => fileURLToPath(new URL(path, import.meta.url))
 
@@ -29,7 +29,7 @@ export default defineConfig({
         test: {
           name: 'together',
           include: ['packages/*/test/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: [...measuresMemory, ...long],
+          exclude: [...measuresMemory, ...long, ...simulations],
           // Most of what a file costs is loading what it tests: once for all of them. So each test
           // closes what it opens and undoes what it replaces.
           isolate: false,
@@ -40,6 +40,16 @@ export default defineConfig({
       {
         extends: true,
         test: { name: 'long', include: long, isolate: false, testTimeout: 120_000 },
+      },
+      {
+        extends: true,
+        test: {
+          name: 'simulations',
+          include: simulations,
+          isolate: false,
+          testTimeout: 1_800_000,
+          hookTimeout: 1_800_000,
+        },
       },
     ],
   },

@@ -2,14 +2,15 @@
 //   npm run check -- [--all] [--list] [NAME ...]
 // Most checks use the built packages, so name `build` too after a change. Nothing is tried twice.
 import { parseArgs } from 'node:util'
-import { IDLE, Runner, summarize } from './check/runner.ts'
-import { alone, lint, patient, prelude, sensitive, untimed } from './check/table.mjs'
+import { Runner, summarize } from './check/runner.ts'
+import { schedule } from './check/schedule.ts'
+import { table } from './check/table.mjs'
 
 const { values, positionals: names } = parseArgs({
   options: { all: { type: 'boolean' }, list: { type: 'boolean' }, run: { type: 'string' } },
   allowPositionals: true,
 })
-const checks = [...prelude.flat(), ...lint, ...sensitive, ...patient, ...untimed, ...alone]
+const checks = Object.values(table).flat()
 // A suite is named after its folder, and would never run if another check had that name.
 const twin = checks.find((one) => checks.find(({ name }) => name === one.name) !== one)
 if (twin !== undefined) throw new Error(`Two checks are called "${twin.name}". Rename one.`)
@@ -38,17 +39,8 @@ async function runChosen() {
   const hasSlow = chosen(checks.filter(({ isSlow }) => isSlow)).length > 0
   if (hasSlow) process.env.CHECK_TIMEOUT_MINUTES ??= '120'
   if (hasSlow || values.all) process.env.CHECK_ALL = '1'
-  for (const stage of [...prelude, lint].map(chosen)) {
-    await Promise.all([runner.drain(stage), runner.drain(stage)])
-  }
-  // The less a check minds waiting for the processor, the lower its priority.
-  const [waiting, computing] = [chosen(patient), chosen(untimed)]
-  await Promise.all([
-    runner.drain(chosen(sensitive)).then(() => runner.drain(waiting, 5)),
-    runner.drain(waiting, 5).then(() => runner.drain(computing, IDLE)),
-    runner.drain(computing, IDLE),
-  ])
-  await runner.drain(chosen(alone))
+  const plan = Object.entries(table).map(([list, some]) => [list, chosen(some)])
+  await schedule(Object.fromEntries(plan), (name, niceness) => runner.run(name, niceness))
   summarize(runner.results)
   process.exitCode = runner.results.some(({ failed }) => failed > 0) ? 1 : 0
 }

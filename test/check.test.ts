@@ -1,6 +1,8 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { IDLE, schedule } from '../scripts/check/schedule.ts'
+import { table } from '../scripts/check/table.mjs'
 import { ON_SOURCES } from './support/process.ts'
 
 /** This check needs Go, which an empty PATH hides. */
@@ -27,5 +29,34 @@ describe.runIf(process.platform === 'linux')(
       )
       expect(status).toBe(0)
     })
+  },
+)
+
+it.each(['build', 'unit-long', 'site', 'upgrade'])(
+  'the schedule runs every check once and in its turn, also if %s is late',
+  async (late) => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const namesOf = (checks) => checks.map(({ name }) => name)
+    const plan = Object.entries(table).map(([list, checks]) => [list, namesOf(checks)])
+    const runs = []
+    const done = schedule(Object.fromEntries(plan), (name, niceness) => {
+      const durationMs = name === late ? 1_000 : 1
+      runs.push({ name, niceness, from: Date.now(), to: Date.now() + durationMs })
+      return new Promise((resolve) => setTimeout(resolve, durationMs))
+    })
+    await Promise.all([done, vi.runAllTimersAsync()])
+    expect(namesOf(runs).sort()).toEqual(namesOf(Object.values(table).flat()).sort())
+    const runOf = (name) => runs.find((each) => each.name === name)
+    for (const [earlier, later] of [
+      ['build', 'hosts'],
+      ['unit-long', 'examples'],
+      ['site', 'site-pages'],
+    ]) {
+      expect(runOf(earlier).to).toBeLessThanOrEqual(runOf(later).from)
+    }
+    const { from, to } = runOf('chaos')
+    const beside = runs.filter((each) => each.from < to && each.to > from && each.niceness < IDLE)
+    expect(namesOf(beside)).toEqual(['chaos'])
   },
 )

@@ -13,22 +13,29 @@ export const long = [
   'packages/toolkit/test/adapters/{caches,socket.io}.test.ts',
   'test/{check,examples,readme}.test.ts',
 
-  // Simulations of large clusters, long times or many seeds.
+  // Simulations with timers or time limits of their own.
   'packages/agent/test/sim/sim.test.ts',
-  'packages/kv/test/convergence.test.ts',
   'packages/kv/test/store/departure.test.ts',
+  'packages/toolkit/test/adapters/*-differential.test.ts',
+  'test/deployments/*.test.ts',
+  'test/leases/*search.test.ts',
+]
+
+/**
+ * It also leaves out these simulations of large clusters, long times or many seeds. CI runs them on
+ * what other checks leave of the processor, so they must not depend on the real clock.
+ */
+export const simulations = [
+  'packages/kv/test/convergence.test.ts',
   'packages/memberlist/test/core/{accuse-again,congestion,healing}.test.ts',
   'packages/memberlist/test/links/{memory,trial}.test.ts',
   'packages/memberlist/test/{shell/rejoining,shell/seed-restart,wire/lzw}.test.ts',
   'packages/simulator/test/{simulate,scenarios/all,world/zones}.test.ts',
   'packages/toolkit/test/{busy-application,map-deploy,named,objects-life,objects-load,overview}.test.ts',
   'packages/toolkit/test/{early-verdicts,starting}.test.ts',
-  'packages/toolkit/test/adapters/*-differential.test.ts',
   'packages/toolkit/test/leases/{heal,load,map-writes,memory,recovery,steps,with-coordinator}.test.ts',
   'packages/toolkit/test/leases/{busy,claims,goodbyes,store-switch,switch-order}.test.ts',
   'packages/toolkit/test/limiter/{handover,last-seen,reserves}.test.ts',
-  'test/deployments/*.test.ts',
   'test/differential/virtual.test.ts',
-  'test/leases/*search.test.ts',
   'test/promises/host-states.test.ts',
 ]

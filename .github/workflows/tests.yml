@@ -31,6 +31,6 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: npm test
-      - run: npx vitest run --project=long
+      - run: npx vitest run --project=long --project=simulations
   check:
     uses: ./.github/workflows/check.yml

@@ -1,8 +1,9 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs'
-import { setPriority } from 'node:os'
+import { cpus, setPriority } from 'node:os'
 import { join } from 'node:path'
+import { IDLE } from './schedule.ts'
 
 export interface Counts {
   readonly passed: number
@@ -25,35 +26,34 @@ const root = join(import.meta.dirname, '../..')
 const LOGS = '.cache/check'
 const SHOWN_LINES = 1_500
 const PROGRESS_MS = 60_000
-/** A check with this niceness gets only the time that others leave, so it may wait for most of a run. */
-export const IDLE = 19
 const BROKEN: Counts = { passed: 0, failed: 1, skipped: 0 }
 const IS_CI = !['', '0', 'false'].includes(process.env.CI ?? '')
 
 export const logOf = (name: string): string => `${LOGS}/${name}.log`
+
+/** How long the average processor has had nothing to do. */
+const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length
 
 /** Runs each check in a process of its own, so that it has its own log and priority. */
 export class Runner {
   readonly results: Result[] = []
   private readonly running = new Set<string>()
   private readonly total: number
+  private idleMs = idleMs()
 
   constructor(total: number) {
     this.total = total
     mkdirSync(join(root, LOGS), { recursive: true })
-    setInterval(() => this.print(`running ${[...this.running].join(', ')}`), PROGRESS_MS).unref()
+    setInterval(() => this.printProgress(), PROGRESS_MS).unref()
   }
 
-  /** Takes names from `queue` until it is empty. Several calls may share one queue. */
-  async drain(queue: string[], niceness = 0): Promise<void> {
-    for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
-      const startedAt = performance.now()
-      this.print(`start   ${name}`)
-      this.running.add(name)
-      const counts = await this.spawn(name, niceness)
-      this.running.delete(name)
-      this.finish({ name, ...counts, seconds: Math.round((performance.now() - startedAt) / 1_000) })
-    }
+  async run(name: string, niceness: number): Promise<void> {
+    const startedAt = performance.now()
+    this.print(`start   ${name}`)
+    this.running.add(name)
+    const counts = await this.spawn(name, niceness)
+    this.running.delete(name)
+    this.finish({ name, ...counts, seconds: Math.round((performance.now() - startedAt) / 1_000) })
   }
 
   private async spawn(name: string, niceness: number): Promise<Counts> {
@@ -92,6 +92,14 @@ export class Runner {
     const lines = readFileSync(join(root, logOf(name)), 'utf8').match(/^(?! *✓ ).+/gm) ?? []
     if (lines.length > SHOWN_LINES) console.log(`  ${name} | (the start is in ${logOf(name)})`)
     for (const line of lines.slice(-SHOWN_LINES)) console.log(`  ${name} | ${line}`)
+  }
+
+  /** Idle processors call for another schedule, and busy ones for less work. */
+  private printProgress(): void {
+    const before = this.idleMs
+    this.idleMs = idleMs()
+    const percent = Math.round((100 * (this.idleMs - before)) / PROGRESS_MS)
+    this.print(`running ${[...this.running].join(', ')} (processors ${percent} % idle)`)
   }
 
   private print(text: string): void {

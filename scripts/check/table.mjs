@@ -1,5 +1,6 @@
-// All checks, by when they run. A Vitest suite under test/ needs no entry here.
+// All checks, by when schedule.ts runs them. A Vitest suite under test/ needs no entry here.
 import { findSuites } from '../../test/support/runner/suites.ts'
+import { IS_ALL } from '../../test/support/variants.ts'
 import { install } from '../debian.mjs'
 import { builtPackages } from './built-packages.mjs'
 import { npmScript, outcome, tool, typeScriptTool } from './commands.mjs'
@@ -12,7 +13,15 @@ import { next } from './next.mjs'
 import { NODE_RELEASES } from './node-release.mjs'
 import { evidence, simulatorOutputs } from './simulator.mjs'
 import { swarm } from './swarm.mjs'
-import { inBrowser, longUnitTests, site, suite, unitTests, unitTestsOn } from './vitest.mjs'
+import {
+  inBrowser,
+  longUnitTests,
+  simulations,
+  sitePages,
+  suite,
+  unitTests,
+  unitTestsOn,
+} from './vitest.mjs'
 import { windows } from './windows.mjs'
 
 const check = (name, run) => ({ name, run })
@@ -20,15 +29,30 @@ const check = (name, run) => ({ name, run })
 const slow = (name, run) => ({ name, run, isSlow: true })
 
 const isSlowFile = (file) => file.endsWith('.slow.suite.ts')
-const suites = findSuites().flatMap(({ name, files }) => {
+/** These files only compute, so they can wait for the processor for most of a run. */
+const isUntimedFile = (file) => /^test\/(api-reference|load\/(age|matrix|week))\./.test(file)
+
+function checksOf(name, files, ...options) {
   const [quick, long] = [files.filter((file) => !isSlowFile(file)), files.filter(isSlowFile)]
+  const slowName = `${name}-slow`
   return [
-    ...(quick.length > 0 ? [check(name, () => suite(name, quick))] : []),
-    ...(long.length > 0 ? [slow(`${name}-slow`, () => suite(`${name}-slow`, long))] : []),
+    ...(quick.length > 0 ? [check(name, () => suite(name, quick, ...options))] : []),
+    ...(long.length > 0 ? [slow(slowName, () => suite(slowName, long, ...options))] : []),
   ]
-})
-/** A busy machine would cause false alarms in these suites, or outlast a wait that they rely on. */
-const isSensitive = ({ name }) => /^(chaos|interop|objects|runbook)\b/.test(name)
+}
+
+const [suites, untimedSuites] = [[], []]
+for (const { name, files } of findSuites()) {
+  const timed = files.filter((file) => !isUntimedFile(file))
+  suites.push(...checksOf(name, timed))
+  const untimedName = timed.length > 0 ? `${name}-virtual` : name
+  // The time limit of the whole check ends a test that hangs.
+  untimedSuites.push(...checksOf(untimedName, files.filter(isUntimedFile), '--testTimeout=0'))
+}
+const isPrompt = ({ name }) => /^interop\b/.test(name)
+const isAlone = ({ name }) => /^(chaos|objects|runbook)\b/.test(name)
+/** These start first, so that the others do not end long before them. */
+const isLong = ({ name }) => /^(coordinators|hosts|image|integrations|load|upgrade)\b/.test(name)
 
 const slowInBrowser = ['connection', 'everyone', 'foreign', 'now', 'thousand'].map(
   (name) => `${name}.test.ts`,
@@ -38,28 +62,25 @@ const deployments = (...flags) => typeScriptTool('test/deployments/main.ts', ...
 /** Each night gets seeds that no earlier night had. A failure prints how to replay its seed. */
 const firstSeedOfToday = () => 1_000 * Math.floor(Date.now() / 86_400_000) + 1
 
-/** Stages that all else waits for, one after the other. */
-export const prelude = [
-  [check('unit', unitTests)],
-  [
-    check('types', () => tool('node_modules/typescript/bin/tsc', '-b')),
-    check('biome', () => tool('node_modules/@biomejs/biome/bin/biome', 'check', '.')),
-    check('debian', installPrograms),
-  ],
-  [check('build', () => npmScript('build'))],
-]
+/** It has the machine to itself, since it is timed. */
+const first = [check('unit', unitTests)]
 
-/** They only read the code, so they report before the suites start. */
-export const lint = [
+/** All later lists wait for these two, except `onSources`. */
+const building = [
+  check('types', () => tool('node_modules/typescript/bin/tsc', '-b')),
+  check('build', () => npmScript('build')),
+  // They walk the checkout, in which later checks create and remove folders.
+  check('biome', () => tool('node_modules/@biomejs/biome/bin/biome', 'check', '.')),
   check('knip', () => tool('node_modules/knip/bin/knip.js', '--no-progress')),
-  check('surface', () => typeScriptTool('scripts/surface/main.ts')),
-  check('migration-table', migration),
-  check('deploy-files', deployment),
 ]
+const installs = [check('debian', installPrograms)]
 
-/** One at a time, since they use this machine's ports or need the processor promptly. */
-export const sensitive = [
-  check('unit-long', longUnitTests),
+/** It needs no build, and uses this machine's ports before the next list does. */
+const onSources = [check('unit-long', longUnitTests)]
+
+/** One at a time, since they use this machine's ports or the tarballs in dist/. */
+const onThisMachine = [
+  check('surface', () => typeScriptTool('scripts/surface/main.ts')),
   check('built-packages', builtPackages),
   check('add-key', () => typeScriptTool('scripts/check/add-key.ts')),
   check('documents', () => documents()),
@@ -77,41 +98,69 @@ export const sensitive = [
   ...NODE_RELEASES.map((major) => slow(`node-${major}`, () => unitTestsOn(major))),
 ]
 
-/** Beside those. They wait for as long as a busy machine needs. */
-export const patient = suites.filter((each) => !isSensitive(each))
+/** They need little of the processor, but a late ack causes a false alarm. */
+const prompt = suites.filter(isPrompt)
+
+/** They wait for as long as a busy machine needs. */
+const patient = suites
+  .filter((each) => !isPrompt(each) && !isAlone(each))
+  .sort((one, other) => isLong(other) - isLong(one))
 
 /** They need no real time, and run on what is left of the processor. */
-export const untimed = [
+const untimed = [
   check('eslint', () => tool('node_modules/eslint/bin/eslint.js', '--max-warnings', '0', '.')),
+  check('simulations', simulations),
+  ...untimedSuites,
+  check('deploy-files', deployment),
+  check('migration-table', migration),
   check('deployments', () => deployments('--seeds=60')),
   check('deployments-coordinator', () => deployments('--seeds=60', '--coordinator')),
   check('simulator-outputs', simulatorOutputs),
-  check('swarm', () => swarm(1, 50)),
-  check('fuzz', () => fuzz('--seconds=10', '--seed=1')),
+  check('swarm', () => swarm(1, 25)),
   slow('deployments-slow', () => deployments(`--from=${firstSeedOfToday()}`)),
   slow('deployments-coordinator-slow', () =>
     deployments(`--from=${firstSeedOfToday()}`, '--coordinator'),
   ),
-  slow('fuzz-slow', () => fuzz('--seconds=300')),
-  slow('swarm-slow', () => swarm(51, 950)),
+  slow('swarm-slow', () => swarm(26, 975)),
   slow('evidence', evidence),
+  // Last, since they get through more rounds once the machine is calm.
+  check('fuzz', () => fuzz('--seconds=10', '--seed=1')),
+  slow('fuzz-slow', () => fuzz('--seconds=300')),
 ]
 
-/** Last, with the machine to themselves: a busy one fails browsers and causes false alarms. */
-export const alone = [
+/** Last, beside untimed checks only: a busy machine fails browsers and causes false alarms. */
+const alone = [
   check('dashboard', () =>
     inBrowser('dashboard', ...slowInBrowser.map((file) => `--exclude=${file}`)),
   ),
   slow('dashboard-slow', () => inBrowser('dashboard', ...slowInBrowser)),
   check('simulator-report', () => inBrowser('simulator')),
-  check('site', site),
-  ...suites.filter(isSensitive),
+  ...suites.filter(isAlone),
 ]
+
+/** The build is untimed, and the browser then runs alone. */
+const siteBuild = [check('site', () => npmScript('site'))]
+const onSite = [check('site-pages', sitePages)]
+
+export const table = {
+  first,
+  building,
+  installs,
+  onSources,
+  onThisMachine,
+  prompt,
+  patient,
+  untimed,
+  siteBuild,
+  alone,
+  onSite,
+}
 
 /** All at once, since checks that run side by side would wait for each other's apt-get. */
 async function installPrograms() {
   const servers = ['pg_createcluster', 'pgbouncer', 'redis-server', 'prometheus-alertmanager']
   const tools = ['ip', 'nft', 'ping', 'openssl', 'promtool', 'serf', 'chromium', 'systemd-analyze']
+  if (IS_ALL) tools.push('mariadbd-safe', 'dockerd', 'iptables', 'mmdebstrap', 'wine')
   // Each check says for itself what it lacks.
   console.log((await install(...servers, ...tools)) ?? 'All programs are installed.')
   return outcome(true)

@@ -2,8 +2,8 @@ import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { ensureChromium, howToGetChromium } from '../../packages/dashboard/browser/chromium.mjs'
 import { obstacle } from '../../test/support/isolation.ts'
-import { add, npmScript, root, run, skip } from './commands.mjs'
-import { nodeOf } from './node-release.mjs'
+import { root, run, skip } from './commands.mjs'
+import { NODE_RELEASES, nodeOf } from './node-release.mjs'
 import { timed } from './quick.ts'
 
 const MESSAGE_LINES = 8
@@ -16,20 +16,22 @@ export async function unitTests() {
 }
 
 export const longUnitTests = () => vitest('unit-long', [...runVitest, '--project=long'])
+export const simulations = () => vitest('simulations', [...runVitest, '--project=simulations'])
 
-/** All unit tests on another release of Node. */
+/** The unit tests on another release of Node. Only the newest also runs the simulations. */
 export async function unitTestsOn(major) {
   const node = await nodeOf(major)
   if (node === undefined) return skip(`Node ${major} cannot be installed on this machine.`)
-  return vitest(`node-${major}`, [node, ...runVitest.slice(1)])
+  const projects = major === NODE_RELEASES.at(-1) ? [] : ['--project=!simulations']
+  return vitest(`node-${major}`, [node, ...runVitest.slice(1), ...projects])
 }
 
 /** Files of a suite on real processes. */
-export async function suite(name, files) {
+export async function suite(name, files, ...options) {
   const reason = process.getuid?.() === 0 ? await obstacle() : 'This suite needs root on Linux.'
   if (reason !== undefined) return skip(reason)
   const config = '--config=test/support/runner/vitest.config.ts'
-  return vitest(name, [...runVitest, config, ...files], 'verbose')
+  return vitest(name, [...runVitest, config, ...options, ...files], 'verbose')
 }
 
 /** The page of that package, in a real browser. */
@@ -38,12 +40,10 @@ export async function inBrowser(name, ...options) {
   return vitest(name, [process.execPath, `packages/${name}/browser/run.mjs`, ...options])
 }
 
-/** Builds the web site, follows its links, runs the programs on it, and looks at it in a browser. */
-export async function site() {
-  const built = await npmScript('site')
-  if (built.failed > 0) return built
-  if ((await ensureChromium()) === undefined) return add(built, skip(howToGetChromium))
-  return add(built, await vitest('site', [...runVitest, '--config=site/test/vitest.config.ts']))
+/** Runs the programs on the built web site, and looks at it in a browser. */
+export async function sitePages() {
+  if ((await ensureChromium()) === undefined) return skip(howToGetChromium)
+  return vitest('site-pages', [...runVitest, '--config=site/test/vitest.config.ts'])
 }
 
 /** Runs a command that takes the options of Vitest, and counts its tests. */

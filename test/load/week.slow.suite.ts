@@ -1,9 +1,9 @@
 import { it } from 'vitest'
 import { Aging, DAY_MS } from './age.ts'
 
-// It computes for about ten minutes, and the other checks leave it a third of a processor.
+// It computes for about ten minutes, on what the other checks leave of the processor.
 it('nothing stays behind in a week with new names and a crash every six hours', {
-  timeout: 60 * 60_000,
+  timeout: 120 * 60_000,
 }, async () => {
   await using aging = await new Aging().start()
   await aging.warmUp()
