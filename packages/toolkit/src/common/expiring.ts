@@ -56,6 +56,11 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
     return this.entries.keys()
   }
 
+  /** Includes expired entries that the cursor has not reached. */
+  has(key: string): boolean {
+    return this.entries.has(key)
+  }
+
   get(now: number, key: string): Entry | undefined {
     const entry = this.entries.get(key)
     return entry !== undefined && entry.endsAt > now ? entry : undefined
@@ -89,8 +94,8 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
   /** Checks the next entries, and removes those that have expired. */
   sweep(now: number, count: number): void {
     for (let left = Math.min(count, this.size); left > 0; left--) {
-      const [key, { endsAt }] = this.next()
-      if (endsAt <= now) this.delete(key)
+      const next = this.next()
+      if (next[1].endsAt <= now) this.delete(next[0])
     }
     // An iterator keeps the table that it began with, however much the map has shrunk.
     if (this.size === 0 && count > CHECKED_PER_INSERT) this.cursor = this.entries.entries()
@@ -110,6 +115,7 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
 
   /** Returns by how much the entry has grown. */
   private resize(key: string, bytes: number): number {
+    if (bytes === 0 && this.extraBytes.size === 0) return 0
     const grown = bytes - (this.extraBytes.get(key) ?? 0)
     if (grown === 0) return 0
     this.budget?.share.add(grown)
@@ -131,10 +137,11 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
   /** Skips the names with less than half the average size, which have under half of all entries. */
   private nextEvictable(): readonly [string, Entry] {
     const { budget, sizeByName } = this
+    if (sizeByName.size <= 1) return this.next()
     for (;;) {
       const next = this.next()
       const size = sizeByName.get(budget?.nameOf?.(next[0]) ?? '') ?? this.size
-      if (2 * size * Math.max(1, sizeByName.size) >= this.size) return next
+      if (2 * size * sizeByName.size >= this.size) return next
     }
   }
 

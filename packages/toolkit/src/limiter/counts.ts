@@ -133,7 +133,7 @@ export class Counts {
       const window = known ?? {
         count,
         endsAt,
-        setAt: this.setAtOf(now, key),
+        setAt: this.tombstones.get(now, key)?.setAt ?? 0,
         version: 0,
         limit: most,
       }

@@ -1,4 +1,5 @@
 import type { Clock } from '../../runtime/runtime.ts'
+import type { OwnerPeers } from './peers.ts'
 
 /** Keeps a request far below the size that it may have. */
 export const MAX_BATCH = 1_000
@@ -23,13 +24,15 @@ interface Batch<Take, Result> {
 /** Sends a single take at once. The busier a server is, the more takes share a request. */
 export class TakeBatcher<Take, Result> {
   private readonly clock: Clock
+  private readonly peers: Pick<OwnerPeers, 'view'>
   private readonly send: Send<Take, Result>
   private underWay = 0
   /** What goes out when this turn of the event loop ends, by owner. */
   private waiting = new Map<string, Batch<Take, Result>>()
 
-  constructor(clock: Clock, send: Send<Take, Result>) {
+  constructor(clock: Clock, peers: Pick<OwnerPeers, 'view'>, send: Send<Take, Result>) {
     this.clock = clock
+    this.peers = peers
     this.send = send
   }
 
@@ -37,14 +40,17 @@ export class TakeBatcher<Take, Result> {
     return this.waiting.has(member)
   }
 
-  add(member: string, take: Take, view: string, answered: Answered<Result>): void {
+  add(member: string, take: Take, answered: Answered<Result>): void {
     if (this.underWay + this.waiting.size === 0) {
-      void this.run(member, { view, takes: [take], callbacks: [answered] })
+      void this.run(member, { view: this.peers.view, takes: [take], callbacks: [answered] })
       return
     }
     if (this.waiting.size === 0) this.clock.defer(() => this.flush())
-    const batch = this.waiting.get(member) ?? { view, takes: [], callbacks: [] }
-    this.waiting.set(member, batch)
+    let batch = this.waiting.get(member)
+    if (batch === undefined) {
+      batch = { view: this.peers.view, takes: [], callbacks: [] }
+      this.waiting.set(member, batch)
+    }
     batch.callbacks.push(answered)
     if (batch.takes.push(take) === MAX_BATCH) this.flush()
   }
@@ -59,7 +65,7 @@ export class TakeBatcher<Take, Result> {
     this.underWay++
     return this.send(member, takes, view, (results) => {
       this.underWay--
-      for (const [index, answered] of callbacks.entries()) answered(results?.at(index))
+      for (let index = 0; index < callbacks.length; index++) callbacks[index](results?.[index])
     })
   }
 }

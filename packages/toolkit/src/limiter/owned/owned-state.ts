@@ -76,8 +76,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
       kind.table.restore(tally)
       this.handover.check([tally])
     })
-    this.own = new TakeBatcher(node.clock, (...batch) => this.send(...batch, false))
-    this.forwarded = new TakeBatcher(node.clock, (...batch) => this.send(...batch, true))
+    this.own = new TakeBatcher(node.clock, peers, (...batch) => this.send(...batch, false))
+    this.forwarded = new TakeBatcher(node.clock, peers, (...batch) => this.send(...batch, true))
     const encoded = (results: readonly Result[]): Uint8Array => encode(kind.results, results)
     const decoded = (data: Uint8Array) => decodeCount(kind.takes, data)
     peers.respond(peers.handlers.count, decoded, ({ view, takes }, caller) => {
@@ -147,7 +147,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
       return
     }
     keepAlive.began()
-    batcher.add(owner ?? self.name, take, this.peers.view, (result) => {
+    batcher.add(owner ?? self.name, take, (result) => {
       keepAlive.finished()
       answered(result)
     })
@@ -207,7 +207,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     else {
       if (remembers) {
         this.handover.overtaken(takes)
-        this.recovery.sendAhead(member, owner, takes)
+        this.recovery.sendAhead(sentAt, member, owner, takes)
       }
       const codec = remembers ? kind.takes : (kind.earlierTakes ?? kind.takes)
       const data = encode(codec, takes, isForwarded ? FORWARDED : view)

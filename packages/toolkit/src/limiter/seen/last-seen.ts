@@ -170,8 +170,7 @@ export class LastSeen {
   }
 
   /** Undefined if nothing is known, or nothing that this owner lacks. */
-  tallyFor(key: string, owner?: string): Tally | undefined {
-    const now = this.clock.now()
+  tallyFor(key: string, owner?: string, now = this.clock.now()): Tally | undefined {
     const seen = this.find(now, key)
     if (seen === undefined || (owner !== undefined && seen.knownTo === owner)) return undefined
     const { isBlocked, isUsedUp, endsAt, seenAt } = seen
@@ -185,7 +184,9 @@ export class LastSeen {
   }
 
   has(key: string): boolean {
-    return this.size > 0 && this.find(this.clock.now(), key) !== undefined
+    // An owner asks this for every take and nearly never has the key, so the clock is read last.
+    const isKept = this.open.has(key) || this.usedUp.has(key)
+    return isKept && this.find(this.clock.now(), key) !== undefined
   }
 
   delete(key: string): void {

@@ -56,11 +56,11 @@ export class CountRecovery {
   }
 
   /** Sends what the owner lacks ahead of these takes, which must not wait for `run` to reach them. */
-  sendAhead(member: string, owner: string, takes: readonly Keyed[]): void {
+  sendAhead(now: number, member: string, owner: string, takes: readonly Keyed[]): void {
     const { peers, seen } = this
     let lacking: Tally[] | undefined
     for (const { key } of takes) {
-      const tally = seen.tallyFor(key, owner)
+      const tally = seen.tallyFor(key, owner, now)
       if (tally === undefined) continue
       lacking ??= []
       lacking.push(tally)

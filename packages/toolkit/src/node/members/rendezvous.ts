@@ -35,7 +35,9 @@ const known = new WeakMap<readonly string[], readonly number[]>()
 
 /** What is hashed first is the member, which is the same for every key. */
 function hashesOf(members: readonly string[]): readonly number[] {
-  const hashes = known.get(members) ?? members.map((member) => hash(`${member}\n`, 0x811c9dc5))
+  const cached = known.get(members)
+  if (cached !== undefined) return cached
+  const hashes = members.map((member) => hash(`${member}\n`, 0x811c9dc5))
   known.set(members, hashes)
   return hashes
 }
