@@ -89,7 +89,7 @@ export class Counts {
   readonly entries: Expiring<Window>
   /** They have their own bound, since an application may delete a key at every login. */
   readonly tombstones: Expiring<Tombstone>
-  onNews: ((key: string) => void) | undefined
+  onNews: ((key: string, isUrgent?: boolean) => void) | undefined
   private readonly clock: Pick<Clock, 'now' | 'wallNow'>
 
   constructor(clock: Pick<Clock, 'now' | 'wallNow'>, share?: EntryBudget['share']) {
@@ -143,9 +143,9 @@ export class Counts {
       window.version += Math.max(1, Math.abs(count - before))
       if (known === undefined) this.entries.set(now, key, window)
     }
-    if (overwrites(take) || count < before || (before < most && count >= most)) {
-      this.onNews?.(key)
-    }
+    // If this process crashed before it had reported such a reset, the client would stay locked out.
+    if (overwrites(take)) this.onNews?.(key, liftsRefusal(existing, take))
+    else if (count < before || (before < most && count >= most)) this.onNews?.(key)
     const resetAfterMs = Math.ceil(keepsTime ? endsAt - now : windowMs)
     return { allowed, existed: existing !== undefined, count, resetAfterMs }
   }
@@ -225,6 +225,13 @@ export class Counts {
   private setAtOf(now: number, key: string): number {
     return (this.entries.get(now, key) ?? this.tombstones.get(now, key))?.setAt ?? 0
   }
+}
+
+/** Whether a `set` or `delete` gives something back to a key that was used up. */
+function liftsRefusal(window: Window | undefined, take: Take): boolean {
+  if (window === undefined) return false
+  const limit = Math.min(window.limit, limitOf(take))
+  return window.count >= limit && take.cost < limit
 }
 
 /** The count after a take that was allowed. */

@@ -18,6 +18,7 @@ import { RoundTrips } from './owned/round-trips.ts'
 import { SlowOwners } from './owned/slow-owners.ts'
 import { Refusals } from './refusals.ts'
 import { Reserves } from './reserves.ts'
+import { GuessedWindows } from './seen/guessed-windows.ts'
 import { copies, earlierTakes, results, takes } from './wire.ts'
 
 /** Figures on all limiters of this process. All but `keys` count from its start. */
@@ -71,6 +72,8 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     const timings = { roundTrips: new RoundTrips(node), slowOwners: node.add(new SlowOwners(node)) }
     super(node, { ...KIND, table }, timings)
     this.counts = table
+    const guessed = new GuessedWindows(node, this.peers, this.seen)
+    this.seen.onGuess = (key) => guessed.add(key)
     this.byName = new Named(clock)
     this.host = {
       clock,

@@ -158,6 +158,15 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     expect(await tryAt([all[2]], LIMIT)).toBe((LIMIT - 1) * keys.length)
   })
 
+  it('lets a client in again although the owner crashes right after the reset', async () => {
+    const { world, all, tryAt, useUp } = await start(host)
+    await useUp(all[1])
+    await world.during(Promise.all(keys.map((key) => all[2].limits.reset(key))))
+    all[0].crash()
+    await world.advance(10_000)
+    expect(await tryAt([all[1]], LIMIT)).toBe(LIMIT * keys.length)
+  })
+
   it('counts no take twice when a blocked owner loses its keys and then reads it', async () => {
     const { world, all, passed, tryAt } = await start(host)
     all[0].block(15_000)
@@ -166,6 +175,45 @@ describe.each(Object.entries(hosts))('%s', (name, host) => {
     await tryAt([all[2]], LIMIT)
     expect(new Set(passed)).toEqual(new Set([LIMIT]))
   })
+})
+
+describe.each(NEVER_EARLY)('%s, after a stall late in a window', (name) => {
+  const inNextWindow = async () => {
+    const started = await start((cluster) => hosts[name](cluster, LIMIT, 10_000))
+    const { world, all, tryAt } = started
+    await tryAt([all[0]])
+    await world.advance(8_000)
+    all[0].block(120)
+    await tryAt([all[1]], 3)
+    await world.advance(3_000)
+    return started
+  }
+
+  it.each([
+    ['counted alone', 1],
+    ['only heard of those takes', 2],
+  ])('allows the whole next limit in a stall, at a process that %s', async (_, index) => {
+    const { all, tryAt } = await inNextWindow()
+    all[0].block(120)
+    expect(await tryAt([all[index]], LIMIT + 1)).toBe(LIMIT * keys.length)
+  })
+
+  it('allows the whole next limit after a deploy', async () => {
+    const { world, all, tryAt } = await inNextWindow()
+    await world.during(all[0].stop())
+    expect(await tryAt([all[2]], LIMIT + 1)).toBe(LIMIT * keys.length)
+  })
+})
+
+it.each(['set', 'extend'])('keeps the end that a later %s gave a window', async (operation) => {
+  const { all } = await start(hosts['cluster.limiter'], 1)
+  const { clock, memory } = all[0].node
+  const seen = new LastSeen(clock, memory.shares.limiters)
+  const take = { key: 'a', operation: 'add', cost: 1, limit: 6, windowMs: 1_000 }
+  seen.countAlone(take, 3)
+  seen.countAlone({ ...take, operation, windowMs: HOUR_MS }, 3)
+  seen.correctGuess('a', 500)
+  expect(seen.tallyFor('a').resetAfterMs).toBeCloseTo(HOUR_MS)
 })
 
 it('tells an owner of the takes that never reached it', async () => {

@@ -13,7 +13,7 @@ export interface Table<Take, Result, Copy> {
   /** The number of keys that have something to hand over, even if it is no entry. */
   readonly size: number
   /** Is called when a key has been used up, or its count has gone down. */
-  onNews: ((key: string) => void) | undefined
+  onNews: ((key: string, isUrgent?: boolean) => void) | undefined
   keys(): Iterable<string>
   take(take: Take): Result
   standingOf(key: string): Standing | undefined

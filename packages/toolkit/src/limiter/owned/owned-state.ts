@@ -71,7 +71,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     this.lateTakes = new LateTakes(node, peers, this.seen)
     const notices = new Notices(node, peers, kind.table, this.seen)
     this.notices = notices
-    kind.table.onNews = (key) => notices.add(key)
+    kind.table.onNews = (key, isUrgent) => notices.add(key, isUrgent)
     this.recovery = new CountRecovery(node, peers, this.seen, notices, (tally) => {
       kind.table.restore(tally)
       this.handover.check([tally])

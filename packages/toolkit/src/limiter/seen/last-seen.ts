@@ -31,6 +31,8 @@ interface Seen {
   isUsedUp: boolean
   seenAt: number
   endsAt: number
+  /** The owner's window may have begun before this process saw the key, and so end earlier. */
+  isEndGuessed: boolean
   /** The instance of the process that has all this in its own count. Any other has to be told. */
   knownTo: string | undefined
 }
@@ -42,6 +44,8 @@ export interface Held {
 
 /** The last count that this process saw of each key. It goes on from there when it counts alone. */
 export class LastSeen {
+  /** Is called when the end of a key's window had to be guessed. */
+  onGuess: ((key: string) => void) | undefined
   private readonly clock: Pick<Clock, 'now'>
   private readonly open: Expiring<Seen>
   /** These are apart, so that a flood of new keys cannot push them out. */
@@ -79,6 +83,7 @@ export class LastSeen {
     seen.isBlocked = isBlocked
     seen.seenAt = at
     seen.endsAt = at + resetAfterMs
+    seen.isEndGuessed = false
     seen.knownTo = owner
     this.classify(at, key, seen, isUsedUp)
   }
@@ -169,6 +174,13 @@ export class LastSeen {
     this.classifyFor(now, take, seen)
   }
 
+  /** The count stays, because the owner may not have read all the late takes yet. */
+  correctGuess(key: string, resetAfterMs: number): void {
+    const now = this.clock.now()
+    const seen = this.find(now, key)
+    if (seen?.isEndGuessed === true) seen.endsAt = Math.min(seen.endsAt, now + resetAfterMs)
+  }
+
   /** Undefined if nothing is known, or nothing that this owner lacks. */
   tallyFor(key: string, owner?: string, now = this.clock.now()): Tally | undefined {
     const seen = this.find(now, key)
@@ -214,6 +226,12 @@ export class LastSeen {
   /** Starts a new window if the take calls for one. */
   private windowFor(now: number, take: Take): Seen {
     const seen = this.find(now, take.key) ?? this.create(now, take.key, take.windowMs, false)
+    const setsEnd = overwrites(take) || take.operation === 'extend'
+    if (setsEnd) seen.isEndGuessed = false
+    else if (isEmpty(seen)) {
+      seen.isEndGuessed = true
+      this.onGuess?.(take.key)
+    }
     if (!overwrites(take) && !isEmpty(seen)) return seen
     const fresh = { count: 0, late: 0, shareUsed: 0, isBlocked: false }
     return Object.assign(seen, fresh, { seenAt: now, endsAt: now + take.windowMs })
@@ -228,6 +246,7 @@ export class LastSeen {
       isUsedUp,
       seenAt: now,
       endsAt: now + windowMs,
+      isEndGuessed: false,
       knownTo: undefined,
     }
     this.tableOf(seen).set(now, key, seen)

@@ -45,11 +45,12 @@ export class Notices {
     )
   }
 
-  add(key: string): void {
+  /** @param isUrgent it does not wait for the end of a pause */
+  add(key: string, isUrgent = false): void {
     if (this.node.view.joined.length < 2) return
     this.changed.set(key, this.table.standingOf(key) === undefined)
     if (!this.isPaused) this.sendAndPause()
-    else if (this.changed.size >= MAX_BATCH) this.send()
+    else if (isUrgent || this.changed.size >= MAX_BATCH) this.send()
   }
 
   /** Tells processes that have joined since the last call which of our keys are used up. */
