@@ -56,11 +56,6 @@ export class Expiring<Entry extends { readonly endsAt: number }> {
     return this.entries.keys()
   }
 
-  /** Includes expired entries that the cursor has not reached. */
-  has(key: string): boolean {
-    return this.entries.has(key)
-  }
-
   get(now: number, key: string): Entry | undefined {
     const entry = this.entries.get(key)
     return entry !== undefined && entry.endsAt > now ? entry : undefined

@@ -213,7 +213,8 @@ export class Limiter {
 
 /** The key of a take. Half a character would not reach another process as it is. */
 export function wholeKey(limiter: string, key: string): string {
-  return `${limiter}\n${shortened(key)}`.toWellFormed()
+  // V8 keeps a concatenation in pieces, which are slower to hash and to compare than a joined string.
+  return [limiter, shortened(key)].join('\n').toWellFormed()
 }
 
 /**

@@ -265,6 +265,15 @@ describe('with a small heap', () => {
     expect([warnings, cluster.health().reasons]).toEqual([[], []])
   })
 
+  it('a flood of new keys pushes out no count that a process has seen', async () => {
+    const { world, all, tryAt } = await start(hosts['express-rate-limit'], 2, machine)
+    await tryAt([all[1]], 3)
+    await world.during(Promise.all(range(3_000).map((user) => all[1].limits.passes(user))))
+    all[0].crash()
+    await world.advance(10_000)
+    expect(await tryAt([all[1]], LIMIT)).toBe(2 * keys.length)
+  })
+
   it('a flood of new keys does not make a process forget who is refused', async () => {
     const { world, all, tryAt, useUp } = await start(hosts['express-rate-limit'], 2, machine)
     await useUp(all[1])

@@ -81,7 +81,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const encoded = (results: readonly Result[]): Uint8Array => encode(kind.results, results)
     const decoded = (data: Uint8Array) => decodeCount(kind.takes, data)
     peers.respond(peers.handlers.count, decoded, ({ view, takes }, caller) => {
-      if (view === peers.view && this.isSettled) return encoded(takes.map((t) => this.countHere(t)))
+      if (view === peers.view && this.isSettled) {
+        const { isDone } = this.recovery
+        return encoded(takes.map((take) => this.countHere(take, isDone)))
+      }
       const isForUs = view === peers.view || view === FORWARDED
       const counting = isForUs
         ? this.fetchAndCount(takes, peers.view, caller)
@@ -207,7 +210,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     else {
       if (remembers) {
         this.handover.overtaken(takes)
-        this.recovery.sendAhead(sentAt, member, owner, takes)
+        this.recovery.sendAhead(member, owner, takes)
       }
       const codec = remembers ? kind.takes : (kind.earlierTakes ?? kind.takes)
       const data = encode(codec, takes, isForwarded ? FORWARDED : view)
@@ -219,6 +222,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
         // A new process with the owner's name has answered, and has not been told what we saw.
         if (peers.instanceOf(member) !== owner) return undefined
         this.remember(sentAt, owner, takes, read)
+        // The member's next message may be a take for one of these keys.
+        if (view !== peers.view) this.recovery.repeat()
         return read
       })
     }
@@ -233,7 +238,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   private remember(at: number, owner: string, takes: readonly Take[], results: Result[]): void {
     const { kind, seen } = this
     for (let index = 0; index < takes.length; index++) {
-      seen.record(at, takes[index].key, kind.standingAfter(takes[index], results[index]), owner)
+      seen.answered(at, takes[index].key, kind.standingAfter(takes[index], results[index]), owner)
     }
   }
 
@@ -249,9 +254,9 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     if (!willCount) this.recovery.repeat()
   }
 
-  private countHere(take: Take): Result {
+  private countHere(take: Take, isRestored = this.recovery.isDone): Result {
     const { table } = this.kind
-    this.recovery.restoreHere(take.key)
+    if (!isRestored) this.recovery.restoreHere(take.key)
     const wasEmpty = table.size === 0
     const result = table.take(take)
     if (wasEmpty) this.handover.announce()

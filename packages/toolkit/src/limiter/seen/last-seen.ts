@@ -46,6 +46,8 @@ export interface Held {
 export class LastSeen {
   /** Is called when the end of a key's window had to be guessed. */
   onGuess: ((key: string) => void) | undefined
+  /** Is called after each write but an answer's, since the key's present owner may not know of it. */
+  onWrite: ((key: string) => void) | undefined
   private readonly clock: Pick<Clock, 'now'>
   private readonly open: Expiring<Seen>
   /** These are apart, so that a flood of new keys cannot push them out. */
@@ -71,12 +73,21 @@ export class LastSeen {
 
   /** @param at when the owner said it, or earlier */
   record(at: number, key: string, standing: Standing, owner: string | undefined): void {
+    this.answered(at, key, standing, owner)
+    this.onWrite?.(key)
+  }
+
+  /** Like `record`, for the answer of the key's present owner. */
+  answered(at: number, key: string, standing: Standing, owner: string | undefined): void {
     const { count, resetAfterMs, isBlocked, isUsedUp } = standing
     if (count <= 0 && !isBlocked) {
       this.delete(key)
       return
     }
-    const seen = this.find(at, key) ?? this.create(at, key, resetAfterMs, isUsedUp)
+    const known = this.find(at, key)
+    // A key's first take is worth less than any count that it would push out.
+    if (known === undefined && count <= 1 && !isUsedUp && this.open.isFull) return
+    const seen = known ?? this.create(at, key, resetAfterMs, isUsedUp)
     seen.count = count
     // The rest was refunded, or belonged to an earlier window.
     seen.late = Math.min(seen.late, count)
@@ -115,6 +126,7 @@ export class LastSeen {
     const known = this.find(now, key)
     const seen = known ?? this.create(now, key, windowMs, false)
     if (known === undefined || owner === undefined) seen.knownTo = owner
+    this.onWrite?.(key)
   }
 
   /**
@@ -182,7 +194,8 @@ export class LastSeen {
   }
 
   /** Undefined if nothing is known, or nothing that this owner lacks. */
-  tallyFor(key: string, owner?: string, now = this.clock.now()): Tally | undefined {
+  tallyFor(key: string, owner?: string): Tally | undefined {
+    const now = this.clock.now()
     const seen = this.find(now, key)
     if (seen === undefined || (owner !== undefined && seen.knownTo === owner)) return undefined
     const { isBlocked, isUsedUp, endsAt, seenAt } = seen
@@ -196,9 +209,7 @@ export class LastSeen {
   }
 
   has(key: string): boolean {
-    // An owner asks this for every take and nearly never has the key, so the clock is read last.
-    const isKept = this.open.has(key) || this.usedUp.has(key)
-    return isKept && this.find(this.clock.now(), key) !== undefined
+    return this.size > 0 && this.find(this.clock.now(), key) !== undefined
   }
 
   delete(key: string): void {
@@ -257,6 +268,7 @@ export class LastSeen {
     const isUsedUp = seen.isBlocked || Math.max(seen.count, seen.late) >= limitOf(take)
     if (isEmpty(seen)) seen.endsAt = now + EMPTY_MS
     this.classify(now, take.key, seen, isUsedUp)
+    this.onWrite?.(take.key)
   }
 
   private classify(now: number, key: string, seen: Seen, isUsedUp: boolean): void {

@@ -23,6 +23,8 @@ export class CountRecovery {
   /** The view in which every owner has been told. */
   private doneView: string | undefined
   private isRunning = false
+  private listedOwners: readonly string[] | undefined
+  private listedView = ''
 
   constructor(
     node: ClusterNode,
@@ -43,24 +45,26 @@ export class CountRecovery {
         for (const tally of all) this.restore(tally)
       },
     )
-    // A process that restarts under its name leaves the view as it was.
+    // A process that restarts under its name leaves the owners as they were.
     node.departures.add(() => this.repeat())
+    seen.onWrite = (key) => this.check(key)
   }
 
   /** Is called before this process counts a key as its owner. */
   restoreHere(key: string): void {
-    const tally = this.seen.has(key) ? this.seen.tallyFor(key) : undefined
+    const tally = this.seen.tallyFor(key)
     if (tally === undefined) return
     this.seen.delete(key)
     this.restore(tally)
   }
 
   /** Sends what the owner lacks ahead of these takes, which must not wait for `run` to reach them. */
-  sendAhead(now: number, member: string, owner: string, takes: readonly Keyed[]): void {
+  sendAhead(member: string, owner: string, takes: readonly Keyed[]): void {
+    if (this.isDone) return
     const { peers, seen } = this
     let lacking: Tally[] | undefined
     for (const { key } of takes) {
-      const tally = seen.tallyFor(key, owner, now)
+      const tally = seen.tallyFor(key, owner)
       if (tally === undefined) continue
       lacking ??= []
       lacking.push(tally)
@@ -75,15 +79,17 @@ export class CountRecovery {
 
   /** Tells the owners what they lack. What they do not confirm stays for the next call. */
   async run(): Promise<void> {
-    const { peers } = this
-    if (this.isRunning || this.doneView === peers.view) return
+    if (this.doneView === this.view) return
+    // The view may change back before a run in progress has noticed.
+    this.repeat()
+    if (this.isRunning) return
     this.isRunning = true
     let view: string
     do {
-      view = peers.view
+      view = this.view
       this.doneView = view
       await this.giveAll(false)
-    } while (view !== peers.view && !this.node.isClosed)
+    } while (view !== this.view && !this.node.isClosed)
     this.isRunning = false
   }
 
@@ -93,6 +99,29 @@ export class CountRecovery {
    */
   handOver(): Promise<void> {
     return this.giveAll(true)
+  }
+
+  /** Whether every owner has all that this process saw. Takes then need not look up their keys. */
+  get isDone(): boolean {
+    return !this.isRunning && this.doneView === this.view
+  }
+
+  /** Unlike `peers.view`, it tells an owner from an earlier process with its name. */
+  private get view(): string {
+    const { peers } = this
+    const { owners } = peers
+    if (owners !== this.listedOwners) {
+      this.listedOwners = owners
+      this.listedView = [peers.view, ...owners.map((name) => peers.instanceOf(name))].join()
+    }
+    return this.listedView
+  }
+
+  private check(key: string): void {
+    if (this.doneView === undefined) return
+    const member = this.peers.otherOwner(key)
+    const owner = member === undefined ? undefined : this.peers.instanceOf(member)
+    if (this.seen.tallyFor(key, owner) !== undefined) this.repeat()
   }
 
   private restore(tally: Tally): void {
