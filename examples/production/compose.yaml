@@ -19,6 +19,11 @@ services:
     restart: unless-stopped
     # More than the shutdown's delay (5 s) plus drainTimeoutMs (25 s).
     stop_grace_period: 40s
+    # A deploy waits for this before it stops an old replica.
+    healthcheck:
+      test: [CMD, node, -e, "fetch('http://127.0.0.1:3000/ready').then((r) => process.exit(r.ok ? 0 : 1))"]
+      interval: 2s
+      start_period: 40s
     depends_on:
       database: { condition: service_healthy }
     environment:

@@ -1,6 +1,14 @@
 // A real Docker daemon inside the namespaces of a suite. Its bridges, firewall rules, mounts and
 // containers end with them, and nothing that it runs has a route out.
-import { cpSync, existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmdirSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, join } from 'node:path'
 import {
   defer,
@@ -26,6 +34,8 @@ export interface Engine {
   readonly docker: Client
   /** The same call as a command line, for a `Process`. */
   command(...args: string[]): string[]
+  /** Runs a script that calls `docker` and `docker compose`. */
+  shell(script: string, cwd: string): Promise<string>
   /** The client for one Compose file. Its containers and volumes go when the test ends. */
   compose(file: string, variables?: Environment): Client
 }
@@ -45,6 +55,9 @@ export async function startEngine(images: readonly BaseImage[]): Promise<Engine>
     // BuildKit would ask a registry about the base image.
     DOCKER_BUILDKIT: '0',
   }
+  const plugins = join(env.DOCKER_CONFIG, 'cli-plugins')
+  mkdirSync(plugins, { recursive: true })
+  symlinkSync(compose, join(plugins, 'docker-compose'))
   const docker: Client = (...args) => run([client, ...args], { env, cwd: checkout })
   for (const { name, tarball, changes } of images) {
     await docker('import', ...changes.flatMap((each) => ['--change', each]), tarball, name)
@@ -53,6 +66,7 @@ export async function startEngine(images: readonly BaseImage[]): Promise<Engine>
     checkout,
     docker,
     command: (...args) => [client, '--host', env.DOCKER_HOST, ...args],
+    shell: (script, cwd) => run(['sh', '-c', script], { env, cwd }),
     compose(file, variables) {
       const options = { env: { ...env, ...variables }, cwd: checkout }
       const call: Client = (...args) => run([compose, '--file', file, ...args], options)
