@@ -48,6 +48,8 @@ export class Singleton {
   private vacantSince: number | undefined
   /** It is undefined until this process has seen a holder. */
   private followsCrash: boolean | undefined
+  /** This process is the successor of a holder that has gone, but whose lease is not free yet. */
+  private awaitsRelease = false
 
   constructor(node: ClusterNode, backend: Backend, leases: Leases, name: string) {
     this.node = node
@@ -93,6 +95,8 @@ export class Singleton {
 
   /** The lease is held, although nobody says so. A newcomer learns of a crash only in this way. */
   noteRefusal(): void {
+    // A newcomer would take an exit for a crash and wait for us, while we wait for it as the youngest.
+    this.awaitsRelease = this.followsCrash === false
     if (!this.node.view.joined.some((each) => this.roleOf(each) === 'ends'))
       this.followsCrash ??= true
   }
@@ -102,6 +106,7 @@ export class Singleton {
     const { node } = this
     if (this.role !== 'waits' || this.holder !== undefined || !this.mayStart()) {
       this.vacantSince = undefined
+      this.awaitsRelease = false
       return false
     }
     this.vacantSince ??= node.clock.now()
@@ -109,6 +114,7 @@ export class Singleton {
     const all = node.view.joined.filter((each) => this.roleOf(each) !== undefined)
     const heard = all.filter((each) => this.isHeard(each))
     if (vacantMs < OVERSTAY_MS && heard.some((each) => this.roleOf(each) !== 'waits')) return false
+    if (this.awaitsRelease) return true
     const fit = heard.flatMap(({ name, isStuck }) => (isStuck ? [] : name))
     const hasSilentHolder = all.some((each) => this.roleOf(each) === 'runs')
     const order = node.view.successors(
