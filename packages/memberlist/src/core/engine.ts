@@ -11,7 +11,7 @@ import { Receiver, userMessage } from './packets/receiver.ts'
 import { beginPacket, CHECKSUM_VERSION, flush } from './packets/sender.ts'
 import { type Address, OURSELVES, type Source } from './packets/source.ts'
 import { Echo } from './probe/echo.ts'
-import { DirectPing } from './probe/ping.ts'
+import { DirectPing, encodePing } from './probe/ping.ts'
 import { PingResponder } from './probe/ping-responder.ts'
 import { Prober } from './probe/probe.ts'
 import type { WatchReport, WatchStream } from './probe/watch-streams.ts'
@@ -171,6 +171,13 @@ export class Engine {
   /** Whether to hold a stream on which a peer asks to watch this member. */
   get takesWatches(): boolean {
     return this.watches?.isOver === false
+  }
+
+  /** A ping for a stream. That ties the ack to the ping, so any sequence number will do. */
+  streamPingFor(record: NodeRecord): Uint8Array {
+    const writer = new Writer(128)
+    encodePing(this.core, writer, 0, record.name.bytes)
+    return writer.take()
   }
 
   /** The ack for a ping that came by stream, without its type byte. Undefined: do not answer. */

@@ -228,6 +228,14 @@ export class Memberlist implements AsyncDisposable {
     if (transport instanceof UdpTcpTransport) await transport.closePackets()
   }
 
+  /** @internal Whether a member answers a ping by TCP, even if it has left. It never rejects. */
+  async answersByStream(name: string, timeoutMs: number): Promise<boolean> {
+    const { engine, exchanges, isClosed } = this.node
+    const record = engine.member(bytesFromText(name))?.record
+    if (isClosed || record === undefined) return false
+    return await exchanges.ping(record, engine.streamPingFor(record), timeoutMs)
+  }
+
   /** @internal Pings whichever member is at this endpoint. `answered` must not call this member. */
   echo(to: Endpoint, answered: () => void): void {
     const { engine, clock, isClosed } = this.node

@@ -1,7 +1,16 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { Lease } from '../../src/index.ts'
 import { Leasing } from '../../src/leases/leasing.ts'
-import { anHour, deploy, filterLinks, forever, recoveriesOf, untilAborted } from './support.ts'
+import {
+  anHour,
+  deploy,
+  deployWithCoordinator,
+  filterLinks,
+  forever,
+  Runs,
+  recoveriesOf,
+  untilAborted,
+} from './support.ts'
 
 function cutLinks(process) {
   filterLinks(process)
@@ -143,6 +152,47 @@ describe('a holder that exits', () => {
     const endedAt = world.now
     expect((await ran) - endedAt).toBeGreaterThanOrEqual(1_000)
     expect((await ran) - endedAt).toBeLessThan(1_500)
+  })
+
+  it.each([
+    ['the peers', deploy],
+    ['a coordinator', deployWithCoordinator],
+  ])('keeps its lock at %s if the network resets its link before its end', async (_, start) => {
+    const { world, all } = await start(3)
+    const [waiter, , holder] = all
+    holder.cluster.lock('x', forever).catch(() => undefined)
+    await world.advance(2_000)
+    const ran = waiter.cluster.lock('x', () => world.now)
+    world.after(300, () => waiter.machine.resetConnections())
+    await holder.exit(2_000)
+    const endedAt = world.now
+    expect((await ran) - endedAt).toBeGreaterThanOrEqual(1_000)
+    expect((await ran) - endedAt).toBeLessThan(2_000)
+  })
+
+  it('is not mistaken for its restart, which answers a late ping', async () => {
+    const { world, all } = await deploy(3, { leaseMs: 60_000 })
+    const [leader, other, holder] = all
+    holder.cluster.lock('x', forever).catch(() => undefined)
+    await world.advance(2_000)
+    for (const each of [leader, other]) each.block(1_400)
+    await holder.exit()
+    world.start({ name: holder.name }, { host: holder.machine.host })
+    expect(await leader.cluster.lock('x', () => 'ran', { timeoutMs: 3_500 })).toBe('ran')
+  })
+
+  it('has its singleton taken over in time, although a process joins meanwhile', async () => {
+    const { world, coordinator, all } = await deployWithCoordinator(2)
+    const runs = new Runs()
+    for (const each of all) {
+      runs.add(each)
+      await world.advance(1_000)
+    }
+    await all[0].exit()
+    await world.advance(300)
+    runs.add(await world.join({ coordinator }))
+    await world.advance(1_600)
+    expect(runs.started).toHaveLength(2)
   })
 
   it('frees its lock in time even if only others can reach the leader', async () => {

@@ -1,16 +1,19 @@
 import { Emitter } from '../../common/emitter.ts'
 import type { Clock } from '../../runtime/runtime.ts'
+import type { MemberState } from './member-state.ts'
 import type { Membership } from './membership.ts'
 
 /** A statement that a process has sent can still run in a database after that process has ended. */
 const STATEMENT_MS = 1_000
 /** The leases of a process that takes longer to end have to run out. */
 export const LONGEST_EXIT_MS = 60_000
+const PING_INTERVAL_MS = 100
 const MAX_EXITING = 1_000
 
 interface Parts {
   readonly clock: Clock
   readonly membership: Membership
+  readonly state: MemberState
   failed(what: string, error: unknown): void
 }
 
@@ -49,9 +52,32 @@ export class Exits {
     else this.bye(name, instanceId)
   }
 
-  /** The process has ended. */
-  closed(name: string, instanceId: string): void {
-    this.node.clock.after(STATEMENT_MS, () => this.ended.emit(name, instanceId, true))
+  /**
+   * The process seems to have ended. A firewall or a proxy can close its link too, so it is pinged
+   * during the wait: its gossip thread answers for as long as it runs.
+   * @param travelMs how long the last ping took, since the process may end while one is on its way
+   */
+  closed(name: string, instanceId: string, travelMs = 0): void {
+    const { clock, membership, state } = this.node
+    const sentAt = clock.now()
+    let isRunning = false
+    const stopListening = membership.answeringPorts.add((_name, pinged) => {
+      // A restarted process answers to the same name.
+      if (pinged !== instanceId || (state.instanceOf(name) ?? instanceId) !== instanceId) return
+      isRunning = true
+      stopListening()
+      if (!this.watches.has(instanceId)) return
+      const tookMs = Math.min(clock.now() - sentAt, STATEMENT_MS)
+      clock.after(PING_INTERVAL_MS, () => this.closed(name, instanceId, tookMs))
+    })
+    membership.pingPort({ name, instanceId }, STATEMENT_MS)
+    // Timers run before messages are read, and the answer may have come during a block.
+    clock.after(STATEMENT_MS + travelMs, () =>
+      clock.defer(() => {
+        stopListening()
+        if (!isRunning) this.ended.emit(name, instanceId, true)
+      }),
+    )
   }
 
   /** Another process may have passed it on, and one of release 0.5 does so without waiting. */

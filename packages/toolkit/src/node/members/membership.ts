@@ -58,6 +58,8 @@ export class Membership {
   readonly byes: Emitter<[from: string, instanceId: string, isExiting: boolean]>
   /** Emits when a port that `watchPort` was given has refused a connection. */
   readonly closedPorts: Emitter<[name: string, instanceId: string]>
+  /** Emits when a member has answered `pingPort`. */
+  readonly answeringPorts: Emitter<[name: string, instanceId: string]>
   private readonly byName = new Map<string, Member>()
   private readonly plain = new Map<string, PlainMember>()
   private readonly clock: Clock
@@ -103,6 +105,7 @@ export class Membership {
     this.notices = new Emitter(failed)
     this.byes = new Emitter(failed)
     this.closedPorts = new Emitter(failed)
+    this.answeringPorts = new Emitter(failed)
     this.emitters = {
       join: new Emitter(failed),
       leave: new Emitter(failed),
@@ -225,6 +228,10 @@ export class Membership {
     this.thread.send({ type: 'watch-port', ...of, forMs })
   }
 
+  pingPort(of: Instance, forMs: number): void {
+    this.thread.send({ type: 'ping-port', ...of, forMs })
+  }
+
   get hasUnreadNotice(): boolean {
     return this.thread.hasUnreadNotice?.() ?? false
   }
@@ -295,6 +302,9 @@ export class Membership {
         return
       case 'bye':
         this.byes.emit(message.from, message.instanceId, message.isExiting)
+        return
+      case 'port-answers':
+        this.answeringPorts.emit(message.name, message.instanceId)
         return
       case 'port-closed':
         this.closedPorts.emit(message.name, message.instanceId)

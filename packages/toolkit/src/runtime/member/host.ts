@@ -115,6 +115,12 @@ export class MemberHost {
         }
         return
       }
+      case 'ping-port': {
+        const { name, instanceId, forMs } = message
+        const answers = await this.list?.answersByStream(name, forMs)
+        if (answers) this.tell({ type: 'port-answers', name, instanceId })
+        return
+      }
       case 'here':
         this.heardAt = this.environment.clock.now()
         this.setStuck(false)
@@ -225,7 +231,7 @@ async function leave(clock: Clock, list: Memberlist, { bye, tails = [] }: Leave)
   await list.leave({ timeoutMs: LEAVE_MS }).catch(() => undefined)
   // Nothing acknowledges it, and a lost one would delay the leases.
   sendBye(list, bye)
-  // An open TCP port tells those without a link that this process has not ended yet.
+  // An open TCP port tells the others that this process has not ended yet.
   const sent = bye.isExiting
     ? new Promise<void>((resolve) => clock.defer(resolve)).then(() => list.closePackets())
     : list.shutdown()

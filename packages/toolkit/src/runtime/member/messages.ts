@@ -139,6 +139,8 @@ export type ToMember =
   | { readonly type: 'pass-on'; readonly bye: Bye }
   /** Asks for `port-closed`, if the member's gossip port refuses a connection within the time. */
   | ({ readonly type: 'watch-port'; readonly forMs: number } & Instance)
+  /** Asks for `port-answers`, if the member answers a ping by TCP within the time. */
+  | ({ readonly type: 'ping-port'; readonly forMs: number } & Instance)
   | { readonly type: 'notify'; readonly name: string; readonly id: string }
   /** The application's thread runs. */
   | { readonly type: 'here' }
@@ -177,5 +179,5 @@ export type FromMember =
       readonly instanceId: string
       readonly isExiting: boolean
     }
-  | ({ readonly type: 'port-closed' } & Instance)
+  | ({ readonly type: 'port-closed' | 'port-answers' } & Instance)
   | { readonly type: 'left' }
