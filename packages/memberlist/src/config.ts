@@ -243,7 +243,7 @@ export const settingDefinitions = {
     min: 10,
     max: hour,
     meaning:
-      'If a timer fires this much too late, the member concludes that its own event loop was blocked. It then reads the packets that arrived meanwhile before it suspects any other member.',
+      'If a timer fires this much too late, the member concludes that its own event loop was blocked. It suspects no other member until it has read the packets that arrived during the block.',
   },
   userMessageShare: {
     default: 25,
