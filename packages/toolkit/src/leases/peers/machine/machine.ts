@@ -258,7 +258,14 @@ export class Machine {
   private onVote(from: string, vote: Vote): void {
     if (vote.type === 'grant') this.tokens.add(this.host.now(), vote.name, vote.token)
     if (vote.chain.route.length > 0) this.acceptor.onVote(from, vote)
-    else if (vote.type === 'grant') this.leases.onGrant(vote)
+    else this.onResult(vote)
+  }
+
+  private onResult(vote: Vote): void {
+    // Invariant 3: a sealed process has told the proposer all that it has won. A recovery would not
+    // know of a later win in the old epoch, so the call is repeated in the new one.
+    if (vote.chain.epoch < this.acceptor.promised) return
+    if (vote.type === 'grant') this.leases.onGrant(vote)
     else this.claims.onDecision(vote)
   }
 
