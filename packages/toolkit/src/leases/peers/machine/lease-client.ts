@@ -101,6 +101,12 @@ export class LeaseClient {
     return valid.map(({ name, number, token }) => [name, number, token])
   }
 
+  /** Whether the grant is for a lease that this process has already. */
+  holds({ owner, ticket }: Body<'grant'>): boolean {
+    const known = this.tickets.get(this.keyOf(owner, ticket))
+    return known !== undefined && this.held.has(known)
+  }
+
   newTicket(name: string): Ticket {
     return new Ticket(name, this.host.self, ++this.count, this.host.leaseMs)
   }

@@ -48,6 +48,8 @@ export class Machine {
   private readonly succession: Succession
   private readonly tokens = new Tokens()
   private leading: { readonly leader: Leader; readonly followers: Followers } | undefined
+  /** When this process last gave a proposer its sealed state, on the holder's clock. */
+  private reportedAt = Number.NEGATIVE_INFINITY
   private sweptAt = Number.NEGATIVE_INFINITY
   private readonly handlers: Handlers = {
     acquire: (from, message) => this.leaderFor(from)?.onAcquire(from, message),
@@ -262,9 +264,10 @@ export class Machine {
   }
 
   private onResult(vote: Vote): void {
-    // Invariant 3: a sealed process has told the proposer all that it has won. A recovery would not
-    // know of a later win in the old epoch, so the call is repeated in the new one.
-    if (vote.chain.epoch < this.acceptor.promised) return
+    // Invariant 3: a sealed process has told the proposer all that it has won, so a recovery would miss
+    // a win whose vote was on its way. A repeated request counts, since the proposal may be abandoned.
+    const isUnreported = this.acceptor.isSealed && vote.stamp <= this.reportedAt
+    if (isUnreported && !(vote.type === 'grant' && this.leases.holds(vote))) return
     if (vote.type === 'grant') this.leases.onGrant(vote)
     else this.claims.onDecision(vote)
   }
@@ -283,6 +286,7 @@ export class Machine {
     this.learn(request.history)
     const objects = this.succession.onCollect(from, request, this.leading !== undefined)
     const isSealed = proposal !== undefined && acceptor.seal(proposal)
+    if (isSealed) this.reportedAt = host.holderNow()
     this.stepDownIfReplaced()
     const left = this.epochs.open.flatMap(({ acceptors }) =>
       acceptors.filter((id) => this.liveness.handoverOf(id) !== 'none'),
