@@ -31,7 +31,7 @@ installPeers()
 const report = new Report(TITLE, flags, {
   load: `${whole(flags.rate)} calls a second, evenly spaced; messages of about 100 bytes`,
   network: 'TCP on 127.0.0.1; hearsay encrypted, Redis and NATS unencrypted',
-  figures: `computed over all calls of ${flags.turns} turns of ${whole(flags.calls)} calls each, after a warm-up`,
+  figures: `after a warm-up, each system is measured ${flags.turns} times, with ${whole(flags.calls)} calls each time. The median and the percentile are computed over all those calls together`,
 })
 const all = await startContenders(NAMES)
 const sleeper = new Int32Array(new SharedArrayBuffer(4))

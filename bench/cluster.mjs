@@ -26,10 +26,10 @@ const SIMULATED_SIZES = [200, 500]
 const stressTurns = Math.max(1, flags.turns - 1)
 
 const report = new Report('Many members join at once', flags, {
-  setup: `${flags.members} members on loopback sockets with LAN settings; the seed in one process, the others in another`,
-  stress: `a user state of random bytes in each member, or a seed that is stopped for ${STOPPED_MS} of every ${STOPPED_MS + RUNNING_MS} ms`,
-  figures: `medians of ${flags.turns} alternating runs, or of ${stressTurns} for the rows with stress. The CPU time is that of both processes together`,
-  idle: `${flags.rest} s of one run, from ${SETTLE_MS / 1_000} s after all members saw each other`,
+  setup: `${flags.members} members talk over loopback, with the default settings for a LAN. The seed runs in one process, and all other members share a second process`,
+  stress: `in the rows with user state, that state consists of random bytes. In the rows with a starved seed, the seed's process is paused for ${STOPPED_MS} ms out of every ${STOPPED_MS + RUNNING_MS} ms`,
+  figures: `Go and hearsay run alternately, and the table shows the medians. The number of runs is ${flags.turns} for the rows "No user state", and ${stressTurns} for the rows with user state or a starved seed. The CPU time is that of both processes together`,
+  idle: `the idle CPU usage is measured in only one run, for ${flags.rest} s. That measurement begins ${SETTLE_MS / 1_000} s after all members see each other. False suspicions are counted over that whole run, which has no user state and no starved seed`,
 })
 
 const contestants = [
@@ -140,7 +140,7 @@ function show() {
     [
       ...rows,
       ['Idle after the join: CPU, % of a core', ...rested.map(({ percent }) => percent.toFixed(1))],
-      ['Suspicions of failure in the same run', ...rested.map(({ suspected }) => whole(suspected))],
+      ['False suspicions of failure (one run)', ...rested.map(({ suspected }) => whole(suspected))],
     ],
   )
   report.keep('runs', results)

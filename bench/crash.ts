@@ -62,9 +62,10 @@ class Cluster {
 }
 
 const report = new Report(TITLE, flags, {
-  setup: "one process for each member, on 127.0.0.1, with encryption and Go's LAN settings",
-  time: 'from `kill -9` until the last survivor has dropped the member',
-  turns: `the median of ${flags.turns} crashes, alternating between the Go and hearsay clusters`,
+  setup:
+    "each member is a process on 127.0.0.1, and uses encryption and memberlist's default settings for a LAN",
+  time: 'from `kill -9` until all remaining members have noticed that the killed member is gone',
+  turns: `each figure is the median of ${flags.turns} crashes. The benchmark kills a Go member and a hearsay member alternately`,
 })
 const rows: string[][] = []
 for (const size of [flags.small, flags.large].filter((each) => each > 0)) {

@@ -25,9 +25,10 @@ const program = join(installPeers(), 'replica.js')
 const source = readFileSync(new URL('footprint/replica.ts', import.meta.url), 'utf8')
 writeFileSync(program, transformSync('replica.ts', source).code)
 const report = new Report(TITLE, flags, {
-  setup: 'hearsay with two peers, by encrypted TCP; ioredis with two connections; NATS with one',
-  figures: `medians of ${flags.turns} new processes of each kind`,
-  idling: `one process of each kind, for ${flags.settle + flags.idle} s; its CPU is that of the last ${flags.idle} s`,
+  setup:
+    'the hearsay process connects to two other processes over encrypted TCP. ioredis opens two connections to its server, and the NATS client opens one',
+  figures: `each of the four programs is started ${flags.turns} times, and the rows about starting and joining show the medians`,
+  idling: `for the two rows about idling, each program is started once and left idle for ${flags.settle + flags.idle} s. Its CPU time is measured during the last ${flags.idle} s`,
 })
 const seed = await start({ kind: 'hearsay', port: 0 })
 await start({ kind: 'hearsay', port: seed.port, members: 2 })

@@ -81,11 +81,11 @@ async function onDatabase(engine: string, url: string, onlyFree?: Candidate[]): 
 
 installPeers()
 const report = new Report(TITLE, flags, {
-  'busy lock': `${flags.processes} processes; each holds it for ${flags.work} ms, and then asks again at once`,
-  'free lock': 'only the process that joined last takes it, again and again',
+  'busy lock': `${flags.processes} processes compete for the lock. Each holds it for ${flags.work} ms, releases it, and asks for it again at once`,
+  'free lock': 'one process, the last to have joined, takes and releases the lock in a loop',
   figures: `means of ${flags.turns} runs. A run lasts ${BUSY_MS / 1_000} s for the busy lock and ${FREE_MS / 1_000} s for the free one. The longest wait is the maximum over all runs`,
   setup:
-    'hearsay by encrypted TCP; Redis without TLS or a disk; each database with fsync, MySQL with its binary log, MongoDB as a replica set of one',
+    'hearsay uses encrypted TCP. Redis uses no TLS and writes nothing to disk. The other databases sync their writes to disk (fsync). MySQL has its binary log turned on, and MongoDB runs as a replica set with one server',
 })
 // One database at a time, because the idle processes of all of them would keep a core busy.
 await withCleanup(async () => {

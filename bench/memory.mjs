@@ -9,9 +9,10 @@ const flags = readFlags('Memory per remote member', {
 })
 
 const report = new Report(`Memory with ${flags.members} remote members`, flags, {
-  setup: `one member that has learnt ${whole(flags.members)} others by a join, and has nothing left to gossip`,
-  'per member': 'the growth since 100 members; for hearsay, the heap includes array buffers',
-  figures: `medians of ${flags.rounds} new processes of each kind`,
+  setup: `the process receives a list of ${whole(flags.members)} members during a join. Its memory is measured once it has sent all its queued gossip`,
+  'per member':
+    'the memory that the process gains as its list grows from 100 members to the full size, divided by the number of added members. For hearsay, the heap includes array buffers',
+  figures: `Go and hearsay are each measured ${flags.rounds} times, in a new process every time. The table shows the medians`,
 })
 
 // So that what the code itself needs, once used, is there before and after.

@@ -12,8 +12,9 @@ const flags = readFlags('Pings answered per CPU-second', {
 const WARM_UP_SECONDS = 1
 
 const report = new Report('Pings answered per CPU-second', flags, {
-  setup: 'one member in each process, pinged from one socket on loopback',
-  figures: `answers per second of user and system CPU time; medians of ${flags.rounds} turns of ${flags.seconds} s, after ${WARM_UP_SECONDS} s to warm up`,
+  setup:
+    'each measured member runs in its own process. A client pings it from one socket over loopback',
+  figures: `each is the median of ${flags.rounds} measurements that last ${flags.seconds} s each and follow a warm-up of ${WARM_UP_SECONDS} s. CPU time includes both user and system time`,
 })
 
 const contestants = {

@@ -12,8 +12,8 @@ const flags = readFlags('CPU of a push/pull', {
 })
 
 const report = new Report(`CPU of a push/pull with ${flags.members} members`, flags, {
-  state: `${whole(flags.members)} members without metadata, compressed and encrypted`,
-  figures: `medians of ${flags.rounds} processes of each kind, run alternately. The length of a stall leaves out time in which the process was waiting for a CPU`,
+  state: `the exchanged list has ${whole(flags.members)} members without metadata, and is sent compressed and encrypted`,
+  figures: `Go and hearsay are measured alternately, in ${flags.rounds} processes each, and the table shows the medians. The length of a stall leaves out time in which the process was waiting for a CPU`,
 })
 
 const mode = { compression: true, key: randomBytes(32).toString('base64') }

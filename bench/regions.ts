@@ -11,8 +11,8 @@ const WINDOW_MS = 60_000
 const WINDOWS = 2
 const flags = readFlags(TITLE, { roundtrip: [80, 'milliseconds between any two processes'] })
 const report = new Report(TITLE, flags, {
-  setup: `${PROCESSES} processes, ${flags.roundtrip} ms of round trip apart, in virtual time`,
-  load: `one key, whose takes go round the processes at an even rate, for ${WINDOWS} windows of a minute`,
+  setup: `${PROCESSES} processes run with a simulated clock and network. A round trip between any two of them takes ${flags.roundtrip} ms`,
+  load: `the processes take turns checking the rate limit of the same key, at even intervals. A run lasts for ${WINDOWS} one-minute windows`,
 })
 const rows: string[][] = []
 for (const [limit, takes] of [

@@ -5,8 +5,8 @@ export const calls = {
   nothing: 'No call',
   publish: 'One `publish`, to one of 1,000 topics',
   take: 'One `take` from a limiter',
-  ask: 'One `ask`, against `GET`',
-  lock: 'One free `lock`, against `SET NX` and a release',
+  ask: 'One `ask` (in Redis: `GET`)',
+  lock: 'One free `lock` (in Redis: `SET NX` and a release)',
   reserved: 'One `take` with `exact: false`, on one of 50 busy keys',
 } as const
 
