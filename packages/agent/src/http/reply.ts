@@ -2,6 +2,7 @@ import type { ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
 import { jsonText } from '../output/printable.ts'
 import { partsOf } from '../output/streams.ts'
+import { httpLimits } from './limits.ts'
 import type { Claim } from './server/room.ts'
 
 type Headers = Readonly<Record<string, string>>
@@ -76,6 +77,8 @@ export function hasTag(
 export const constantHeaders: Headers = {
   'x-content-type-options': 'nosniff',
   'cross-origin-resource-policy': 'same-origin',
+  // Asks clients to close idle connections. Node leaves it out without its own `keepAliveTimeout`.
+  'keep-alive': `timeout=${httpLimits.keepAliveMs / 1_000}`,
 }
 
 /** Bodies up to this size are sent together with the head, in one write instead of two. */

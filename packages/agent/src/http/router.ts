@@ -8,6 +8,8 @@ class Place {
   private readonly path: string
   /** What comes before the first parameter. */
   private readonly prefix: string
+  /** The only parameter, if it takes all that follows the prefix. Such a path needs no pattern. */
+  private readonly rest: string | undefined
   private readonly pattern: RegExp
   private readonly names: string[] = []
   private readonly routes = new Map<string, Route>()
@@ -15,6 +17,7 @@ class Place {
   constructor(path: string) {
     this.path = path
     this.prefix = path.replace(/\{.*/, '')
+    this.rest = /^[^{]*\{(\w+)\.{3}\}$/.exec(path)?.[1]
     const source = path.replace(/\{(\w+)(\.{3})?\}|\./g, (_, name?: string, rest?: string) => {
       if (name === undefined) return '\\.'
       this.names.push(name)
@@ -28,9 +31,14 @@ class Place {
   }
 
   match(path: string): Found | undefined {
-    const match = path.startsWith(this.prefix) ? this.pattern.exec(path) : null
-    if (match === null) return undefined
+    if (!path.startsWith(this.prefix)) return undefined
     const parameters: Record<string, string> = {}
+    if (this.rest !== undefined) {
+      parameters[this.rest] = decodePart(path.slice(this.prefix.length))
+      return { place: this, parameters }
+    }
+    const match = this.pattern.exec(path)
+    if (match === null) return undefined
     for (const [index, name] of this.names.entries()) {
       parameters[name] = decodePart(match[index + 1] ?? '')
     }

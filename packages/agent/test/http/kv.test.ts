@@ -35,6 +35,7 @@ describe('A key', () => {
       etag: '"v1"',
       'content-type': 'application/octet-stream',
       'x-content-type-options': 'nosniff',
+      'keep-alive': 'timeout=10',
       'hearsay-origin': 'self',
       'hearsay-modified-at': '2026-01-02T03:04:05.000Z',
     })

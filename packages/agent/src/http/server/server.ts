@@ -28,7 +28,8 @@ export class HttpServer implements AsyncDisposable {
     const server = createServer({
       headersTimeout: bounds.headersMs,
       requestTimeout: bounds.requestMs,
-      keepAliveTimeout: httpLimits.keepAliveMs,
+      // The listener below keeps idle connections, so this would only cost two timers per request.
+      keepAliveTimeout: 0,
       connectionsCheckingInterval: bounds.checkIntervalMs,
       maxHeaderSize: httpLimits.headerBytes,
       // How much may wait in each direction of a connection.
