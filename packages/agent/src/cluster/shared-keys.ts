@@ -1,6 +1,7 @@
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ApiClient } from '../client/api-client.ts'
+import { httpLimits } from '../http/limits.ts'
 import type { ChildAgent } from './child-agent.ts'
 
 /** What is shown of a key: where it was written, and how soon the others had it. */
@@ -11,7 +12,8 @@ export interface SharedKey {
   readonly readOn: readonly { readonly name: string; readonly afterMs: number }[]
 }
 
-const timeoutMs = 3_000
+/** An agent that has just started may make a request wait for its first copy of the keys. */
+const timeoutMs = httpLimits.firstCopyMs + 3_000
 const pollMs = 2
 const values = { greeting: 'hello', 'fruit/apple': 'red', 'fruit/pear': 'green' }
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { onTestFinished } from 'vitest'
+import { onTestFailed, onTestFinished } from 'vitest'
 import { programs } from '../../../../scripts/programs.mjs'
 import { needsSignals } from '../../../../test/platform.ts'
 import { Process } from '../../../../test/support/process.ts'
@@ -10,6 +10,7 @@ const main = join(await programs(), 'hearsay.js')
 export class Hearsay extends Process {
   constructor(...words: string[]) {
     super([process.execPath, main, ...words], { name: 'hearsay' })
+    onTestFailed(() => console.log(this.output.slice(-3_000)))
     onTestFinished(() => this.kill())
   }
 
