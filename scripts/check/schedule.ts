@@ -35,16 +35,17 @@ export async function schedule(
     }
   }
   await drain(plan.first, PROMPT)
-  const onSources = drain(plan.onSources, PATIENT)
+  const onSources = drain(plan.onSources, PROMPT)
   await Promise.all([drain(plan.building, PATIENT), drain(plan.installs, PATIENT)])
 
   const siteBuild = drain(plan.siteBuild, IDLE)
   const untimed = [drain(plan.untimed, IDLE), siteBuild.then(() => drain(plan.untimed, IDLE))]
+  // These tests have short time limits and keep both processors busy, so the suites wait for them.
+  await onSources
   await Promise.all([
-    onSources.then(() => drain(plan.onThisMachine, PATIENT)),
+    drain(plan.onThisMachine, PATIENT),
     drain(plan.patient, PATIENT),
-    // The tests on the sources keep both processors busy, so a second suite waits for them.
-    onSources.then(() => drain(plan.patient, PATIENT)),
+    drain(plan.patient, PATIENT),
     drain(plan.prompt, PROMPT),
   ])
   await drain(plan.alone, PROMPT)
