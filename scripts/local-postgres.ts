@@ -1,7 +1,16 @@
 // A throwaway PostgreSQL on loopback, for tests, benchmarks and examples.
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import {
+  chownSync,
+  closeSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -64,14 +73,21 @@ export class LocalPostgres {
   }
 
   async start(): Promise<void> {
-    const options = { ...this.user, cwd: this.folder, stdio: 'ignore' } as const
-    const server = spawn(program('postgres'), ['-D', '.', ...this.settings], options)
+    const logFile = join(this.folder, 'server.log')
+    const log = openSync(logFile, 'w')
+    const server = spawn(program('postgres'), ['-D', '.', ...this.settings], {
+      ...this.user,
+      cwd: this.folder,
+      stdio: ['ignore', log, log],
+    })
+    closeSync(log)
     this.server = server
     while (server.exitCode === null && server.signalCode === null) {
       if (await this.run('pg_isready', '-d', this.url).catch(() => false)) return
       await delay(100)
     }
-    throw new Error(`PostgreSQL did not start in ${this.folder}.`)
+    const end = server.signalCode ?? `exit code ${server.exitCode}`
+    throw new Error(`PostgreSQL did not start (${end}):\n${readFileSync(logFile, 'utf8')}`)
   }
 
   /** SIGSTOP holds up logins and requests to cancel, as an overload does. Open sessions go on. */

@@ -1,5 +1,5 @@
-// Each suite file runs in namespaces of its own for network, mounts and processes. So any port is
-// free, and when the file ends, for whatever reason, the kernel removes all that it made.
+// Each suite file runs in namespaces of its own for network, mounts, IPC and processes. So any port
+// is free, and when the file ends, for whatever reason, the kernel removes all that it made.
 import { spawnSync } from 'node:child_process'
 import { find, install, missing } from '../../scripts/debian.mjs'
 
@@ -13,7 +13,7 @@ const ownRoot = process.getuid?.() === 0 ? [] : ['--map-root-user']
 /** Stands before a command to run it in new namespaces, which end with the caller. */
 export const enter = [
   ...['setpriv', '--pdeathsig', 'KILL', 'unshare', ...ownRoot],
-  ...['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'],
+  ...['--net', '--mount', '--ipc', '--pid', '--fork', '--kill-child', '--mount-proc'],
 ]
 
 /** Why no namespaces can be made here, after an attempt to install the tools; or undefined. */
