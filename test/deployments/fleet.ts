@@ -99,6 +99,8 @@ export class Fleet extends EventEmitter<Events> {
   convergedAt = 0
   /** The fewest processes that were ready since then, those that crashed included. */
   fewestReady = 1
+  /** How many ran when the episode began. Earlier episodes may have changed the plan's size. */
+  sizeBefore = 0
   /** The application makes no calls while the cluster is expected to converge. */
   isUnderLoad = true
 
@@ -145,6 +147,7 @@ export class Fleet extends EventEmitter<Events> {
   converged(): void {
     this.convergedAt = this.now
     this.fewestReady = this.running.length
+    this.sizeBefore = this.running.length
     this.troubles = []
   }
 

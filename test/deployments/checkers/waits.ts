@@ -11,12 +11,12 @@ const REFUSED_MS = 6_000
 
 /** How long a call of this replica may wait for a decision in the present episode. */
 export function longestWaitMs(fleet: Fleet, caller: Replica): number {
-  const { troubles, plan, episode, running } = fleet
+  const { troubles, plan, episode, running, sizeBefore } = fleet
   const travelMs = ROUND_TRIPS * plan.roundTripMs
   if (episode.change !== undefined && plan.minimum > 1) return Infinity
   if (troubles.length === 0) {
-    if (episode.change === 'rolling deploy' && plan.size === 1) return Infinity
-    const isFirst = episode.change === 'one restart' && plan.size === 1 && !plan.hasCoordinator
+    if (episode.change === 'rolling deploy' && sizeBefore === 1) return Infinity
+    const isFirst = episode.change === 'one restart' && sizeBefore === 1 && !plan.hasCoordinator
     return CALM_MS + travelMs + (isFirst && plan.dnsLagMs > 0 ? REFUSED_MS : 0)
   }
   const blocked = fleet.onlyBlocked
