@@ -47,6 +47,10 @@ export const EXCUSES = {
   streamMissed: 'a stream is gone after a fault, or after a time without a ready process',
   streamOfSlowProducer: 'a reader hears nothing while a process works in long steps',
   requestOverloaded: 'a request is refused as overload during a fault',
+  limitWhileDivided:
+    'more than twice the limit passes while the processes do not all see each other',
+  limitOnWakingTogether: 'takes pass at processes that wake together, unaware of each other',
+  takeOfMovingKey: 'a take waits for two owners while processes start or end',
   reserveCountedAlone: 'a process allows a take by itself while the owner does not answer',
   reserveLostInCrash: 'a limit is exceeded after a process crashed with the count',
   closedPortsUnnoticed: 'a process is healthy behind closed ports, when alone or after a stall',

@@ -34,7 +34,7 @@ function keyOfStalled(awake: readonly Replica[], now: number): string {
  * used up lets nothing through, whatever happens. Stalls let at most one more limit through.
  */
 export function limitBound(context: Context) {
-  const { fleet, draws, fail } = context
+  const { fleet, excuses, draws, fail } = context
   let usedUp: string[] = []
   let knowing = new Set<Replica>()
   let client: Client | undefined
@@ -64,12 +64,15 @@ export function limitBound(context: Context) {
     const wokeAt = replica.stall.until
     const wokeToo = (other: Replica): boolean =>
       other !== replica && Math.abs(other.stall.until - wokeAt) <= fleet.plan.roundTripMs + 1
-    if (wokeAt > askedAt && fleet.alive.some(wokeToo)) return
+    if (wokeAt > askedAt && fleet.alive.some(wokeToo)) {
+      if (all.includes(true)) excuses.useOnce('limitOnWakingTogether', key)
+      return
+    }
     passed[kind] += all.filter(Boolean).length
     noteDivision()
-    if (dividedAt < since && passed[kind] > 2 * LIMIT) {
-      fail(`${kind} let "${key}" in ${passed[kind]} times, with a limit of ${LIMIT}`)
-    }
+    if (passed[kind] <= 2 * LIMIT) return
+    if (dividedAt >= since) excuses.useOnce('limitWhileDivided', key)
+    else fail(`${kind} let "${key}" in ${passed[kind]} times, with a limit of ${LIMIT}`)
   }
 
   const noteDivision = (): void => {

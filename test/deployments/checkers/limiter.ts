@@ -34,6 +34,7 @@ export function limiter(context: Context): Checker {
     // While its key moves, a take may wait for the former owner and then for the next.
     const hasMoved = replica.state !== 'running' || joined !== node.view.joined
     if (tookMs > (hasMoved ? 2 : 1) * longestMs) fail(`a take at ${replica.id} took ${tookMs} ms`)
+    else if (tookMs > longestMs) excuses.use('takeOfMovingKey')
     return taken
   }
 
