@@ -34,7 +34,7 @@ export const simulations = [
   'packages/toolkit/test/{busy-application,map-deploy,named,objects-life,objects-load,overview}.test.ts',
   'packages/toolkit/test/{early-verdicts,starting}.test.ts',
   'packages/toolkit/test/leases/{heal,load,map-writes,memory,recovery,steps,with-coordinator}.test.ts',
-  'packages/toolkit/test/leases/{busy,claims,goodbyes,store-switch,switch-order}.test.ts',
+  'packages/toolkit/test/leases/{busy,claims,goodbyes,last-copy,store-switch,switch-order}.test.ts',
   'packages/toolkit/test/limiter/{handover,last-seen,reserves}.test.ts',
   'test/differential/virtual.test.ts',
   'test/promises/host-states.test.ts',

@@ -283,7 +283,8 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Sends what is queued, hands over state, says goodbye and closes everything. It takes longer than
-   * a moment only while work finishes or state moves, up to `drainTimeoutMs`. It never rejects.
+   * a moment only while work finishes or state moves, up to `drainTimeoutMs`. That includes the
+   * search for a process that takes the last copy of the claims. It never rejects.
    */
   leave(): Promise<void> {
     return this.node.stop()

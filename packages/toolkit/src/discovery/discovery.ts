@@ -33,6 +33,7 @@ export interface Discovery {
    * answer. A source that keeps a registry first registers this process, and lists it too.
    *
    * It is called about once a second while the process is joining, and every five seconds later.
+   * A leaving process that looks for a successor also calls it once a second, for up to 7 s.
    */
   lookup(context: DiscoveryContext): Promise<readonly string[]>
   /** Removes this process from the registry when it leaves. */

@@ -39,6 +39,13 @@ export function hasRefusals({ outcomes }: Round): boolean {
   return outcomes.some(({ address, result }) => result === 'refused' && !isLoopback(address))
 }
 
+/** Whether the source answered, and so did every address on the network that it lists. */
+export function hasReachedAll({ failure, outcomes }: Round): boolean {
+  const isReached = ({ address, result }: AddressOutcome): boolean =>
+    result === 'self' || result === 'joined' || isLoopback(address)
+  return failure === undefined && outcomes.every(isReached)
+}
+
 /** Whether a member on the network has answered. */
 export function hasFoundOthers({ outcomes }: Round): boolean {
   return outcomes.some(

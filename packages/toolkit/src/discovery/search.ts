@@ -6,6 +6,7 @@ import type { CancelTimer, Clock } from '../runtime/runtime.ts'
 import type { Discovery, DiscoveryContext } from './discovery.ts'
 import {
   hasFoundOthers,
+  hasReachedAll,
   hasRefusals,
   isConclusive,
   isListed,
@@ -53,6 +54,9 @@ interface Poll {
   roundAt: number
   /** Since when every round has been conclusive only because of refusals. */
   refusedSince?: number | undefined
+  /** When the last round began that reached every listed address. */
+  reachedAllAt?: number
+  isWaiting?: boolean
   /** Cancels the running lookup, or the wait for the next one. */
   cancel?: CancelTimer
 }
@@ -64,6 +68,7 @@ export class Search {
   private reported = ''
   private warned: ReadonlySet<string> = new Set()
   private isStopped = false
+  private lastSearch: { readonly from: number; readonly until: number } | undefined
   private readonly startedAt: number
 
   constructor(host: SearchHost, sources: readonly Discovery[]) {
@@ -114,6 +119,22 @@ export class Search {
     return this.polls.some(({ round }) => round !== undefined && hasFoundOthers(round))
   }
 
+  /** Before leaving: asks the sources now, and then every second until all addresses are reached. */
+  refresh(until: number): void {
+    if (this.isStopped) return
+    this.lastSearch = { from: this.host.clock.now(), until }
+    for (const poll of this.polls.filter(({ isWaiting }) => isWaiting === true)) {
+      poll.cancel?.()
+      void this.run(poll)
+    }
+  }
+
+  get isRefreshing(): boolean {
+    const { lastSearch } = this
+    if (lastSearch === undefined || this.host.clock.now() >= lastSearch.until) return false
+    return this.polls.some(({ reachedAllAt: at }) => at === undefined || at < lastSearch.from)
+  }
+
   reasons(): Reason[] {
     const message = this.polls.find(({ round }) => round?.addressProblem)?.round?.addressProblem
     const reasons = this.sourceReasons()
@@ -156,6 +177,7 @@ export class Search {
   private async run(poll: Poll): Promise<Round> {
     const { clock } = this.host
     const number = ++poll.started
+    poll.isWaiting = false
     const startedAt = clock.now()
     let suggested: readonly string[] = []
     // The next round does not wait for the join: a dead address must not delay finding a new one.
@@ -169,6 +191,7 @@ export class Search {
       poll.finished = number
       poll.round = round
       poll.roundAt = startedAt
+      if (hasReachedAll(round)) poll.reachedAllAt = startedAt
       const isRefused = isConclusive(round) && hasRefusals(round)
       poll.refusedSince = isRefused ? (poll.refusedSince ?? clock.now()) : undefined
       this.report()
@@ -185,7 +208,8 @@ export class Search {
 
   private schedule(poll: Poll): void {
     if (this.isStopped) return
-    const delayMs = this.host.isJoining() ? JOINING_INTERVAL_MS : INTERVAL_MS
+    const delayMs = this.host.isJoining() || this.isRefreshing ? JOINING_INTERVAL_MS : INTERVAL_MS
+    poll.isWaiting = true
     poll.cancel = this.host.clock.after(delayMs, () => void this.run(poll))
   }
 
@@ -221,7 +245,8 @@ export class Search {
     // The member itself warns about its address.
     const reasons = this.sourceReasons()
     for (const { code, message } of reasons) {
-      if (!this.warned.has(code)) this.host.logger.warn(message)
+      // In a shutdown, the DNS name or the pool of a `join` function may be gone already.
+      if (!this.warned.has(code) && this.lastSearch === undefined) this.host.logger.warn(message)
     }
     this.warned = new Set(reasons.map(({ code }) => code))
     const state = JSON.stringify([this.isExhaustive, this.reasons()])

@@ -53,7 +53,8 @@ export class Leasing {
     node.add(new ProxyVotes(node, driver))
     const copies = node.add(new ClaimCopies(node, driver, older))
     const busy = node.add(new BusyHolders(node, driver))
-    node.add(new ClaimHandover(node, { joining, driver, older: copies, busy }))
+    const isVoting = (): boolean => this.backend.involvesPeers
+    node.add(new ClaimHandover(node, { joining, driver, older: copies, busy, isVoting }))
     const peers = new PeerStore(node, joining, driver, older)
 
     // The store in use, and the leases that this process holds there.

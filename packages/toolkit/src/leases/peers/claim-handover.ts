@@ -1,3 +1,4 @@
+import { isLoopback } from '../../discovery/loopback.ts'
 import type { Feature } from '../../node/feature.ts'
 import type { Joining } from '../../node/lifecycle/joining.ts'
 import type { ClusterNode } from '../../node/node.ts'
@@ -15,6 +16,8 @@ const CHANGE_MS = 3_000
 const OUTAGE_MS = 10_000
 /** After a link is back, the member's state needs this long to show whether it is leaving too. */
 const RESYNC_MS = 1_500
+/** An outage of under 5 s, the next round of discovery, and the arrival of the newcomer's state. */
+const NEWCOMER_MS = 7_000
 const OFFER_INTERVAL_MS = 250
 const WARNING =
   'This process leaves with claims that it could not hand over. They may be won again.'
@@ -24,6 +27,8 @@ interface Parts {
   readonly driver: Driver
   readonly older: OlderCopies
   readonly busy: BusyHolders
+  /** False once a coordinator decides alone. */
+  readonly isVoting: () => boolean
 }
 
 /** Keeps a deploy from outrunning the copying of claims, as a process joins and as it leaves. */
@@ -33,17 +38,20 @@ export class ClaimHandover implements Feature {
   private readonly driver: Driver
   private readonly older: OlderCopies
   private readonly busy: BusyHolders
+  private readonly isVoting: () => boolean
   /** When each successor was last found unreachable, while this process leaves. */
   private readonly cutOffAt = new Map<string, number>()
   private expectedSince: number | undefined
-  private retiredAt: number | undefined
+  private offeringSince: number | undefined
+  private searchingUntil: number | undefined
 
-  constructor(node: ClusterNode, { joining, driver, older, busy }: Parts) {
+  constructor(node: ClusterNode, { joining, driver, older, busy, isVoting }: Parts) {
     this.node = node
     this.joining = joining
     this.driver = driver
     this.older = older
     this.busy = busy
+    this.isVoting = isVoting
   }
 
   start(): void {
@@ -67,20 +75,55 @@ export class ClaimHandover implements Feature {
     return driver.now() >= this.expectedSince + CHANGE_MS
   }
 
+  /** Searches early, while those that stop together with this process still answer. */
+  drain(): Promise<void> {
+    if (this.node.isStarted) this.searchForNewcomer()
+    return Promise.resolve()
+  }
+
   async handOver(deadline: number): Promise<void> {
-    const { node, driver, older } = this
+    const { node } = this
     if (!node.isStarted) return
     const staying = this.busy.untilReplaceable(deadline - OUTAGE_MS)
     if (staying !== undefined) await staying
+    // The work that was drained may have won the first claim.
+    this.searchForNewcomer()
+    await this.offer(deadline)
+    if (!this.awaitsNewcomer()) return
+    await node.leaving.until(() => !this.awaitsNewcomer(), deadline)
+    await this.offer(deadline)
+  }
+
+  private searchForNewcomer(): void {
+    const { node, driver } = this
+    if (this.searchingUntil !== undefined || driver.machine.log.size === 0) return
+    // No outage separates the processes of one machine.
+    if (isLoopback(node.membership.self.host)) return
+    this.searchingUntil = driver.now() + Math.min(NEWCOMER_MS, node.drainTimeoutMs)
+    this.joining.search?.refresh(this.searchingUntil)
+  }
+
+  /**
+   * A newcomer whose connections are refused reports ready, so a deploy may stop the last process
+   * with the claims during a short outage. The newcomer would then win them again.
+   */
+  private awaitsNewcomer(): boolean {
+    const { node, driver, joining, searchingUntil } = this
+    if (searchingUntil === undefined || driver.now() >= searchingUntil) return false
+    if (!this.isAlone || this.isSafe || !this.isVoting()) return false
+    return joining.search?.isRefreshing === true || node.view.unknown.length > 0
+  }
+
+  private async offer(deadline: number): Promise<void> {
+    const { node, driver, older } = this
     const { machine } = driver
-    this.retiredAt ??= driver.now()
-    const since = this.retiredAt
+    this.offeringSince ??= driver.now()
+    const since = this.offeringSince
     let offeredAt = since
-    const isAlone = (): boolean => this.successors.length + older.successors.length === 0
     const isDone = (): boolean => {
       const now = driver.now()
       // Successors that vanish at once are leaving too, as in a shutdown of all. Later ones failed.
-      if (!machine.isNeeded || (isAlone() && now < since + SILENT_MS)) return true
+      if (!machine.isNeeded || (this.isAlone && now < since + SILENT_MS)) return true
       const taker = this.successors.find((id) => driver.statusOf(id) === 'up')
       if (taker === undefined || this.isSafe || now < offeredAt + OFFER_INTERVAL_MS) return false
       offeredAt = now
@@ -89,9 +132,11 @@ export class ClaimHandover implements Feature {
     }
     const progressAt = (): number =>
       Math.max(since, machine.replication.progressAt, older.progressAt)
-    const stallsAt = (): number => (isAlone() ? since : progressAt() + this.patienceMs(since))
+    const stallsAt = (): number => (this.isAlone ? since : progressAt() + this.patienceMs(since))
     const hasFinished = await node.leaving.until(isDone, deadline, stallsAt)
     if (!hasFinished && !this.isSafe) node.leaving.warn(WARNING)
+    // No successor is being waited for, so one that turns up later gets the whole time.
+    if (this.isAlone) this.offeringSince = undefined
   }
 
   /** The process that has the copy may have been leaving too, behind a broken link. */
@@ -110,6 +155,10 @@ export class ClaimHandover implements Feature {
   private get successors(): string[] {
     const ids = new Map(this.driver.peers().map(({ id }) => [nameOf(id), id]))
     return this.node.view.successors('oldest').flatMap((name) => ids.get(name) ?? [])
+  }
+
+  private get isAlone(): boolean {
+    return this.successors.length + this.older.successors.length === 0
   }
 
   /** Whether a process that stays has all the claims of this one. */

@@ -36,6 +36,7 @@ export class Joining implements Feature {
   mayHaveMissedOthers = false
   /** False with `join: []`, where being alone is no sign that nobody else runs. */
   looksForOthers = false
+  search: Search | undefined
   private readonly node: ClusterNode
   private readonly createdAt: number
   private readonly copies: { readonly measure: () => number | undefined; size: number }[] = []
@@ -43,7 +44,6 @@ export class Joining implements Feature {
   /** What remains of `bootstrapTimeoutMs`. */
   private leftMs = 0
   private sourceNames = ''
-  private search: Search | undefined
   /** The process went on without evidence, and has found none since. */
   private isUnconfirmed = false
   private unsureAt: number | undefined

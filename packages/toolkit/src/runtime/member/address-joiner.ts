@@ -54,6 +54,10 @@ export class AddressJoiner {
     this.list = list
     this.clock = clock
     this.hasFixedPort = hasFixedPort
+    // The next process at that address has not been reached.
+    for (const event of ['leave', 'fail'] as const) {
+      list.on(event, ({ member }) => this.reached.delete(endpointText(member.host, member.port)))
+    }
   }
 
   /** Never rejects. */

@@ -1,0 +1,135 @@
+import { describe, expect, it } from 'vitest'
+import { anHour, deploy, winners } from './support.ts'
+
+const HOSTS = ['10.0.9.1', '10.0.9.2', '10.0.9.3']
+const listOf = (size: number) => HOSTS.slice(0, size).map((host) => `${host}:7946`)
+
+async function start(world, size: number, options) {
+  const all = HOSTS.slice(0, size).map((host) => world.start(options, { host }))
+  await world.advance(10_000)
+  return all
+}
+
+/** All traffic to and from the machine of this process is refused for a while. */
+function refuse(world, { machine }, durationMs: number) {
+  machine.rejects = 'all'
+  world.after(durationMs, () => (machine.rejects = undefined))
+}
+
+async function timeToStop(world, all) {
+  const startedAt = world.now
+  await Promise.all(all.map((each) => each.stop()))
+  return world.now - startedAt
+}
+
+describe.each(['addresses', 'DNS'])('With %s, a refused newcomer gets the claims', (discovery) => {
+  const cases = [1, 2].flatMap((size) =>
+    [1_500, 4_950].flatMap((outageMs) =>
+      [false, true].map((switches) => ({ size, outageMs, switches })),
+    ),
+  )
+
+  it.each(cases)('of processes that stop at once: %j', async ({ size, outageMs, switches }) => {
+    const { world } = await deploy(0)
+    const options = discovery === 'DNS' ? {} : { join: listOf(size + 1) }
+    const old = await start(world, size, options)
+    expect(await winners(old, 'job')).toBe(1)
+    const coordinator = switches ? world.coordinator() : undefined
+    const newcomer = world.start({ ...options, coordinator }, { host: HOSTS[size] })
+    refuse(world, size === 1 ? old[0] : newcomer, outageMs)
+    await world.during(newcomer.started)
+    expect(newcomer.cluster.health().ready).toBe(true)
+    const early = newcomer.cluster.claim('job', anHour)
+    await timeToStop(world, old)
+    await world.advance(10_000)
+    expect([await early, await winners([newcomer], 'job')]).toEqual([false, 0])
+    expect(await winners([newcomer], 'next')).toBe(1)
+  })
+})
+
+it('A refused newcomer gets the claims at the address of a process that has just left', async () => {
+  const { world } = await deploy(0)
+  const options = { join: listOf(3) }
+  const former = await world.join(options, { host: HOSTS[2] })
+  const old = await start(world, 2, options)
+  expect(await winners(old, 'job')).toBe(1)
+  await former.stop()
+  const newcomer = world.start(options, { host: HOSTS[2] })
+  refuse(world, newcomer, 4_950)
+  await world.during(newcomer.started)
+  await timeToStop(world, old)
+  expect(await winners([newcomer], 'job')).toBe(0)
+})
+
+it('The last process logs nothing if its discovery is gone, and it leaves long after SIGTERM', async () => {
+  const { world } = await deploy(0)
+  let isClosed = false
+  const join = () => (isClosed ? Promise.reject(new Error('The pool has ended.')) : listOf(1))
+  const [last] = await start(world, 1, { join })
+  expect(await winners([last], 'job')).toBe(1)
+  isClosed = true
+  await world.during(last.node.drain(2_000))
+  await world.advance(1_000)
+  await last.stop()
+  expect(last.warnings).toEqual([])
+})
+
+describe('The wait for a hidden newcomer', () => {
+  async function lastOf(world, options, hasClaim = true) {
+    const [first, last] = await start(world, 2, options)
+    if (hasClaim) expect(await winners([last], 'job')).toBe(1)
+    await first.stop()
+    await world.advance(1_000)
+    return last
+  }
+
+  it('ends after 7 s if nobody comes, without a warning', async () => {
+    const { world } = await deploy(0)
+    const last = await lastOf(world, { join: listOf(2) })
+    const tookMs = await timeToStop(world, [last])
+    expect(tookMs).toBeGreaterThan(7_000)
+    expect(tookMs).toBeLessThan(8_500)
+    expect(last.warnings).toEqual([])
+  })
+
+  it('ends with drainTimeoutMs', async () => {
+    const { world } = await deploy(0)
+    const last = await lastOf(world, { join: listOf(2), drainTimeoutMs: 2_000 })
+    const startedAt = world.now
+    await world.during(last.node.drain(2_000))
+    await last.stop()
+    expect(world.now - startedAt).toBeLessThan(3_500)
+  })
+
+  it('is skipped once the claims have moved to a coordinator', async () => {
+    const { world } = await deploy(0)
+    const [old] = await start(world, 1, { join: listOf(2) })
+    expect(await winners([old], 'job')).toBe(1)
+    const options = { join: listOf(2), coordinator: world.coordinator() }
+    const last = await world.join(options, { host: HOSTS[1] })
+    await old.stop()
+    await world.advance(60_000)
+    expect(await timeToStop(world, [last])).toBeLessThan(2_000)
+  })
+
+  it.each([
+    ['there is no claim', () => ({ join: listOf(2) }), false],
+    ['discovery lists nobody else', () => ({}), true],
+    [
+      'a coordinator decides',
+      (world) => ({ join: listOf(2), coordinator: world.coordinator() }),
+      true,
+    ],
+  ])('is skipped if %s', async (_, optionsIn, hasClaim) => {
+    const { world } = await deploy(0)
+    const last = await lastOf(world, optionsIn(world), hasClaim)
+    expect(await timeToStop(world, [last])).toBeLessThan(2_000)
+  })
+
+  it('is skipped if all stop together', async () => {
+    const { world } = await deploy(0)
+    const all = await start(world, 3, { join: listOf(3) })
+    expect(await winners(all, 'job')).toBe(1)
+    expect(await timeToStop(world, all)).toBeLessThan(2_000)
+  })
+})
