@@ -27,6 +27,8 @@ const LOGS = '.cache/check'
 const SHOWN_LINES = 1_500
 const PROGRESS_MS = 60_000
 const BROKEN: Counts = { passed: 0, failed: 1, skipped: 0 }
+/** Checks that only compute may wait long, and collect less garbage with a larger young generation. */
+const UNTIMED = { CHECK_TIMEOUT_MINUTES: '120', NODE_OPTIONS: '--max-semi-space-size=64' }
 const IS_CI = !['', '0', 'false'].includes(process.env.CI ?? '')
 
 export const logOf = (name: string): string => `${LOGS}/${name}.log`
@@ -59,11 +61,11 @@ export class Runner {
   private async spawn(name: string, niceness: number): Promise<Counts> {
     const log = openSync(join(root, logOf(name)), 'w')
     const output = this.total === 1 ? 'inherit' : log
-    const patience = niceness === IDLE ? { CHECK_TIMEOUT_MINUTES: '120' } : {}
+    const defaults = niceness === IDLE ? UNTIMED : {}
     const child = spawn(process.execPath, [...process.execArgv, process.argv[1], `--run=${name}`], {
       cwd: root,
       // With CI set, Vitest refuses a forgotten `.only`.
-      env: { ...patience, ...process.env, CI: 'true', NO_COLOR: '1' },
+      env: { ...defaults, ...process.env, CI: 'true', NO_COLOR: '1' },
       stdio: ['ignore', output, output, 'ipc'],
     })
     closeSync(log)

@@ -11,6 +11,7 @@ import {
   temporaryFolder,
   until,
 } from '../support/index.ts'
+import { variants } from '../support/variants.ts'
 
 const originals = [
   '@graphql-yoga/redis-event-target@3',
@@ -81,7 +82,8 @@ async function start(transport, name) {
   return { publisher, subscriber, transfer, probe }
 }
 
-describe.each(['hearsay', 'redis'])('on %s', (transport) => {
+// The run on Redis shows that the expectations are those of the originals. It runs none of our code.
+describe.each(variants('hearsay', 'redis'))('on %s', (transport) => {
   it.each(hosts)('$name loses and reorders nothing', async (host) => {
     const { subscriber, transfer, probe } = await start(transport, host.name)
     const idsOf = (messages) => messages.map(([id]) => id)

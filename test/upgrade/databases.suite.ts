@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { IS_ALL } from '../support/variants.ts'
 import { type Database, engines, JOB_RUN, startHolder } from './databases.ts'
-import { buildReader, LAST_RELEASE } from './release.ts'
+import { buildReader } from './release.ts'
 import { CLAIMS } from './stored.ts'
 
 const releases = ['0.4', '0.5']
@@ -53,7 +53,8 @@ describe.each(chosen)('On $engine, the release', ({ file, start }) => {
     },
   )
 
-  it.each(IS_ALL ? releases : [LAST_RELEASE])(
+  // Without `--all`, releases run side by side only on PostgreSQL, in deploys.suite.ts.
+  it.each(IS_ALL ? releases : [])(
     '%s shares claims, locks, singletons and the records of jobs with a new process',
     async (release) => {
       const checkout = await buildReader(release)
