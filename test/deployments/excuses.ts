@@ -161,8 +161,11 @@ export class Excuses {
     const hasGivenUp = (knower: Replica): boolean =>
       this.recoveries.some(({ by }) => by === knower) &&
       knower.process.warnings.some((text) => text.startsWith(HAND_OVER_WARNING))
+    // A node that has closed answers nobody, although its process is still gossiping its goodbye.
+    const goneAt = ({ endedAt, process }: Replica): number =>
+      process.node.isClosed ? Math.min(endedAt, this.fleet.now) : endedAt
     const isLostTo = ({ at, by, outage }: Recovery, knower: Replica): boolean =>
-      (at >= first.askedAt && knower.endedAt <= at + COLLECT_MS) ||
+      (at >= first.askedAt && goneAt(knower) <= at + COLLECT_MS) ||
       (knower === by && (by.state === 'left' || by.state === 'leaving')) ||
       hasGivenUp(knower) ||
       (outage !== undefined && separates(outage, outage.lost, knower)) ||
