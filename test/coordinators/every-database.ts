@@ -19,7 +19,7 @@ import {
   winnersOf,
 } from './replicas.ts'
 import { atPort, nameOf } from './server-name.ts'
-import { conforms, connect, despiteTimeouts, isTimeout, job, never, unique } from './support.ts'
+import { conforms, connect, job, never, unique } from './support.ts'
 
 const SHORT_MS = 2_000
 
@@ -123,12 +123,11 @@ function testConnection(engine: string, server: () => LocalServer, batch: number
       Array.from({ length: 8 }, async (_, index) => {
         const { leases, registry } = await connect(coordinatorAt(url), 'shop', warn)
         const request = { ...job, holder: String(index), ttlMs: Number.MAX_VALUE }
-        ids.add((await despiteTimeouts(async () => registry?.read(never())))?.id)
-        return despiteTimeouts(() => leases.claim(request, never()))
+        ids.add((await registry?.read(never()))?.id)
+        return leases.claim(request, never())
       }),
     )
-    const warnings = warn.mock.calls.filter((each) => !isTimeout(each))
-    expect([results.filter(Boolean).length, ids.size, warnings]).toEqual([1, 1, []])
+    expect([results.filter(Boolean).length, ids.size, warn.mock.calls]).toEqual([1, 1, []])
   })
 
   it(`takes and renews ${batch} leases in one call each`, async () => {

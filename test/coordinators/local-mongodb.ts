@@ -12,6 +12,7 @@ import {
   temporaryFolder,
   until,
 } from '../support/index.ts'
+import { isIsolated } from '../support/isolation.ts'
 import { type LocalServer, snapshot } from './local-server.ts'
 
 const LOGIN = 'admin:made-up-password'
@@ -19,6 +20,12 @@ const FLAGS = [
   ...['--wiredTigerCacheSizeGB=0.256', '--nounixsocket', '--quiet'],
   '--setParameter=diagnosticDataCollectionEnabled=false',
 ]
+/**
+ * This build of mongod yields the processor several times for each document that it writes. Beside
+ * busy processes of the same session, that makes it 300 times slower. Linux schedules each session
+ * as a group, and the suite's namespace ends the server in any case.
+ */
+const OWN_SESSION = isIsolated ? ['setsid'] : []
 
 export async function withDatabase<Result>(
   url: string,
@@ -48,9 +55,9 @@ export class Mongod {
   async start(): Promise<void> {
     const program = join(await installConda('mongodb', 'mongodb=8.3'), 'mongod')
     const own = [`--port=${this.port}`, '--dbpath=.', '--logpath=log', '--logappend']
-    const options = { cwd: this.folder }
+    const options = { name: 'mongod', cwd: this.folder }
     this.process = await this.inScope(() =>
-      startServer([program, ...FLAGS, ...own, ...this.flags], this.port, options),
+      startServer([...OWN_SESSION, program, ...FLAGS, ...own, ...this.flags], this.port, options),
     )
   }
 }

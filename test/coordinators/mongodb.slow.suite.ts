@@ -15,7 +15,7 @@ let server: LocalMongodb
 beforeAll(async () => {
   server = await LocalMongodb.create(1, network.gateway)
   // The tests that run side by side would otherwise all wait for the collections.
-  await vi.waitFor(() => firstClaim(mongodb(server.url)), 60_000)
+  await firstClaim(mongodb(server.url))
 })
 
 /** Returns the URL for a user with these actions on hearsay's collections, and no others. */

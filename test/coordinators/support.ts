@@ -17,20 +17,6 @@ export async function connect(coordinator: Coordinator, app = unique(), warn = c
   return connection
 }
 
-export const isTimeout = (said: unknown) =>
-  /no answer in time|exceeded time limit/.test(String(said))
-
-/** A busy machine may need several attempts, as a cluster would make them. Other errors count. */
-export async function despiteTimeouts<Result>(call: () => Promise<Result>): Promise<Result> {
-  for (;;) {
-    try {
-      return await call()
-    } catch (error) {
-      if (!isTimeout(error)) throw error
-    }
-  }
-}
-
 /** On a slow machine `connect` stops waiting, and the first call meets the mistake. */
 export async function firstClaim(coordinator: Coordinator) {
   return (await connect(coordinator)).leases.claim(job, never())
