@@ -15,6 +15,9 @@ const settings = {
   pushPullIntervalMs: 2_000,
 }
 
+/** A cut that ends in the middle of a probe loses its packets, and lets its TCP ping through. */
+const HEALED_IN_PROBE = /Was able to connect to .*probes failed/
+
 async function eachIsGoneForTheOther(ones, others) {
   const timeoutMs = crashDeadlineMs(ones.length + others.length, settings)
   for (const [side, far] of [
@@ -47,6 +50,7 @@ for (const release of NEW_AND_OLD) {
         await eachIsGoneForTheOther([a, b], [c, d])
         await cluster.converged([a, b])
         await cluster.converged([c, d])
+        cluster.expectLine(HEALED_IN_PROBE)
         await cluster.mend()
         await cluster.converged([a, b, c, d], 60_000)
       },
@@ -69,6 +73,7 @@ clusterTest('hosts of their own: a partition heals by itself', async (cluster) =
   await eachIsGoneForTheOther([a, b], [c, d])
   await cluster.converged([a, b])
   await cluster.converged([c, d])
+  cluster.expectLine(HEALED_IN_PROBE)
   heal()
   await cluster.converged([a, b, c, d], 60_000)
 })
