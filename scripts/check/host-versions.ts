@@ -11,11 +11,16 @@ const toolkit = join(root, 'packages/toolkit')
 const hosts = Object.entries(supportedHosts).filter(([name]) => name !== 'next')
 /** What the oldest hosts run in. */
 const frameworks = { express: '4', fastify: '4', graphql: '16', 'socket.io': '4.8.0' }
+const NEWEST_ONLY = [
+  // These tests start programs from the repository, which would load the newest hosts.
+  'cannot join',
+  // @fastify/rate-limit 9 has no `createRateLimit`.
+  'limiters that are created for each',
+]
 
 checkNewestAreInstalled()
 test(toolkit, 'differential', 'channel', 'handover', 'last-release')
-// The excluded tests start programs from the repository, which would load the newest hosts.
-test(copyWithOldestHosts(), '--testNamePattern', '^(?!.*cannot join)')
+test(copyWithOldestHosts(), '--testNamePattern', `^(?!.*(${NEWEST_ONLY.join('|')}))`)
 
 function checkNewestAreInstalled(): void {
   for (const [name, [, newest]] of hosts) {
