@@ -80,7 +80,7 @@ export function limitBound(context: Context) {
     const isStall = ({ kind }: (typeof troubles)[number]): boolean =>
       ['block', 'steps', 'pause', 'suspend'].includes(kind)
     const seesAll = ({ state, process: { node } }: Replica): boolean =>
-      state === 'running' && node.view.hasMinimum && node.view.active.length === alive.length
+      state === 'running' && node.view.active.length === alive.length
     if (!troubles.every(isStall) || !alive.every(seesAll)) dividedAt = now
   }
 
@@ -109,8 +109,7 @@ export function limitBound(context: Context) {
       }
       await fleet.world.advance(200 + fleet.plan.roundTripMs)
       usedUp = keys
-      const isSharing = fleet.running.every(({ process }) => process.node.view.hasMinimum)
-      knowing = new Set(isSharing ? fleet.running : [])
+      knowing = new Set(fleet.running)
     },
   }
 }

@@ -56,6 +56,10 @@ export function limiter(context: Context): Checker {
       inexact.attach(replica)
     },
     tick: bound.tick,
+    unsettled: () => {
+      const views = fleet.running.map(({ process }) => process.node.use(Limiters).peers.view)
+      return new Set(views).size > 1 ? 'the owners differ' : undefined
+    },
     probe: async () => {
       await bound.probe()
       // Over a slow network, each caller counts for itself.

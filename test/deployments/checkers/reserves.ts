@@ -75,10 +75,9 @@ export function reserves(context: Context) {
     await expectAtMost(trial, limit)
   }
 
-  /** In a partition or a pause, and below the minimum, there can be several counts. */
+  /** In a partition or a pause, there can be several counts. */
   const hasOneOwner = (): boolean =>
-    !excuses.wereAllLost(lastingSince) &&
-    fleet.troubles.every(({ kind }) => kind === 'crash' && fleet.plan.minimum === 1)
+    !excuses.wereAllLost(lastingSince) && fleet.troubles.every(({ kind }) => kind === 'crash')
 
   return {
     attach: (replica: Replica): void => {

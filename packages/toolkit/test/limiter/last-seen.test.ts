@@ -10,11 +10,11 @@ const HOUR_MS = 3_600_000
 const range = (length: number) => Array.from({ length }, (_, index) => index)
 const keys = range(12).map((index) => `client ${index}`)
 
-async function start(host, size = 3, machine = {}) {
+async function start(host, size = 3, machine = {}, options = {}) {
   const world = new Deployment(1, 0.5)
   onTestFinished(() => world[Symbol.asyncDispose]())
-  const join = async () => {
-    const process = await world.join({}, machine)
+  const join = async (own = {}) => {
+    const process = await world.join({ ...options, ...own }, machine)
     return Object.assign(process, { limits: host(process.cluster, LIMIT, HOUR_MS) })
   }
   const all = []
@@ -286,4 +286,47 @@ describe('with a small heap', () => {
     await world.advance(10_000)
     expect(await tryAt([all[1]])).toBe(0)
   })
+})
+
+describe.each(Object.entries(hosts))('%s', (name, host) => {
+  it.each(['block', 'pause'])(
+    'keeps refusing after a %s in which the owner has restarted under its name',
+    async (stall) => {
+      const { world, all, join, tryAt, useUp } = await start(host, 2)
+      await useUp(all[1])
+      const tries = new Promise((resolve) => {
+        all[1].node.clock.after(1, () => {
+          resolve(Promise.all(keys.map((key) => all[1].limits.passes(key))))
+        })
+      })
+      all[1][stall](3_000)
+      await world.advance(10)
+      all[0].crash()
+      await world.advance(500)
+      await join({ name: all[0].name })
+      expect(await world.during(tries)).not.toContain(true)
+      await world.advance(5_000)
+      expect(await tryAt([all[1]])).toBe(0)
+    },
+  )
+
+  it('shares one limit among fewer processes than `minimum`', async () => {
+    const { all, passed, tryAt } = await start(host, 2, {}, { minimum: 3 })
+    for (const round of range(2 * LIMIT)) await tryAt([all[round % 2]])
+    expect(Math.max(...passed)).toBeLessThanOrEqual(LIMIT)
+    expect(Math.min(...passed)).toBeGreaterThanOrEqual(NEVER_EARLY.includes(name) ? LIMIT : 1)
+  })
+})
+
+it("prefers its own former count to late takes, and the owner's word to both", async () => {
+  const { all } = await start(hosts['cluster.limiter'], 1)
+  const { clock, memory } = all[0].node
+  const seen = new LastSeen(clock, memory.shares.limiters)
+  const own = { count: LIMIT, resetAfterMs: HOUR_MS, isBlocked: false, isUsedUp: true }
+  seen.addLate({ key: 'a', operation: 'add', cost: 1, limit: LIMIT, windowMs: HOUR_MS }, 'owner')
+  seen.keepOwn('a', own, undefined)
+  expect(seen.tallyFor('a').count).toBe(LIMIT)
+  seen.answered(clock.now(), 'a', { ...own, count: 1, isUsedUp: false }, 'owner')
+  seen.keepOwn('a', own, undefined)
+  expect(seen.tallyFor('a').count).toBe(1)
 })

@@ -85,14 +85,17 @@ export class CountHandover<Copy extends Keyed> {
   /** Nobody else may know these counts, and their new owner can stall or crash, too. */
   remember(keys: readonly Keyed[], knownTo: string | undefined): void {
     for (const { key } of keys) {
-      const standing = this.seen.has(key) ? undefined : this.table.standingOf(key)
+      const standing = this.table.standingOf(key)
       if (standing !== undefined) this.seen.keepOwn(key, standing, knownTo)
     }
   }
 
-  /** These takes go to another owner, which their entries may not have reached yet. */
-  overtaken(takes: readonly Keyed[]): void {
-    if (!this.isDone) this.remember(takes, undefined)
+  /**
+   * These takes go to another owner, which their entries may not have reached yet.
+   * @param view the view by which they were routed. In a later one, their keys may be ours.
+   */
+  overtaken(takes: readonly Keyed[], view: string): void {
+    if (!this.isDone || view !== this.peers.view) this.remember(takes, undefined)
   }
 
   /** These keys were written here, although some may belong to another process. */
@@ -205,6 +208,8 @@ export class CountHandover<Copy extends Keyed> {
 
   private async store(owner: string, copies: readonly Copy[]): Promise<boolean> {
     const { peers } = this
+    // The legacy request overwrites the owner's count, so it is only for an owner that needs it.
+    if (!peers.isKnown(owner)) return false
     if (peers.isLegacy(owner)) return await this.legacy().store(owner, copies, STORE_MS)
     if (peers.remembers(owner)) this.remember(copies, peers.instanceOf(owner))
     const data = encode(this.kind.copies, copies)

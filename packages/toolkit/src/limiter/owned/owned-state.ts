@@ -4,7 +4,7 @@ import type { Feature } from '../../node/feature.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Caller } from '../../node/requests/caller.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
-import { overwrites } from '../counts.ts'
+import { limitOf, overwrites } from '../counts.ts'
 import { LastSeen } from '../seen/last-seen.ts'
 import { LateTakes } from '../seen/late-takes.ts'
 import { Notices } from '../seen/notices.ts'
@@ -15,7 +15,7 @@ import type { Keyed, Kind, Legacy } from './kind.ts'
 import { OwnerPeers } from './peers.ts'
 import type { RoundTrips } from './round-trips.ts'
 import type { SlowOwners } from './slow-owners.ts'
-import { decode, decodeCount, encode, FORWARDED } from './wire.ts'
+import { addressed, decode, decodeCount, encode, FORWARDED, viewFor } from './wire.ts'
 
 /** The shortest wait for an owner, beyond the way there. The caller's own client waits, too. */
 export const ANSWER_MS = 50
@@ -80,7 +80,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     this.forwarded = new TakeBatcher(node.clock, peers, (...batch) => this.send(...batch, true))
     const encoded = (results: readonly Result[]): Uint8Array => encode(kind.results, results)
     const decoded = (data: Uint8Array) => decodeCount(kind.takes, data)
-    peers.respond(peers.handlers.count, decoded, ({ view, takes }, caller) => {
+    peers.respond(peers.handlers.count, decoded, ({ view: head, takes }, caller) => {
+      const view = viewFor(peers.instanceOf(node.self.name), head)
+      // The caller has told an earlier process with this name what it saw, so it has to count alone.
+      if (view === undefined) return encoded([])
       if (view === peers.view && this.isSettled) {
         const { isDone } = this.recovery
         return encoded(takes.map((take) => this.countHere(take, isDone)))
@@ -201,6 +204,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const timeoutMs = answerMs + ROUND_TRIPS * peers.roundTrips.msTo(member)
     const owner = peers.instanceOf(member)
     const remembers = peers.remembers(member)
+    const isKnown = remembers || peers.isKnown(member)
     const sentAt = node.clock.now()
     // The process that a forwarded take came from announces it.
     const announced = () => (isForwarded ? [] : takes.map((take) => kind.asWindowTake(take)))
@@ -209,30 +213,40 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     if (peers.isLegacy(member)) results = await this.legacy.count(member, takes, timeoutMs)
     else {
       if (remembers) {
-        this.handover.overtaken(takes)
+        this.handover.overtaken(takes, view)
         this.recovery.sendAhead(member, owner, takes)
       }
       const codec = remembers ? kind.takes : (kind.earlierTakes ?? kind.takes)
-      const data = encode(codec, takes, isForwarded ? FORWARDED : view)
+      const head = isForwarded ? FORWARDED : view
+      const data = encode(codec, takes, remembers ? addressed(owner, head) : head)
       const { count } = peers.handlers
       results = await peers.requestAndRead(member, count, data, timeoutMs, (answer) => {
         const read = decode(kind.results, answer)
         if (read?.length !== takes.length) return undefined
         if (!remembers) return read
-        // A new process with the owner's name has answered, and has not been told what we saw.
-        if (peers.instanceOf(member) !== owner) return undefined
         this.remember(sentAt, owner, takes, read)
         // The member's next message may be a take for one of these keys.
         if (view !== peers.view) this.recovery.repeat()
         return read
       })
     }
+    // A process whose release we did not know yet could not be told what we saw.
+    if (!isKnown && this.isAnyUsedUp(takes)) results = undefined
     if (results === undefined) this.timedOut(member, owner, takes)
     else if (!remembers && peers.isEarlierRelease(member)) {
       for (const { key } of takes) this.seen.forgetCount(key)
     }
     if (view !== peers.view) this.recovery.repeat()
     lateTakes.end(waiting, results !== undefined, () => deliver(results))
+  }
+
+  private isAnyUsedUp(takes: readonly Take[]): boolean {
+    this.handover.remember(takes, undefined)
+    return takes.some((take) => {
+      const tally = this.seen.tallyFor(take.key)
+      if (tally === undefined) return false
+      return tally.isUsedUp || tally.count >= limitOf(this.kind.asWindowTake(take))
+    })
   }
 
   private remember(at: number, owner: string, takes: readonly Take[], results: Result[]): void {

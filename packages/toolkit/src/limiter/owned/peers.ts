@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import type { Content, OutgoingResponse } from '@hearsay/memberlist/links'
 import { BYTES } from '../../codec/values.ts'
 import type { Capability } from '../../node/members/capabilities.ts'
+import { ownerOf } from '../../node/members/rendezvous.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Caller } from '../../node/requests/caller.ts'
 import type { Scope } from './kind.ts'
@@ -42,6 +43,7 @@ export class OwnerPeers {
     this.progress = new Progress(node, scope, () => this.view)
   }
 
+  /** `minimum` does not apply, since without owners each process would allow a whole limit. */
   get owners(): readonly string[] {
     return this.node.view.candidates(this.scope.handler)
   }
@@ -53,11 +55,10 @@ export class OwnerPeers {
 
   /** Processes with the same digest agree on the owner of every key. */
   get view(): string {
-    const { view } = this.node
     const { owners } = this
     if (owners !== this.digested) {
       this.digested = owners
-      const names = JSON.stringify(view.hasMinimum ? owners.toSorted() : [])
+      const names = JSON.stringify(owners.toSorted())
       this.digest = createHash('sha256').update(names).digest('base64').slice(0, 8)
     }
     return this.digest
@@ -65,8 +66,13 @@ export class OwnerPeers {
 
   /** Returns undefined if this process counts the key: as its owner, or because it has none. */
   otherOwner(key: string): string | undefined {
-    const owner = this.node.view.owner(key, this.scope.handler)
+    const owner = ownerOf(key, this.owners)
     return owner === this.node.self.name ? undefined : owner
+  }
+
+  /** Whether the member's state has arrived, which tells its release. */
+  isKnown(member: string): boolean {
+    return this.node.state.instanceOf(member) !== undefined
   }
 
   isLegacy(member: string): boolean {

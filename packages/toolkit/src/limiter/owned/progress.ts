@@ -11,7 +11,6 @@ const EMPTY = 'empty'
 const MOVING = 'moving'
 /** How long a request waits for the move to end before it is answered with no. */
 const WAIT_MS = 500
-const NOBODY: readonly string[] = []
 
 /** This process has no keys, only its own, or also others' that it is sending or has to send later. */
 export type Stage = 'empty' | 'done' | 'sending' | 'left over'
@@ -33,7 +32,7 @@ export class Progress {
   private readonly advanced: Condition
   private readonly settled = new Set<string>()
   private readonly asked = new Set<string>()
-  private owners = NOBODY
+  private owners: readonly string[] = []
   private stage: Stage = 'empty'
   /** The digest of the view for which `stage` holds. */
   private stageView = ''
@@ -64,8 +63,6 @@ export class Progress {
   get unsettled(): readonly string[] {
     this.followView()
     const { view, self } = this.node
-    // Without owners, each process counts for itself.
-    if (this.owners === NOBODY) return NOBODY
     this.cached ??= view.active.flatMap(({ name }) =>
       name === self.name || this.isSettled(name) ? [] : name,
     )
@@ -134,7 +131,7 @@ export class Progress {
   /** While one of two processes is no owner, the other takes over keys that it will have to return. */
   private followView(): void {
     const { view, self } = this.node
-    const owners = view.hasMinimum ? view.candidates(this.scope.handler) : NOBODY
+    const owners = view.candidates(this.scope.handler)
     if (owners === this.owners) return
     const staying = new Set(owners.includes(self.name) ? owners : [])
     for (const member of this.owners) if (!staying.has(member)) this.forget(member)

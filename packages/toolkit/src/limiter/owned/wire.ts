@@ -2,7 +2,7 @@ import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 
 // The requests between owners. They are not JSON, since a busy server makes one for each of its own.
 //
-//   hearsay:KIND:count     view text | takes    results
+//   hearsay:KIND:count     head text | takes    results; the head is "VIEW" or "VIEW INSTANCE"
 //   hearsay:KIND:fetch     keys                 copies
 //   hearsay:KIND:store     copies               nothing
 //   hearsay:KIND:restore   tallies              nothing
@@ -11,6 +11,18 @@ import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 
 /** Stands for the view in a request that must not be forwarded again. */
 export const FORWARDED = ''
+
+/** The head of takes that only this instance may count. Releases up to 0.5 cannot read it. */
+export function addressed(instance: string, view: string): string {
+  return `${view} ${instance}`
+}
+
+/** Undefined if the takes are meant for another instance. */
+export function viewFor(instance: string, head: string): string | undefined {
+  const space = head.indexOf(' ')
+  if (space < 0) return head
+  return head.slice(space + 1) === instance ? head.slice(0, space) : undefined
+}
 
 export interface Codec<Item> {
   write(writer: ByteWriter, item: Item): void

@@ -102,6 +102,8 @@ export class LastSeen {
   /** Keeps what this process has counted as the key's former owner. Any reset elsewhere may be newer. */
   keepOwn(key: string, standing: Standing, owner: string | undefined): void {
     const now = this.clock.now()
+    const known = this.find(now, key)
+    if (known !== undefined && !isGuessBelow(known, standing)) return
     this.record(now, key, standing, owner)
     const seen = this.find(now, key)
     if (seen !== undefined) seen.seenAt = Number.MIN_SAFE_INTEGER
@@ -285,6 +287,11 @@ export class LastSeen {
 
 function shareOf({ cost, limit }: Take, processes: number): number {
   return Number.isFinite(limit) ? Math.min(cost * processes, limit) : 0
+}
+
+/** An owner's word may follow a reset, but an entry that began with unanswered takes only knows less. */
+function isGuessBelow({ isEndGuessed, count, late }: Seen, standing: Standing): boolean {
+  return isEndGuessed && (standing.isBlocked || Math.max(count, late) < standing.count)
 }
 
 function isEmpty({ count, late, shareUsed, isBlocked }: Seen): boolean {
