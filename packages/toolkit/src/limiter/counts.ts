@@ -222,6 +222,11 @@ export class Counts {
     return true
   }
 
+  /** A window that began with a `set` or `delete` may be newer than that reset, so `merge` decides. */
+  discard(key: string): void {
+    if (this.setAtOf(this.clock.now(), key) === 0) this.entries.delete(key)
+  }
+
   private setAtOf(now: number, key: string): number {
     return (this.entries.get(now, key) ?? this.tombstones.get(now, key))?.setAt ?? 0
   }

@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { ExpressStore } from '../../src/adapters/rate-limit.ts'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
+import { Limiters } from '../../src/limiter/limiters.ts'
 import { LastSeen } from '../../src/limiter/seen/last-seen.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 import { hosts, NEVER_EARLY } from './hosts.ts'
@@ -329,4 +330,35 @@ it("prefers its own former count to late takes, and the owner's word to both", a
   seen.answered(clock.now(), 'a', { ...own, count: 1, isUsedUp: false }, 'owner')
   seen.keepOwn('a', own, undefined)
   expect(seen.tallyFor('a').count).toBe(1)
+})
+
+it('does not undo a reset with a count that a leaving process has yet to hand over', async () => {
+  const { world, all, tryAt, useUp } = await start(hosts['rate-limiter-flexible'])
+  await useUp(all[0])
+  all[1].block(1_500)
+  void all[0].cluster.leave()
+  await world.advance(20)
+  await world.during(Promise.all(keys.map((key) => all[2].limits.reset(key))))
+  await tryAt([all[2]])
+  expect(await tryAt([all[0]])).toBe(keys.length)
+})
+
+it("refuses only the used-up keys of a request while the owner's release is unknown", async () => {
+  const { world, all, useUp } = await start(hosts['cluster.limiter'], 2)
+  await useUp(all[1])
+  all[1].node.use(Limiters).counts.entries.sweep(Number.POSITIVE_INFINITY, keys.length)
+  const unknown = { isKnown: () => false, remembers: () => false, isLegacy: () => true }
+  Object.assign(all[0].node.use(Limiters).peers, unknown)
+  const fresh = range(12 * LIMIT).map((index) => `fresh ${index % 12}`)
+  const tries = [...keys, ...fresh].map((key) => all[0].limits.passes(key))
+  const expected = [...keys.map(() => false), ...fresh.map(() => true)]
+  expect(await world.during(Promise.all(tries))).toEqual(expected)
+})
+
+it('keeps its counts to itself below `minimum` beside an earlier release', async () => {
+  const { all, useUp } = await start(hosts['cluster.limiter'], 2, {}, { minimum: 3 })
+  const { peers, counts } = all[0].node.use(Limiters)
+  peers.isEarlierRelease = (name) => name === all[1].name
+  await useUp(all[0])
+  expect([counts.size, peers.progress.unsettled]).toEqual([keys.length, []])
 })

@@ -11,7 +11,7 @@ type Send<Take, Result> = (
   member: string,
   takes: readonly Take[],
   view: string,
-  deliver: Answered<readonly Result[]>,
+  deliver: Answered<readonly (Result | undefined)[]>,
 ) => Promise<void>
 
 interface Batch<Take, Result> {

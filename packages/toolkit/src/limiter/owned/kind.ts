@@ -24,6 +24,8 @@ export interface Table<Take, Result, Copy> {
   merge(copy: Copy): void
   /** Forgets an entry that its owner has now. Returns false if it has changed since it was copied. */
   release(copy: Copy): boolean
+  /** Forgets an entry that was reset elsewhere before it could be handed over. */
+  discard?(key: string): void
   /** How many small copies this one is worth in a request. Default: 1. */
   weightOf?(key: string): number
 }

@@ -4,7 +4,7 @@ import type { Feature } from '../../node/feature.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Caller } from '../../node/requests/caller.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
-import { limitOf, overwrites } from '../counts.ts'
+import { overwrites } from '../counts.ts'
 import { LastSeen } from '../seen/last-seen.ts'
 import { LateTakes } from '../seen/late-takes.ts'
 import { Notices } from '../seen/notices.ts'
@@ -192,7 +192,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     member: string,
     takes: readonly Take[],
     view: string,
-    deliver: Answered<readonly Result[]>,
+    deliver: Answered<readonly (Result | undefined)[]>,
     isForwarded: boolean,
   ): Promise<void> {
     const { kind, node, peers, lateTakes } = this
@@ -204,12 +204,13 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const timeoutMs = answerMs + ROUND_TRIPS * peers.roundTrips.msTo(member)
     const owner = peers.instanceOf(member)
     const remembers = peers.remembers(member)
-    const isKnown = remembers || peers.isKnown(member)
+    // A process whose release we do not know yet cannot be told what we saw.
+    const refused = remembers || peers.isKnown(member) ? undefined : this.usedUpAmong(takes)
     const sentAt = node.clock.now()
     // The process that a forwarded take came from announces it.
     const announced = () => (isForwarded ? [] : takes.map((take) => kind.asWindowTake(take)))
     const waiting = lateTakes.begin(member, sentAt + timeoutMs / 2, announced)
-    let results: Result[] | undefined
+    let results: (Result | undefined)[] | undefined
     if (peers.isLegacy(member)) results = await this.legacy.count(member, takes, timeoutMs)
     else {
       if (remembers) {
@@ -230,23 +231,20 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
         return read
       })
     }
-    // A process whose release we did not know yet could not be told what we saw.
-    if (!isKnown && this.isAnyUsedUp(takes)) results = undefined
     if (results === undefined) this.timedOut(member, owner, takes)
     else if (!remembers && peers.isEarlierRelease(member)) {
       for (const { key } of takes) this.seen.forgetCount(key)
+    } else if (refused !== undefined) {
+      this.handover.remember([...refused], undefined)
+      results = results.map((result, index) => (refused.has(takes[index]) ? undefined : result))
     }
     if (view !== peers.view) this.recovery.repeat()
     lateTakes.end(waiting, results !== undefined, () => deliver(results))
   }
 
-  private isAnyUsedUp(takes: readonly Take[]): boolean {
+  private usedUpAmong(takes: readonly Take[]): Set<Take> {
     this.handover.remember(takes, undefined)
-    return takes.some((take) => {
-      const tally = this.seen.tallyFor(take.key)
-      if (tally === undefined) return false
-      return tally.isUsedUp || tally.count >= limitOf(this.kind.asWindowTake(take))
-    })
+    return new Set(takes.filter((take) => this.seen.refuses(this.kind.asWindowTake(take))))
   }
 
   private remember(at: number, owner: string, takes: readonly Take[], results: Result[]): void {

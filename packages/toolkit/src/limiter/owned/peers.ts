@@ -6,7 +6,7 @@ import { ownerOf } from '../../node/members/rendezvous.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Caller } from '../../node/requests/caller.ts'
 import type { Scope } from './kind.ts'
-import { Progress } from './progress.ts'
+import { NOBODY, Progress } from './progress.ts'
 import type { RoundTrips } from './round-trips.ts'
 
 type HandlerName = 'count' | 'fetch' | 'store' | 'restore' | 'notice' | 'late'
@@ -40,12 +40,22 @@ export class OwnerPeers {
     this.remembersCounts = `${scope.name}Remembers`
     this.node = node
     this.roundTrips = roundTrips
-    this.progress = new Progress(node, scope, () => this.view)
+    this.progress = new Progress(
+      node,
+      scope,
+      () => this.view,
+      () => this.owners,
+    )
   }
 
-  /** `minimum` does not apply, since without owners each process would allow a whole limit. */
+  /**
+   * Without owners, each process allows a whole limit. So `minimum` only applies beside a release up
+   * to 0.5, which hands nothing over below it.
+   */
   get owners(): readonly string[] {
-    return this.node.view.candidates(this.scope.handler)
+    const { view } = this.node
+    const all = view.candidates(this.scope.handler)
+    return view.hasMinimum || !all.some((name) => this.isEarlierRelease(name)) ? all : NOBODY
   }
 
   /** Among how many processes a limit is shared out. */

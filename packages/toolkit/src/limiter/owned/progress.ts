@@ -11,6 +11,7 @@ const EMPTY = 'empty'
 const MOVING = 'moving'
 /** How long a request waits for the move to end before it is answered with no. */
 const WAIT_MS = 500
+export const NOBODY: readonly string[] = []
 
 /** This process has no keys, only its own, or also others' that it is sending or has to send later. */
 export type Stage = 'empty' | 'done' | 'sending' | 'left over'
@@ -29,10 +30,11 @@ export class Progress {
   private readonly asks: Capability
   private readonly handler: string
   private readonly digest: () => string
+  private readonly currentOwners: () => readonly string[]
   private readonly advanced: Condition
   private readonly settled = new Set<string>()
   private readonly asked = new Set<string>()
-  private owners: readonly string[] = []
+  private owners = NOBODY
   private stage: Stage = 'empty'
   /** The digest of the view for which `stage` holds. */
   private stageView = ''
@@ -41,12 +43,18 @@ export class Progress {
   private cached: readonly string[] | undefined
 
   /** @param digest tells views apart in which keys have different owners */
-  constructor(node: ClusterNode, scope: Scope, digest: () => string) {
+  constructor(
+    node: ClusterNode,
+    scope: Scope,
+    digest: () => string,
+    owners: () => readonly string[],
+  ) {
     this.node = node
     this.scope = scope
     this.asks = `${scope.name}Asks`
     this.handler = `hearsay:${scope.name}:settled`
     this.digest = digest
+    this.currentOwners = owners
     this.advanced = new Condition(node.clock)
     node.requests.handle(this.handler, anything, (_, { from }) =>
       this.advanced.until(() => this.isSettledFor(from), WAIT_MS),
@@ -63,6 +71,8 @@ export class Progress {
   get unsettled(): readonly string[] {
     this.followView()
     const { view, self } = this.node
+    // Without owners, each process counts for itself.
+    if (this.owners === NOBODY) return NOBODY
     this.cached ??= view.active.flatMap(({ name }) =>
       name === self.name || this.isSettled(name) ? [] : name,
     )
@@ -130,8 +140,8 @@ export class Progress {
 
   /** While one of two processes is no owner, the other takes over keys that it will have to return. */
   private followView(): void {
-    const { view, self } = this.node
-    const owners = view.candidates(this.scope.handler)
+    const { self } = this.node
+    const owners = this.currentOwners()
     if (owners === this.owners) return
     const staying = new Set(owners.includes(self.name) ? owners : [])
     for (const member of this.owners) if (!staying.has(member)) this.forget(member)

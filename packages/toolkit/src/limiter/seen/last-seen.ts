@@ -205,6 +205,13 @@ export class LastSeen {
     return { key, count, resetAfterMs: endsAt - now, ageMs: now - seenAt, isBlocked, isUsedUp }
   }
 
+  /** Whether the take would consume from a key that is known to be used up. */
+  refuses(take: Take): boolean {
+    const seen = this.find(this.clock.now(), take.key)
+    if (seen === undefined || take.cost <= 0 || overwrites(take)) return false
+    return seen.isBlocked || Math.max(seen.count, seen.late) >= limitOf(take)
+  }
+
   given(key: string, owner: string): void {
     const seen = this.find(this.clock.now(), key)
     if (seen !== undefined) seen.knownTo = owner

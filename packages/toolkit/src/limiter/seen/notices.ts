@@ -19,7 +19,7 @@ const MAX_INFORMED = 4_096
 export class Notices {
   private readonly node: ClusterNode
   private readonly peers: OwnerPeers
-  private readonly table: Pick<Table<never, unknown, never>, 'keys' | 'standingOf'>
+  private readonly table: Pick<Table<never, unknown, never>, 'keys' | 'standingOf' | 'discard'>
   /** The keys to report, and whether each was left without an entry. */
   private readonly changed = new Map<string, boolean>()
   private isPaused = false
@@ -40,6 +40,8 @@ export class Notices {
         const [now, owner] = [node.clock.now(), peers.instanceOf(from)]
         for (const tally of all) {
           if (tally.isUsedUp || seen.has(tally.key)) seen.record(now, tally.key, tally, owner)
+          const isReset = tally.count <= 0 && !tally.isBlocked
+          if (isReset && peers.otherOwner(tally.key) !== undefined) table.discard?.(tally.key)
         }
       },
     )

@@ -127,7 +127,8 @@ export class CountRecovery {
   private restore(tally: Tally): void {
     if (tally.count <= 0 && !tally.isBlocked) return
     this.store(tally)
-    if (tally.isUsedUp) this.notices.add(tally.key)
+    // Without owners every process counts every key, so each would answer a notice with its own.
+    if (tally.isUsedUp && this.peers.owners.length > 0) this.notices.add(tally.key)
   }
 
   /** Goes through the keys in slices, so that a large table does not block the event loop. */
