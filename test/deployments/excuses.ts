@@ -43,6 +43,7 @@ export class Excuses {
   private readonly loners: Replica[] = []
   /** These ended while no link reached them. */
   private readonly endedWalled = new Set<Replica>()
+  private readonly pastHandover = new Set<Replica>()
   /** For each process, all that have met it or each other. */
   private readonly clusters = new Map<Replica, ReadonlySet<Replica>>()
   /** When no process that had joined was left, except newcomers that never reached the others. */
@@ -63,10 +64,10 @@ export class Excuses {
     })
     fleet.on('started', (replica) => {
       this.clusters.set(replica, new Set([replica]))
+      replica.process.node.add({ completeWork: () => this.pastHandover.add(replica) })
       replica.cluster.on('join', ({ member: { name } }) => {
         const other = fleet.replicas.findLast(({ process }) => process.name === name)
-        // A process that refuses connections and is about to end can pass nothing on.
-        const isTooLate = (each: Replica): boolean => each.state === 'leaving' && isRefusing(each)
+        const isTooLate = (each: Replica): boolean => this.isTooLateFor(each)
         if (other !== undefined && ![replica, other].some(isTooLate)) this.meet(replica, other)
       })
     })
@@ -230,6 +231,12 @@ export class Excuses {
     const isWalled = (each: Replica): boolean => !isAlive(each) || isFirewalled(each)
     const hasGoneOnAlone = isNew(replica) && this.loners.some(isNew)
     return hasGoneOnAlone && knowers.length > 0 && knowers.every(isWalled)
+  }
+
+  /** A leaving process passes nothing on if it refuses connections, or a split has outlasted its wait. */
+  private isTooLateFor(replica: Replica): boolean {
+    const hasGivenUp = this.pastHandover.has(replica) && this.outages.open?.isLongSplit === true
+    return replica.state === 'leaving' && (isRefusing(replica) || hasGivenUp)
   }
 
   private clusterOf(replica: Replica): ReadonlySet<Replica> {
