@@ -9,6 +9,7 @@ export class GoMember extends ObservedMember {
   kind = 'go'
   private peer
   private id
+  private eventsBeforeCrash
 
   /**
    * @param options settings (in our words), config (in Go's), bind, meta, state, ack, keys, label,
@@ -52,8 +53,10 @@ export class GoMember extends ObservedMember {
     return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
   }
 
+  /** Its log up to `crash()`. A probe goes on after that, and complains about its closed socket. */
   get output() {
-    const lines = this.log.filter(({ type }) => type === 'log').map(({ line }) => line)
+    const events = this.log.events.slice(0, this.eventsBeforeCrash)
+    const lines = events.filter(({ type }) => type === 'log').map(({ line }) => line)
     return lines.join('\n')
   }
 
@@ -117,8 +120,9 @@ export class GoMember extends ObservedMember {
   }
 
   /** Without a word to the others. */
-  crash() {
-    return this.call('shutdown')
+  async crash() {
+    await this.call('shutdown')
+    this.eventsBeforeCrash ??= this.log.events.length
   }
 
   signal(name) {
