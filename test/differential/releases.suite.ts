@@ -25,9 +25,12 @@ it.each(variants(last, ...others))(
       globalThis.sizes = []
       cluster.topic('large').subscribe((data) => globalThis.sizes.push(data.length))
       cluster.topic('large').on('gap', () => globalThis.sizes.push('gap'))
+      cluster.topic('later').subscribe(() => undefined)
     })
-    await until('its subscription is known', () =>
-      latest.run(async (cluster) => (await cluster.topic('large').publish('')).receivers === 1),
+    // A message that is published while its subscription travels may become a gap. Subscriptions
+    // arrive in order, so the later one shows that both are known.
+    await until('its subscriptions are known', () =>
+      latest.run(async (cluster) => (await cluster.topic('later').publish('')).receivers === 1),
     )
     await latest.run(async (cluster, bytes) => {
       // With its quotes, the text is as large as the bytes.
@@ -35,9 +38,7 @@ it.each(variants(last, ...others))(
       await Promise.all(messages.map((data) => cluster.topic('large').publish(data)))
     }, LARGEST)
     const sizes = await until('the last message arrives', () =>
-      earlier.run(
-        () => globalThis.sizes.at(-1) === 3 && globalThis.sizes.filter((each) => each !== 0),
-      ),
+      earlier.run(() => globalThis.sizes.at(-1) === 3 && globalThis.sizes),
     )
     expect(sizes).toEqual([1, LARGEST - 2, 2, LARGEST, 3])
 
