@@ -1,26 +1,25 @@
-import { beforeEach, expect, it, onTestFinished } from 'vitest'
+import { createHook } from 'node:async_hooks'
+import { expect, it, onTestFinished } from 'vitest'
 import { KeepAlive } from '../src/node/lifecycle/keep-alive.ts'
 import { onWorker } from '../src/runtime/member/member-thread.ts'
 import { nodeRuntime } from '../src/runtime/node-runtime.ts'
 
-/** Timers that keep this process alive. */
-const timers = (): number =>
-  process.getActiveResourcesInfo().filter((resource) => resource === 'Timeout').length
-let before = 0
-const isKept = (): boolean => timers() > before
-
+/** Watches only the runtime's own timers, since those of the test runner come and go. */
 function open(isAlone = false) {
+  const timers: NodeJS.Timeout[] = []
+  const hook = createHook({
+    init: (_id, type, _trigger, resource) => {
+      if (type === 'Timeout') timers.push(resource as NodeJS.Timeout)
+    },
+  }).enable()
   const keepAlive = new KeepAlive(nodeRuntime(onWorker).setActivity, isAlone)
+  hook.disable()
   onTestFinished(() => keepAlive.end())
-  return keepAlive
+  return { keepAlive, isKept: () => timers.some((timer) => timer.hasRef()) }
 }
 
-beforeEach(() => {
-  before = timers()
-})
-
 it('a process that is asked to end waits for its work, and not for its subscriptions', async () => {
-  const keepAlive = open()
+  const { keepAlive, isKept } = open()
   keepAlive.hold()
   expect(isKept()).toBe(true)
   let finish: () => void = () => undefined
@@ -35,7 +34,7 @@ it('a process that is asked to end waits for its work, and not for its subscript
 })
 
 it('a process that looks for nobody waits for its subscriptions only once somebody came', () => {
-  const keepAlive = open(true)
+  const { keepAlive, isKept } = open(true)
   keepAlive.hold()
   expect(isKept()).toBe(false)
   keepAlive.met()
@@ -43,7 +42,7 @@ it('a process that looks for nobody waits for its subscriptions only once somebo
 })
 
 it('a process is kept until the last thing that goes on is stopped', () => {
-  const keepAlive = open()
+  const { keepAlive, isKept } = open()
   keepAlive.hold()
   keepAlive.hold()
   keepAlive.release()
