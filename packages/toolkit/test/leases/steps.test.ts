@@ -164,6 +164,30 @@ describe.each([
   })
 })
 
+describe.each(['stop', 'exit'])('after the %s of the only other process', (how) => {
+  it.each([
+    { leaseMs: 12_000, stepMs: 4_800, index: 0 },
+    { leaseMs: 12_000, stepMs: 4_800, index: 1 },
+    { leaseMs: 20_000, stepMs: 8_000, index: 0 },
+    { leaseMs: 20_000, stepMs: 8_000, index: 1 },
+  ])('and its restart, a busy acceptor keeps its lease: %o', async ({ leaseMs, stepMs, index }) => {
+    const { world, all } = await deploy(2, { leaseMs })
+    const [holder, other] = [all[index], all[1 - index]]
+    const isAborted = await holder.cluster.lock('batch', async ({ signal }) => {
+      await world.advance(1_000)
+      const stop = workInSteps(holder, stepMs)
+      await world.advance(300)
+      await other[how]()
+      await world.advance(1_500)
+      world.start({ leaseMs, name: other.name }, { host: other.machine.host })
+      await world.advance(3 * leaseMs)
+      stop()
+      return signal.aborted
+    })
+    expect(isAborted).toBe(false)
+  })
+})
+
 describe('work whose lease ran out while it waited for its turn', () => {
   async function blockBeforeTurn(options, blocks = 1) {
     const { world, all } = await deploy(3)

@@ -193,7 +193,7 @@ export class LeaseClient {
   /** A busy holder may read the votes of an epoch only after the news of a later one. */
   countVotesOf(epoch: Epoch): void {
     if (this.votes.some((each) => each.epoch.number === epoch.number)) return
-    this.votes = [...this.votes, new RenewalVotes(this.host, epoch)]
+    this.votes = [...this.votes, new RenewalVotes(this.host, this.liveness, epoch)]
       .sort((one, other) => one.epoch.number - other.epoch.number)
       .slice(-COUNTED_EPOCHS)
   }
@@ -229,6 +229,11 @@ export class LeaseClient {
       this.ask(ticket, { waits: false, floor: ticket.token, done: () => undefined })
     }
     if (this.renewals.size > 0) this.sendRenewal()
+  }
+
+  /** A renewal may have waited only for this acceptor, and a busy holder's next retry is a step away. */
+  onEnded(id: string): void {
+    if (this.renewals.size > 0 && this.epochs.current?.acceptors.includes(id)) this.sendRenewal()
   }
 
   tick(): void {

@@ -196,6 +196,7 @@ export class Machine {
   onEnded(id: string): void {
     this.liveness.end(id)
     this.leading?.leader.releaseAllOf(id)
+    this.leases.onEnded(id)
   }
 
   /** Takes in what another process knows of the epochs. */

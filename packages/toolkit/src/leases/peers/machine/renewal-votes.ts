@@ -1,5 +1,6 @@
 import { type Epoch, halfOf } from './epochs.ts'
 import type { Host } from './host.ts'
+import type { PeerLiveness } from './liveness.ts'
 import type { Body } from './messages.ts'
 import { Tally } from './tally.ts'
 
@@ -7,12 +8,14 @@ import { Tally } from './tally.ts'
 export class RenewalVotes {
   readonly epoch: Epoch
   private readonly host: Host
+  private readonly liveness: PeerLiveness
   private readonly tally = new Tally()
   /** The latest stamp that an acceptor without doubt has confirmed. */
   private vouchedFor = Number.NEGATIVE_INFINITY
 
-  constructor(host: Host, epoch: Epoch) {
+  constructor(host: Host, liveness: PeerLiveness, epoch: Epoch) {
     this.host = host
+    this.liveness = liveness
     this.epoch = epoch
   }
 
@@ -28,10 +31,14 @@ export class RenewalVotes {
 
   /**
    * Doubtful acceptors may have slept through a recovery, so they confirm a renewal only with one
-   * that was awake, or with all that gossip lists. Returns the latest stamp for which that holds.
+   * that was awake, or with all that remain. Returns the latest stamp for which that holds.
    */
   private beyondDoubt(): number {
-    const listed = this.epoch.acceptors.filter((id) => this.host.statusOf(id) !== 'absent')
-    return Math.max(this.vouchedFor, this.tally.confirmedBy(listed.length) ?? this.vouchedFor)
+    const { epoch, host, liveness, tally } = this
+    // After a restart, gossip lists the name again, and only a link shows that it is another process.
+    const remains = (id: string): boolean =>
+      host.statusOf(id) !== 'absent' && !liveness.hasEnded(id)
+    const stamps = epoch.acceptors.flatMap((id, voter) => (remains(id) ? tally.stampOf(voter) : []))
+    return Math.max(this.vouchedFor, Math.min(...stamps))
   }
 }

@@ -10,10 +10,10 @@ export class Tally {
     if (subject !== this.subject) stamps.clear()
     this.subject = subject
     for (const voter of voters) stamps.set(voter, Math.max(stamp, stamps.get(voter) ?? stamp))
-    return this.confirmedBy(quorum)
+    return [...stamps.values()].sort((one, other) => other - one)[Math.max(1, quorum) - 1]
   }
 
-  confirmedBy(quorum: number): number | undefined {
-    return [...this.stamps.values()].sort((one, other) => other - one)[Math.max(1, quorum) - 1]
+  stampOf(voter: number): number {
+    return this.stamps.get(voter) ?? Number.NEGATIVE_INFINITY
   }
 }
