@@ -64,7 +64,7 @@ export function limitBound(context: Context) {
     const wokeAt = replica.stall.until
     const wokeToo = (other: Replica): boolean =>
       other !== replica && Math.abs(other.stall.until - wokeAt) <= fleet.plan.roundTripMs + 1
-    if (wokeAt > askedAt && fleet.alive.some(wokeToo)) {
+    if ((wokeAt > askedAt && fleet.alive.some(wokeToo)) || fleet.alive.every(hasJustResumed)) {
       if (all.includes(true)) excuses.useOnce('limitOnWakingTogether', key)
       return
     }
@@ -74,6 +74,10 @@ export function limitBound(context: Context) {
     if (dividedAt >= since) excuses.useOnce('limitWhileDivided', key)
     else fail(`${kind} let "${key}" in ${passed[kind]} times, with a limit of ${LIMIT}`)
   }
+
+  /** After a long stall a process leaves its keys to the others. If all do so, nobody counts them. */
+  const hasJustResumed = ({ stall, process }: Replica): boolean =>
+    stall.until <= fleet.now && process.node.lag.isStuck
 
   const noteDivision = (): void => {
     const { alive, troubles, now } = fleet
