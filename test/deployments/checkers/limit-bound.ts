@@ -64,7 +64,8 @@ export function limitBound(context: Context) {
     const wokeAt = replica.stall.until
     const wokeToo = (other: Replica): boolean =>
       other !== replica && Math.abs(other.stall.until - wokeAt) <= fleet.plan.roundTripMs + 1
-    if ((wokeAt > askedAt && fleet.alive.some(wokeToo)) || fleet.alive.every(hasJustResumed)) {
+    const allResumed = fleet.alive.length > 1 && fleet.alive.every(hasJustResumed)
+    if ((wokeAt > askedAt && fleet.alive.some(wokeToo)) || allResumed) {
       if (all.includes(true)) excuses.useOnce('limitOnWakingTogether', key)
       return
     }
