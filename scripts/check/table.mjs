@@ -49,7 +49,7 @@ for (const { name, files } of findSuites()) {
   // The time limit of the whole check ends a test that hangs.
   untimedSuites.push(...checksOf(untimedName, files.filter(isUntimedFile), '--testTimeout=0'))
 }
-const isPrompt = ({ name }) => /^interop\b/.test(name)
+const isPrompt = ({ name }) => /^(busy-hosts|interop)\b/.test(name)
 const isAlone = ({ name }) => /^(chaos|objects|runbook)\b/.test(name)
 /** These start first, so that the others do not end long before them. */
 const isLong = ({ name }) => /^(coordinators|hosts|image|integrations|load|upgrade)\b/.test(name)
@@ -98,7 +98,7 @@ const onThisMachine = [
   ...NODE_RELEASES.map((major) => slow(`node-${major}`, () => unitTestsOn(major))),
 ]
 
-/** They need little of the processor, but a late ack causes a false alarm. */
+/** They need little of the processor, but waiting for it causes a false alarm or costs a lease. */
 const prompt = suites.filter(isPrompt)
 
 /** They wait for as long as a busy machine needs. */

@@ -1,5 +1,7 @@
+// A step of 2.3 s includes its turn of the event loop. A loaded machine stretches that turn from
+// 20 ms to 500 ms, which would otherwise take the step past the 2.5 s that a lease allows.
 import { expect, it } from 'vitest'
-import { createNetwork, startMember } from '../support/index.ts'
+import { createNetwork, startMember } from './support/index.ts'
 
 it('three hosts that block at the same moment have one winner and one holder', async () => {
   const network = await createNetwork()
@@ -41,8 +43,10 @@ it.for([0, 1])('host %i keeps its lock while it works in steps of 2.3 s', async 
   await Promise.all(members.map((each) => each.run((cluster) => cluster.ready({ members: 3 }))))
   const wasAborted = await members[index].run((cluster) =>
     cluster.lock('batch', async ({ signal }) => {
+      let endsAt = performance.now() + 2_300
       for (let step = 0; step < 5; step++) {
-        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_300)
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, endsAt - performance.now())
+        endsAt = performance.now() + 2_300
         await new Promise(setImmediate)
       }
       return signal.aborted
@@ -63,8 +67,9 @@ it('a host keeps its lock in steps of 2.3 s while a deploy replaces the others',
       globalThis.holding = cluster.lock('batch', async ({ signal }) => {
         resolve(undefined)
         while (!globalThis.isDone && !signal.aborted) {
+          const endsAt = performance.now() + 2_300
           await new Promise(setImmediate)
-          Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_300)
+          Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, endsAt - performance.now())
         }
         return signal.aborted
       })
