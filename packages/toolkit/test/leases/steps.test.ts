@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { Driver } from '../../src/leases/peers/driver.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
 import { deploy, deployWithCoordinator, untilAborted, winners } from './support.ts'
 
@@ -185,6 +186,38 @@ describe.each(['stop', 'exit'])('after the %s of the only other process', (how) 
       return signal.aborted
     })
     expect(isAborted).toBe(false)
+  })
+})
+
+describe.each(['stop', 'exit', 'crash'])('in a pair, the %s of the idle process', (how) => {
+  it.each([
+    { leaseMs: 10_000, stepMs: 4_000, index: 0, afterMs: 9_600 },
+    { leaseMs: 20_000, stepMs: 8_000, index: 0, afterMs: 19_200 },
+    { leaseMs: 20_000, stepMs: 8_000, index: 1, afterMs: 44_000 },
+  ])('costs the busy one no lease: %o', async ({ leaseMs, stepMs, index, afterMs }) => {
+    const { world, all } = await deploy(2, { leaseMs })
+    const isAborted = await all[index].cluster.lock('batch', async ({ signal }) => {
+      await world.advance(1_000)
+      const stop = workInSteps(all[index], stepMs)
+      await world.advance(afterMs)
+      await all[1 - index][how]()
+      await world.advance(3 * leaseMs)
+      stop()
+      return signal.aborted
+    })
+    expect(isAborted).toBe(false)
+  })
+})
+
+it('a holder that is lost in each step does not cause a new epoch in each', async () => {
+  const { world, all } = await deploy(2, { leaseMs: 60_000 })
+  await all[0].cluster.lock('batch', async () => {
+    const stop = workInSteps(all[0], 12_000)
+    await world.advance(30_000)
+    using announce = vi.spyOn(Driver.prototype, 'announce')
+    await world.advance(60_000)
+    stop()
+    expect(announce).not.toHaveBeenCalled()
   })
 })
 

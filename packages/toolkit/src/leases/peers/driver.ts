@@ -119,7 +119,7 @@ export class Driver implements Feature, Host {
       if (instanceId === undefined && how === 'left') return
       const id = processId(name, instanceId ?? UNKNOWN_INSTANCE)
       const isReplaced = (state.instanceOf(name) ?? instanceId) !== instanceId
-      this.call((machine) => machine.onDeparture(id, how, isReplaced))
+      this.run((machine) => machine.onDeparture(id, how, isReplaced))
     })
     node.goodbyes.verdicts.add((name, instanceId, how) => {
       if (how === 'left' && instanceId !== undefined) this.noteEnded(name, instanceId)
@@ -265,7 +265,7 @@ export class Driver implements Feature, Host {
 
   private noteEnded(name: string, instanceId: string): void {
     const { capabilities, membership, self } = this.node
-    this.call((machine) => machine.onEnded(processId(name, instanceId)))
+    this.run((machine) => machine.onEnded(processId(name, instanceId)))
     // Gossip reaches an acceptor that the leaver cannot reach, so the bye has to as well.
     const acceptors = (this.machine.epochs.current?.acceptors ?? []).map(nameOf)
     const to = acceptors.filter((each) => each !== self.name && capabilities.has(each, 'epochs'))

@@ -1,6 +1,13 @@
 import type { Host, Peer } from './host.ts'
 import type { PeerLiveness } from './liveness.ts'
 
+export interface ChoiceParts {
+  readonly host: Host
+  readonly liveness: PeerLiveness
+  /** How long the leases of a process last at this acceptor, or 0 if it has none. */
+  readonly leaseLeftMs: (id: string) => number
+}
+
 /** From this number of processes on there are five acceptors, which survive two crashes. */
 const FIVE_FROM = 7
 
@@ -15,8 +22,7 @@ export function acceptorCount(processes: number, minimum: number): number {
  * without a replacement, because one crash would otherwise leave a majority that needs its answer.
  */
 export function chooseAcceptors(
-  host: Host,
-  liveness: PeerLiveness,
+  { host, liveness, leaseLeftMs }: ChoiceParts,
   present: readonly string[],
 ): string[] {
   const minimum = host.minimum()
@@ -34,6 +40,9 @@ export function chooseAcceptors(
   const isAlone = (peer: Peer): boolean => ![...chosen].some((each) => each.host === peer.host)
   fill(count, staying, (peer) => isWanted(peer) && isAlone(peer))
   fill(count, staying, isWanted)
+  // A busy holder cannot replace a lone acceptor in time. As one of two, it can renew by itself.
+  // One whose steps are too long for its leases would only hold up their expiry.
+  fill(2, staying, (peer) => isFit(peer) && liveness.stepsFit(peer.id, leaseLeftMs(peer.id)))
   fill(minimum, living, isFit)
   return [...chosen].map(({ id }) => id)
 }

@@ -232,7 +232,7 @@ export class LeaseClient {
   }
 
   /** A renewal may have waited only for this acceptor, and a busy holder's next retry is a step away. */
-  onEnded(id: string): void {
+  onGone(id: string): void {
     if (this.renewals.size > 0 && this.epochs.current?.acceptors.includes(id)) this.sendRenewal()
   }
 

@@ -43,8 +43,8 @@ interface Departure {
  *   the next epoch drops it as an acceptor, and a proposer may stop waiting for its answer.
  *
  * The 10 s count only time in which this process was awake, because after its own stall every other
- * process looks silent. `handoverOf` says where the claims of a departed process are. `blockOf` and
- * `wasSilentBeforeStall` describe a process that is slow.
+ * process looks silent. `handoverOf` says where the claims of a departed process are. `blockOf`,
+ * `stepsFit` and `wasSilentBeforeStall` describe a process that is slow.
  */
 export class PeerLiveness {
   private readonly host: Host
@@ -52,8 +52,8 @@ export class PeerLiveness {
   private readonly silentSince = new Map<string, number>()
   /** Since when it has been `stuck` or `absent`. A cut link does not count here. */
   private readonly downSince = new Map<string, number>()
-  /** The processes that were stuck within `NEXT_STEP_MS`. */
-  private readonly stuckAt = new Map<string, number>()
+  /** The processes that were stuck within `NEXT_STEP_MS`, and the longest step of that series. */
+  private readonly stuck = new Map<string, { readonly at: number; readonly longestMs: number }>()
   /** The processes that sent a message within `REFUTING_MS`. */
   private readonly heardAt = new Map<string, number>()
   private readonly departed = new Map<string, Departure>()
@@ -97,15 +97,17 @@ export class PeerLiveness {
     }
     for (const id of ids) {
       const status = this.host.statusOf(id)
-      if (status === 'stuck') this.stuckAt.set(id, now)
       track(this.silentSince, id, status !== 'up' && now)
       track(this.downSince, id, isDown(status) && now - (status === 'stuck' ? STUCK_AFTER_MS : 0))
+      if (status !== 'stuck') continue
+      const stepMs = now - Math.max(this.downSince.get(id) ?? now, this.wokeAt)
+      this.stuck.set(id, { at: now, longestMs: Math.max(stepMs, this.longestStepOf(id)) })
     }
     for (const times of [this.silentSince, this.downSince]) {
       for (const id of times.keys()) if (!ids.has(id)) times.delete(id)
     }
     for (const [id, at] of this.heardAt) if (now - at >= REFUTING_MS) this.heardAt.delete(id)
-    for (const [id, at] of this.stuckAt) if (now - at >= NEXT_STEP_MS) this.stuckAt.delete(id)
+    for (const [id, { at }] of this.stuck) if (now - at >= NEXT_STEP_MS) this.stuck.delete(id)
   }
 
   /** A message shows that its sender runs, whatever gossip says. */
@@ -121,7 +123,7 @@ export class PeerLiveness {
     const at = this.host.now()
     const silentMs = at - Math.max(this.silentSince.get(id) ?? at, this.wokeAt)
     // A blocked process is silent too, but its links work, and carry its claims when it leaves.
-    const wasCutOff = how === 'left' && silentMs >= GOODBYE_MS && !this.stuckAt.has(id)
+    const wasCutOff = how === 'left' && silentMs >= GOODBYE_MS && !this.stuck.has(id)
     // The first goodbye stands. A later verdict would count the silence since then as a cut link.
     if (departed.get(id)?.how !== 'left')
       departed.set(id, { ...departed.get(id), how, at, wasCutOff })
@@ -224,12 +226,21 @@ export class PeerLiveness {
   blockOf(id: string): 'long' | 'recent' | 'none' {
     const isStuck = this.host.statusOf(id) === 'stuck'
     if (isStuck && this.hasLasted(this.downSince.get(id), LONG_STEP_MS)) return 'long'
-    return this.stuckAt.has(id) ? 'recent' : 'none'
+    return this.stuck.has(id) ? 'recent' : 'none'
+  }
+
+  /** Whether two of its recent steps, which a renewal needs, fit into this time. None made it lost. */
+  stepsFit(id: string, durationMs: number): boolean {
+    return this.longestStepOf(id) < Math.min(durationMs / 2, PATIENCE_MS)
   }
 
   /** It was out of reach even before this process last stood still, so that stall is not the cause. */
   wasSilentBeforeStall(id: string): boolean {
     return (this.silentSince.get(id) ?? this.wokeAt) < this.wokeAt
+  }
+
+  private longestStepOf(id: string): number {
+    return this.stuck.get(id)?.longestMs ?? 0
   }
 
   private hasLasted(since: number | undefined, durationMs = PATIENCE_MS): boolean {

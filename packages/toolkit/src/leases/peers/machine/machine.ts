@@ -82,7 +82,11 @@ export class Machine {
     const log = new ClaimLog(host.self)
     const liveness = new PeerLiveness(host)
     const replication = new Replication(host, log, this.tokens)
-    const parts = { host, epochs, liveness, replication }
+    const leaseLeftMs = (id: string): number => {
+      const session = this.acceptor.table.sessions.get(id)
+      return session !== undefined && session.leases.size > 0 ? session.until - host.now() : 0
+    }
+    const parts = { host, epochs, liveness, replication, leaseLeftMs }
     this.host = host
     this.log = log
     this.liveness = liveness
@@ -190,13 +194,14 @@ export class Machine {
   onDeparture(id: string, how: 'left' | 'failed', isReplaced = false): void {
     this.liveness.depart(id, how, isReplaced)
     this.replication.forget(id)
+    this.leases.onGone(id)
   }
 
   /** A process that has departed has also said so itself, which it does after its work has ended. */
   onEnded(id: string): void {
     this.liveness.end(id)
     this.leading?.leader.releaseAllOf(id)
-    this.leases.onEnded(id)
+    this.leases.onGone(id)
   }
 
   /** Takes in what another process knows of the epochs. */

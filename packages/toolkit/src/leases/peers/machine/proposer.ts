@@ -1,15 +1,12 @@
-import { chooseAcceptors } from './choose.ts'
+import { type ChoiceParts, chooseAcceptors } from './choose.ts'
 import { type Epoch, type Epochs, halfOf, majorityOf, nextNumber } from './epochs.ts'
-import type { Host, Peer } from './host.ts'
+import type { Peer } from './host.ts'
 import { LeaseTable } from './lease-table.ts'
-import type { PeerLiveness } from './liveness.ts'
 import type { Body, Sealed } from './messages.ts'
 import type { Replication } from './replication.ts'
 
-export interface ProposerParts {
-  readonly host: Host
+export interface ProposerParts extends ChoiceParts {
   readonly epochs: Epochs
-  readonly liveness: PeerLiveness
   readonly replication: Replication
 }
 
@@ -82,8 +79,8 @@ export class Proposer {
 
   /** Begins the second round. @param present the acceptors that stay through a short silence */
   private propose(present: readonly string[]): void {
-    const { host, epochs, liveness } = this.parts
-    const acceptors = chooseAcceptors(host, liveness, present)
+    const { host, epochs } = this.parts
+    const acceptors = chooseAcceptors(this.parts, present)
     const number = nextNumber(epochs.highest, host.self)
     const proposal = { number, acceptors, minimum: host.minimum(), lineage: number }
     // Only a recovery could end an epoch whose majority never answers.

@@ -102,12 +102,12 @@ export class Succession {
   }
 
   private isOutdated(current: Epoch | undefined): boolean {
-    const { host, liveness } = this.parts
+    const { host } = this.parts
     const present = current?.acceptors ?? []
     // A leader that is leaving waits to be replaced, unless all are leaving.
     if (this.peerOf(host.self)?.isLeaving && !this.peerOf(this.candidates[0])?.isLeaving)
       return false
-    const chosen = chooseAcceptors(host, liveness, present)
+    const chosen = chooseAcceptors(this.parts, present)
     const isSame = chosen.length === present.length && chosen.every((id) => present.includes(id))
     return chosen.length >= host.minimum() && !(isSame && current?.minimum === host.minimum())
   }
