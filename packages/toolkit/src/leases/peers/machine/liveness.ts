@@ -229,7 +229,10 @@ export class PeerLiveness {
     return this.stuck.has(id) ? 'recent' : 'none'
   }
 
-  /** Whether two of its recent steps, which a renewal needs, fit into this time. None made it lost. */
+  /**
+   * Whether two of its recent steps, which a renewal needs, fit into this time. Each must also be too
+   * short for it to count as lost, or it would cause a recovery in every step as an acceptor.
+   */
   stepsFit(id: string, durationMs: number): boolean {
     return this.longestStepOf(id) < Math.min(durationMs / 2, PATIENCE_MS)
   }
