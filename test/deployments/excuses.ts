@@ -133,6 +133,15 @@ export class Excuses {
     const isOnEachSide = (outage: Outage): boolean =>
       outage.isLongSplit && first.doneAt >= outage.from && separates(outage, outage.cut)
     if (plan.minimum === 1 && this.outages.all.some(isOnEachSide)) return 'claimInSplit'
+    // A paused process counts as cut off, and the others have finished the switch without it.
+    const hasSleptThroughSwitch = (outage: Outage): boolean =>
+      first.replica.hasCoordinator &&
+      !first.isAtPeers &&
+      first.doneAt >= outage.from &&
+      first.askedAt <= second.replica.stoppedUntil &&
+      outage.stopped.has(second.replica) &&
+      outage.lost.has(first.replica, second.replica)
+    if (plan.minimum === 1 && this.outages.all.some(hasSleptThroughSwitch)) return 'claimInSplit'
     // Only processes that were still joining have outlived the split, and none had the claim.
     const isNeverCopied = (outage: Outage): boolean =>
       outage.isLongSplit &&
