@@ -91,6 +91,9 @@ async function expectBounds(replicas, adapter: string, steps, client: number) {
     const { onRedis, onHearsay, isLate } = await replicas[at].call('both', adapter, call, key)
     late += Number(isLate)
     if (LOWERING.includes(call)) {
+      // An answer in time shows that the owner has applied the call, and only its notice is left.
+      let isApplied = !isLate
+      while (!isApplied) isApplied = !(await replicas[at].call('both', adapter, 'get', key)).isLate
       await settle()
       refusing.clear()
       if (call !== 'refund') excess = 0

@@ -65,6 +65,8 @@ interface Window {
   version: number
   /** The count at which the key is used up, or Infinity. A copy does not carry it. */
   limit: number
+  /** The version that it had when another process reported a reset, which may be older or newer. */
+  versionAtReset?: number
 }
 
 /** Records a `set` or a `delete`, so that an older copy of the window cannot undo it. */
@@ -124,6 +126,7 @@ export class Counts {
     const count = allowed ? countAfter(before, take) : before
     const keepsTime = known !== undefined && operation !== 'extend'
     const endsAt = keepsTime ? known.endsAt : now + windowMs
+    const isUrgent = overwrites(take) && this.isUrgent(now, existing, take)
     if (overwrites(take)) {
       const setAt = Math.max(this.clock.wallNow(), this.setAtOf(now, key) + 1)
       this.entries.delete(key)
@@ -143,8 +146,7 @@ export class Counts {
       window.version += Math.max(1, Math.abs(count - before))
       if (known === undefined) this.entries.set(now, key, window)
     }
-    // If this process crashed before it had reported such a reset, the client would stay locked out.
-    if (overwrites(take)) this.onNews?.(key, liftsRefusal(existing, take))
+    if (overwrites(take)) this.onNews?.(key, isUrgent)
     else if (count < before || (before < most && count >= most)) this.onNews?.(key)
     const resetAfterMs = Math.ceil(keepsTime ? endsAt - now : windowMs)
     return { allowed, existed: existing !== undefined, count, resetAfterMs }
@@ -223,20 +225,31 @@ export class Counts {
   }
 
   /** A window that began with a `set` or `delete` may be newer than that reset, so `merge` decides. */
-  discard(key: string): void {
-    if (this.setAtOf(this.clock.now(), key) === 0) this.entries.delete(key)
+  discard(key: string, keepsBlock: boolean): void {
+    const window = this.entries.get(this.clock.now(), key)
+    if (window === undefined) return
+    if (window.setAt === 0) this.entries.delete(key)
+    else if (!keepsBlock) window.versionAtReset = window.version
+  }
+
+  mayBeReset(key: string): boolean {
+    const window = this.entries.get(this.clock.now(), key)
+    return window !== undefined && window.versionAtReset === window.version
+  }
+
+  /**
+   * Whether a `set` or `delete` frees a key that was used up, or blocks one that was reset. If this
+   * process stalled before it had reported that, the others would go by its last, contrary notice.
+   */
+  private isUrgent(now: number, window: Window | undefined, take: Take): boolean {
+    const limit = Math.min(window?.limit ?? UNKNOWN, limitOf(take))
+    if (window !== undefined && window.count >= limit) return take.cost < limit
+    return take.cost >= limit && this.setAtOf(now, take.key) > 0
   }
 
   private setAtOf(now: number, key: string): number {
     return (this.entries.get(now, key) ?? this.tombstones.get(now, key))?.setAt ?? 0
   }
-}
-
-/** Whether a `set` or `delete` gives something back to a key that was used up. */
-function liftsRefusal(window: Window | undefined, take: Take): boolean {
-  if (window === undefined) return false
-  const limit = Math.min(window.limit, limitOf(take))
-  return window.count >= limit && take.cost < limit
 }
 
 /** The count after a take that was allowed. */

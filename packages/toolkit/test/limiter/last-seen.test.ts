@@ -362,3 +362,100 @@ it('keeps its counts to itself below `minimum` beside an earlier release', async
   await useUp(all[0])
   expect([counts.size, peers.progress.unsettled]).toEqual([keys.length, []])
 })
+
+describe('a block that was made while the owner stalled', () => {
+  const flexible = (cluster) => new RateLimiterHearsay({ cluster, points: LIMIT, duration: 900 })
+  const begin = async (afterMs) => {
+    const { world, all } = await start(flexible)
+    await world.advance(afterMs)
+    const each = (call) => world.during(Promise.all(keys.map(call)))
+    const countsInStall = async () => {
+      all[0].block(120)
+      const results = await each((key) => all[1].limits.consume(key).catch((refusal) => refusal))
+      return new Set(results.map(({ consumedPoints }) => consumedPoints))
+    }
+    return { world, all, each, countsInStall }
+  }
+  // The block waits for a handover, which runs once a second.
+  const cases = [1, 2].flatMap((index) => [0, 500].map((afterMs) => [index, afterMs]))
+
+  it.each(cases)('ends with a reset at process %i (after %i ms)', async (index, afterMs) => {
+    const { world, all, each, countsInStall } = await begin(afterMs)
+    all[0].block(120)
+    await each((key) => all[1].limits.block(key, 900))
+    await world.advance(100)
+    await each((key) => all[index].limits.delete(key))
+    await world.advance(100)
+    expect(await countsInStall()).toEqual(new Set([1]))
+  })
+
+  it.each(cases)(
+    'outlasts an earlier reset at process %i (after %i ms)',
+    async (index, afterMs) => {
+      const { world, all, each, countsInStall } = await begin(afterMs)
+      all[0].block(150)
+      const resumed = new Promise((resolve) => all[1].node.clock.after(155, resolve))
+      await each((key) => all[index].limits.delete(key))
+      await each((key) => all[1].limits.block(key, 900))
+      // The owner stalls again within the pause between two notices.
+      await world.during(resumed)
+      expect(await countsInStall()).toEqual(new Set([LIMIT + 2]))
+    },
+  )
+})
+
+it.each(NEVER_EARLY)('%s allows the last request if a link stops at its answer', async (name) => {
+  const { world, all, tryAt } = await start(hosts[name], 2)
+  await tryAt([all[1]], LIMIT - 1)
+  const { links } = all[0].node
+  const { peers } = all[0].node.use(Limiters)
+  // As after a lost TCP segment, only what was written before the answer arrives in time.
+  links.respond = ({ handler }) => {
+    if (handler === peers.handlers.count) links.send = () => undefined
+  }
+  expect(await tryAt([all[1]])).toBe(keys.length)
+  await world.advance(10)
+  expect(await tryAt([all[1]])).toBe(0)
+})
+
+// rate-limiter-flexible blocks such a key, which its owner then refuses by itself.
+describe.each(['express-rate-limit', '@fastify/rate-limit'])(
+  '%s, when a key is used up during a stall',
+  (name) => {
+    const usedUp = async () => {
+      const started = await start(hosts[name])
+      const { world, all, tryAt } = started
+      const { requests } = all[0].node
+      const receive = requests.receive.bind(requests)
+      // A process that resumes reads one socket after the other.
+      requests.receive = (request) => {
+        if (request.from !== all[2].name) receive(request)
+      }
+      all[0].block(250)
+      const resumesSoon = new Promise((resolve) => all[1].node.clock.after(235, resolve))
+      await tryAt([all[2]], LIMIT + 1)
+      expect(await tryAt([all[1]])).toBe(0)
+      await world.during(resumesSoon)
+      return started
+    }
+
+    it('keeps refusing while the owner reads its backlog', async () => {
+      const { all, tryAt } = await usedUp()
+      expect(await tryAt([all[1]], 2)).toBe(0)
+    })
+
+    it("goes by the owner's word afterwards", async () => {
+      const { all, tryAt } = await usedUp()
+      await tryAt([all[1]])
+      expect(await tryAt([all[1]])).toBeGreaterThan(0)
+    })
+
+    it('allows the whole limit after a reset', async () => {
+      const { world, all, tryAt } = await usedUp()
+      await world.advance(100)
+      await world.during(Promise.all(keys.map((key) => all[0].limits.reset(key))))
+      await world.advance(30)
+      expect(await tryAt([all[1]], LIMIT)).toBe(LIMIT * keys.length)
+    })
+  },
+)

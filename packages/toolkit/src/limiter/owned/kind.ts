@@ -24,8 +24,13 @@ export interface Table<Take, Result, Copy> {
   merge(copy: Copy): void
   /** Forgets an entry that its owner has now. Returns false if it has changed since it was copied. */
   release(copy: Copy): boolean
-  /** Forgets an entry that was reset elsewhere before it could be handed over. */
-  discard?(key: string): void
+  /**
+   * Forgets an entry that was reset elsewhere before it could be handed over.
+   * @param keepsBlock the owner has not confirmed a block made here, so it may follow the reset
+   */
+  discard?(key: string, keepsBlock: boolean): void
+  /** Whether `discard` has kept the entry, because only its owner can tell if it still holds. */
+  mayBeReset?(key: string): boolean
   /** How many small copies this one is worth in a request. Default: 1. */
   weightOf?(key: string): number
 }

@@ -86,7 +86,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
       if (view === undefined) return encoded([])
       if (view === peers.view && this.isSettled) {
         const { isDone } = this.recovery
-        return encoded(takes.map((take) => this.countHere(take, isDone)))
+        return encoded(notices.countFor(caller.from, takes, (take) => this.countHere(take, isDone)))
       }
       const isForUs = view === peers.view || view === FORWARDED
       const counting = isForUs
@@ -225,10 +225,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
         const read = decode(kind.results, answer)
         if (read?.length !== takes.length) return undefined
         if (!remembers) return read
-        this.remember(sentAt, owner, takes, read)
+        const accepted = this.accept(sentAt, owner, takes, read)
         // The member's next message may be a take for one of these keys.
         if (view !== peers.view) this.recovery.repeat()
-        return read
+        return accepted
       })
     }
     if (results === undefined) this.timedOut(member, owner, takes)
@@ -247,11 +247,20 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     return new Set(takes.filter((take) => this.seen.refuses(this.kind.asWindowTake(take))))
   }
 
-  private remember(at: number, owner: string, takes: readonly Take[], results: Result[]): void {
+  /** Remembers the owner's answers. Those that it leaves out have to be counted alone. */
+  private accept(
+    at: number,
+    owner: string,
+    takes: readonly Take[],
+    results: readonly Result[],
+  ): (Result | undefined)[] {
     const { kind, seen } = this
-    for (let index = 0; index < takes.length; index++) {
-      seen.answered(at, takes[index].key, kind.standingAfter(takes[index], results[index]), owner)
-    }
+    return takes.map((take, index) => {
+      const standing = kind.standingAfter(take, results[index])
+      if (seen.overrules(at, kind.asWindowTake(take), standing, owner)) return undefined
+      seen.answered(at, take.key, standing, owner)
+      return results[index]
+    })
   }
 
   private timedOut(member: string, owner: string, takes: readonly Take[]): void {
@@ -286,7 +295,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     await fetched
     if (this.queue === fetched) this.queue = undefined
     if (view !== this.peers.view) return await this.forwardFor(caller, takes)
-    const results = takes.map((take) => {
+    const results = this.notices.countFor(caller?.from, takes, (take) => {
       this.recovery.restoreHere(take.key)
       return this.kind.table.take(take)
     })

@@ -29,6 +29,10 @@ interface Seen {
   shareUsed: number
   isBlocked: boolean
   isUsedUp: boolean
+  /** The owner has said that the key is used up. */
+  isConfirmed: boolean
+  /** An answer cannot allow a take that was sent before this time. See `overrules`. */
+  refusesUntil: number | undefined
   seenAt: number
   endsAt: number
   /** The owner's window may have begun before this process saw the key, and so end earlier. */
@@ -96,6 +100,8 @@ export class LastSeen {
     seen.endsAt = at + resetAfterMs
     seen.isEndGuessed = false
     seen.knownTo = owner
+    seen.isConfirmed = isUsedUp
+    seen.refusesUntil = undefined
     this.classify(at, key, seen, isUsedUp)
   }
 
@@ -154,6 +160,7 @@ export class LastSeen {
     const real = allowed ? countAfter(before, take) : before
     const resetAfterMs = Math.ceil(seen.endsAt - now)
     this.classifyFor(now, take, seen)
+    if (seen.isUsedUp && !seen.isConfirmed) seen.refusesUntil ??= Number.POSITIVE_INFINITY
     const count = share > 0 ? Math.max(real, seen.shareUsed) : real
     return { allowed, existed, count, resetAfterMs }
   }
@@ -212,6 +219,25 @@ export class LastSeen {
     return seen.isBlocked || Math.max(seen.count, seen.late) >= limitOf(take)
   }
 
+  /**
+   * An owner that resumes reads one link after the other, so its first answers may lack the late takes
+   * of others. They must not allow a key that this process found used up while it counted alone.
+   * Takes that are sent after such an answer go by the owner's word again.
+   */
+  overrules(sentAt: number, take: Take, answer: Standing, owner: string): boolean {
+    const seen = this.usedUp.size === 0 ? undefined : this.usedUp.get(sentAt, take.key)
+    if (seen?.refusesUntil === undefined || sentAt >= seen.refusesUntil) return false
+    const isRefusal = answer.isBlocked || answer.count > limitOf(take)
+    if (isRefusal || seen.knownTo !== owner || !this.refuses(take)) return false
+    seen.refusesUntil = Math.min(seen.refusesUntil, this.clock.now())
+    return true
+  }
+
+  /** Whether the key is used up here, although its owner has not said so. */
+  isUnconfirmed(key: string): boolean {
+    return this.usedUp.get(this.clock.now(), key)?.isConfirmed === false
+  }
+
   given(key: string, owner: string): void {
     const seen = this.find(this.clock.now(), key)
     if (seen !== undefined) seen.knownTo = owner
@@ -253,7 +279,7 @@ export class LastSeen {
       this.onGuess?.(take.key)
     }
     if (!overwrites(take) && !isEmpty(seen)) return seen
-    const fresh = { count: 0, late: 0, shareUsed: 0, isBlocked: false }
+    const fresh = { count: 0, late: 0, shareUsed: 0, isBlocked: false, isConfirmed: false }
     return Object.assign(seen, fresh, { seenAt: now, endsAt: now + take.windowMs })
   }
 
@@ -264,6 +290,8 @@ export class LastSeen {
       shareUsed: 0,
       isBlocked: false,
       isUsedUp,
+      isConfirmed: false,
+      refusesUntil: undefined,
       seenAt: now,
       endsAt: now + windowMs,
       isEndGuessed: false,

@@ -11,6 +11,8 @@ import { type Tally, tallies, UNUSED } from './tally.ts'
 const PAUSE_PER_PEER_MS = 10
 const MAX_INFORMED = 4_096
 
+type Change = readonly [key: string, isDeleted: boolean]
+
 /**
  * The owner of a key tells the other processes when the key is used up, so that they refuse it without
  * the owner, and when its count has gone down, so that they do not go on from an outdated one. Notices
@@ -23,6 +25,7 @@ export class Notices {
   /** The keys to report, and whether each was left without an entry. */
   private readonly changed = new Map<string, boolean>()
   private isPaused = false
+  private caller: string | undefined
   /**
    * The instances that have been told which keys are used up. Absent ones stay, because one that
    * returns from a split may have reset keys that still look used up here.
@@ -39,9 +42,11 @@ export class Notices {
       (all, from) => {
         const [now, owner] = [node.clock.now(), peers.instanceOf(from)]
         for (const tally of all) {
+          const keepsBlock = seen.isUnconfirmed(tally.key)
           if (tally.isUsedUp || seen.has(tally.key)) seen.record(now, tally.key, tally, owner)
           const isReset = tally.count <= 0 && !tally.isBlocked
-          if (isReset && peers.otherOwner(tally.key) !== undefined) table.discard?.(tally.key)
+          if (isReset && peers.otherOwner(tally.key) !== undefined)
+            table.discard?.(tally.key, keepsBlock)
         }
       },
     )
@@ -51,8 +56,24 @@ export class Notices {
   add(key: string, isUrgent = false): void {
     if (this.node.view.joined.length < 2) return
     this.changed.set(key, this.table.standingOf(key) === undefined)
-    if (!this.isPaused) this.sendAndPause()
-    else if (isUrgent || this.changed.size >= MAX_BATCH) this.send()
+    const urgentKey = isUrgent ? key : undefined
+    if (!this.isPaused) this.sendAndPause(urgentKey)
+    else if (isUrgent || this.changed.size >= MAX_BATCH) this.send(urgentKey)
+  }
+
+  /**
+   * Counts the takes of a caller, which gets the notices that they cause only after its answer.
+   * If it read such a notice first and then timed out, it would count those takes a second time.
+   */
+  countFor<Take, Result>(
+    caller: string | undefined,
+    takes: readonly Take[],
+    count: (take: Take) => Result,
+  ): Result[] {
+    this.caller = caller
+    const results = takes.map(count)
+    this.caller = undefined
+    return results
   }
 
   /** Tells processes that have joined since the last call which of our keys are used up. */
@@ -79,23 +100,39 @@ export class Notices {
     }
   }
 
-  private sendAndPause(): void {
+  private sendAndPause(urgentKey?: string): void {
     this.isPaused = this.changed.size > 0 && !this.node.isClosed
     if (!this.isPaused) return
-    this.node.clock.after(PAUSE_PER_PEER_MS * this.send(), () => this.sendAndPause())
+    this.node.clock.after(PAUSE_PER_PEER_MS * this.send(urgentKey), () => this.sendAndPause())
   }
 
   /** Returns the number of receivers. */
-  private send(): number {
+  private send(urgentKey?: string): number {
+    const { caller } = this
+    const { remembering } = this.peers
+    const changes = [...this.changed]
+    this.changed.clear()
+    const others = remembering.filter((member) => member !== caller)
+    this.tell(others, changes)
+    if (caller !== undefined && remembering.includes(caller)) {
+      // A key that was just set or deleted includes no take that the caller could add again.
+      const waits = ([key]: Change): boolean =>
+        key !== urgentKey && this.table.standingOf(key) !== undefined
+      const [first, later] = [changes.filter((each) => !waits(each)), changes.filter(waits)]
+      this.tell([caller], first)
+      if (later.length > 0) this.node.clock.defer(() => this.tell([caller], later))
+    }
+    return remembering.length
+  }
+
+  private tell(members: readonly string[], changes: readonly Change[]): void {
     const { peers, table } = this
-    const all = [...this.changed].flatMap(([key, isDeleted]): Tally[] => {
+    const all = changes.flatMap(([key, isDeleted]): Tally[] => {
       // An entry that has been handed over meanwhile must not look like one that was deleted.
       const standing = table.standingOf(key) ?? (isDeleted ? UNUSED : undefined)
       return standing === undefined ? [] : [{ key, ageMs: 0, ...standing }]
     })
-    this.changed.clear()
-    const { remembering } = peers
-    peers.send(remembering, peers.handlers.notice, encode(tallies, all))
-    return remembering.length
+    if (all.length === 0 || this.node.isClosed) return
+    peers.send(members, peers.handlers.notice, encode(tallies, all))
   }
 }
