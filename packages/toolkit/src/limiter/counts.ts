@@ -1,6 +1,6 @@
 import { type EntryBudget, Expiring } from '../common/expiring.ts'
 import type { Clock } from '../runtime/runtime.ts'
-import type { Standing, Tally } from './seen/tally.ts'
+import { ageOf, type Standing, type Tally } from './seen/tally.ts'
 
 /** The result of `take`. */
 export interface Taken {
@@ -160,13 +160,14 @@ export class Counts {
     return { count, resetAfterMs: endsAt - now, isBlocked: false, isUsedUp: count >= limit }
   }
 
-  restore({ key, count, resetAfterMs, ageMs, isUsedUp }: Tally): void {
-    const now = this.clock.now()
+  restore(tally: Tally): void {
+    const { key, count, resetAfterMs, isUsedUp } = tally
+    const [now, wallNow] = [this.clock.now(), this.clock.wallNow()]
     const setAt = this.setAtOf(now, key)
     const own = this.entries.get(now, key)
     const limit = Math.min(own?.limit ?? UNKNOWN, isUsedUp ? count : UNKNOWN)
     if (own !== undefined) own.limit = limit
-    const wasResetSince = setAt > Math.max(0, this.clock.wallNow() - ageMs)
+    const wasResetSince = setAt > Math.max(0, wallNow - ageOf(tally, wallNow))
     if (wasResetSince || count <= (own?.version ?? 0)) return
     this.entries.set(now, key, { count, endsAt: now + resetAfterMs, setAt, version: count, limit })
   }

@@ -52,14 +52,14 @@ export class LastSeen {
   onGuess: ((key: string) => void) | undefined
   /** Is called after each write but an answer's, since the key's present owner may not know of it. */
   onWrite: ((key: string) => void) | undefined
-  private readonly clock: Pick<Clock, 'now'>
+  private readonly clock: Pick<Clock, 'now' | 'wallNow'>
   private readonly open: Expiring<Seen>
   /** These are apart, so that a flood of new keys cannot push them out. */
   private readonly usedUp: Expiring<Seen>
   /** By key, what `hold` has set aside. Bound: the takes that wait for an answer. */
   private readonly held = new Map<string, { takes: number; share: number }>()
 
-  constructor(clock: Pick<Clock, 'now'>, share: Share) {
+  constructor(clock: Pick<Clock, 'now' | 'wallNow'>, share: Share) {
     const budget = { share, entryBytes: KEY_BYTES, isCache: true }
     this.clock = clock
     this.open = new Expiring(MAX_KEYS, { ...budget, part: 1 / 16 })
@@ -75,13 +75,19 @@ export class LastSeen {
     return [...this.usedUp.keys(), ...this.open.keys()]
   }
 
-  /** @param at when the owner said it, or earlier */
-  record(at: number, key: string, standing: Standing, owner: string | undefined): void {
-    this.answered(at, key, standing, owner)
+  /** @param ageMs a reset in this last stretch of time is newer than the standing */
+  record(key: string, standing: Standing, ageMs: number, owner: string | undefined): void {
+    const now = this.clock.now()
+    this.answered(now, key, standing, owner)
+    const seen = this.find(now, key)
+    if (seen !== undefined) seen.seenAt = now - ageMs
     this.onWrite?.(key)
   }
 
-  /** Like `record`, for the answer of the key's present owner. */
+  /**
+   * Like `record`, for the answer of the key's present owner.
+   * @param at when the owner said it, or earlier
+   */
   answered(at: number, key: string, standing: Standing, owner: string | undefined): void {
     const { count, resetAfterMs, isBlocked, isUsedUp } = standing
     if (count <= 0 && !isBlocked) {
@@ -107,12 +113,9 @@ export class LastSeen {
 
   /** Keeps what this process has counted as the key's former owner. Any reset elsewhere may be newer. */
   keepOwn(key: string, standing: Standing, owner: string | undefined): void {
-    const now = this.clock.now()
-    const known = this.find(now, key)
+    const known = this.find(this.clock.now(), key)
     if (known !== undefined && !isGuessBelow(known, standing)) return
-    this.record(now, key, standing, owner)
-    const seen = this.find(now, key)
-    if (seen !== undefined) seen.seenAt = Number.MIN_SAFE_INTEGER
+    this.record(key, standing, Number.MAX_SAFE_INTEGER, owner)
   }
 
   /** An owner of an earlier release announces no resets, so its counts could be outdated unnoticed. */
@@ -209,7 +212,8 @@ export class LastSeen {
     if (seen === undefined || (owner !== undefined && seen.knownTo === owner)) return undefined
     const { isBlocked, isUsedUp, endsAt, seenAt } = seen
     const count = Math.max(seen.count, seen.late)
-    return { key, count, resetAfterMs: endsAt - now, ageMs: now - seenAt, isBlocked, isUsedUp }
+    const [ageMs, sentAt] = [now - seenAt, this.clock.wallNow()]
+    return { key, count, resetAfterMs: endsAt - now, ageMs, sentAt, isBlocked, isUsedUp }
   }
 
   /** Whether the take would consume from a key that is known to be used up. */

@@ -5,7 +5,7 @@ import type { Table } from '../owned/kind.ts'
 import type { OwnerPeers } from '../owned/peers.ts'
 import { decode, encode } from '../owned/wire.ts'
 import type { LastSeen } from './last-seen.ts'
-import { type Tally, tallies, UNUSED } from './tally.ts'
+import { ageOf, type Standing, type Tally, tallies, UNUSED } from './tally.ts'
 
 /** A process sends about a hundred notices a second at most, however many peers it has. */
 const PAUSE_PER_PEER_MS = 10
@@ -40,10 +40,11 @@ export class Notices {
       peers.handlers.notice,
       (data) => decode(tallies, data),
       (all, from) => {
-        const [now, owner] = [node.clock.now(), peers.instanceOf(from)]
+        const [wallNow, owner] = [node.clock.wallNow(), peers.instanceOf(from)]
         for (const tally of all) {
           const keepsBlock = seen.isUnconfirmed(tally.key)
-          if (tally.isUsedUp || seen.has(tally.key)) seen.record(now, tally.key, tally, owner)
+          const ageMs = ageOf(tally, wallNow)
+          if (tally.isUsedUp || seen.has(tally.key)) seen.record(tally.key, tally, ageMs, owner)
           const isReset = tally.count <= 0 && !tally.isBlocked
           if (isReset && peers.otherOwner(tally.key) !== undefined)
             table.discard?.(tally.key, keepsBlock)
@@ -94,7 +95,7 @@ export class Notices {
         const standing = table.standingOf(key)
         // Another owner may have reset the key.
         const isNews = standing?.isUsedUp === true && peers.otherOwner(key) === undefined
-        return isNews ? [{ key, ageMs: 0, ...standing }] : []
+        return isNews ? [this.tallyOf(key, standing)] : []
       })
       if (all.length > 0) peers.send(newcomers, peers.handlers.notice, encode(tallies, all))
     }
@@ -125,12 +126,16 @@ export class Notices {
     return remembering.length
   }
 
+  private tallyOf(key: string, standing: Standing): Tally {
+    return { key, ageMs: 0, sentAt: this.node.clock.wallNow(), ...standing }
+  }
+
   private tell(members: readonly string[], changes: readonly Change[]): void {
     const { peers, table } = this
     const all = changes.flatMap(([key, isDeleted]): Tally[] => {
       // An entry that has been handed over meanwhile must not look like one that was deleted.
       const standing = table.standingOf(key) ?? (isDeleted ? UNUSED : undefined)
-      return standing === undefined ? [] : [{ key, ageMs: 0, ...standing }]
+      return standing === undefined ? [] : [this.tallyOf(key, standing)]
     })
     if (all.length === 0 || this.node.isClosed) return
     peers.send(members, peers.handlers.notice, encode(tallies, all))
