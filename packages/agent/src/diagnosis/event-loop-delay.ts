@@ -28,7 +28,8 @@ export class EventLoopDelay implements Disposable {
   /** The median of the last ten seconds, so that a single long pause does not count. Undefined if it is low. */
   get overloadMs(): number | undefined {
     const sorted = this.ticks.toSorted((a, b) => a - b)
-    const median = sorted[Math.floor(maxTicks / 2)] ?? 0
+    // Counted from the top, so that the ticks that a new process lacks count as punctual.
+    const median = sorted.at(-maxTicks / 2) ?? 0
     return median >= overloadedMs ? Math.round(median) : undefined
   }
 

@@ -26,3 +26,11 @@ test('A process that stood still once is not', () => {
 test('A process that has run for a moment is not judged', () => {
   expect(overloadAfter([400, 400, 400])).toBeUndefined()
 })
+
+test.each([20, 21, 22, 30])('A slow start is no overload after %i timers', (timers) => {
+  expect(overloadAfter([400, 227, ...Array(timers - 2).fill(1)])).toBeUndefined()
+})
+
+test('A process that is overloaded from its start says so after 20 timers', () => {
+  expect(overloadAfter(Array(20).fill(180))).toBe(180)
+})
