@@ -178,3 +178,23 @@ describe('processes with different stores', () => {
     expect([...codesOf(web), ...codesOf(worker), await winners([worker], 'report')]).toEqual([1])
   })
 })
+
+// To the newcomer, the former store looks as if it were merely cut off from other users of that store.
+describe('a return after a removal that no user of the coordinator saw', () => {
+  it.each([
+    ['waits for the peers on an empty store', true, 0],
+    ['decides beside the peers on the former store, as the manual warns', false, 1],
+  ])('%s', async (_, isEmpty, wins) => {
+    const { world } = await deploy(0)
+    const former = world.coordinator()
+    const user = await world.join({ coordinator: former })
+    await world.advance(10_000)
+    await user.stop()
+    const voter = await world.join()
+    expect(await winners([voter], 'report')).toBe(1)
+    world.after(3_000, world.partition([voter]))
+    const newcomer = await world.join({ coordinator: isEmpty ? world.coordinator() : former })
+    expect(await winners([newcomer], 'report')).toBe(wins)
+    expect(newcomer.cluster.stats().claims.undecided).toBe(0)
+  })
+})
