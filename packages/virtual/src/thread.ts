@@ -21,6 +21,7 @@ export class VirtualThread {
   private readonly reads: Task[] = []
   private readonly immediates: Task[] = []
   private blocks = 0
+  private isBlockDue = false
   private hasEnded = false
   /** When the work that `spend` has added ends. */
   private busyUntil = 0
@@ -100,8 +101,13 @@ export class VirtualThread {
    */
   spend(durationMs: number): void {
     const { world } = this
-    if (this.busyUntil <= world.now) world.after(0, () => this.block(this.busyUntil - world.now))
     this.busyUntil = Math.max(this.busyUntil, world.now) + durationMs
+    if (this.isBlockDue) return
+    this.isBlockDue = true
+    world.after(0, () => {
+      this.isBlockDue = false
+      this.block(this.busyUntil - world.now)
+    })
   }
 
   /** Like a block during which the monotonic clock, and so every timer, stands still. */
