@@ -31,7 +31,7 @@ async function prepare(cluster, checkout) {
   }
 }
 
-it.each(variants('0.5', '0.3'))(
+it.each(variants('0.6', '0.5', '0.3'))(
   'keeps counts and blocks in a rolling deploy from %s, and back',
   async (release) => {
     const [network, old] = await Promise.all([createNetwork(), buildRelease(RELEASES[release])])

@@ -10,9 +10,10 @@ export const RELEASES = {
   '0.3': '7a445c4',
   '0.4': '5167c75',
   '0.5': '6a7efe1',
+  '0.6': 'cca3fab',
 }
 
-export const LAST_RELEASE = '0.5'
+export const LAST_RELEASE = '0.6'
 
 /** A build that reads what a release has stored. CI builds only the last release, which reads all. */
 export function buildReader(release: string): Promise<string> {
