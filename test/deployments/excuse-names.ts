@@ -4,6 +4,8 @@ export const EXCUSES = {
   holdersAfterRecovery: 'a majority of the acceptors is lost, and each side has a holder',
   holderPaused: 'a holder is paused beyond its lease, and aborted when it wakes',
   holderEndingInFault: 'a lease moves during a fault, while its aborted work is still ending',
+  removalUnrecorded:
+    'a coordinator returns after an unrecorded removal, and a newcomer decides before it meets a voter',
 
   claimInSplit: 'a claim is won on each side of a long split',
   claimAfterRecovery: 'a claim is forgotten with a majority of the acceptors',

@@ -1,6 +1,7 @@
 import { EXCUSES, type Excuse } from './excuse-names.ts'
 import { type Fleet, isAlive, isReady, type Replica } from './fleet.ts'
 import { isFirewalled, isRefusing, type Outage, Outages } from './outages.ts'
+import { UnrecordedRemovals } from './unrecorded-removals.ts'
 
 const RECOVERY_WARNING = 'A majority of the acceptors was lost'
 const HAND_OVER_WARNING = 'This process leaves with claims'
@@ -23,6 +24,12 @@ export interface Win extends Deed {
   readonly isAtPeers: boolean
 }
 
+/** A lease that a process holds. */
+export interface Tenure {
+  readonly replica: Replica
+  readonly grantedAt: number
+}
+
 interface Recovery {
   readonly by: Replica
   readonly at: number
@@ -37,6 +44,7 @@ export class Excuses {
   readonly used = new Map<Excuse, number>()
   readonly outages: Outages
   private readonly fleet: Fleet
+  private readonly removals: UnrecordedRemovals
   private readonly occasions = new Set<string>()
   private readonly recoveries: Recovery[] = []
   /** The newcomers to a running cluster that reached nobody in time. */
@@ -52,6 +60,7 @@ export class Excuses {
   constructor(fleet: Fleet) {
     this.fleet = fleet
     this.outages = new Outages(fleet)
+    this.removals = new UnrecordedRemovals(fleet)
     fleet.on('warning', (by, text) => {
       if (text.includes(ALONE_WARNING) && fleet.convergedAt > 0) this.loners.push(by)
       const isRecovery = text.startsWith(RECOVERY_WARNING)
@@ -97,7 +106,14 @@ export class Excuses {
   }
 
   /** The excuse that lets both hold one lease now. */
-  forHolders(one: Replica, other: Replica): Excuse | undefined {
+  forHolders(one: Tenure, other: Tenure): Excuse | undefined {
+    const isBlind = ({ replica, grantedAt }: Tenure, beside: Tenure): boolean =>
+      this.removals.holdsBlindly(replica, beside.replica, grantedAt)
+    if (isBlind(one, other) || isBlind(other, one)) return 'removalUnrecorded'
+    return this.forHoldersApart(one.replica, other.replica)
+  }
+
+  private forHoldersApart(one: Replica, other: Replica): Excuse | undefined {
     const { plan, now, replicas } = this.fleet
     const { open } = this.outages
     if (areStrict(one, other) || plan.minimum > 1 || open === undefined) return undefined
@@ -118,6 +134,9 @@ export class Excuses {
   forClaim(first: Win, second: Win): Excuse | undefined {
     const { plan, replicas } = this.fleet
     if (areStrict(first.replica, second.replica)) return undefined
+    const isBlind = ({ replica, askedAt }: Win, beside: Win): boolean =>
+      this.removals.hasDecidedBlindly(replica, beside.replica, askedAt)
+    if (isBlind(first, second) || isBlind(second, first)) return 'removalUnrecorded'
     const isLostWithCoordinator = ({ replica, isAtPeers }: Win): boolean =>
       replica.hasCoordinator &&
       !isAtPeers &&

@@ -1,6 +1,7 @@
 import type { Lease } from '../../../packages/toolkit/src/index.ts'
 import { Leasing } from '../../../packages/toolkit/src/leases/leasing.ts'
 import type { Excuse } from '../excuse-names.ts'
+import type { Tenure } from '../excuses.ts'
 import { isAlive, type Replica } from '../fleet.ts'
 import { DEFAULT_LEASE_MS } from '../plan.ts'
 import type { Context } from './checker.ts'
@@ -20,8 +21,7 @@ const DRAIN_MS = 24_600
 /** A statement of an exiting holder may run for a second more. This is that on the fastest clock. */
 const STATEMENT_MS = 985
 
-interface Holder {
-  readonly replica: Replica
+interface Holder extends Tenure {
   readonly signal: AbortSignal
   readonly token: bigint
   /** It was asked to end because its process leaves, and still has the lease until it has. */
@@ -42,7 +42,7 @@ export class Holders {
   private heldAt = 0
   private catchingUpAt = 0
   /** The last holder that exited, and when its lease would have run out. */
-  private exiting: { readonly replica: Replica; readonly deadline: number } | undefined
+  private exiting: (Tenure & { readonly deadline: number }) | undefined
 
   constructor(context: Context, name: 'singleton' | 'lock') {
     this.context = context
@@ -73,13 +73,21 @@ export class Holders {
   async hold(replica: Replica, { signal, token }: Lease, durationMs = Infinity): Promise<boolean> {
     const { fleet, excuses } = this.context
     const { clock } = replica.process.runtime
-    const holder = { replica, signal, token, isEnding: false, excused: new Set<Holder>() }
+    const grantedAt = fleet.now
+    const holder: Holder = {
+      replica,
+      grantedAt,
+      signal,
+      token,
+      isEnding: false,
+      excused: new Set(),
+    }
     fleet.log(replica.id, `takes the ${this.name} with ${token}`)
     this.tokens.add(holder)
     for (const former of this.holders) this.checkAtWaking(former)
     const isBesideEnding = [...this.holders].some((each) => each.isEnding && isAlive(each.replica))
     if (isBesideEnding && fleet.troubles.length > 0) excuses.use('holderEndingInFault')
-    this.checkAfterExit(replica)
+    this.checkAfterExit(holder)
     this.holders.add(holder)
     this.check()
     const isAborted = await new Promise<boolean>((resolve) => {
@@ -104,7 +112,7 @@ export class Holders {
         fail(`${one.replica.id} holds the ${this.name}, which the coordinator has freed`)
       }
       for (const other of active.slice(index + 1)) {
-        const excuse = excuses.forHolders(one.replica, other.replica)
+        const excuse = excuses.forHolders(one, other)
         if (excuse === undefined) {
           fail(`${one.replica.id} and ${other.replica.id} both hold the ${this.name}`)
         } else if (!one.excused.has(other)) excuses.use(excuse)
@@ -136,18 +144,22 @@ export class Holders {
     const holder = this.active.find((each) => each.replica === replica)
     const { leases } = replica.process.node.use(Leasing)
     const holding = [...leases.held].find(({ held }) => held.token === holder?.token)
-    if (holding === undefined) return
+    if (holder === undefined || holding === undefined) return
     const leftMs = (holding.deadline - leases.now()) / replica.process.clockError.rate
-    this.exiting = { replica, deadline: this.context.fleet.now + leftMs }
+    this.exiting = {
+      replica,
+      grantedAt: holder.grantedAt,
+      deadline: this.context.fleet.now + leftMs,
+    }
   }
 
-  private checkAfterExit(next: Replica): void {
+  private checkAfterExit(next: Tenure): void {
     const { fleet, excuses, fail } = this.context
     if (this.exiting === undefined) return
     const { replica, deadline } = this.exiting
     if (fleet.now >= Math.min(deadline, replica.exitedAt + STATEMENT_MS)) return
-    if (excuses.use(excuses.forHolders(replica, next))) return
-    fail(`${next.id} takes the ${this.name} while the work of ${replica.id} may still run`)
+    if (excuses.use(excuses.forHolders(this.exiting, next))) return
+    fail(`${next.replica.id} takes the ${this.name} while the work of ${replica.id} may still run`)
   }
 
   private checkAtWaking({ replica }: Holder): void {

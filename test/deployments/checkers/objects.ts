@@ -1,5 +1,6 @@
 import type { HearsayError, Lease, ObjectLife } from '../../../packages/toolkit/src/index.ts'
 import type { Excuse } from '../excuse-names.ts'
+import type { Tenure } from '../excuses.ts'
 import { isAlive, type Replica } from '../fleet.ts'
 import type { Checker, Context } from './checker.ts'
 
@@ -30,10 +31,9 @@ const KINDS: Readonly<Record<string, Kind>> = {
   faulty: { deeds: ['quick', 'quick', 'quick', 'quick', 'throw', 'hang'], isFaulty: true },
 }
 
-interface Instance {
+interface Instance extends Tenure {
   /** The type and the id. */
   readonly key: string
-  readonly replica: Replica
   readonly lease: Lease
   readonly moves: number[]
   move(number: number, deed: Deed): Promise<number>
@@ -89,7 +89,7 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
     for (const [index, one] of active.entries()) {
       const other = active.slice(index + 1).find(({ key }) => key === one.key)
       if (other === undefined) continue
-      const excuse = excuses.forHolders(one.replica, other.replica)
+      const excuse = excuses.forHolders(one, other)
       if (excuse === undefined)
         fail(`${one.key} is open at ${one.replica.id} and ${other.replica.id}`)
       else if (excused.get(one) !== other) excuses.use(excuse)
@@ -145,7 +145,7 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
       await pause(replica, 50)
       return await stubOf(replica, 'hub', hub).move(number, 'quick')
     }
-    return { key, replica, lease, moves, move, callBack }
+    return { key, replica, grantedAt: fleet.now, lease, moves, move, callBack }
   }
 
   const load = async (instance: Instance, kind: Kind): Promise<Instance> => {
