@@ -77,8 +77,8 @@ it('serves as before during delayMs, but unready, until a second signal', async 
   expect(await child.ended).toBe(143)
 })
 
-it('skips delayMs at Ctrl-C, also when it comes twice, and listens despite signals: false', async () => {
-  const { child, steps } = await start({ delayMs: 600_000, options: { signals: false } })
+it('takes two signals at once for one, and listens despite signals: false', async () => {
+  const { child, steps } = await start({ options: { signals: false } })
   child.signal('SIGSTOP')
   child.signal('SIGINT')
   child.signal('SIGHUP')

@@ -1,4 +1,3 @@
-import type { Server } from 'node:net'
 import { checkName, checkOptionsOf } from './common/checks.ts'
 import { checkEvent, type ListenerOptions, listen, type Stop } from './common/emitter.ts'
 import { channels, trace } from './common/tracing.ts'
@@ -19,7 +18,7 @@ import type { ReplicatedMap } from './map/replicated-map.ts'
 import type { ErrorOrigin } from './node/failures.ts'
 import type { Health } from './node/health.ts'
 import { type ReadyOptions, untilReady } from './node/lifecycle/ready.ts'
-import { Shutdown, type ShutdownOptions } from './node/lifecycle/shutdown.ts'
+import { Shutdown, type ShutdownOptions, type ShutdownTarget } from './node/lifecycle/shutdown.ts'
 import type { Member, MemberEvent, MemberListener } from './node/members/membership.ts'
 import type { ClusterNode } from './node/node.ts'
 import type { AskOptions, Handler } from './node/requests/requests.ts'
@@ -275,9 +274,13 @@ export class Cluster implements AsyncDisposable {
    * Ends the process gracefully at `SIGTERM` or `SIGINT`: it turns unready, closes these servers,
    * finishes its requests and jobs, disconnects its clients, leaves the cluster and exits. That takes
    * up to `delayMs` plus `drainTimeoutMs`. Call it before the servers get their first connection.
+   * Pass a Fastify application itself, so that its `onClose` hooks run.
    * @throws HearsayError ERR_CONFIG, ERR_CLOSED
    */
-  shutDownOnSignal(servers: Server | readonly Server[] = [], options: ShutdownOptions = {}): void {
+  shutDownOnSignal(
+    servers: ShutdownTarget | readonly ShutdownTarget[] = [],
+    options: ShutdownOptions = {},
+  ): void {
     this.node.use(Shutdown).plan(servers, options)
   }
 

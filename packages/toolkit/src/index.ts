@@ -49,7 +49,7 @@ export type { DeleteOptions, MapChange, ReplicatedMap, SetOptions } from './map/
 export type { ErrorOrigin } from './node/failures.ts'
 export type { Health, HealthReason, HealthStatus } from './node/health.ts'
 export type { ReadyOptions } from './node/lifecycle/ready.ts'
-export type { ShutdownOptions } from './node/lifecycle/shutdown.ts'
+export type { ShutdownOptions, ShutdownTarget } from './node/lifecycle/shutdown.ts'
 export type { MemoryStats, ShareName, ShareStats } from './node/load/memory.ts'
 export type { Member, MemberEvent, MemberListener } from './node/members/membership.ts'
 export type { Asking, AskOptions, Handler } from './node/requests/requests.ts'

@@ -21,6 +21,7 @@ export { prefixOf } from './map/map-index.ts'
 export { decodeStored } from './map/stored-value.ts'
 export { HANDLES } from './node/members/view.ts'
 export type { ClusterNode } from './node/node.ts'
+export { isHurried } from './runtime/hurry.ts'
 export { AddressJoiner } from './runtime/member/address-joiner.ts'
 
 export interface ConnectOptions {

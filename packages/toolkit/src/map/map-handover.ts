@@ -14,6 +14,8 @@ export class MapHandover {
   private readonly node: ClusterNode
   private readonly store: EmbeddedStore
   private isRunning = false
+  /** The peers that have answered that they are leaving too. */
+  private readonly leavers = new Set<string>()
   private running: Promise<void> = Promise.resolve()
 
   constructor(node: ClusterNode, store: EmbeddedStore) {
@@ -33,6 +35,10 @@ export class MapHandover {
     const { successors, store, node } = this
     if (successors.length === 0 || store.stats().keys === 0) return false
     return this.isRunning || !node.view.joined.some(({ name }) => successors.includes(name))
+  }
+
+  get isLastCopy(): boolean {
+    return this.successors.every((name) => this.leavers.has(name))
   }
 
   private async handOver(deadline: number): Promise<void> {
@@ -88,6 +94,7 @@ export class MapHandover {
       const stays = await this.node.requests.request(name, STAYS, undefined, {
         timeoutMs: STAYS_TIMEOUT_MS,
       })
+      if (stays !== true) this.leavers.add(name)
       return stays === true ? 'kept' : 'leaving'
     } catch {
       return 'silent'

@@ -4,6 +4,7 @@ import { Named } from '../common/named.ts'
 import { afterAbout } from '../common/ticks.ts'
 import type { Feature } from '../node/feature.ts'
 import type { HealthReason } from '../node/health.ts'
+import { listNames } from '../node/health.ts'
 import { InitialCopy } from '../node/initial-copy.ts'
 import { Joining } from '../node/lifecycle/joining.ts'
 import type { Share } from '../node/load/memory.ts'
@@ -167,6 +168,12 @@ export class Maps implements Feature {
 
   async handOver(deadline: number): Promise<void> {
     await this.handover?.run(deadline)
+  }
+
+  lastCopy(): string | undefined {
+    const names = Array.from(this.names(), (name) => JSON.stringify(name))
+    const isLost = names.length > 0 && this.handover?.isLastCopy === true
+    return isLost ? `the maps ${listNames(names)}` : undefined
   }
 
   exit(): string | undefined {

@@ -9,8 +9,10 @@ export interface Feature {
   start?(): void | Promise<void>
   /** What is wrong at the moment, for `health()`. */
   reasons?(): readonly HealthReason[]
+  /** At a signal, while the servers still listen. What clients are routed to moves elsewhere. */
+  vacate?(deadline: number): Promise<unknown>
   /**
-   * At SIGTERM, and again at `leave()`. The feature winds down the application's work, while the
+   * This hook and the next two run at most twice, as `lifecycle/phases.ts` shows. The feature winds down the application's work, while the
    * process still owns its keys. The node waits for that only during the grace period.
    */
   drain?(deadline: number): Promise<unknown>
@@ -25,6 +27,8 @@ export interface Feature {
   disconnect?(clients: Clients): Promise<boolean>
   /** At `leave()`, after all hand-overs. The feature refuses new work, and waits for what has begun. */
   completeWork?(deadline: number): unknown
+  /** The process is about to end. Returns the shared state that no process that stays has. */
+  lastCopy?(): string | undefined
   /** The links close next. The feature refuses further calls and cancels its timers. */
   stop?(): void | Promise<void>
   /**

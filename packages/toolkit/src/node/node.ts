@@ -9,6 +9,7 @@ import { Emitter } from '../common/emitter.ts'
 import { HearsayError, messageOf } from '../common/errors.ts'
 import { Condition, every, sleep, within } from '../common/timing.ts'
 import { defaultTimeouts, type Logger } from '../config/settings.ts'
+import { isLoopback } from '../discovery/loopback.ts'
 import type { Bye, OpenRequest, PlainMember } from '../runtime/member/messages.ts'
 import type { CancelTimer, Clock, Runtime } from '../runtime/runtime.ts'
 import { Failures, type Source } from './failures.ts'
@@ -16,6 +17,7 @@ import type { Clients, Feature } from './feature.ts'
 import { type Health, HealthChanges, healthOf, type Phase } from './health.ts'
 import { KeepAlive } from './lifecycle/keep-alive.ts'
 import { Leaving } from './lifecycle/leaving.ts'
+import { Shutdown } from './lifecycle/shutdown.ts'
 import { Lag } from './load/lag.ts'
 import { Memory } from './load/memory.ts'
 import { Slices } from './load/slices.ts'
@@ -45,12 +47,10 @@ export interface LinkOptions extends Pick<LinkNodeOptions, 'hosts' | 'security'>
   readonly messages?: Memberlist['messages']
 }
 
-/** The time that handlers, singletons and locks get to finish at `leave()`. */
-const LEAVE_GRACE_MS = 2_000
+/** The time in which the adapters disconnect their clients. */
+const DISCONNECT_MS = 2_000
 /** The time for each of: stopping the features, closing the links, leaving the gossip. */
 const CLOSE_STEP_MS = 1_500
-/** The time to find a successor and get its state. */
-const SUCCESSOR_MS = 3_000
 /** The time in which the application can react to its disconnected clients. */
 const SETTLE_MS = 50
 const HEALTH_INTERVAL_MS = 500
@@ -109,7 +109,7 @@ export class ClusterNode {
   private readonly parts: Feature[] = []
   private links: LinkNode | undefined
   private cancelHealthTimer: CancelTimer | undefined
-  private stopped: Promise<void> | undefined
+  private hasMet = false
 
   constructor(runtime: Runtime, options: NodeOptions) {
     const { clock } = runtime
@@ -180,6 +180,10 @@ export class ClusterNode {
 
   get self(): Member {
     return this.membership.self
+  }
+
+  get hasLinks(): boolean {
+    return this.links !== undefined
   }
 
   get linkStates(): readonly LinkState[] {
@@ -291,27 +295,20 @@ export class ClusterNode {
   }
 
   /** Finishes running work and hands over state and keys. The process stays a member. */
-  async drain(graceMs: number): Promise<void> {
+  drain(graceMs: number): Promise<void> {
+    return this.use(Shutdown).run('handled', graceMs)
+  }
+
+  /** From here on, the process wins no claims, and only running work keeps it alive. */
+  beginLeaving(): void {
     this.keepAlive.ending()
     this.setPhase('leaving')
-    if (this.links === undefined) return
-    const deadline = this.leaving.deadlineIn(Math.max(graceMs, this.drainTimeoutMs))
-    this.keepAlive.began()
-    await this.callAll(graceMs, (each) => each.drain?.(deadline))
-    const searchEnd = Math.min(deadline, this.clock.now() + SUCCESSOR_MS)
-    await this.callAll(SUCCESSOR_MS, (each) => each.findSuccessor?.(searchEnd))
-    this.view.retire()
-    this.state.flush()
-    // A feature needs a moment after the deadline to warn of what it could not hand over.
-    const leftMs = Math.max(graceMs, deadline - this.clock.now()) + CLOSE_STEP_MS
-    await this.callAll(leftMs, (each) => each.handOver?.(deadline, graceMs))
-    this.keepAlive.finished()
   }
 
   /** Has the adapters disconnect their clients, and resolves with whether there were any. */
   async disconnectClients(clients: Clients): Promise<boolean> {
     const results: unknown[] = []
-    await this.callAll(LEAVE_GRACE_MS, async (each) =>
+    await this.callAll(DISCONNECT_MS, async (each) =>
       results.push(await each.disconnect?.(clients)),
     )
     if (!results.includes(true)) return false
@@ -321,13 +318,13 @@ export class ClusterNode {
 
   /** Drains, says goodbye and closes everything. It never rejects. */
   stop(): Promise<void> {
-    this.stopped ??= this.keepAlive.during(this.shutDown()).then(() => this.keepAlive.end())
-    return this.stopped
+    return this.use(Shutdown).run('leave')
   }
 
   /** Says goodbye while the process exits, and blocks for at most the given time. */
   stopNow(timeoutMs: number): void {
     if (this.isClosed) return
+    this.warnOfLastCopies()
     const losses = this.all.flatMap((each) => each.exit?.() ?? [])
     this.pubsub.end()
     const isExiting = this.exits.hasUnfinishedWork
@@ -351,14 +348,9 @@ export class ClusterNode {
     return { instanceId: this.instanceId, to }
   }
 
-  private async shutDown(): Promise<void> {
-    this.stopping.emit()
-    const limitMs = Math.max(LEAVE_GRACE_MS, this.drainTimeoutMs)
-    const deadline = this.leaving.deadlineIn(limitMs)
-    this.leaving.endBy(deadline)
-    await this.drain(LEAVE_GRACE_MS)
-    if (await this.disconnectClients('all')) await this.drain(LEAVE_GRACE_MS)
-    await this.callAll(limitMs, (each) => each.completeWork?.(deadline))
+  /** The last phase of leaving: stops the features, and closes the links and the member. */
+  async close(): Promise<void> {
+    this.warnOfLastCopies()
     this.pubsub.end()
     await this.callAll(CLOSE_STEP_MS, (each) => each.stop?.())
     this.isClosed = true
@@ -370,15 +362,29 @@ export class ClusterNode {
     await this.links?.close(CLOSE_STEP_MS).catch(() => undefined)
     await this.membership.leave(CLOSE_STEP_MS, this.bye)
     this.pubsub.close()
+    this.keepAlive.end()
   }
 
-  private async callAll(timeoutMs: number, hook: (feature: Feature) => unknown): Promise<void> {
+  /** Calls a hook of all features at once, and waits for them for a limited time. */
+  async callAll(timeoutMs: number, hook: (feature: Feature) => unknown): Promise<void> {
     const call = async (feature: Feature): Promise<unknown> => await hook(feature)
     const failed = (error: unknown): void => this.failed('Leaving', error)
     await within(
       this.clock,
       timeoutMs,
       Promise.all(this.all.map((each) => call(each).catch(failed))),
+    )
+  }
+
+  /** A process that has always been alone on loopback is a developer's, who expects the loss. */
+  private warnOfLastCopies(): void {
+    if (!this.leaving.isDeploy || !this.isStarted) return
+    if (!this.hasMet && isLoopback(this.self.host)) return
+    const copies = this.all.flatMap((each) => each.lastCopy?.() ?? [])
+    if (copies.length === 0) return
+    this.leaving.warn(
+      `No other process stays, so this one takes with it the last copy of ${copies.join(', and of ')}. ` +
+        'To keep them, stop a process only while another one is ready.',
     )
   }
 
@@ -390,6 +396,7 @@ export class ClusterNode {
 
   private connect({ name, host, linkPort, handshakes }: PlainMember): void {
     this.keepAlive.met()
+    this.hasMet = true
     if (linkPort === 0 || this.links === undefined) return
     this.links.present(name, host, linkPort, handshakes)
     const isUnmet = this.phase === 'joining' && this.state.instanceOf(name) === undefined

@@ -34,6 +34,8 @@ export class ObjectHost implements Feature {
   /** Why leases were lost in this turn. They usually go all at once. */
   private causes: string[] = []
   private isPastDeadline = false
+  /** Since the signal: the names whose objects open elsewhere, and those that had to come back. */
+  private readonly vacated = new Map<string, 'away' | 'back'>()
 
   constructor(node: ClusterNode, parts: HostParts) {
     this.node = node
@@ -52,7 +54,8 @@ export class ObjectHost implements Feature {
     const { node } = this
     this.definitions.set(definition.name, definition)
     if (definition.isConcurrent) this.parts.tasks.isTracking = true
-    if (node.phase !== 'leaving') node.state.set(HANDLES + DEFINES + definition.name, true)
+    if (node.phase === 'leaving' || this.isAway(definition.name)) return
+    node.state.set(HANDLES + DEFINES + definition.name, true)
   }
 
   /** Whether this process can still open such objects for its own calls, although it is leaving. */
@@ -70,18 +73,32 @@ export class ObjectHost implements Feature {
     return [{ code: 'object-stuck', message }]
   }
 
-  /** Most objects close here, while `close` can still use the other features. */
+  /**
+   * Moves the objects that another process can take. The rest stay, since the servers still bring
+   * requests for them.
+   */
+  vacate(deadline: number): Promise<unknown> {
+    const { node } = this
+    const cutAt = this.cutAt(deadline)
+    const update = (): void => {
+      if (node.phase === 'leaving') return
+      for (const name of this.definitions.keys()) this.place(name, cutAt)
+    }
+    node.view.changes.add(update)
+    update()
+    const moving = [...this.instances].filter(([, { status }]) => this.isAway(status.type))
+    const hasMoved = (): boolean => moving.every(([key, each]) => this.instances.get(key) !== each)
+    return node.leaving.until(hasMoved, deadline)
+  }
+
+  /** The remaining objects close here, while `close` can still use the other features. */
   drain(deadline: number): Promise<unknown> {
-    const { state, clock } = this.node
-    const cutAt = clock.now() + CALLS_SHARE * (deadline - clock.now())
+    const cutAt = this.cutAt(deadline)
     const { tasks } = this.parts
     tasks.isTracking = true
     // Otherwise a call that hangs would let the last process open objects until it has to drop them.
     tasks.guessUntil = Math.min(tasks.guessUntil, cutAt)
-    for (const name of this.definitions.keys()) state.set(HANDLES + DEFINES + name, undefined)
-    // Each aborts a signal, whose listeners are the application's.
-    const closings = new TaskQueue(this.node.slices)
-    for (const instance of this.instances.values()) closings.run(() => instance.close(cutAt))
+    this.withdraw([...this.definitions.keys()], cutAt)
     return this.untilEmpty(deadline)
   }
 
@@ -118,6 +135,39 @@ export class ObjectHost implements Feature {
     for (const instance of this.instances.values()) instance.abandon('this process leaves')
   }
 
+  private cutAt(deadline: number): number {
+    const now = this.node.clock.now()
+    return now + CALLS_SHARE * (deadline - now)
+  }
+
+  private isAway(name: string): boolean {
+    return this.vacated.get(name) === 'away'
+  }
+
+  /** A name comes back for good, or processes that stop together would pass it to and fro. */
+  private place(name: string, cutAt: number): void {
+    const { node, vacated } = this
+    const isTaker = (member: string): boolean => member !== node.self.name && node.canReach(member)
+    const hasTaker = node.view.candidates(DEFINES + name).some(isTaker)
+    if (hasTaker && !vacated.has(name)) {
+      vacated.set(name, 'away')
+      this.withdraw([name], cutAt)
+    } else if (!hasTaker && this.isAway(name)) {
+      vacated.set(name, 'back')
+      node.state.set(HANDLES + DEFINES + name, true)
+    }
+  }
+
+  private withdraw(names: readonly string[], cutAt: number): void {
+    const { state, slices } = this.node
+    for (const name of names) state.set(HANDLES + DEFINES + name, undefined)
+    // Each aborts a signal, whose listeners are the application's.
+    const closings = new TaskQueue(slices)
+    for (const instance of this.instances.values()) {
+      if (names.includes(instance.status.type)) closings.run(() => instance.close(cutAt))
+    }
+  }
+
   private untilEmpty(deadline: number): Promise<boolean> {
     return this.node.leaving.until(() => this.instances.size === 0, deadline)
   }
@@ -127,7 +177,8 @@ export class ObjectHost implements Feature {
     const { name, id, mayDecline } = request
     const definition = this.definitions.get(name)
     const isReopening = node.phase === 'leaving' && from === node.self.name && this.canReopen(name)
-    if (definition === undefined || (node.phase !== 'ready' && !isReopening)) {
+    const isTaking = node.phase === 'ready' && !this.isAway(name)
+    if (definition === undefined || !(isTaking || isReopening)) {
       return { outcome: 'unable', problem: `${node.self.name} takes no such objects.` }
     }
     const key = keyOf(name, id)

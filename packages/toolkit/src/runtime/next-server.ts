@@ -1,25 +1,9 @@
-import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Connections } from './servers/connections.ts'
-
-const REQUESTS = 'http.server.request.start'
-
 /**
  * Whether this is the server of Next.js, which handles signals itself: it finishes its requests and
  * `after` callbacks, and calls `process.exit`. It has no hook for that, and hides its HTTP server.
  */
 export function nextOwnsExit(): boolean {
   return process.title.startsWith('next-server') && !process.env['NEXT_MANUAL_SIG_HANDLE']
-}
-
-/** @returns a function that stops watching */
-export function watchRequests(connections: Connections): () => void {
-  const add = (message: unknown): void => {
-    const { request, response } = message as { request: IncomingMessage; response: ServerResponse }
-    connections.addRequest(request, response)
-  }
-  subscribe(REQUESTS, add)
-  return () => void unsubscribe(REQUESTS, add)
 }
 
 /**

@@ -2,8 +2,10 @@ import nodeCluster from 'node:cluster'
 import { constants } from 'node:os'
 import { HearsayError } from '../common/errors.ts'
 import { hasDenoListener, watchDenoExit, watchDenoSignals } from './deno.ts'
-import { deferExit, nextOwnsExit, watchRequests } from './next-server.ts'
-import type { Servers } from './servers/servers.ts'
+import { isHurried } from './hurry.ts'
+import { deferExit, nextOwnsExit } from './next-server.ts'
+import { OtherListeners } from './other-listeners.ts'
+import { type Servers, watchRequests } from './servers/servers.ts'
 
 /** What the end of the process needs from a node. */
 interface Leaver {
@@ -19,10 +21,18 @@ interface Shutdown {
   /** Whether the application has called `shutDownOnSignal`. */
   readonly isPlanned: boolean
   readonly planned: { add(listener: () => void): unknown }
-  run(isDelayed: boolean): Promise<boolean>
-  runByDefault(graceMs: number): Promise<void>
+  readonly hasFailed: boolean
+  signalled(isHurried: boolean, isDelayed: boolean): void
+  run(cause: 'planned' | 'unhandled', graceMs?: number): Promise<void>
   keepCuttingSubscriptions(): unknown
-  warnOfLateCall(error: HearsayError): void
+  describeRequests(): string
+  warn(text: string): void
+}
+
+interface Ending {
+  readonly since: number
+  readonly exit: (code: number) => void
+  readonly others?: OtherListeners | undefined
 }
 
 /** How long the exit of a process may be delayed, so that the others hear of it. */
@@ -56,7 +66,7 @@ shared[key] ??= { copies: 0 }
 const listening = shared[key]
 
 /** Set once a signal has begun to end the process. */
-let ending: { readonly since: number; readonly exit: (code: number) => void } | undefined
+let ending: Ending | undefined
 
 /**
  * Tells the others however the process ends, including `process.exit` and running out of work. At a
@@ -114,7 +124,7 @@ function surviveLateCalls(shutdown: Shutdown): void {
   if (process.listenerCount('unhandledRejection') > 0) return
   process.on('unhandledRejection', (error) => {
     if (!(error instanceof HearsayError && error.code === 'ERR_CLOSED')) throw error
-    shutdown.warnOfLateCall(error)
+    shutdown.warn(`${error.message} Stop the timer that made this call in \`beforeLeave\`.`)
   })
 }
 
@@ -140,30 +150,41 @@ function guardGoodbye(): void {
 
 function hearSignal(signal: NodeJS.Signals): void {
   const code = 128 + constants.signals[signal]
-  const isHandled =
-    process.listenerCount(signal) > listening.copies + signalExitCopies() || hasDenoListener(signal)
-  if (isHandled && !endSignals.includes(signal)) return
+  const listeners = process.listenerCount(signal) - listening.copies - signalExitCopies()
+  const isHandled = listeners > 0 || hasDenoListener(signal)
+  const isEnd = endSignals.includes(signal)
+  if (isHandled && !isEnd) return
   if (ending !== undefined) {
+    if (ending.others?.hasRaised(signal) === true) return
     // A second signal means that somebody does not want to wait.
     if (performance.now() - ending.since > DUPLICATE_MS) ending.exit(code)
     return
   }
-  const isPlanned = [...signalled.values()].some((shutdown) => shutdown.isPlanned)
-  if (isHandled && nextOwnsExit()) endWithNext()
-  else if (isHandled && !isPlanned) void handOver(signalled.keys())
-  else void end(signal, isPlanned && endSignals.includes(signal) ? undefined : code)
+  const shutdowns = [...signalled.values()]
+  const isInHurry = isHurried(signal)
+  const isNext = isHandled && nextOwnsExit()
+  for (const each of shutdowns) each.signalled(isInHurry, isEnd && !isInHurry && !isNext)
+  const planned = shutdowns.find((each) => each.isPlanned)
+  if (isNext) endWithNext()
+  else if (planned === undefined) void (isHandled ? handOver(signalled.keys()) : end(code))
+  else if (isHandled) void end(undefined, new OtherListeners(signal, listeners, isInHurry, planned))
+  else void end(isEnd ? undefined : code)
 }
 
 /** @param code undefined leaves the exit code to the application, as an ordinary end does */
-async function end(signal: NodeJS.Signals, code: number | undefined): Promise<void> {
-  ending = { since: performance.now(), exit: (now) => process.exit(now) }
+async function end(code: number | undefined, others?: OtherListeners): Promise<void> {
+  ending = { since: performance.now(), exit: (now) => process.exit(now), others }
   // It may run out of work while it hands over.
   if (code !== undefined) process.exitCode = code
-  const results = await Promise.all(
-    Array.from(signalled.values(), async (shutdown) =>
-      shutdown.isPlanned ? shutdown.run(signal === 'SIGTERM') : shutdown.runByDefault(GOODBYE_MS),
+  const shutdowns = [...signalled.values()]
+  await Promise.all(
+    shutdowns.map((each) =>
+      each.isPlanned ? each.run('planned') : each.run('unhandled', GOODBYE_MS),
     ),
   )
+  const hasFailed = shutdowns.some((each) => each.hasFailed)
+  if (hasFailed) process.exitCode = 1
+  if (others !== undefined) await others.finish()
   const until = performance.now() + GOODBYE_MS
   const exit = (): void => {
     // A goodbye cannot overtake what waits, and the others would fear that something is missing.
@@ -171,7 +192,7 @@ async function end(signal: NodeJS.Signals, code: number | undefined): Promise<vo
       node.linkStates.some(({ waitingBytes }) => waitingBytes > 0),
     )
     if (isWaiting && performance.now() < until) setTimeout(exit, 1)
-    else process.exit(results.includes(false) ? 1 : (code ?? process.exitCode))
+    else process.exit(hasFailed ? 1 : (code ?? process.exitCode))
   }
   exit()
 }
@@ -179,7 +200,7 @@ async function end(signal: NodeJS.Signals, code: number | undefined): Promise<vo
 /** Next.js finishes its requests and `after` callbacks with the cluster, and then its exit waits. */
 function endWithNext(): void {
   const leave = ([node, shutdown]: [Leaver, Shutdown]): Promise<unknown> =>
-    shutdown.isPlanned ? shutdown.run(false) : node.stop()
+    shutdown.isPlanned ? shutdown.run('planned') : node.stop()
   const exit = deferExit(() => Promise.all(Array.from(signalled, leave)))
   ending = { since: performance.now(), exit }
   for (const shutdown of signalled.values()) shutdown.keepCuttingSubscriptions()

@@ -50,6 +50,10 @@ const RETRY_MS = 100
 /** The pause after a pull was refused, as it is after a stall or under load. */
 const REFUSED_MS = 500
 const MOST_FAILED_PULLS = 3
+/** A reader that takes no chunk for this long may have been dropped without being closed. */
+const IDLE_READER_MS = 5_000
+/** The time in which the last chunk gets through the application's transforms to its response. */
+const LAST_CHUNK_MS = 250
 
 /** Finds streams at whichever process has them, and reads them. */
 export class StreamClient {
@@ -57,11 +61,19 @@ export class StreamClient {
   readonly waits: WaitBudget
   private readonly node: ClusterNode
   private readonly pulls: Pulls
+  private readers = 0
+  private readAt = Number.NEGATIVE_INFINITY
 
   constructor(node: ClusterNode) {
     this.node = node
     this.waits = new WaitBudget(node)
     this.pulls = new Pulls(node)
+  }
+
+  /** Whether the application is reading a stream, so that a shutdown lets its responses end. */
+  get isReading(): boolean {
+    const patienceMs = this.readers > 0 ? IDLE_READER_MS : LAST_CHUNK_MS
+    return this.waits.size > 0 || this.node.clock.now() < this.readAt + patienceMs
   }
 
   /** Runs work that the application waits for. @throws HearsayError ERR_OVERLOAD */
@@ -163,35 +175,45 @@ export class StreamClient {
     let { member } = first
     // A reader that has caught up waits for long and gets little, so it reserves less memory.
     let size: Pick<Pull, 'maxBytes'> = {}
-    for (let failures = 0; failures < MOST_FAILED_PULLS; ) {
-      this.check(wanted)
-      let page = await this.pull(wanted, member, { key, generation, from, ...size })
-      if (isPage(page)) {
-        failures = 0
-        size = page.isCurrent === true ? { maxBytes: SMALL_PAGE_BYTES } : {}
-        for (const chunk of page.chunks) {
-          if (slices.hasTime) slices.countAsync()
-          else await slices.call(() => undefined)
-          if (signal?.aborted) this.check(wanted)
-          yield { id: formatCursor(generation, ++from), data: decodeChunk(chunk) }
+    this.readers++
+    try {
+      for (let failures = 0; failures < MOST_FAILED_PULLS; ) {
+        this.check(wanted)
+        let page = await this.pull(wanted, member, { key, generation, from, ...size })
+        if (isPage(page)) {
+          failures = 0
+          size = page.isCurrent === true ? { maxBytes: SMALL_PAGE_BYTES } : {}
+          for (const chunk of page.chunks) {
+            if (slices.hasTime) slices.countAsync()
+            else await slices.call(() => undefined)
+            if (signal?.aborted) this.check(wanted)
+            this.readAt = this.node.clock.now()
+            yield { id: formatCursor(generation, ++from), data: decodeChunk(chunk) }
+          }
+          if (page.end === 'done') return
+          if (page.end !== undefined) throw failure(page.end)
+          // The generator would keep it while it waits for the next one.
+          page = undefined
+          continue
         }
-        if (page.end === 'done') return
-        if (page.end !== undefined) throw failure(page.end)
-        // The generator would keep it while it waits for the next one.
-        page = undefined
-        continue
+        failures++
+        if (page instanceof HearsayError && page.code === 'ERR_OVERLOAD') {
+          if (failures === MOST_FAILED_PULLS) throw tooManyCalls(`the stream ${label} at ${member}`)
+          await this.node.keepAlive.during(sleep(this.node.clock, REFUSED_MS))
+        }
+        const found = await this.admit(wanted, () => this.find(wanted))
+        if (found === undefined) {
+          throw failure({
+            code: 'ERR_MEMBER_GONE',
+            message: `It has expired, or ${member} is gone.`,
+          })
+        }
+        if (found.generation !== generation) throw failure(REPLACED)
+        member = found.member
       }
-      failures++
-      if (page instanceof HearsayError && page.code === 'ERR_OVERLOAD') {
-        if (failures === MOST_FAILED_PULLS) throw tooManyCalls(`the stream ${label} at ${member}`)
-        await this.node.keepAlive.during(sleep(this.node.clock, REFUSED_MS))
-      }
-      const found = await this.admit(wanted, () => this.find(wanted))
-      if (found === undefined) {
-        throw failure({ code: 'ERR_MEMBER_GONE', message: `It has expired, or ${member} is gone.` })
-      }
-      if (found.generation !== generation) throw failure(REPLACED)
-      member = found.member
+    } finally {
+      this.readers--
+      this.readAt = this.node.clock.now()
     }
     throw failure({ code: 'ERR_TIMEOUT', message: `${member} does not send its chunks in time.` })
   }

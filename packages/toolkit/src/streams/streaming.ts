@@ -23,6 +23,7 @@ export class Streaming {
   constructor(node: ClusterNode) {
     this.store = node.add(new StreamStore(node))
     this.client = new StreamClient(node)
+    node.leaving.isRelaying = () => this.client.isReading
   }
 
   stats(): StreamStats {

@@ -45,7 +45,9 @@ describe('node-cron', () => {
     const { network, members } = await virtualCluster(2)
     const [old, stays] = members.map((cluster) => createCoordinator({ cluster }))
     members[0].shutDownOnSignal([], { delayMs: 10_000 })
-    const stopped = internalsOf(members[0]).shutdown.run(true)
+    const { shutdown } = internalsOf(members[0])
+    shutdown.signalled(false, true)
+    const stopped = shutdown.run('planned')
     const late = new Promise((resolve) =>
       internalsOf(members[1]).node.clock.after(500, () => resolve(stays.shouldRun(KEY, 30_000))),
     )
@@ -53,7 +55,8 @@ describe('node-cron', () => {
     stays.onComplete(KEY)
     expect(await old.shouldRun(`other ${KEY}`, 30_000)).toBe(true)
     await network.advance(60_000)
-    expect(await stopped).toBe(true)
+    await stopped
+    expect(shutdown.hasFailed).toBe(false)
   })
 })
 

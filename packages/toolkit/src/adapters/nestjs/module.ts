@@ -97,8 +97,9 @@ export class HearsayModule
     if (signal === undefined) return
     const { node, shutdown } = internalsOf(this.cluster)
     shutdown.servers.connections.endKeepAlive()
-    this.stopCutting ??= shutdown.keepCuttingSubscriptions()
+    // A client that polls may be waiting for an acknowledgement, so the adapters go first.
     await node.disconnectClients('all')
+    this.stopCutting ??= shutdown.keepCuttingSubscriptions()
   }
 
   /** This is the last hook of all, so every other provider can still use the cluster in its own. */

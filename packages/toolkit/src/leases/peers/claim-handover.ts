@@ -146,6 +146,14 @@ export class ClaimHandover implements Feature {
     if (this.successors.length > 0 && !this.isSafe) node.leaving.warn(WARNING)
   }
 
+  lastCopy(): string | undefined {
+    const { driver } = this
+    if (!this.isVoting() || !this.isAlone || this.isSafe) return undefined
+    return driver.machine.log.hasUnexpired(driver.now())
+      ? 'the claims, which can be won again'
+      : undefined
+  }
+
   /** Sends the releases and answers that wait for the end of the turn. */
   exit(): undefined {
     this.driver.flush()

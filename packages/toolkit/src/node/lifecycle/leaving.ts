@@ -12,6 +12,10 @@ export class Leaving {
   readonly idle: Condition
   /** The process reports that it is leaving, although it may still serve as if it were not. */
   isAnnounced = false
+  /** A signal has come, and not from a developer at a terminal or a file watcher. */
+  isDeploy = false
+  /** Whether this process is reading a stream, which an open response may be passing on. */
+  isRelaying = (): boolean => false
   /** The time by which all steps together have to end. */
   endsBy = Number.POSITIVE_INFINITY
   private readonly clock: Clock

@@ -1,16 +1,25 @@
 import { checkIsOptions, checkOptionsOf } from '../../common/checks.ts'
 import { checkFunction, Emitter } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
-import { every, nextTurn, sleep, within } from '../../common/timing.ts'
+import { every, within } from '../../common/timing.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { isServer, type Server, Servers } from '../../runtime/servers/servers.ts'
 import { listNames } from '../health.ts'
-import type { ClusterNode } from '../node.ts'
+import type { KeepAlive } from './keep-alive.ts'
+import {
+  type Cause,
+  phases,
+  REQUESTS_SHARE,
+  type Run,
+  type Step,
+  type StoppingNode,
+} from './phases.ts'
 
 export interface ShutdownOptions {
   /**
-   * How long the process keeps serving after `SIGTERM`, while it already reports that it is not
-   * ready, so that a load balancer can stop sending requests. Default: 0.
+   * How long the process keeps serving after the signal, while it already reports that it is not
+   * ready, so that a load balancer can stop sending requests. Ctrl-C at a terminal and a restart by
+   * `node --watch` or `tsx watch` skip it. Default: 0.
    */
   readonly delayMs?: number | undefined
   /** Called when the clients have gone. The cluster can still be used. */
@@ -19,47 +28,61 @@ export interface ShutdownOptions {
   readonly afterLeave?: (() => unknown) | undefined
 }
 
+/** A server, or an application that has one and hooks for its end, as Fastify's does. */
+export type ShutdownTarget = Server | { readonly server: Server; close(): unknown }
+
+interface Node extends StoppingNode {
+  readonly drainTimeoutMs: number
+  readonly keepAlive: KeepAlive
+  readonly closed: Emitter<[]>
+  failed(what: string, error: unknown): void
+  checkOpen(consequence: string): void
+}
+
 type Hook = 'beforeLeave' | 'afterLeave'
 
-/** How long an open connection may still bring a request after the servers have closed. */
-const LINGER_MS = 250
-/** How long a client has to close its side of the connection. */
-const CLOSE_MS = 500
-/** The parts of `drainTimeoutMs` after which the handover begins, and requests are cut off. */
-const HANDOVER_SHARE = 0.2
-const REQUESTS_SHARE = 0.8
 /** What a hook gets even if other work has used up the time. */
 const SHORTEST_HOOK_MS = 1_000
+/** The time that handlers, singletons and locks get to finish. */
 const GRACE_MS = 2_000
 const SWEEP_MS = 100
 
-/**
- * The order in which a process with servers stops: it turns unready, takes no new work, finishes its
- * running work, disconnects its clients, and hands its state over.
- */
+/** What the application has asked of the shutdown, and how far the table of phases has got. */
 export class Shutdown {
   readonly servers = new Servers()
   /** Emits when the application asks for the shutdown at a signal. */
   readonly planned: Emitter<[]>
-  private readonly node: ClusterNode
+  /** Whether one of the application's hooks has thrown or hung. */
+  hasFailed = false
+  private readonly node: Node
   private readonly plans: ShutdownOptions[] = []
+  private readonly begun = new Map<Step, Promise<unknown> | undefined>()
+  private isDelayed = false
 
-  constructor(node: ClusterNode) {
+  constructor(node: Node) {
     this.node = node
     this.planned = new Emitter((error) => node.failed('Listening for signals', error))
+    this.servers.connections.abandoned.limitMs = REQUESTS_SHARE * node.drainTimeoutMs
+    node.closed.add(() => this.servers.stopWatching())
   }
 
   get isPlanned(): boolean {
     return this.plans.length > 0
   }
 
+  /** Whether a request is running that will end by itself. */
+  get isServing(): boolean {
+    const { connections } = this.servers
+    return connections.isBusy || (this.node.leaving.isRelaying() && connections.hasEventStreams)
+  }
+
   /** @throws HearsayError ERR_CONFIG, ERR_CLOSED */
-  plan(given: Server | readonly Server[], options: ShutdownOptions): void {
-    const servers = [given].flat()
-    if (!servers.every(isServer)) {
+  plan(given: ShutdownTarget | readonly ShutdownTarget[], options: ShutdownOptions): void {
+    const targets = [given].flat()
+    if (!targets.every((each) => isServer(each) || isApplication(each))) {
       const text =
-        'shutDownOnSignal takes a Node server or a list of them, such as the result of ' +
-        "`createServer` or Express's `listen`, Fastify's `app.server`, or `io.httpServer`."
+        'shutDownOnSignal takes a Node server, a Fastify application, or a list of them. A server ' +
+        "is the result of `createServer` or Express's `listen`, or Socket.IO's `io.httpServer`."
       throw new HearsayError('ERR_CONFIG', text)
     }
     checkIsOptions('shutDownOnSignal', options, '{ afterLeave }')
@@ -72,93 +95,70 @@ export class Shutdown {
       if (plan[hook] !== undefined) checkFunction(plan[hook], `The option ${hook}`)
     }
     this.node.checkOpen('it cannot shut down at a signal')
-    for (const server of servers) this.servers.add(server)
     this.plans.push(plan)
+    for (const target of targets) {
+      this.servers.add(isServer(target) ? target : target.server)
+      // Its plugins close their pools, which jobs and objects may need until the process has left.
+      if (!isServer(target)) this.plans.push({ afterLeave: () => target.close() })
+    }
     this.planned.emit()
   }
 
-  /** The whole shutdown, up to the exit. Resolves with whether the application's hooks succeeded. */
-  async run(isDelayed: boolean): Promise<boolean> {
-    const { node } = this
-    const delayMs = isDelayed ? Math.max(0, ...this.plans.map((each) => each.delayMs ?? 0)) : 0
-    node.keepAlive.began()
-    this.turnUnready()
-    if (delayMs > 0) await sleep(node.clock, delayMs)
-    await this.finishWork(GRACE_MS)
-    const isPrepared = await this.call('beforeLeave')
-    await node.stop()
-    node.keepAlive.finished()
-    return (await this.call('afterLeave')) && isPrepared
+  /** A signal has come. A developer who sent it wants neither a delay nor advice for production. */
+  signalled(isHurried: boolean, isDelayed: boolean): void {
+    this.isDelayed = isDelayed
+    this.node.leaving.isDeploy = !isHurried
+    if (isHurried) this.servers.connections.abandoned.hurry()
   }
 
-  /** For a program that does not handle the signal. It stays a member until it exits. */
-  async runByDefault(graceMs: number): Promise<void> {
-    const { node } = this
+  /** Goes through the phases of this cause. It never rejects. */
+  async run(cause: Cause, graceMs = GRACE_MS): Promise<void> {
+    const { node, begun } = this
+    const delays = cause === 'planned' && this.isDelayed ? this.plans : []
+    const startsAt = node.clock.now() + Math.max(0, ...delays.map((each) => each.delayMs ?? 0))
+    const totalMs = Math.max(graceMs, node.drainTimeoutMs)
+    const deadline = node.leaving.deadlineIn(totalMs)
+    const run: Run = {
+      node,
+      shutdown: this,
+      graceMs,
+      startsAt,
+      totalMs,
+      deadline,
+      isHandedOver: false,
+    }
+    // An application that handles the signal may take any time until it calls `leave()`.
+    if (cause !== 'handled') node.leaving.endBy(startsAt + totalMs)
     node.keepAlive.began()
-    this.turnUnready()
-    // What the application did when its clients went has to be handed over, too.
-    if (await this.finishWork(graceMs)) await node.drain(graceMs)
+    for (const [step, causes] of phases) {
+      if (!causes.includes(cause)) continue
+      if (!begun.has(step)) begun.set(step, step(run))
+      // Up to the first step that waits, the caller sees the effects when the call returns.
+      if (begun.get(step) !== undefined) await begun.get(step)
+    }
     node.keepAlive.finished()
   }
 
   /** For a framework that closes its server itself, and would wait forever for an event stream. */
   keepCuttingSubscriptions(): CancelTimer {
-    return every(this.node.clock, SWEEP_MS, () => this.servers.connections.cutSubscriptions())
+    const { clock, leaving, drainTimeoutMs } = this.node
+    const cutAt = clock.now() + REQUESTS_SHARE * drainTimeoutMs
+    return every(clock, SWEEP_MS, () => {
+      if (!leaving.isRelaying() || clock.now() >= cutAt) this.servers.connections.cutSubscriptions()
+    })
   }
 
-  warnOfLateCall({ message }: HearsayError): void {
-    this.node.leaving.warn(`${message} Stop the timer that made this call in \`beforeLeave\`.`)
+  describeRequests(): string {
+    return listNames(this.servers.connections.describeRunning(this.node.leaving.isRelaying()))
   }
 
-  private turnUnready(): void {
-    this.node.leaving.isAnnounced = true
-    this.node.updateHealth()
-    this.servers.connections.endKeepAlive()
-  }
-
-  /** Resolves with whether there were clients to disconnect. */
-  private async finishWork(graceMs: number): Promise<boolean> {
-    const { node, servers } = this
-    const { clock, leaving } = node
-    const { connections } = servers
-    const startedAt = clock.now()
-    const totalMs = Math.max(graceMs, node.drainTimeoutMs)
-    const untilIdle = (share: number): Promise<boolean> =>
-      leaving.until(() => !connections.isBusy, startedAt + share * totalMs)
-    leaving.endBy(startedAt + totalMs)
-    if (servers.size > 0) {
-      await node.disconnectClients('polling')
-      servers.stopListening()
-      await leaving.until(() => connections.size === 0, clock.now() + LINGER_MS)
-      // A leaving process wins no claims, and a request may need one.
-      await untilIdle(HANDOVER_SHARE)
-    }
-    const requests = untilIdle(REQUESTS_SHARE)
-    await Promise.all([node.drain(graceMs), requests])
-    const hadClients = await node.disconnectClients('all')
-    if (connections.size === 0) return hadClients
-    // A connection that was idle may have brought another request meanwhile.
-    if (!(await untilIdle(REQUESTS_SHARE))) this.warnOfRequests()
-    servers.endConnections()
-    await leaving.until(() => connections.size === 0, clock.now() + CLOSE_MS)
-    connections.destroy()
-    // The application hears of each close while it can still use the cluster.
-    await leaving.until(() => connections.size === 0, clock.now() + CLOSE_MS)
-    await nextTurn(clock)
-    return true
-  }
-
-  private warnOfRequests(): void {
-    const names = listNames(this.servers.connections.describeRunning())
-    this.node.leaving.warn(
-      `The shutdown cuts off requests that are still running: ${names}. Raise \`drainTimeoutMs\` if they need longer.`,
-    )
+  warn(text: string): void {
+    this.node.leaving.warn(text)
   }
 
   /** Later plans go first, because what was opened later may depend on what was opened earlier. */
-  private async call(hook: Hook): Promise<boolean> {
+  async callHooks(hook: Hook): Promise<void> {
     const { clock, leaving } = this.node
-    let isGood = true
     for (const plan of this.plans.toReversed()) {
       const run = async (): Promise<true> => {
         await plan[hook]?.()
@@ -171,8 +171,12 @@ export class Shutdown {
       } catch (error) {
         this.node.failed(`The shutdown's ${hook}`, error)
       }
-      isGood = false
+      this.hasFailed = true
     }
-    return isGood
   }
+}
+
+function isApplication(given: unknown): boolean {
+  const { server, close } = Object(given) as { server?: unknown; close?: unknown }
+  return isServer(server) && typeof close === 'function'
 }

@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http'
-import type { ServerHttp2Stream } from 'node:http2'
+import type { Http2ServerRequest, Http2ServerResponse, ServerHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
+import { Abandoned } from './abandoned.ts'
 
 /** A request whose response has not been sent in full. */
 interface Exchange {
@@ -15,6 +16,7 @@ const EVENT_STREAM = 'text/event-stream'
 
 /** The open connections of the application's servers, and the requests on them. */
 export class Connections {
+  readonly abandoned = new Abandoned()
   /** Of pipelined requests the last one is enough, because responses keep their order. */
   private readonly sockets = new Map<Socket, Exchange | undefined>()
   private readonly streams = new Map<ServerHttp2Stream, Exchange>()
@@ -29,27 +31,38 @@ export class Connections {
 
   /** Whether a request is running that will end by itself. */
   get isBusy(): boolean {
-    for (const _ of this.running()) return true
-    return false
+    return this.exchanges.some((each) => !isSubscription(each)) || this.abandoned.names.length > 0
   }
 
-  /** The method and path of each running request. A query may hold secrets, so it is left out. */
-  describeRunning(): string[] {
-    return Array.from(this.running(), ({ method, url = '' }) =>
-      JSON.stringify(`${method} ${url.split('?')[0]}`.slice(0, 100)),
-    )
+  get hasEventStreams(): boolean {
+    return this.exchanges.some(isEventStream)
+  }
+
+  describeRunning(withEventStreams: boolean): string[] {
+    const counts = (each: Exchange): boolean =>
+      !isSubscription(each) || (withEventStreams && isEventStream(each))
+    const abandoned = this.abandoned.names.map((name) => `${name} (its client has gone)`)
+    return [...this.exchanges.filter(counts).map(nameOf), ...abandoned]
   }
 
   addSocket(socket: Socket, isCarrier = false): void {
     if (this.sockets.has(socket) || socket.destroyed) return
     this.sockets.set(socket, undefined)
     if (isCarrier) this.carriers.add(socket)
-    socket.once('close', () => this.sockets.delete(socket))
+    // Before HTTP's own listener, `destroyed` still tells whether the handler has given up.
+    socket.prependOnceListener('close', () => {
+      const exchange = this.sockets.get(socket)
+      const response = exchange && this.responses.get(exchange)
+      this.sockets.delete(socket)
+      if (exchange === undefined || response === undefined || response.destroyed) return
+      if (!response.writableEnded) this.abandon(exchange, response, response.req.complete)
+    })
   }
 
   addRequest({ socket, method, url, headers }: IncomingMessage, response: ServerResponse): void {
     this.addSocket(socket)
-    if (!this.sockets.has(socket)) return
+    const former = this.sockets.get(socket)
+    if (!this.sockets.has(socket) || (former && this.responses.get(former)) === response) return
     // `getHeader` does not know the headers that are passed to `writeHead`.
     let written: unknown[] = []
     const writeHead = response.writeHead.bind(response) as (...given: unknown[]) => ServerResponse
@@ -73,6 +86,13 @@ export class Connections {
     const head = (): unknown => (stream.headersSent ? stream.sentHeaders : undefined)
     this.streams.set(stream, { method, url, headers, head })
     stream.once('close', () => this.streams.delete(stream))
+  }
+
+  /** With the compatibility API, the handler of an HTTP/2 stream can be seen to end. */
+  addHttp2Request(request: Http2ServerRequest, response: Http2ServerResponse): void {
+    const exchange = this.streams.get(request.stream)
+    if (exchange !== undefined)
+      request.once('aborted', () => this.abandon(exchange, response, true))
   }
 
   /** A client that is told in a response to close cannot send its next request into the close. */
@@ -104,18 +124,39 @@ export class Connections {
     for (const socket of this.sockets.keys()) socket.destroy()
   }
 
-  private *running(): Iterable<Exchange> {
-    for (const all of [this.sockets, this.streams]) {
-      for (const each of all.values()) if (each !== undefined && !isSubscription(each)) yield each
-    }
+  private get exchanges(): Exchange[] {
+    return [...this.sockets.values(), ...this.streams.values()].filter((each) => each !== undefined)
+  }
+
+  private abandon(
+    exchange: Exchange,
+    response: ServerResponse | Http2ServerResponse,
+    isReceived: boolean,
+  ): void {
+    // A pipe stops when its client goes, and never ends the response.
+    if (isSubscription(exchange) || response.listenerCount('unpipe') > 0) return
+    this.abandoned.add(nameOf(exchange), response, isReceived && !response.headersSent)
   }
 }
 
-/**
- * An event stream that would never end, and whose client reconnects. One that answers an ordinary
- * POST, such as a model's reply in a chat, is running work.
- */
-function isSubscription({ method, headers, head }: Exchange): boolean {
+/** The method and the path. A query may hold secrets, so it is left out. */
+function nameOf({ method, url = '' }: Exchange): string {
+  return JSON.stringify(`${method} ${url.split('?')[0]}`.slice(0, 100))
+}
+
+/** A response that would not end soon, and whose client reconnects. */
+function isSubscription(exchange: Exchange): boolean {
+  return isEventStream(exchange) || isLongPoll(exchange)
+}
+
+/** Socket.IO holds such a request until it has something to send, which can take 25 s. */
+function isLongPoll({ method, url = '', head }: Exchange): boolean {
+  const marks = [/[?&]EIO=/, /[?&]transport=polling\b/, /[?&]sid=/]
+  return method === 'GET' && head() === undefined && marks.every((mark) => mark.test(url))
+}
+
+/** One that answers an ordinary POST, such as a model's reply in a chat, is running work instead. */
+function isEventStream({ method, headers, head }: Exchange): boolean {
   const sent = head()
   if (sent === undefined) return false
   if (headers.accept?.includes('subscriptionSpec') === true) return true

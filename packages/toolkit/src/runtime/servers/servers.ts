@@ -1,5 +1,6 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Server as HttpServer, IncomingMessage, ServerResponse } from 'node:http'
-import type { ServerHttp2Session } from 'node:http2'
+import type { Http2ServerRequest, Http2ServerResponse, ServerHttp2Session } from 'node:http2'
 import { Server, type Socket } from 'node:net'
 import { Connections } from './connections.ts'
 
@@ -7,6 +8,28 @@ export type { Server }
 
 /** Bun and Deno have HTTP servers of their own, which need their own `close`. */
 const isNodejs = !('bun' in process.versions || 'deno' in process.versions)
+
+const REQUESTS = 'http.server.request.start'
+
+/**
+ * Reports the HTTP/1 requests of servers, also those for which a server emits no `request`.
+ * @returns a function that stops watching
+ */
+export function watchRequests(
+  connections: Connections,
+  isWatched: (server: unknown) => boolean = () => true,
+): () => void {
+  const add = (message: unknown): void => {
+    const { request, response, server } = message as {
+      request: IncomingMessage
+      response: ServerResponse
+      server: unknown
+    }
+    if (isWatched(server)) connections.addRequest(request, response)
+  }
+  subscribe(REQUESTS, add)
+  return () => void unsubscribe(REQUESTS, add)
+}
 
 /** Frameworks and WebSocket servers have some of these methods, but not all. */
 export function isServer(given: unknown): given is Server {
@@ -20,6 +43,7 @@ export class Servers {
   private readonly all = new Set<Server>()
   private readonly sessions = new Set<ServerHttp2Session>()
   private isClosed = false
+  private stopRequests: (() => void) | undefined
 
   get size(): number {
     return this.all.size
@@ -29,6 +53,8 @@ export class Servers {
     if (this.all.has(server)) return
     this.all.add(server)
     const { connections } = this
+    // An upload goes to the application's listener for `checkContinue`, and not to `request`.
+    this.stopRequests ??= watchRequests(connections, (each) => this.all.has(each as Server))
     const isTls = 'setSecureContext' in server
     const isHttp2 = 'updateSettings' in server
     server.prependListener('connection', (socket: Socket) =>
@@ -40,9 +66,16 @@ export class Servers {
     server.prependListener('session', (session: ServerHttp2Session) => this.addSession(session))
     // A listener would switch on the compatibility API of an HTTP/2 server that does not use it.
     if (isHttp2 && server.listenerCount('request') === 0) return
-    server.prependListener('request', (request: IncomingMessage, response: ServerResponse) => {
-      if (request.httpVersionMajor < 2) connections.addRequest(request, response)
+    server.prependListener('request', (request: unknown, response: unknown) => {
+      if ((request as IncomingMessage).httpVersionMajor < 2) {
+        connections.addRequest(request as IncomingMessage, response as ServerResponse)
+      } else
+        connections.addHttp2Request(request as Http2ServerRequest, response as Http2ServerResponse)
     })
+  }
+
+  stopWatching(): void {
+    this.stopRequests?.()
   }
 
   /** Accepts no more connections. Those that are open go on. */

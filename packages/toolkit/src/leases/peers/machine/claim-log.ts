@@ -68,6 +68,10 @@ export class ClaimLog {
     return this.shardOf(key).get(key)
   }
 
+  hasUnexpired(now: number): boolean {
+    return this.pages.some((page) => page.some(({ until }) => until > now))
+  }
+
   write(now: number, key: string, holder: string, until: number, epoch: number): ClaimRecord {
     const { own } = this
     const position = ++this.end

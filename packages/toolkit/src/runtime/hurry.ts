@@ -1,0 +1,43 @@
+import { execFileSync } from 'node:child_process'
+import { closeSync, openSync, readFileSync } from 'node:fs'
+import { isatty } from 'node:tty'
+
+/**
+ * Whether a developer is waiting for the process to end: after Ctrl-C, or a saved file. The signal
+ * alone does not tell, since PM2 and Fly.io stop with SIGINT, and file watchers with SIGTERM.
+ */
+export function isHurried(signal: NodeJS.Signals): boolean {
+  // nodemon restarts by SIGUSR2, and SIGHUP says that the terminal has closed.
+  if (signal === 'SIGUSR2' || signal === 'SIGHUP') return true
+  return (signal === 'SIGINT' && hasTerminal()) || isWatched()
+}
+
+function hasTerminal(): boolean {
+  if ([0, 1, 2].some((descriptor) => isatty(descriptor))) return true
+  // Runners of npm scripts, such as concurrently, put pipes between a script and its terminal.
+  if (process.env['npm_lifecycle_event'] === undefined) return false
+  return (
+    process.platform === 'win32' ||
+    attempt(() => closeSync(openSync('/dev/tty', 'r')), false) !== false
+  )
+}
+
+function isWatched(): boolean {
+  if (process.env['WATCH_REPORT_DEPENDENCIES'] !== undefined) return true
+  // tsx starts a program in the same way with and without `watch`, so only its own arguments tell.
+  if (!process.execArgv.some((each) => /tsx[\\/]dist[\\/]preflight/.test(each))) return false
+  const { ppid } = process
+  const read = (): string =>
+    process.platform === 'linux'
+      ? readFileSync(`/proc/${ppid}/cmdline`, 'utf8').replaceAll('\0', ' ')
+      : execFileSync('ps', ['-o', 'args=', '-p', `${ppid}`], { encoding: 'utf8', timeout: 1_000 })
+  return /(?:tsx|cli\.mjs) watch /.test(attempt(read, ''))
+}
+
+function attempt<Result, Fallback>(work: () => Result, fallback: Fallback): Result | Fallback {
+  try {
+    return work()
+  } catch {
+    return fallback
+  }
+}

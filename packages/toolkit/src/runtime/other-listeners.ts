@@ -1,0 +1,79 @@
+import { constants } from 'node:os'
+
+interface Reporter {
+  describeRequests(): string
+  warn(text: string): void
+}
+
+/** How long the process outlives our shutdown for the other listeners, normally and in a hurry. */
+const WAIT_MS = 5_000
+const HURRIED_MS = 1_000
+const ADVICE =
+  'Remove that listener, or turn off the signal handling of the library that added it, and do its ' +
+  'work in `beforeLeave` or `afterLeave` of shutDownOnSignal.'
+
+/**
+ * The listeners that got the signal beside `shutDownOnSignal`. Each shuts something down, and then
+ * calls `process.exit`, raises the signal again, or lets the event loop run out of work.
+ */
+export class OtherListeners {
+  private readonly signal: NodeJS.Signals
+  private readonly waitMs: number
+  private readonly reporter: Reporter
+  private unfinished: number
+  /** The signals that the process has sent to itself, and that have not arrived yet. */
+  private onTheirWay = 0
+  private finished: (() => void) | undefined
+
+  constructor(signal: NodeJS.Signals, count: number, isHurried: boolean, reporter: Reporter) {
+    this.signal = signal
+    this.unfinished = Math.max(1, count)
+    this.waitMs = isHurried ? HURRIED_MS : WAIT_MS
+    this.reporter = reporter
+    // Node does not say who sent a signal, so this is the only way to tell our own from a person's.
+    const kill = process.kill.bind(process)
+    process.kill = (pid, sent = 'SIGTERM') => {
+      const isSame = sent === signal || sent === constants.signals[signal]
+      if (pid === process.pid && isSame) this.raised()
+      return kill(pid, sent)
+    }
+    process.prependListener('exit', this.warnOfExit)
+  }
+
+  /** Whether this signal comes from the process itself. */
+  hasRaised(signal: NodeJS.Signals): boolean {
+    if (this.onTheirWay === 0 || signal !== this.signal) return false
+    this.onTheirWay--
+    return true
+  }
+
+  /** Our shutdown is done. The wait keeps nothing alive, so a process without work ends at once. */
+  finish(): Promise<void> {
+    process.off('exit', this.warnOfExit)
+    if (this.unfinished <= 0) return Promise.resolve()
+    return new Promise((resolve) => {
+      this.finished = resolve
+      const giveUp = (): void => {
+        this.reporter.warn(
+          `The process exits now, although another listener for ${this.signal} may still be at work. ${ADVICE}`,
+        )
+        resolve()
+      }
+      setTimeout(giveUp, this.waitMs).unref()
+    })
+  }
+
+  private raised(): void {
+    this.onTheirWay++
+    if (--this.unfinished <= 0) this.finished?.()
+  }
+
+  private readonly warnOfExit = (): void => {
+    const requests = this.reporter.describeRequests()
+    const lost = requests === '' ? '' : `the requests ${requests}, and `
+    this.reporter.warn(
+      `The process exits in the middle of its shutdown, which cuts off ${lost}the hooks that have not run. ` +
+        `If another listener for ${this.signal} called process.exit(): ${ADVICE}`,
+    )
+  }
+}
