@@ -1,0 +1,334 @@
+// What must hold. The first four are checked at every member after every step.
+//
+//   lost       A member keeps each value that it has had, until a client overwrites or deletes it, or
+//              it expires. That includes restarts with its own disk, for what it has acknowledged or
+//              has had time to store.
+//   returned   A member that saw a value go never has it again, for as long as it keeps its data.
+//   invented   Every value is one that a client wrote to that key.
+//   order      A write beats the version that its member had.
+//   start      A store opens on a disk that works, whatever is on it.
+//   unequal    Once the faults have ended, all members read the same. With `lost` and `returned`,
+//              this spreads what one member kept, or saw deleted, to all.
+//
+// The checker knows what clients wrote and what members hold. It never asks a replica what it
+// believes. Exceptions are in `EXCUSES`, and each is one that the manual states.
+import type { Write } from '../../packages/kv/src/internal.ts'
+import { type Member, type MemberProcess, named } from './member.ts'
+import type { ClientWrite } from './plan.ts'
+import type { World } from './world.ts'
+
+/** A working disk has stored what its member has had for this long. */
+const STORED_AFTER_MS = 500
+/** A disk that failed is tried again after a second. */
+const RECOVERY_MS = 2_000
+
+export const EXCUSES = {
+  'own clock': 'a member whose own clock is ahead lets a value expire early',
+  'last release': 'in a mixed cluster, a member of the last release has the faults of that release',
+} as const
+
+export type Excuse = keyof typeof EXCUSES
+
+export interface Violation {
+  readonly kind: 'lost' | 'returned' | 'invented' | 'order' | 'start' | 'unequal'
+  readonly text: string
+}
+
+/** A write of a client. */
+interface Written {
+  readonly name: string
+  readonly key: string
+  /** Undefined for a delete. */
+  readonly value: string | undefined
+  readonly expiresAt: number
+  /** Sorts as the writes of a key do. */
+  readonly version: string
+  readonly writer: MemberProcess
+  /** Whether it was acknowledged, or has reached another process. Until then it may be undone. */
+  isInEffect: boolean
+  isRefused: boolean
+}
+
+/** That a member has had a write, and whether it saw it go. Times are the scheduler's `workedMs`. */
+interface Sighting {
+  at: number
+  goneAt?: number | undefined
+}
+
+/** What the checker knows about one member. */
+class Account {
+  readonly sightings = new Map<string, Map<Written, Sighting>>()
+  /** What its replica held at the last check, as a whole and by key. */
+  sum = Number.NaN
+  readonly held = new Map<string, string>()
+  /** What it learned from this time on may not be on its disk, unless the disk has recovered. */
+  unstoredFrom = Infinity
+  failingAt = -Infinity
+
+  of(key: string): Map<Written, Sighting> {
+    const sightings = this.sightings.get(key) ?? new Map<Written, Sighting>()
+    this.sightings.set(key, sightings)
+    return sightings
+  }
+}
+
+export class Checker {
+  readonly violations: Violation[] = []
+  readonly excuses = new Set<Excuse>()
+  private readonly world: World
+  private readonly members: readonly Member[]
+  private readonly keys: string[]
+  private readonly byVersion = new Map<string, Written>()
+  private readonly accounts = new Map<Member, Account>()
+  private count = 0
+
+  constructor(world: World, members: readonly Member[]) {
+    this.members = members
+    this.world = world
+    this.keys = Array.from({ length: world.plan.keys }, (_, index) => `k${index}`)
+  }
+
+  /** Makes a client's write, with a value that no other write has. */
+  write(
+    process: MemberProcess,
+    { key, bytes, ttlMs }: ClientWrite,
+    send: (value: Uint8Array | undefined) => Promise<readonly string[]>,
+  ): void {
+    const { member } = process
+    const name = `${key}${bytes === undefined ? '-' : '#'}${++this.count}`
+    const value = bytes === undefined ? undefined : name.padEnd(bytes)
+    const entries = process.driver?.replica.state.entries
+    const before = entries?.get(key)
+    const answer = send(value === undefined ? undefined : Buffer.from(value))
+    const write = entries?.get(key)
+    const refused = (error: unknown): void =>
+      member.log(`refuses ${name}: ${String((error as { code?: string }).code ?? error)}`)
+    if (write === undefined || write === before) {
+      answer.catch(refused)
+      return
+    }
+    member.log(`writes ${name}${ttlMs === undefined ? '' : ` for ${ttlMs / 1_000} s`}`)
+    const version = versionOf(write)
+    if (before !== undefined && version <= versionOf(before)) {
+      this.report('order', `${member.name} wrote ${name} with an older version than it had`)
+    }
+    const written = {
+      name,
+      key,
+      value,
+      version,
+      expiresAt: write.expiresAt,
+      writer: process,
+      isInEffect: false,
+      isRefused: false,
+    }
+    this.byVersion.set(key + version, written)
+    answer.then(
+      (holders) => this.acknowledged(written, holders),
+      (error: unknown) => {
+        written.isRefused = true
+        refused(error)
+      },
+    )
+  }
+
+  nameOf(write: Write): string {
+    return (
+      this.byVersion.get(write.key + versionOf(write))?.name ?? `${write.key.replace('\0', '')}?`
+    )
+  }
+
+  afterStep(): void {
+    for (const member of this.members) {
+      const state = member.process?.driver?.replica.state
+      if (state === undefined) continue
+      const account = this.accountOf(member)
+      if (member.disk.failure !== undefined) account.failingAt = this.now
+      const sum = state.entries.total + state.tombstones
+      if (sum === account.sum) continue
+      account.sum = sum
+      for (const key of this.keys) this.checkKey(member, key, state.entries.get(key))
+    }
+  }
+
+  diskFails(member: Member): void {
+    const account = this.accountOf(member)
+    if (this.now > account.failingAt + RECOVERY_MS)
+      account.unstoredFrom = this.now - STORED_AFTER_MS
+    account.failingAt = this.now
+  }
+
+  stopped(member: Member): void {
+    if (member.kind !== 'agent') this.lostData(member)
+    const account = this.accountOf(member)
+    const hasRecovered = this.now > account.failingAt + RECOVERY_MS
+    const storedUntil = hasRecovered ? this.now - STORED_AFTER_MS : account.unstoredFrom
+    for (const sightings of account.sightings.values()) {
+      for (const [written, sighting] of sightings) {
+        if (sighting.at > storedUntil) sightings.delete(written)
+        else if ((sighting.goneAt ?? 0) > storedUntil) sighting.goneAt = undefined
+      }
+    }
+    account.sum = Number.NaN
+    account.held.clear()
+  }
+
+  lostData(member: Member): void {
+    this.accounts.delete(member)
+  }
+
+  couldNotStart(member: Member, error: unknown): void {
+    if (
+      this.now <= this.accountOf(member).failingAt + RECOVERY_MS ||
+      member.disk.failure !== undefined
+    )
+      return
+    this.reportAt(member, 'start', `cannot start: ${String(error)}`)
+  }
+
+  /** Members that have been in touch for a while, and hold the same, have seen the same deletions. */
+  share(from: Member, to: Member): void {
+    for (const [key, sightings] of this.accountOf(from).sightings) {
+      const known = this.accountOf(to).of(key)
+      for (const [written, { goneAt }] of sightings) {
+        if (goneAt !== undefined && !known.has(written))
+          known.set(written, { at: this.now, goneAt: this.now })
+      }
+    }
+  }
+
+  /** Returns a key that the members read differently, with what each reads. */
+  difference(): string | undefined {
+    const { members } = this
+    for (const key of this.keys) {
+      const values = members.map(
+        ({ process }) => textOf(process?.store?.read(key))?.trim() ?? 'nothing',
+      )
+      if (new Set(values).size === 1) continue
+      return members.map(({ name }, index) => `${name} reads ${values[index]}`).join(', ')
+    }
+    return undefined
+  }
+
+  report(kind: Violation['kind'], text: string): void {
+    this.world.log(`VIOLATION ${kind}: ${text}`)
+    this.violations.push({ kind, text })
+  }
+
+  private get now(): number {
+    return this.world.scheduler.workedMs
+  }
+
+  private accountOf(member: Member): Account {
+    const known = this.accounts.get(member)
+    if (known !== undefined) return known
+    const account = new Account()
+    this.accounts.set(member, account)
+    return account
+  }
+
+  private acknowledged(written: Written, holders: readonly string[]): void {
+    const { member } = written.writer
+    written.isInEffect = true
+    this.see(member, written, 0)
+    for (const name of holders) {
+      // A holder that has lost its data since, or that confirmed for a later write, has no sighting.
+      const sighting = this.accountOf(named(this.members, name)).of(written.key).get(written)
+      if (sighting !== undefined) sighting.at = 0
+    }
+  }
+
+  private see(member: Member, written: Written, at: number): void {
+    const sightings = this.accountOf(member).of(written.key)
+    const sighting = sightings.get(written) ?? { at }
+    sighting.at = Math.min(sighting.at, at)
+    sightings.set(written, sighting)
+    for (const [older, other] of sightings) {
+      if (older.version < written.version) other.goneAt = Math.min(other.goneAt ?? at, at)
+    }
+  }
+
+  private checkKey(member: Member, key: string, write: Write | undefined): void {
+    const account = this.accountOf(member)
+    const version = write === undefined ? '' : versionOf(write)
+    const hasValue = write?.hasValue === true
+    const state = hasValue ? `${version}+` : version
+    if (account.held.get(key) === state) return
+    account.held.set(key, state)
+    const held = this.byVersion.get(key + version)
+    if (this.world.isTraced) {
+      const isExpired = write !== undefined && !hasValue && !write.isDelete
+      member.log(
+        `holds ${write === undefined ? `nothing for ${key}` : this.nameOf(write)}${isExpired ? ', expired' : ''}`,
+      )
+    }
+    if (hasValue && held?.value !== textOf(write.value)) {
+      this.reportAt(member, 'invented', `has a value of ${key} that no client wrote`)
+      return
+    }
+    const sightings = account.of(key)
+    if (held !== undefined) {
+      held.isInEffect ||= held.writer !== member.process
+      if (!held.isInEffect) return
+      if (hasValue && sightings.get(held)?.goneAt !== undefined && !this.isExpired(held)) {
+        this.reportAt(member, 'returned', `has ${held.name} again, which it saw go`)
+        sightings.delete(held)
+      }
+      if (hasValue || held.value === undefined || this.isExpired(held))
+        this.see(member, held, this.now)
+    }
+    for (const [written, sighting] of sightings) {
+      const isKept = written === held && hasValue
+      if (isKept || written.value === undefined || sighting.goneAt !== undefined) continue
+      if (this.isExpired(written) || this.isReplaced(written)) sighting.goneAt = this.now
+      else {
+        sightings.delete(written)
+        if (this.isExpired(written, member.clockAheadMs)) this.excuse(member, 'own clock')
+        else
+          this.reportAt(
+            member,
+            'lost',
+            `has lost ${written.name}, which nobody overwrote or deleted`,
+          )
+      }
+    }
+  }
+
+  private isExpired({ expiresAt }: Written, aheadMs = 0): boolean {
+    // A member that uses the others' time knows it only as exactly as messages are fast.
+    return expiresAt > 0 && expiresAt <= this.world.trueTime + aheadMs + this.world.plan.delayMs
+  }
+
+  private isReplaced({ key, version }: Written): boolean {
+    for (const other of this.byVersion.values()) {
+      if (other.key !== key || other.version <= version) continue
+      if (other.isInEffect || (other.writer.isAlive && !other.isRefused)) return true
+    }
+    return false
+  }
+
+  private reportAt(member: Member, kind: Violation['kind'], text: string): void {
+    const isOld = this.world.plan.versions !== 'release' && member.process?.version === 'release'
+    if (isOld) this.excuse(member, 'last release')
+    else this.report(kind, `${member.name} ${text}`)
+  }
+
+  private excuse(member: Member, excuse: Excuse): void {
+    member.log(`is EXCUSED: ${excuse}`)
+    this.excuses.add(excuse)
+  }
+}
+
+const versions = new WeakMap<Write, string>()
+
+function versionOf(write: Write): string {
+  const known = versions.get(write)
+  if (known !== undefined) return known
+  const version = `@${String(write.ms).padStart(15, '0')}.${String(write.counter).padStart(5, '0')}.${write.origin.id}`
+  versions.set(write, version)
+  return version
+}
+
+function textOf(value: Uint8Array | undefined): string | undefined {
+  return value && Buffer.from(value).toString()
+}
