@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer'
 import type { ClassicLevel } from 'classic-level'
 import { KvError } from '../errors.ts'
 import { reasonOf } from './disk.ts'
+import { findTableDamage } from './tables.ts'
 
 export type Database = ClassicLevel<Buffer, Buffer>
 export type StoredPair = readonly [key: Buffer, value: Buffer]
@@ -18,7 +19,7 @@ const SCAN_BYTES = 1_048_576
 /**
  * Opens the LevelDB at this path, and creates it if necessary. Its lock belongs to an open file, so
  * the kernel releases it however the process ends.
- * @throws KvError if another process uses it, or if the system refuses; LevelDB's own error if the
+ * @throws KvError if another process uses it, or if the system refuses; any other error if the
  * files are damaged
  */
 export async function openDatabase(
@@ -26,13 +27,16 @@ export async function openDatabase(
   { createIfMissing = true } = {},
 ): Promise<Database> {
   const Level = await loadLevel()
+  const damage = await findTableDamage(path)
   const database: Database = new Level(path, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
     compression: false,
   })
   try {
-    await database.open({ createIfMissing })
+    // LevelDB must not read a damaged table. With `failing` it only tries the lock, and then gives up.
+    const failing = { createIfMissing: false, errorIfExists: true }
+    await database.open(damage === undefined ? { createIfMissing } : failing)
     return database
   } catch (error) {
     const { code, text } = reasonOf(error)
@@ -44,6 +48,7 @@ export async function openDatabase(
         error,
       )
     }
+    if (damage !== undefined && code !== 'LEVEL_IO_ERROR') throw damage
     if (code === 'LEVEL_CORRUPTION' || missesFile(text) || !createIfMissing) throw error
     throw unusable(path, text, error)
   }

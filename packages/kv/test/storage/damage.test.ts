@@ -123,6 +123,56 @@ describe('a store that was damaged', () => {
     ).toEqual(['confirmed', 'entries', 'format'])
   })
 
+  test.each([0, 1, 2])(
+    'by zeros in sector %i of a table keeps the other blocks',
+    async (sector) => {
+      const directory = temporaryDirectory()
+      const storage = await openStorage(directory)
+      await storage.write(batchOf(Object.fromEntries(keys.map((key) => [key, valueFor(key)]))))
+      await storage.close()
+      // This moves the entries from the log into a table of four blocks.
+      await (await openStorage(directory)).close()
+      const entries = join(directory, 'entries')
+      const name = readdirSync(entries).find((each) => each.endsWith('.ldb'))
+      const broken = readFileSync(join(entries, name)).fill(
+        0,
+        sector * 4_096 + 512,
+        sector * 4_096 + 1_024,
+      )
+      writeFileSync(join(entries, name), broken)
+      const { damage } = await openTwice(directory)
+      expect(damage.text).toContain(`${name} has a wrong checksum`)
+      expect(damage.kept).toBeGreaterThan(65)
+      expect(readFileSync(join(damage.movedTo, name))).toEqual(broken)
+    },
+  )
+
+  test('by the loss of its manifest keeps a long log, of which LevelDB makes a compressed table', async () => {
+    const directory = temporaryDirectory()
+    const many = Array.from({ length: 2_000 }, (_, index) => `a-long-common-prefix-${index}`)
+    const storage = await openStorage(directory)
+    await storage.write(batchOf(Object.fromEntries(many.map((key) => [key, valueFor(key)]))))
+    await storage.close()
+    garbage(join(directory, 'entries', 'CURRENT'))
+    expect((await openTwice(directory)).damage.kept).toBe(many.length)
+  })
+
+  test('while it is in use is not repaired by a second user', async () => {
+    const directory = copyOfOriginal()
+    const first = await openStorage(directory)
+    flipMiddle(join(directory, files().table))
+    await expect(openStorage(directory)).rejects.toMatchObject({ data: { reason: 'in-use' } })
+    await first.close()
+  })
+
+  test('by a kill while LevelDB wrote a new table is in order', async () => {
+    const directory = copyOfOriginal()
+    const unfinished = readFileSync(join(directory, files().table)).subarray(0, 5_000)
+    writeFileSync(join(directory, 'entries', '000099.ldb'), unfinished)
+    const { damage, found } = await openTwice(directory)
+    expect([damage, Object.keys(found).length]).toEqual([undefined, keys.length])
+  })
+
   test('by the loss of all its files is told, and empty', async () => {
     const directory = copyOfOriginal()
     rmSync(join(directory, 'entries'), { recursive: true })

@@ -1,0 +1,93 @@
+// LevelDB does not verify the checksums in its table files, and classic-level has no option for it.
+// A damaged block then fails an assertion, which aborts the process. So we verify them first.
+//
+//     table   data blocks | other blocks | index block, with the place of each data block | footer
+//     block   content | compression u8 | checksum u32
+import { Buffer } from 'node:buffer'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+
+const FOOTER_BYTES = 48
+const MAGIC = Buffer.from('57fb808b247547db', 'hex')
+const CRC32C = Int32Array.from({ length: 256 }, (_, byte) => {
+  let crc = byte
+  for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0x82f63b78 : 0)
+  return crc
+})
+
+/** `end` is where the checksum begins. */
+type Block = readonly [start: number, end: number]
+
+export async function findTableDamage(directory: string): Promise<Error | undefined> {
+  for await (const { name } of damagedTables(directory)) {
+    return new Error(`a block of ${name} has a wrong checksum`)
+  }
+  return undefined
+}
+
+/** Empties the damaged blocks, so that LevelDB can read the rest. Links to the files keep the original. */
+export async function dropDamagedBlocks(directory: string): Promise<void> {
+  for await (const { name, table, blocks } of damagedTables(directory)) {
+    await rm(join(directory, name))
+    if (blocks === 'all') continue
+    for (const block of blocks)
+      table.fill(0, ...block).writeUInt32LE(checksum(table, block), block[1])
+    await writeFile(join(directory, name), table)
+  }
+}
+
+/** Skips what LevelDB handles by itself: files that it cannot read, and unfinished ones. */
+async function* damagedTables(
+  directory: string,
+): AsyncGenerator<{ name: string; table: Buffer; blocks: Block[] | 'all' }> {
+  for (const name of await readdir(directory).catch(() => [])) {
+    if (!name.endsWith('.ldb')) continue
+    const table = await readFile(join(directory, name)).catch(() => Buffer.alloc(0))
+    if (table.length < FOOTER_BYTES || !table.subarray(-MAGIC.length).equals(MAGIC)) continue
+    const blocks = dataBlocks(table)?.filter((block) => !isIntact(table, block)) ?? 'all'
+    if (blocks.length > 0) yield { name, table, blocks }
+  }
+}
+
+/** Undefined if the footer or the index is damaged. */
+function dataBlocks(table: Buffer): Block[] | undefined {
+  let at = table.length - FOOTER_BYTES
+  const readVarint = (): number => {
+    let value = 0
+    for (let factor = 1; ; factor *= 128) {
+      const byte = table.at(at++) ?? 0
+      value += (byte & 127) * factor
+      if (byte < 128) return value
+    }
+  }
+  const readPlace = (): Block => {
+    const start = readVarint()
+    return [start, start + readVarint() + 1]
+  }
+  const [metaIndex, index] = [readPlace(), readPlace()]
+  if (!isIntact(table, metaIndex) || !isIntact(table, index)) return undefined
+  // Only LevelDB's repair compresses, and we read its tables once, right after it has written them.
+  if (table[index[1] - 1] !== 0) return []
+  // The entries are followed by offsets of four bytes each, and by the number of these offsets.
+  const countAt = index[1] - 5
+  const entriesEnd = countAt - 4 * table.readUInt32LE(countAt)
+  const blocks: Block[] = []
+  for (at = index[0]; at < entriesEnd; ) {
+    // An entry: the lengths of the key's shared part, of its own part and of the value, then both.
+    const [, keyBytes] = [readVarint(), readVarint(), readVarint()]
+    at += keyBytes
+    blocks.push(readPlace())
+  }
+  return blocks
+}
+
+function isIntact(table: Buffer, block: Block): boolean {
+  return block[1] + 4 <= table.length && table.readUInt32LE(block[1]) === checksum(table, block)
+}
+
+/** CRC-32C, rotated and offset as LevelDB stores it. */
+function checksum(table: Buffer, [start, end]: Block): number {
+  let crc = -1
+  for (let at = start; at < end; at++) crc = CRC32C[(crc ^ table[at]) & 255] ^ (crc >>> 8)
+  return (((~crc >>> 15) | (~crc << 17)) + 0xa282ead8) >>> 0
+}
