@@ -51,6 +51,8 @@ export class Readiness {
   isSeeking = false
   /** Somebody deleted its data directory. */
   isDataGone = false
+  /** The flag `--ready-when-cut-off`. */
+  readyWhenCutOff = false
   /** Nothing answers it, although nobody counts as failed yet. */
   private isUnheard = false
   private readonly list: AgentMemberlist
@@ -89,7 +91,7 @@ export class Readiness {
     if (unreadable > 0) add('store-version', unreadable)
     else if (this.awaitsGreetings || this.awaitsMembers) add('joining')
     if (this.list.nameTakenBy !== undefined) add('name-conflict')
-    if (this.isCutOff) add('cut-off')
+    if (this.isCutOff && !this.keepsServing) add('cut-off')
     if (this.store.refusal !== undefined) add('store')
     if (this.isDataGone) add('data-gone')
     const behind = this.membersAhead
@@ -120,8 +122,16 @@ export class Readiness {
     return this.isUnheard || (this.isAlone && this.failed.size > 1)
   }
 
+  /**
+   * A survivor cannot tell that it is not the one that is cut off. It also stays ready when the others
+   * return, because they are not ready themselves until they have caught up with it.
+   */
+  private get keepsServing(): boolean {
+    return this.readyWhenCutOff && this.firstCopy.isSettled && this.firstCopy.state === 'complete'
+  }
+
   private get membersAhead(): number {
-    if (this.hasCaughtUp) return 0
+    if (this.hasCaughtUp || this.keepsServing) return 0
     const { full, peersAhead } = this.store.stats()
     // A full one cannot catch up, and says so otherwise.
     if (peersAhead > 0 && !full) return peersAhead

@@ -78,6 +78,7 @@ export async function withAgent(
     const listed = (await search?.newAddresses(list)) ?? []
     void search?.follow(list)
     const toJoin = [...new Set([...configuration.join, ...listed, ...(data?.knownMembers() ?? [])])]
+    agent.readiness.readyWhenCutOff = configuration.readyWhenCutOff
     agent.readiness.isJoining = toJoin.length > 0
     if (kv !== 'none') agent.readiness.firstCopy.begin(seedGraceMs)
     // That join is not retried, so the member would not look for a restarted seed by itself.

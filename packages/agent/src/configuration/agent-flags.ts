@@ -151,6 +151,9 @@ export const agentFlags = {
     readDuration(1_000, 31_536_000_000),
     '7d',
   ),
+  readyWhenCutOff: toggle(
+    'stay ready at /readyz when no other member answers, provided that the agent has copied the keys. The last survivor then stays in service, but an agent that is cut off may serve old values',
+  ),
   dataDir: single(
     'DIR',
     'save the key/value store and the list of known members in this folder',

@@ -87,6 +87,34 @@ describe('A member that is alone', () => {
   })
 })
 
+describe('With --ready-when-cut-off, a member that loses all others', () => {
+  function survivor(peersAhead: number) {
+    const member = memberWith('b', 'c')
+    member.readiness.readyWhenCutOff = true
+    member.store.counters = { peers: 2, peersAhead }
+    member.readiness.firstCopy.begin(0)
+    onTestFinished(() => member.readiness.firstCopy[Symbol.dispose]())
+    member.readiness.foundCutOff(true)
+    return member
+  }
+
+  test('stays ready if it has copied the keys, also while the others return', () => {
+    const { codes, readiness, store, tell } = survivor(0)
+    expect(codes()).toEqual([])
+    tell('fail', 'b')
+    tell('fail', 'c')
+    expect(codes()).toEqual([])
+    readiness.foundCutOff(false)
+    store.counters = { peers: 1, peersAhead: 1 }
+    tell('join', 'b')
+    expect(codes()).toEqual([])
+  })
+
+  test('is not ready if it was still copying', () => {
+    expect(survivor(2).codes()).toEqual(['cut-off', 'store-behind'])
+  })
+})
+
 describe('A name', () => {
   test('that belongs to another process makes the member not ready, until it is ours', () => {
     const { codes, list } = memberWith('b')
