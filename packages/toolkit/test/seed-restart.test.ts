@@ -78,3 +78,35 @@ describe('With only the first of two processes in `join`', () => {
     expect(deployment.now - startedAt).toBeLessThan(1_000)
   })
 })
+
+describe('When the last process leaves, and another one runs where a member was', () => {
+  async function leaveLast(deployment, startHeir) {
+    const last = await ready(deployment, 0)
+    const gone = await ready(deployment, 1, [SEED], { name: 'second' })
+    await gone.stop()
+    await deployment.advance(1_000)
+    const heir = await startHeir()
+    await heir.cluster.map('m').set('database', 'theirs')
+    await deployment.advance(100)
+    await last.cluster.map('m').set('database', 'ours')
+    await deployment.advance(8_000)
+    await last.stop()
+    await deployment.advance(1_000)
+    return heir.cluster.map('m').get('database')
+  }
+
+  test('a second deployment of the same app keeps its own maps', async () => {
+    await using deployment = new Deployment(1)
+    const join = ['10.0.9.3:7946']
+    await deployment.join({ join }, { host: '10.0.9.3' })
+    expect(await leaveLast(deployment, () => ready(deployment, 1, join))).toBe('theirs')
+  })
+
+  test.each([
+    ['stranger', 'theirs'],
+    ['second', 'ours'],
+  ])('a lone process called %s ends up with %s', async (name, value) => {
+    await using deployment = new Deployment(1)
+    expect(await leaveLast(deployment, () => ready(deployment, 1, [], { name }))).toBe(value)
+  })
+})

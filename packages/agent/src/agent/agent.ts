@@ -107,7 +107,6 @@ export class Agent implements Disposable {
     this.list.on('event', (event) => {
       // `left` is the last event, but others may still send something.
       if (this.hasLeft) return
-      if (event.type === 'leave' || event.type === 'fail') this.successors.departed(event.member)
       if (event.type === 'message' && this.isInternal(event.bytes)) return
       // The protocol forgets it; it is still shown.
       if (event.type === 'forget' && this.failures.isRemembered(event.member.name)) return
@@ -241,7 +240,6 @@ export class Agent implements Disposable {
    * `reached`. The member then goes on in the background, and that outcome is an event, too.
    */
   async join(addresses: readonly string[], options: JoinOptions): Promise<JoinedJson> {
-    this.successors.remember(addresses)
     this.readiness.isJoining = true
     const attempted = attempt(this.parts.serf ?? this.list, addresses, options).finally(() => {
       this.readiness.isJoining = false

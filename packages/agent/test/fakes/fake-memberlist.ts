@@ -99,6 +99,8 @@ export class FakeMemberlist implements AgentMemberlist {
     throw new MemberlistError('ERR_JOIN', 'None was reached.', { data: { outcomes } })
   }
 
+  async search(): Promise<void> {}
+
   broadcast(bytes: Uint8Array, options: { readonly name?: string } = {}) {
     this.ask('broadcast', Buffer.from(bytes).toString('hex'), options.name)
     return { finished: Promise.resolve('sent' as const) }

@@ -220,6 +220,16 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
+   * @internal Looks for members that run but know nobody, as a restarted seed does until somebody
+   * joins it again. It tries the join addresses and those of members that departed recently, ends
+   * within a second, and never rejects.
+   * @param doubted members that seem present, but may have been restarted unnoticed
+   */
+  search(doubted: readonly Member[] = []): Promise<void> {
+    return this.joiner.search(doubted)
+  }
+
+  /**
    * @internal For a member whose worker thread is about to be ended without `shutdown`. Node.js aborts
    * the whole process if it ends a thread that is just receiving a UDP packet.
    */

@@ -6,6 +6,7 @@ import { follow } from '../../signals.ts'
 import { endpointText } from '../../transport/address.ts'
 import { abortedError } from '../../transport/errors.ts'
 import type { Endpoint } from '../../transport/transport.ts'
+import type { Member } from '../member.ts'
 import type { MemberlistNode, RejoinRequest } from '../node.ts'
 import {
   type JoinOptions,
@@ -17,14 +18,17 @@ import {
   resolveAll,
   summaryOf,
 } from './join.ts'
+import { JoinRule } from './join-rule.ts'
 import { Seeds } from './seeds.ts'
 import { shared } from './shared.ts'
-import { STALL_MS, widening } from './widening.ts'
+import { mapWidening, STALL_MS, widening } from './widening.ts'
 
 /** The least time that a join waits for silent addresses after others have answered. */
 const PATIENCE_MS = 2_000
 /** About how many members of the cluster try a seed that has gone, in each interval. */
 const WATCHERS = 3
+/** How long addresses get to answer a search. One at which nobody listens usually refuses at once. */
+const SEARCH_MS = 1_000
 
 const FOR_GOOD = Number.POSITIVE_INFINITY
 
@@ -39,6 +43,7 @@ interface Attempt {
 
 /**
  * Joins members, also again when the engine asks for it: while alone, and for missing ones.
+ * Every join that the caller has not asked for is subject to the `JoinRule`.
  *
  * A silent address must not delay the retries of the others, so attempts overlap. A retry shares the
  * lookups and exchanges that are still running, and so a slow address is never asked twice at a time.
@@ -55,6 +60,7 @@ export class Joiner {
   /** One for each attempt under way. */
   private readonly listeners = new Map<object, (reached: JoinOutcome) => void>()
   private readonly seeds: Seeds
+  private readonly rule: JoinRule
   private cancelPlan: CancelTimer | undefined
   private cancelWatch: CancelTimer | undefined
   /** Summary of the last result that was reported, to report only changes. */
@@ -66,6 +72,7 @@ export class Joiner {
     // One listener for each attempt and lookup under way.
     setMaxListeners(0, this.closing.signal)
     this.seeds = new Seeds(node, () => this.watchSeeds())
+    this.rule = new JoinRule(node, this.seeds)
     node.rejoin = (request) => void this.rejoin(request)
   }
 
@@ -114,6 +121,35 @@ export class Joiner {
   /** For this long, looks for a member at these endpoints as soon as the present one has gone. */
   addSeeds(found: readonly JoinOutcome[], durationMs: number): void {
     if (!this.node.isClosed) this.seeds.add(found, this.node.clock.now() + durationMs)
+  }
+
+  /** See `Memberlist.search`. It shares no running attempt, which may have begun before a restart. */
+  async search(doubted: readonly Member[]): Promise<void> {
+    const { node, rule, seeds } = this
+    const ending = new AbortController()
+    const { signal } = ending
+    setMaxListeners(0, signal)
+    const unfollow = follow(ending, [this.closing.signal])
+    const join = (to: Endpoint): Promise<boolean> => node.exchanges.pushPull(to, 'join', signal)
+    const addresses = seeds.joinAddresses()
+    const attempts = Promise.all([
+      this.attempt(addresses, {
+        listedUntil: undefined,
+        signals: [signal],
+        lookUp: () => addresses.map((address) => this.resolve([address], signal)),
+        reach: async (to) =>
+          (rule.trustsJoinAddresses || (await rule.allowsJoinAddress(to, signal))) && join(to),
+      }),
+      mapWidening(node.clock, [...doubted, ...seeds.departed()], (member) =>
+        rule
+          .allowsAddressOf(member, signal)
+          .then((isOurs) => isOurs && join(member))
+          .catch(() => false),
+      ),
+    ])
+    await within(node.clock, SEARCH_MS, attempts, true)
+    ending.abort()
+    unfollow()
   }
 
   /** Gives running attempts this time: who may know us already should hear that we leave. */
@@ -187,7 +223,7 @@ export class Joiner {
     const { signal } = this.closing
     const run = widening(this.node.clock)
     const join = async (to: Endpoint): Promise<boolean> =>
-      (await this.seeds.mayJoin(to, signal)) &&
+      (await this.rule.allowsJoinAddress(to, signal)) &&
       (await this.node.exchanges.pushPull(to, 'join', signal))
     return this.attempt(addresses, {
       listedUntil,

@@ -1,5 +1,3 @@
-import { isGone, LEFT, type PeerEntry } from '../../core/index.ts'
-import { MemberlistError } from '../../errors.ts'
 import { limits } from '../../limits.ts'
 import { endpointText } from '../../transport/address.ts'
 import type { Endpoint } from '../../transport/transport.ts'
@@ -7,7 +5,7 @@ import type { Member } from '../member.ts'
 import type { MemberlistNode } from '../node.ts'
 import type { JoinOutcome } from './join.ts'
 
-/** For this long after its member has gone, a seed is expected to restart at any moment. */
+/** For this long after its member has gone, a process is expected to restart at its address. */
 const AWAITED_MS = 600_000
 /** How often it is tried meanwhile. */
 const INTERVAL_MS = 2_000
@@ -15,7 +13,10 @@ const INTERVAL_MS = 2_000
 const SOON_MS = 60_000
 const SOON_INTERVAL_MS = 500
 
+const MAX_DEPARTED = 64
 const LONG_AGO = Number.NEGATIVE_INFINITY
+
+type Change = { readonly member: Member; readonly previous?: Member }
 
 interface Seed {
   /** The join address that resolved to it. */
@@ -29,36 +30,58 @@ interface Seed {
 }
 
 /**
- * The endpoints of the join addresses that we retry, and which of them have lost their member. Such
- * an endpoint is tried more often, since a restarted seed often knows no address but its own. It is
- * also checked before it is joined, since a member of another cluster may have got it.
+ * Where a member looks for others: its join addresses, the endpoints that they resolve to (the seeds),
+ * and the addresses of members that have departed. A seed that has lost its member is tried more
+ * often, since a restarted seed often knows no address but its own.
  *
- * Bound: `limits.reconnectTargets`. The one that was resolved longest ago goes first.
+ * Bound: `limits.reconnectTargets` addresses and seeds, and `MAX_DEPARTED`. The oldest go first.
  */
 export class Seeds {
   private readonly node: MemberlistNode
   private readonly vacated: () => void
+  /** Until when each address is a join address, whether it resolves or not. */
+  private readonly listedUntil = new Map<string, number>()
   private readonly byEndpoint = new Map<string, Seed>()
+  private readonly departures = new Map<string, { member: Member; at: number }>()
 
   /** @param vacated called when a seed has lost its member */
   constructor(node: MemberlistNode, vacated: () => void) {
     this.node = node
     this.vacated = vacated
+    const { emitter } = node.events
+    emitter.on('leave', this.went).on('fail', this.went)
+    emitter.on('join', this.came).on('update', this.came)
   }
 
   add(found: readonly JoinOutcome[], listedUntil: number): void {
     const moved = this.movedFrom(found)
     for (const { address, resolved } of found) {
+      const until = Math.max(this.listedUntil.get(address) ?? LONG_AGO, listedUntil)
+      setNewest(this.listedUntil, address, until, limits.reconnectTargets)
       if (resolved === undefined) continue
-      if (this.byEndpoint.size === 0) this.listen()
       const key = this.keyOf(resolved)
       const seed = this.byEndpoint.get(key) ?? this.seedAt(resolved, address, moved)
       seed.listedUntil = Math.max(seed.listedUntil, listedUntil)
-      this.byEndpoint.delete(key)
-      this.byEndpoint.set(key, seed)
-      const [oldest] = this.byEndpoint.keys()
-      if (this.byEndpoint.size > limits.reconnectTargets) this.byEndpoint.delete(oldest)
+      setNewest(this.byEndpoint, key, seed, limits.reconnectTargets)
     }
+  }
+
+  joinAddresses(): string[] {
+    const now = this.node.clock.now()
+    return [...this.listedUntil].flatMap(([address, until]) => (now < until ? address : []))
+  }
+
+  /** The members that may be about to restart where they were, the latest departure first. */
+  departed(): Member[] {
+    const since = this.node.clock.now() - AWAITED_MS
+    return [...this.departures.values()]
+      .flatMap(({ member, at }) => (at > since ? member : []))
+      .reverse()
+  }
+
+  /** The name of the last member that has departed from there. */
+  departedFrom(endpoint: Endpoint): string | undefined {
+    return this.departures.get(this.keyOf(endpoint))?.member.name
   }
 
   /** The join addresses of the seeds that are expected to restart. */
@@ -76,34 +99,14 @@ export class Seeds {
     return seed !== undefined && this.isVacantWithin(seed, AWAITED_MS)
   }
 
-  /**
-   * Whether a retry may join there. If the seed has lost its member, this reads the table of
-   * whoever answers now. Neither side takes anything from that exchange.
-   * @throws MemberlistError ERR_ADDRESS if another cluster is there, and as `Exchanges.pushPull`
-   */
-  async mayJoin(endpoint: Endpoint, signal: AbortSignal): Promise<boolean> {
-    const { engine, exchanges, prepared, warnings } = this.node
+  /** Stops expecting a restart there. */
+  giveUp(endpoint: Endpoint): void {
     const seed = this.at(endpoint)
-    if (seed?.former === undefined) return true
-    const { former } = seed
-    const entries = await exchanges.membersAt(endpoint, signal)
-    const formerState = entries.find(({ record }) => record.name.text === former)?.state
-    // It has left, and is not shut down yet.
-    if (formerState === LEFT) return false
-    // A member that is alone joins whoever is there, as it did at its start.
-    if (!engine.hasCompany) return true
-    // Only a member with our label can have answered.
-    if (formerState !== undefined || prepared.security.label.length > 0) return true
-    const present = entries.filter(({ state }) => !isGone(state))
-    if (present.length <= 1 || present.some(this.isKnown) || present.every(this.isSeed)) return true
-    seed.vacatedAt = LONG_AGO
-    const address = endpointText(endpoint.host, endpoint.port)
-    const text =
-      `The join address ${address} was ${former}'s, and now belongs to a cluster that shares no ` +
-      'member with this one. It was not joined. If the two should be one, join it explicitly, and ' +
-      'give all members the same label.'
-    warnings.warn('exchange-failed', text, endpoint.host, endpoint.port)
-    throw new MemberlistError('ERR_ADDRESS', text, { data: { address } })
+    if (seed !== undefined) seed.vacatedAt = LONG_AGO
+  }
+
+  at(endpoint: Endpoint): Seed | undefined {
+    return this.byEndpoint.get(this.keyOf(endpoint))
   }
 
   private vacantWithin(durationMs: number): Seed[] {
@@ -136,25 +139,18 @@ export class Seeds {
     return this.node.engine.isAliveAt(host, port) ? seed : { ...seed, vacatedAt, listedUntil }
   }
 
-  private readonly isKnown = ({ record }: PeerEntry): boolean => {
-    const known = this.node.engine.member(record.name.bytes)?.record
-    return known?.host === record.host && known.port === record.port
+  private readonly went = ({ member }: Change): void => {
+    if (member.local) return
+    const departure = { member, at: this.node.clock.now() }
+    setNewest(this.departures, this.keyOf(member), departure, MAX_DEPARTED)
+    this.setFormer(member, member.name)
   }
 
-  /** Seeds that were re-created under new names know only each other. */
-  private readonly isSeed = ({ record }: PeerEntry): boolean => this.at(record) !== undefined
-
-  private listen(): void {
-    const { emitter } = this.node.events
-    type Change = { readonly member: Member; readonly previous?: Member }
-    const went = ({ member }: Change): void => this.setFormer(member, member.name)
-    const came = ({ member, previous }: Change): void => {
-      if (previous !== undefined && this.keyOf(previous) !== this.keyOf(member)) {
-        this.setFormer(previous, previous.name)
-      }
-      this.setFormer(member, undefined)
+  private readonly came = ({ member, previous }: Change): void => {
+    if (previous !== undefined && this.keyOf(previous) !== this.keyOf(member)) {
+      this.setFormer(previous, previous.name)
     }
-    emitter.on('leave', went).on('fail', went).on('join', came).on('update', came)
+    this.setFormer(member, undefined)
   }
 
   private setFormer(endpoint: Endpoint, former: string | undefined): void {
@@ -168,13 +164,16 @@ export class Seeds {
     if (isVacant) this.vacated()
   }
 
-  private at(endpoint: Endpoint): Seed | undefined {
-    return this.byEndpoint.get(this.keyOf(endpoint))
-  }
-
   /** A seed that is listed as localhost advertises the address of this machine, as we do. */
   private keyOf({ host, port }: Endpoint): string {
     const isLocalhost = host === '127.0.0.1' || host === '::1'
     return endpointText(isLocalhost ? this.node.snapshots.local.host : host, port)
   }
+}
+
+function setNewest<Value>(map: Map<string, Value>, key: string, value: Value, limit: number): void {
+  map.delete(key)
+  map.set(key, value)
+  const [oldest] = map.keys()
+  if (map.size > limit) map.delete(oldest)
 }

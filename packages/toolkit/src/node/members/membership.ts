@@ -202,7 +202,8 @@ export class Membership {
     this.thread.send({ type: 'use-store', store })
   }
 
-  join(addresses: readonly string[]): Promise<JoinReport> {
+  /** @param addresses or `search`, to look wherever a member may have restarted */
+  join(addresses: readonly string[] | 'search'): Promise<JoinReport> {
     return new Promise((resolve) => {
       const id = ++this.lastJoinId
       this.joins.set(id, resolve)

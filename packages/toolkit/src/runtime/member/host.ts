@@ -97,8 +97,11 @@ export class MemberHost {
         if (!this.isLeaving) this.announce()
         return
       case 'join': {
-        const report = (await this.joiner?.join(message.addresses)) ?? { outcomes: [] }
-        this.tell({ type: 'joined', id: message.id, report })
+        const { id, addresses } = message
+        const report = await (addresses === 'search'
+          ? this.list?.search()
+          : this.joiner?.join(addresses))
+        this.tell({ type: 'joined', id, report: report ?? { outcomes: [] } })
         return
       }
       case 'notify':

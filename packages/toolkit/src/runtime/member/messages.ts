@@ -132,7 +132,7 @@ export type ToMember =
   | { readonly type: 'open'; readonly request: OpenRequest | undefined }
   | { readonly type: 'take-links'; readonly port: number }
   | { readonly type: 'use-store'; readonly store: StoreAnnouncement }
-  | { readonly type: 'join'; readonly id: number; readonly addresses: readonly string[] }
+  | { readonly type: 'join'; readonly id: number; readonly addresses: readonly string[] | 'search' }
   | Leave
   /** The time to leave is over, and the thread is about to be ended. It is answered by `left`. */
   | { readonly type: 'give-up' }

@@ -1,0 +1,111 @@
+import { describe, expect, it } from 'vitest'
+import type { Memberlist } from '../../src/index.ts'
+import { addressOf, VirtualCluster } from './virtual-cluster.ts'
+
+const names = (list: Memberlist): string[] => list.members.map(({ name }) => name)
+const placeOf = ({ local: { host, port } }: Memberlist) => ({ host, port })
+
+/** Nothing but the search joins anybody. */
+const passive = { reconnectIntervalMs: 0, pushPullIntervalMs: 0, gossipToTheDeadMs: 200 }
+
+/** `b` and `c` leave `a`. The heirs start at their addresses, any third elsewhere, and join each other. */
+async function replaced(cluster: VirtualCluster, heirs: string[], options = {}) {
+  const [a, ...others] = await cluster.startAll(['a', 'b', 'c'], { ...passive, ...options })
+  const places = others.map(placeOf)
+  await cluster.finish(Promise.all(others.map((each) => each[Symbol.asyncDispose]())))
+  await cluster.until(() => a.allMembers.length === 1)
+  const lists: Memberlist[] = []
+  for (const [index, name] of heirs.entries()) {
+    lists.push(await cluster.start(name, { ...passive, ...options, at: places[index] }))
+    if (index > 0) await cluster.join(lists[index], lists[0])
+  }
+  await cluster.until(() => lists.every(({ members }) => members.length === heirs.length))
+  return { a, heir: lists[0] }
+}
+
+describe.each([{}, { label: 'shop' }])('a search with %j', (options) => {
+  it.each([[['b']], [['b', 'c']]])('joins %j, who are back at their addresses', async (heirs) => {
+    await using cluster = new VirtualCluster()
+    const { a } = await replaced(cluster, heirs, options)
+    await cluster.finish(a.search())
+    expect(names(a)).toEqual(['a', ...heirs])
+  })
+
+  it.each([[['x']], [['x', 'y']], [['b', 'x']], [['c', 'b']], [['b', 'c', 'x']]])(
+    'leaves %j alone at the addresses of b and c',
+    async (heirs) => {
+      await using cluster = new VirtualCluster()
+      const { a, heir } = await replaced(cluster, heirs, options)
+      await cluster.finish(a.search())
+      await cluster.elapse(200)
+      expect([names(a), names(heir)]).toEqual([['a'], heirs.toSorted()])
+    },
+  )
+
+  it('joins whoever is at a join address', async () => {
+    await using cluster = new VirtualCluster()
+    const { a, heir } = await replaced(cluster, ['x', 'y'], options)
+    a.addSeeds(await a.resolve([addressOf(heir)]), 1_000)
+    await cluster.finish(a.search())
+    expect(names(a)).toEqual(['a', 'x', 'y'])
+  })
+})
+
+describe('a search', () => {
+  it('leaves a stranger alone at an address that is no longer listed', async () => {
+    await using cluster = new VirtualCluster()
+    const { a, heir } = await replaced(cluster, ['x'])
+    a.addSeeds(await a.resolve([addressOf(heir)]), 100)
+    await cluster.elapse(200)
+    await cluster.finish(a.search())
+    expect(names(a)).toEqual(['a'])
+  })
+
+  it('looks up a join address that has never resolved', async () => {
+    await using cluster = new VirtualCluster()
+    let hosts: string[] = []
+    const resolver = { addresses: async () => hosts, services: async () => [] }
+    const a = await cluster.start('a', { ...passive, resolver })
+    a.addSeeds(await a.resolve(['seed.internal']), 1_000)
+    hosts = [(await cluster.start('seed', passive)).local.host]
+    await cluster.finish(a.search())
+    expect(names(a)).toEqual(['a', 'seed'])
+  })
+
+  it('does not merge two clusters through a join address', async () => {
+    await using cluster = new VirtualCluster()
+    const [seed, a] = await cluster.startAll(['seed', 'a', 'b'], passive)
+    a.addSeeds(await a.resolve([addressOf(seed)]), 60_000)
+    const at = placeOf(seed)
+    await cluster.finish(seed[Symbol.asyncDispose]())
+    const heir = await cluster.start('x', { ...passive, at })
+    await cluster.join(await cluster.start('y', passive), heir)
+    await cluster.finish(a.search())
+    expect(names(a)).toEqual(['a', 'b'])
+  })
+
+  it.each([
+    ['b', ['a', 'b']],
+    ['x', ['x']],
+  ])('finds %s in the place of b, whose crash nobody has noticed', async (name, expected) => {
+    await using cluster = new VirtualCluster()
+    const options = { ...passive, crashWatch: false, probeIntervalMs: 60_000 }
+    const [a, b] = await cluster.startAll(['a', 'b'], options)
+    await cluster.elapse(1_000)
+    const at = placeOf(b)
+    await b.shutdown()
+    const heir = await cluster.start(name, { ...options, at })
+    await cluster.finish(a.search([a.member('b')]))
+    await cluster.elapse(100)
+    expect(names(heir)).toEqual(expected)
+  })
+
+  it('ends after a second if an address is silent', async () => {
+    await using cluster = new VirtualCluster()
+    const { a, heir } = await replaced(cluster, ['b'])
+    cluster.network.partition([a.local], [heir.local])
+    const startedAt = performance.now()
+    await cluster.finish(a.search())
+    expect(performance.now() - startedAt).toBeCloseTo(1_000, -2)
+  })
+})
