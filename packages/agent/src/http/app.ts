@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
 import type { Agent } from '../agent/agent.ts'
 import { deprecatedRoutes } from '../deprecated.ts'
 import { viewRoutes } from '../live/routes.ts'
@@ -20,6 +21,7 @@ import { topicRoutes } from './routes/topic-routes.ts'
 import { workRoutes } from './routes/work-routes.ts'
 import type { ConfigJson } from './schemas.ts'
 import { HttpExchange } from './server/exchange.ts'
+import { Pipeline } from './server/pipeline.ts'
 import { type Claim, Room } from './server/room.ts'
 import { Turns } from './server/turns.ts'
 
@@ -41,6 +43,7 @@ export class App {
   private readonly router: Router
   private readonly room = new Room()
   private readonly turns = new Turns()
+  private readonly pipelines = new WeakMap<Socket, Pipeline>()
 
   constructor(parts: AppParts) {
     const { agent, corsOrigins, hasStore = true, page, report, token } = parts
@@ -73,7 +76,19 @@ export class App {
     const found = this.router.find(exchange.path)
     // Health checks do not queue.
     if (found?.place.open === true) this.serve(exchange, found)
-    else this.turns.run(() => this.serve(exchange, found))
+    else {
+      exchange.pipeline = this.pipelineOf(incoming.socket)
+      exchange.pipeline.add(() => this.serve(exchange, found))
+    }
+  }
+
+  private pipelineOf(socket: Socket): Pipeline {
+    let pipeline = this.pipelines.get(socket)
+    if (pipeline === undefined) {
+      pipeline = new Pipeline(socket, this.turns)
+      this.pipelines.set(socket, pipeline)
+    }
+    return pipeline
   }
 
   /** @param claim memory for the answer, if it had to wait for some */
@@ -108,6 +123,7 @@ export class App {
     const { method, outgoing } = exchange
     const more = this.crossOrigin.headers(exchange)
     if (reply instanceof StreamReply) {
+      exchange.tookEffect()
       if (method === 'HEAD') write(outgoing, new Reply('', reply.headers), more)
       // A stream that is opened after its client has left would never be closed.
       else if (!outgoing.destroyed) reply.open(outgoing, more)
@@ -115,6 +131,7 @@ export class App {
     }
     const { length } = reply.body
     if (method !== 'GET' || length <= httpLimits.smallAnswerBytes) {
+      exchange.tookEffect()
       write(outgoing, reply, more)
       return
     }
@@ -127,6 +144,7 @@ export class App {
     const cutOff = () => void outgoing.destroy()
     const claim = given ?? this.room.take(length, cutOff)
     if (claim !== undefined) {
+      exchange.tookEffect()
       write(outgoing, reply, more, claim)
       return
     }
@@ -142,6 +160,7 @@ export class App {
 
   private fail(exchange: HttpExchange, error: unknown): void {
     const { outgoing } = exchange
+    exchange.tookEffect()
     const problem = problemOf(error)
     if (problem.code === 'ERR_INTERNAL') {
       this.parts.agent.log.error(

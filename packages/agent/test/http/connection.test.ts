@@ -3,7 +3,7 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { HttpExchange } from '../../src/http/server/exchange.ts'
 import { HttpServer } from '../../src/http/server/server.ts'
 import { apiOf } from '../fakes/api.ts'
@@ -77,6 +77,72 @@ test('Pipelined requests are answered in order, and HEAD without the value', asy
   const answers = await text(socket)
   expect(statusesIn(answers)).toEqual([200, 200, 200])
   expect(answers.match(/<.>/g)).toEqual(['<a>', '<c>'])
+})
+
+describe('Pipelined requests take effect in order', () => {
+  const last = get('/v1/kv/k').replace('Host', 'Connection: close\r\nHost')
+  const numbers = (count: number) => Array.from({ length: count }, (_, index) => String(index))
+  const writes = (values: string[]) => values.map((value) => put('/v1/kv/k', value)).join('')
+
+  async function send(answer: RequestListener, requests: string) {
+    const socket = await connectTo(answer)
+    socket.write(requests + last)
+    return await text(socket)
+  }
+
+  test('when the agent is behind', async () => {
+    const { answer, store } = apiOf()
+    let now = performance.now()
+    const slow = vi.spyOn(performance, 'now').mockImplementation(() => (now += 4))
+    onTestFinished(() => slow.mockRestore())
+    expect(await send(answer, writes(numbers(200)))).toMatch(/199$/)
+    expect(store.asked.map(({ value }) => value)).toEqual(numbers(200))
+  })
+
+  test('around a large value, which is read and sent in parts', async () => {
+    const { answer } = apiOf()
+    const large = 'x'.repeat(70_000)
+    const answers = await send(answer, writes([large]) + get('/v1/kv/k') + writes(['small']))
+    expect([answers.includes(large), answers.slice(-5)]).toEqual([true, 'small'])
+  })
+
+  test('after one that fails', async () => {
+    const answers = await send(apiOf().answer, get('/v1/kv/k') + writes(['a']))
+    expect(statusesIn(answers)).toEqual([404, 200, 200])
+  })
+
+  test('without waiting for the disk between writes', async () => {
+    const { answer, store } = apiOf()
+    const syncs: (() => void)[] = []
+    const write = store.put.bind(store)
+    store.put = async (...given) => {
+      const result = write(...given)
+      await new Promise<void>((resolve) => {
+        if (syncs.push(resolve) === 3) for (const sync of syncs) sync()
+      })
+      return await result
+    }
+    expect(statusesIn(await send(answer, writes(numbers(3))))).toEqual([200, 200, 200, 200])
+  })
+
+  test('and are not read without limit while the first one waits', async () => {
+    const { agent, answer, store } = apiOf()
+    store.counters = { peers: 1, peersAhead: 1 }
+    agent.readiness.firstCopy.begin(0)
+    let read = 0
+    const counting: RequestListener = (incoming, outgoing) => {
+      read++
+      answer(incoming, outgoing)
+    }
+    const values = numbers(1_000).map((value) => value.padEnd(500))
+    const answers = send(counting, get('/v1/kv/k') + writes(values))
+    await vi.waitUntil(() => read > 0, { interval: 1, timeout: 5_000 })
+    for (let turn = 0; turn < 50; turn++) await nextTurn()
+    expect(read).toBeLessThan(300)
+    store.counters = { peers: 1 }
+    await answers
+    expect(store.asked.map(({ value }) => value)).toEqual(values)
+  })
 })
 
 test('The requests of a connection share one signal, which aborts when it closes', async () => {

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { HttpProblem } from '../problem.ts'
+import type { Pipeline } from './pipeline.ts'
 
 export interface RequestHead {
   readonly method: string
@@ -17,6 +18,8 @@ export class HttpExchange implements RequestHead {
   /** Exactly as it was sent: nothing is decoded, and no `..` is resolved. */
   readonly path: string
   readonly search: string
+  /** Set while later requests of the connection have to wait for this one. */
+  pipeline: Pipeline | undefined
   private aborter: AbortController | undefined
 
   constructor(incoming: IncomingMessage, outgoing: ServerResponse) {
@@ -32,6 +35,12 @@ export class HttpExchange implements RequestHead {
   header(name: string): string | undefined {
     const value = this.incoming.headers[name]
     return Array.isArray(value) ? value.join(', ') : value
+  }
+
+  /** Lets the connection's next request start. A write calls this early, so that several share a sync. */
+  tookEffect(): void {
+    this.pipeline?.next()
+    this.pipeline = undefined
   }
 
   /** Aborts when the client disconnects early. Made on demand: most calls do not wait. */

@@ -11,21 +11,24 @@ const maxMs = 10
 export class Turns {
   private readonly waiting: (() => void)[] = []
   private isBehind = false
+  private isScheduled = false
 
   run(work: () => void): void {
-    if (this.waiting.push(work) === 1) setImmediate(this.next)
+    this.waiting.push(work)
+    if (!this.isScheduled) setImmediate(this.next)
+    this.isScheduled = true
   }
 
   private readonly next = (): void => {
     const { waiting } = this
     const until = performance.now() + maxMs
-    // Requests that are pipelined on one connection keep their order, unless we are behind.
     const isInOrder = !this.isBehind
     if (isInOrder) waiting.reverse()
     do waiting.pop()?.()
     while (waiting.length > 0 && performance.now() <= until)
     if (isInOrder) waiting.reverse()
     this.isBehind = waiting.length > 0
+    this.isScheduled = this.isBehind
     if (this.isBehind) setImmediate(this.next)
   }
 }
