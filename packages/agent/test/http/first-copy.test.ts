@@ -54,6 +54,19 @@ describe('The first copy', () => {
     expect(after(1_000, { peers: 1, peersAhead: 1 })).toBe('complete')
   })
 
+  test('holds the reads of an agent with keys only briefly if nobody answers, but its writes', () => {
+    const { after, copy } = started({ isJoining: true }, { keys: 1 })
+    const held = (ms: number) => after(ms) && ['read', 'write'].filter((kind) => copy.holds(kind))
+    expect([held(890), held(10), held(9_100)]).toEqual([['read', 'write'], ['write'], []])
+  })
+
+  test('stays incomplete after its source was lost, until another member has been copied', () => {
+    const { after, copy } = started({}, { peers: 1, peersAhead: 1 })
+    copy.sourceLost()
+    expect(after(60_000, { keys: 1 })).toBe('incomplete')
+    expect(after(250, { peers: 1 })).toBe('complete')
+  })
+
   test.each([
     ['a lone agent with keys', {}, { keys: 1 }, 'complete'],
     ['an agent whose addresses do not answer', { isSeeking: true }, { keys: 1 }, 'incomplete'],
@@ -95,10 +108,53 @@ describe('A starting agent', () => {
     await answer.body?.cancel()
   })
 
-  test.each(calls)('marks %s %s if it cannot wait', async (method, path, init, status) => {
-    const answer = await starting({ peers: 1, peersAhead: 1, full: true }).call(method, path, init)
+  test.each(calls)('marks %s %s if it has reached nobody', async (method, path, init, status) => {
+    const { agent, call, firstCopy } = starting({})
+    agent.readiness.isSeeking = true
+    firstCopy.update()
+    const answer = await call(method, path, init)
     expect([answer.status, answer.headers.get('hearsay-incomplete')]).toEqual([status, 'true'])
     await answer.body?.cancel()
+  })
+
+  test.each(calls.slice(4))(
+    'refuses %s %s after the wait, while it still copies',
+    async (method, path, init, _, status) => {
+      const { call, firstCopy, store } = starting()
+      const late = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 10_001)
+      onTestFinished(() => late.mockRestore())
+      firstCopy.update()
+      const refused = await call(method, path, init)
+      expect([refused.status, refused.headers.get('retry-after'), store.asked]).toEqual([
+        503,
+        '1',
+        [],
+      ])
+      expect((await call('GET', '/v1/kv/a')).status).toBe(404)
+      expect((await call('PUT', '/v1/kv/a', { body: 'real' })).status).toBe(200)
+      store.counters = { peers: 1 }
+      expect((await call(method, path, init)).status).toBe(status)
+    },
+  )
+
+  test('takes conditional writes beside a newcomer once it has its own copy', async () => {
+    const { call, store } = starting({ peers: 1 })
+    store.counters = { peers: 2, peersAhead: 1 }
+    expect((await call('PUT', '/v1/kv/a', absent)).status).toBe(200)
+  })
+
+  test('answers a read from its stored keys while a join address is silent', async () => {
+    const { agent, call, store } = apiOf()
+    await store.put('a', Buffer.from('stored'))
+    store.counters = { keys: 1 }
+    agent.readiness.isJoining = true
+    agent.readiness.firstCopy.begin(0)
+    const answer = await call('GET', '/v1/kv/a')
+    expect([await answer.text(), answer.headers.get('hearsay-incomplete')]).toEqual([
+      'stored',
+      'true',
+    ])
+    expect(agent.readiness.firstCopy.holds('write')).toBe(true)
   })
 
   test('takes a write without a condition at once', async () => {

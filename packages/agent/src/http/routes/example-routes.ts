@@ -4,7 +4,7 @@ import type { Agent } from '../../agent/agent.ts'
 import { Reply, valueReply } from '../reply.ts'
 import { type Route, route } from '../route.ts'
 import { exampleAddQuery, exampleReadQuery } from '../schemas/kv.ts'
-import { afterFirstCopy } from './first-copy-gate.ts'
+import { afterFirstCopy, checkCopied } from './first-copy-gate.ts'
 import { checkStays } from './kv-routes.ts'
 
 const nothing = { description: 'Done; there is no text', contentType: null }
@@ -26,9 +26,11 @@ export function exampleRoutes(agent: Agent): Route[] {
       writes: true,
       query: exampleAddQuery,
       answer: nothing,
-      handle: async ({ query: { key = '', val = '' } }) => {
+      handle: async ({ client, query: { key = '', val = '' } }) => {
         checkStays(agent)
-        await store.put(key, Buffer.from(val))
+        const writing = store.put(key, Buffer.from(val))
+        client.tookEffect()
+        await writing
         return empty
       },
     }),
@@ -51,7 +53,8 @@ export function exampleRoutes(agent: Agent): Route[] {
       answer: nothing,
       handle: async ({ query: { key = '' } }) => {
         checkStays(agent)
-        if (entryOf(store, key) !== undefined) await store.delete(key)
+        if (entryOf(store, key) === undefined) checkCopied(agent)
+        else await store.delete(key)
         return empty
       },
     }),

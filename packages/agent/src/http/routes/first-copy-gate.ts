@@ -1,3 +1,4 @@
+import type { Agent } from '../../agent/agent.ts'
 import type { FirstCopy } from '../../agent/first-copy.ts'
 import { HttpProblem, problemOf } from '../problem.ts'
 import { Reply, StreamReply } from '../reply.ts'
@@ -15,7 +16,8 @@ export function afterFirstCopy(copy: FirstCopy, routes: readonly Route[]): Route
   return routes.map((route) => {
     const early = async (...input: Parameters<Route['run']>): Promise<Replied> => {
       const [exchange] = input
-      if (copy.state === 'awaited' && readsStore(route, exchange)) await copy.wait(exchange.gone)
+      const kind = route.method === 'GET' && route.writes !== true ? 'read' : 'write'
+      if (copy.holds(kind) && readsStore(route, exchange)) await copy.wait(kind, exchange.gone)
       if (copy.state === 'complete') return await route.run(...input)
       try {
         return markedReply(await route.run(...input))
@@ -33,8 +35,19 @@ export function afterFirstCopy(copy: FirstCopy, routes: readonly Route[]): Route
 
 /** A write without a condition has the same effect before the copy as after it. */
 function readsStore({ method, path }: Route, head: RequestHead): boolean {
-  if (method !== 'PUT') return path !== '/add'
+  return method === 'PUT' ? isConditional(head) : path !== '/add'
+}
+
+export function isConditional(head: Pick<RequestHead, 'header'>): boolean {
   return (head.header('if-match') ?? head.header('if-none-match')) !== undefined
+}
+
+/** Refuses a write whose outcome depends on a key that may still be on its way from another member. */
+export function checkCopied({ readiness, store }: Agent): void {
+  if (readiness.firstCopy.state === 'complete' || store.stats().peersAhead === 0) return
+  const text = 'This member has not copied all keys of the others yet. Nothing was changed.'
+  const hint = 'Try again, or ask another agent. If this store is full, raise --kv-max-bytes.'
+  throw new HttpProblem('ERR_KV_OVERLOAD', text, { hint, headers: { 'retry-after': '1' } })
 }
 
 function markedReply(reply: Replied): Replied {

@@ -18,7 +18,7 @@ import {
 } from '../schemas/kv.ts'
 import { free } from '../server/body.ts'
 import { EventStreams } from '../server/event-streams.ts'
-import { afterFirstCopy } from './first-copy-gate.ts'
+import { afterFirstCopy, checkCopied, isConditional } from './first-copy-gate.ts'
 import { readAnswer, unknownKey, watchStream, writeConditions } from './kv-read.ts'
 import { checkMapWrite } from './map-guard.ts'
 
@@ -34,7 +34,7 @@ const conditionProblem = {
 }
 const writeProblems = {
   ...conditionProblem,
-  503: 'More writes under way than are taken; nothing was changed, Retry-After says when to try again',
+  503: 'Too many writes are under way, or this one depends on keys that are still being copied; nothing was changed, Retry-After says when to try again',
   504: 'Fewer members than asked for answered in time; it is written, and `holders` says who has it',
   507: 'The store is full, or cannot be written; nothing was changed',
 }
@@ -88,6 +88,7 @@ export function kvRoutes(agent: Agent): Route[] {
         if (ttlMs !== undefined) options.ttlMs = ttlMs
         if (expires !== undefined) options.expiresAt = Date.parse(expires)
         const writing = store.put(key, input.bytes, options)
+        input.client.tookEffect()
         // The store has its own copy by now.
         free(input.bytes)
         return written(key, await writing)
@@ -102,8 +103,13 @@ export function kvRoutes(agent: Agent): Route[] {
       handle: async (input) => {
         const key = keyOf(input)
         const options = writeOptions(agent, key, input)
-        if (store.get(key) === undefined) throw unknownKey(key)
-        return written(key, await store.delete(key, options))
+        if (store.get(key) === undefined) {
+          checkCopied(agent)
+          throw unknownKey(key)
+        }
+        const deleting = store.delete(key, options)
+        input.client.tookEffect()
+        return written(key, await deleting)
       },
     }),
     route({
@@ -152,6 +158,7 @@ type Options = { -readonly [Name in keyof WriteOptions]: WriteOptions[Name] }
 /** Assigns the options one by one, because several spreads in one object are slow in Node 20. */
 function writeOptions(agent: Agent, key: string, input: WriteInput): Options {
   checkStays(agent)
+  if (isConditional(input.client)) checkCopied(agent)
   const { acks, timeout, trace } = input.query
   const options: Options = writeConditions(agent.store, key, input.client)
   if (acks !== undefined) {
