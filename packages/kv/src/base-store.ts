@@ -114,6 +114,11 @@ export abstract class BaseStore implements AsyncDisposable {
     return this
   }
 
+  /** Does ahead of time, and with a time limit of its own, what the store does when its member leaves. */
+  async handOver(timeoutMs: number): Promise<void> {
+    await this.departure?.send(timeoutMs)
+  }
+
   /** Sends and stores what waits, then stops. The memberlist continues. */
   [Symbol.asyncDispose](): Promise<void> {
     this.closing ??= this.end()

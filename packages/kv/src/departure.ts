@@ -59,7 +59,7 @@ export class Departure {
     )
   }
 
-  private send(timeoutMs: number): Promise<void> {
+  send(timeoutMs: number): Promise<void> {
     this.sending = this.sending.then(() => this.sendWithin(timeoutMs))
     return this.sending
   }

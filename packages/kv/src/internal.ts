@@ -2,7 +2,7 @@
 export { EmbeddedStore } from './embedded-store.ts'
 export type { PackedEntry } from './entries.ts'
 export { kvLimits } from './limits.ts'
-export { getPacked } from './native-store.ts'
+export { getPacked, handOverKeys, onSourceLost } from './native-store.ts'
 export type { EncodedBatch, ReplicaBatch } from './replica/batches.ts'
 export type {
   Instant,

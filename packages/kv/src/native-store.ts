@@ -64,6 +64,19 @@ export function getPacked(store: KeyValueStore, key: string): PackedEntry | unde
 }
 
 /**
+ * Brings the keys to the other members, for as long as the transfers advance and the time lasts. The
+ * Go example's wire cannot tell whether they advance, so it is left to the member's own leave.
+ */
+export async function handOverKeys(store: KeyValueStore, timeoutMs: number): Promise<void> {
+  if (store instanceof NativeStore) await store.handOver(timeoutMs)
+}
+
+/** Sets `ReplicaDriver.onSourceLost`. */
+export function onSourceLost(store: KeyValueStore, listener: (member: string) => void): void {
+  if (store instanceof NativeStore) store.driver.onSourceLost = listener
+}
+
+/**
  * The replicated map on hearsay's own protocol: a store with one `Replica`.
  *
  *   put ──▶ Replica ──▶ storage, in batches ──▶ stored: the promise resolves, and the write is sent
@@ -72,7 +85,7 @@ export function getPacked(store: KeyValueStore, key: string): PackedEntry | unde
 export class NativeStore extends BaseStore implements KeyValueStore {
   readonly wire = 'native'
   readonly delegate: Delegate = {}
-  private readonly driver: ReplicaDriver
+  readonly driver: ReplicaDriver
   private readonly replica: Replica
   private readonly ackWaiters: AckWaiters
   private unreadable: UnreadableMembers | undefined

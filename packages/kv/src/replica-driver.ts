@@ -34,6 +34,8 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
   readonly replica: Replica
   readonly saver: Saver<ReplicaBatch>
   readonly runtime: KvRuntime
+  /** Is told of a member that went away while it may have had keys that we have not copied. */
+  onSourceLost: ((member: string) => void) | undefined
   private readonly storage: Storage | undefined
   private sendTo: Send | undefined
   private readonly timers = new Set<CancelTimer>()
@@ -97,7 +99,11 @@ export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
   }
 
   absent(member: string): void {
+    const { peers, state } = this.replica
+    const { isCaughtUpWith = true, sum = 0 } = peers.get(member) ?? {}
     this.replica.memberDown(this.instant(), member)
+    // A handover can make the sums equal before our own comparison has ended.
+    if (!isCaughtUpWith && sum !== 0 && sum !== state.entries.total) this.onSourceLost?.(member)
   }
 
   heard(member: string, message: Uint8Array): void {

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { VirtualCluster } from '../../../memberlist/test/shell/virtual-cluster.ts'
 import { openGoExampleStore, openNativeStore } from '../../src/index.ts'
+import { handOverKeys, onSourceLost } from '../../src/internal.ts'
 
 const members = new Map()
 const cut = new Set()
@@ -35,7 +36,7 @@ async function start(open, ...names) {
     list.announce({ links: { port: 1, lowest: 1, highest: 1, isStuck: false } })
     store.on('warning', ({ code, text }) => warnings.push(`${code}: ${text}`))
     await store.attach(list, linksOf(name, answers))
-    if (members.size > 0) await cluster.join(list, members.get(names[0]).list)
+    if (members.size > 0) await cluster.join(list, [...members.values()][0].list)
     members.set(name, { list, store, answers, warnings })
   }
   const all = [...members.values()]
@@ -51,6 +52,43 @@ function write({ list, store }, count, bytes = 1_000) {
 async function end(...parts) {
   for (const part of parts) await part[Symbol.asyncDispose]()
 }
+
+describe('A store whose only peer is still copying', () => {
+  async function copying() {
+    const [goes] = await start(openNativeStore, 'goes')
+    await cluster.finish(write(goes, 150, 100_000))
+    const [, stays] = await start(openNativeStore, 'stays')
+    const lost = []
+    onSourceLost(stays.store, (member) => lost.push(member))
+    await cluster.until(() => stays.store.stats().keys > 0)
+    const leave = async () => {
+      await cluster.finish(goes.list.leave({ timeoutMs: 1_000 }))
+      await cluster.until(() => stays.store.stats().peers === 0)
+    }
+    return { goes, stays, lost, leave }
+  }
+
+  test('hands over for longer than its member takes to leave', async () => {
+    const { goes, stays, lost, leave } = await copying()
+    await cluster.finish(handOverKeys(goes.store, 24_000))
+    await leave()
+    expect([stays.store.stats().keys, lost, goes.warnings]).toEqual([150, [], []])
+  })
+
+  test('is reported by that peer if it leaves too early', async () => {
+    const { stays, lost, leave } = await copying()
+    await leave()
+    expect(stays.store.stats().keys).toBeLessThan(150)
+    expect(lost).toEqual(['goes'])
+  })
+
+  test('gives up when the copy stalls, long before its time is over', async () => {
+    const { goes } = await copying()
+    cut.add('stays').add('goes')
+    await cluster.finish(handOverKeys(goes.store, 3_600_000))
+    expect(goes.warnings).toEqual([expect.stringContaining('may not have reached stays')])
+  })
+})
 
 describe.each([
   ['native', openNativeStore],
