@@ -56,7 +56,8 @@ ENV NODE_ENV=production \
     HEARSAY_HTTP=0.0.0.0:4001 \
     HEARSAY_DATA_DIR=/data \
     HEARSAY_LOG_FORMAT=json
-USER node
+# The user `node`. Kubernetes' runAsNonRoot accepts only a number.
+USER 1000
 VOLUME /data
 EXPOSE 7946/tcp 7946/udp 8946/tcp 4001/tcp
 STOPSIGNAL SIGTERM

@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"strconv"
 
 	"github.com/moby/buildkit/frontend/dockerfile/instructions"
 	"github.com/moby/buildkit/frontend/dockerfile/linter"
@@ -66,6 +67,8 @@ func checkLast(stage instructions.Stage, note func(string)) {
 	}
 	if user == "" || user == "root" || user == "0" {
 		note("the image runs as root")
+	} else if _, err := strconv.Atoi(user); err != nil {
+		note("USER is not a number, so Kubernetes refuses the image under runAsNonRoot")
 	}
 	if !hasHealth {
 		note("there is no HEALTHCHECK")

@@ -4,7 +4,8 @@ COPY package.json package-lock.json hearsay.tgz ./
 RUN npm ci --omit=dev --no-audit --no-fund
 COPY src src
 ENV NODE_ENV=production
-USER node
+# The user `node`. Kubernetes' runAsNonRoot accepts only a number.
+USER 1000
 EXPOSE 3000 7946/tcp 7946/udp 8946
 # Node runs the TypeScript as it is. Started without npm, it gets SIGTERM itself.
 CMD ["node", "src/server.ts"]
