@@ -1,107 +1,29 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
 	"fmt"
-	"io"
-	"os"
-	"path/filepath"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/serializer/json"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation"
-	"k8s.io/apimachinery/pkg/util/yaml"
-	sigsyaml "sigs.k8s.io/yaml"
 )
 
 // checkManifests decodes what the folder's kustomization names, strictly, and follows what refers to
 // something else: a stateful set to its service, selectors to labels, a secret's keys, ports by name.
 func checkManifests(folder string) []result {
-	decoder := strictDecoder()
-	var objects []runtime.Object
-	var results []result
-	example := filepath.Join(folder, "secret.yaml.example")
-	for _, path := range append(resources(folder), example) {
-		found := result{File: path, What: "kubernetes", Problems: []string{}}
-		for _, document := range documents(path, &found) {
-			object, _, err := decoder.Decode(document, nil, nil)
-			if err != nil {
-				found.Problems = append(found.Problems, err.Error())
-				continue
-			}
-			if _, isSecret := object.(*corev1.Secret); isSecret && path != example {
-				found.Problems = append(found.Problems, "applying the folder would overwrite the user's secret")
-			}
-			objects = append(objects, object)
-		}
-		results = append(results, found)
-	}
+	objects, results := loadKustomization(folder)
 	whole := result{File: folder, What: "kubernetes references", Problems: []string{}}
 	for _, object := range objects {
 		whole.Problems = append(whole.Problems, broken(object, objects)...)
 	}
 	return append(results, whole)
-}
-
-func strictDecoder() runtime.Decoder {
-	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{
-		corev1.AddToScheme, appsv1.AddToScheme, policyv1.AddToScheme, networkingv1.AddToScheme,
-	} {
-		if err := add(scheme); err != nil {
-			panic(err)
-		}
-	}
-	options := json.SerializerOptions{Yaml: true, Strict: true}
-	return json.NewSerializerWithOptions(json.DefaultMetaFactory, scheme, scheme, options)
-}
-
-func resources(folder string) []string {
-	var kustomization struct {
-		Resources []string `json:"resources"`
-	}
-	content, err := os.ReadFile(filepath.Join(folder, "kustomization.yaml"))
-	if err == nil {
-		err = sigsyaml.Unmarshal(content, &kustomization)
-	}
-	if err != nil {
-		return []string{filepath.Join(folder, "kustomization.yaml")}
-	}
-	paths := make([]string, len(kustomization.Resources))
-	for index, name := range kustomization.Resources {
-		paths[index] = filepath.Join(folder, name)
-	}
-	return paths
-}
-
-func documents(path string, found *result) [][]byte {
-	content, err := os.ReadFile(path)
-	if err != nil {
-		found.Problems = append(found.Problems, err.Error())
-		return nil
-	}
-	var all [][]byte
-	reader := yaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(content)))
-	for {
-		document, err := reader.Read()
-		if err == io.EOF {
-			return all
-		}
-		if err != nil {
-			found.Problems = append(found.Problems, err.Error())
-			return all
-		}
-		if len(bytes.TrimSpace(document)) > 0 {
-			all = append(all, document)
-		}
-	}
 }
 
 func broken(object runtime.Object, all []runtime.Object) []string {
@@ -115,26 +37,51 @@ func broken(object runtime.Object, all []runtime.Object) []string {
 	switch typed := object.(type) {
 	case *appsv1.StatefulSet:
 		problems = append(problems, brokenStatefulSet(typed, all)...)
+	case *appsv1.Deployment:
+		problems = append(problems, brokenPods(typed.Name, typed.Spec.Selector, typed.Spec.Template, nil, all)...)
+	case *rbacv1.RoleBinding:
+		problems = append(problems, brokenBinding(typed, all)...)
 	case *corev1.Service:
 		problems = append(problems, brokenService(typed, pods(all))...)
 	case *policyv1.PodDisruptionBudget:
 		problems = append(problems, unselected(typed.Name, typed.Spec.Selector, pods(all))...)
 	case *networkingv1.NetworkPolicy:
-		problems = append(problems, unselected(typed.Name, &typed.Spec.PodSelector, pods(all))...)
+		problems = append(problems, brokenPolicy(typed, pods(all))...)
 	}
 	return problems
 }
 
 func brokenStatefulSet(set *appsv1.StatefulSet, all []runtime.Object) []string {
-	template := set.Spec.Template
-	problems := unselected(set.Name, set.Spec.Selector, []corev1.PodTemplateSpec{template})
+	problems := brokenPods(set.Name, set.Spec.Selector, set.Spec.Template, set.Spec.VolumeClaimTemplates, all)
 	service := find[*corev1.Service](all, set.Spec.ServiceName)
 	if service == nil || service.Spec.ClusterIP != corev1.ClusterIPNone {
 		problems = append(problems, set.Spec.ServiceName+" is no headless service")
 	}
-	claims := map[string]bool{}
-	for _, claim := range set.Spec.VolumeClaimTemplates {
-		claims[claim.Name] = true
+	return problems
+}
+
+func brokenPods(
+	name string, selector *metav1.LabelSelector, template corev1.PodTemplateSpec,
+	claims []corev1.PersistentVolumeClaim, all []runtime.Object,
+) []string {
+	own := []corev1.PodTemplateSpec{template}
+	problems := unselected(name, selector, own)
+	if find[*policyv1.PodDisruptionBudget](all, name) == nil {
+		problems = append(problems, name+" has no disruption budget, so a drain can stop all its pods at once")
+	}
+	if len(template.Spec.TopologySpreadConstraints) == 0 {
+		problems = append(problems, name+" does not spread its pods")
+	}
+	for _, constraint := range template.Spec.TopologySpreadConstraints {
+		problems = append(problems, unselected("the spreading of "+name, constraint.LabelSelector, own)...)
+	}
+	problems = append(problems, brokenAccount(template.Spec.ServiceAccountName, all)...)
+	volumes := map[string]bool{}
+	for _, claim := range claims {
+		volumes[claim.Name] = true
+	}
+	for _, volume := range template.Spec.Volumes {
+		volumes[volume.Name] = true
 	}
 	for _, container := range template.Spec.Containers {
 		ports := map[string]bool{}
@@ -147,7 +94,7 @@ func brokenStatefulSet(set *appsv1.StatefulSet, all []runtime.Object) []string {
 			}
 		}
 		for _, mount := range container.VolumeMounts {
-			if !claims[mount.Name] {
+			if !volumes[mount.Name] {
 				problems = append(problems, "nothing is mounted as "+mount.Name)
 			}
 		}
@@ -156,8 +103,64 @@ func brokenStatefulSet(set *appsv1.StatefulSet, all []runtime.Object) []string {
 	return problems
 }
 
+func brokenBinding(binding *rbacv1.RoleBinding, all []runtime.Object) []string {
+	var problems []string
+	if find[*rbacv1.Role](all, binding.RoleRef.Name) == nil {
+		problems = append(problems, "there is no role "+binding.RoleRef.Name)
+	}
+	for _, subject := range binding.Subjects {
+		problems = append(problems, brokenAccount(subject.Name, all)...)
+	}
+	return problems
+}
+
+func brokenAccount(name string, all []runtime.Object) []string {
+	if name != "" && find[*corev1.ServiceAccount](all, name) == nil {
+		return []string{"there is no service account " + name}
+	}
+	return nil
+}
+
+// brokenPolicy requires that the policy admits exactly the ports of the containers, and admits the
+// pods themselves wherever it names who may connect.
+func brokenPolicy(policy *networkingv1.NetworkPolicy, templates []corev1.PodTemplateSpec) []string {
+	problems := unselected(policy.Name, &policy.Spec.PodSelector, templates)
+	admitted, used := sets.New[string](), sets.New[string]()
+	for _, rule := range policy.Spec.Ingress {
+		if len(rule.Ports) == 0 {
+			admitted.Insert("every port")
+		}
+		for _, port := range rule.Ports {
+			protocol := corev1.ProtocolTCP
+			if port.Protocol != nil {
+				protocol = *port.Protocol
+			}
+			admitted.Insert(fmt.Sprintf("%s/%s", port.Port, protocol))
+		}
+		for _, peer := range rule.From {
+			problems = append(problems, unselected("a rule of "+policy.Name, peer.PodSelector, templates)...)
+		}
+	}
+	for _, template := range templates {
+		for _, container := range template.Spec.Containers {
+			for _, port := range container.Ports {
+				used.Insert(fmt.Sprintf("%d/%s", port.ContainerPort, port.Protocol))
+			}
+		}
+	}
+	if !admitted.Equal(used) {
+		problems = append(problems, fmt.Sprintf("%s admits %v, but the pods use %v", policy.Name, sets.List(admitted), sets.List(used)))
+	}
+	return problems
+}
+
 func brokenSecrets(container corev1.Container, all []runtime.Object) []string {
 	var problems []string
+	for _, source := range container.EnvFrom {
+		if source.SecretRef != nil && find[*corev1.Secret](all, source.SecretRef.Name) == nil {
+			problems = append(problems, "there is no secret "+source.SecretRef.Name)
+		}
+	}
 	for _, variable := range container.Env {
 		if variable.ValueFrom == nil || variable.ValueFrom.SecretKeyRef == nil {
 			continue
@@ -210,8 +213,11 @@ func unselected(name string, selector *metav1.LabelSelector, templates []corev1.
 func pods(all []runtime.Object) []corev1.PodTemplateSpec {
 	var templates []corev1.PodTemplateSpec
 	for _, object := range all {
-		if set, ok := object.(*appsv1.StatefulSet); ok {
-			templates = append(templates, set.Spec.Template)
+		switch typed := object.(type) {
+		case *appsv1.StatefulSet:
+			templates = append(templates, typed.Spec.Template)
+		case *appsv1.Deployment:
+			templates = append(templates, typed.Spec.Template)
 		}
 	}
 	return templates

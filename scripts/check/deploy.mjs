@@ -20,7 +20,8 @@ async function manifests() {
   const program = join(scratch, 'deploy-check')
   const build = await run('go', ['build', '-o', program, '.'], { cwd: join(root, 'deploy/check') })
   if (build.code !== 0) return outcome(false)
-  const files = ['deploy/compose.yaml', 'deploy/kubernetes', 'Dockerfile']
+  const example = ['base', 'coordinator'].map((each) => `examples/production/kubernetes/${each}`)
+  const files = ['deploy/compose.yaml', 'deploy/kubernetes', ...example, 'Dockerfile']
   const { lines } = await run(program, files)
   const results = lines.map((line) => JSON.parse(line))
   return add(

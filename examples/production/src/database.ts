@@ -21,8 +21,10 @@ export type Accounts = Pick<Database, 'addUser' | 'passwordHashOf' | 'balanceOf'
 
 export class Database {
   private readonly db: Kysely<Tables>
+  private readonly isCoordinator: boolean
 
-  constructor(url: string) {
+  constructor(url: string, { isCoordinator }: { isCoordinator: boolean }) {
+    this.isCoordinator = isCoordinator
     const pool = new pg.Pool({ connectionString: url, connectionTimeoutMillis: 5_000 })
     // Without these listeners, a connection that breaks would end the process.
     pool.on('connect', (client) => client.on('error', ({ message }) => console.warn(message)))
@@ -68,7 +70,8 @@ export class Database {
     return this.db.transaction().execute(async (tx) => {
       // If this process has stalled and lost the lock, `creditsLeft` may be outdated. The fence
       // then rejects, and nothing is written.
-      await fence(tx, lease)
+      if (this.isCoordinator) await fence(tx, lease)
+      else await expectCredits(tx, user, creditsLeft + 1)
       await tx.insertInto('gifts').values({ buyer: user, id }).execute()
       await tx.updateTable('users').set({ credits: creditsLeft }).where('name', '=', user).execute()
     })
@@ -81,4 +84,11 @@ export class Database {
   close(): Promise<void> {
     return this.db.destroy()
   }
+}
+
+/** Stands in for `fence`, which works only in the coordinator's own database. */
+async function expectCredits(tx: Kysely<Tables>, user: string, expected: number): Promise<void> {
+  const row = tx.selectFrom('users').select('credits').where('name', '=', user).forUpdate()
+  const { credits } = await row.executeTakeFirstOrThrow()
+  if (credits !== expected) throw new Error(`Another replica has spent credits of ${user}.`)
 }

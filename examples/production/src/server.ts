@@ -15,11 +15,12 @@ function setting(name: string, fallback?: string): string {
 }
 
 const databaseUrl = setting('DATABASE_URL')
+const coordinator = setting('HEARSAY_COORDINATOR', databaseUrl)
 const sessions = new Sessions(setting('SESSION_SECRET'))
 
 // `app` names the cluster, and must never change. The key comes from HEARSAY_KEY.
-const cluster = await joinCluster({ app: 'chat', coordinator: databaseUrl })
-const database = new Database(databaseUrl)
+const cluster = await joinCluster({ app: 'chat', coordinator })
+const database = new Database(databaseUrl, { isCoordinator: coordinator === databaseUrl })
 await cluster.lock('migration', () => database.migrate(), { timeoutMs: 60_000 })
 
 const app = await createApp({ cluster, accounts: database, sessions, logger: true })
