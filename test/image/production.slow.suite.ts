@@ -15,7 +15,7 @@ const CLIENT = '127.0.0.1'
 const CREDITS = 1_000
 const NPM_CACHE = join(root, '.cache/image-production-npm')
 const START = blockOf('guides/production.md', 'docker compose up')
-const DEPLOY = blockOf('guides/deploy.md', 'docker compose build').replaceAll('shop', 'chat')
+const DEPLOY = blockOf('guides/deploy.md', 'docker compose build')
 
 let engine: Engine
 let compose: Client
