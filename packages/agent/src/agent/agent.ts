@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { isGoExampleMessage, type KeyValueStore } from '@hearsay/kv'
+import { handOverKeys, onSourceLost } from '@hearsay/kv/internal'
 import { type JoinOptions, type JoinResult, MemberlistError } from '@hearsay/memberlist'
 import { isSerfMessage, type Serf } from '@hearsay/serf'
 import { type Inspector, text as isText } from 'hearsay/internal'
@@ -198,6 +199,12 @@ export class Agent implements Disposable {
         this.narrator.storeFull(full, maxBytes)
       }),
     )
+    onSourceLost(this.store, (name) => {
+      if (this.readiness.firstCopy.isSettled) return
+      this.readiness.firstCopy.sourceLost()
+      const text = `${name} went away before this agent had copied its keys. Keys that no other member has are missing until it returns with its data.`
+      this.warn('kv-copy-interrupted', text)
+    })
     this.store.on('writable', (isWritable) => {
       if (isWritable)
         this.afterReady(() => this.log.info('The key/value store takes writes again.'))
@@ -275,6 +282,7 @@ export class Agent implements Disposable {
       const isFirstCopy = await this.successors.run()
       // It hands over the claims that it keeps for others while they still see it as a member.
       await this.parts.node?.drain(handOverMs)
+      await handOverKeys(this.store, handOverKeysMs)
       await (this.parts.serf ?? this.list).leave({
         timeoutMs: isFirstCopy ? Math.max(timeoutMs, firstCopyLeaveMs) : timeoutMs,
       })
@@ -322,6 +330,8 @@ const dataWatchMs = 5_000
 const dismissal = 'hearsay:dismiss'
 const dismissalMs = 3_000
 const handOverMs = 1_000
+/** With the other steps of leaving, this fits into the 30 s that supervisors usually allow. */
+const handOverKeysMs = 24_000
 /** A successor that was only just found needs every key, not only the last few writes. */
 const firstCopyLeaveMs = 40_000
 

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { agent } from './hearsay.ts'
 
 /** One agent stands still while the other takes 50 large writes. */
@@ -36,6 +36,36 @@ describe('The last agent with keys', { timeout: 60_000 }, () => {
   })
 })
 
+describe('An agent whose only peer has just begun to copy', { timeout: 60_000 }, () => {
+  async function copying(count: number, ...flags: string[]) {
+    const goes = agent('--name', 'goes')
+    const { gossip, http } = await goes.event('ready')
+    const body = Buffer.alloc(500_000)
+    for (let key = 0; key < count; key++)
+      await fetch(`http://${http}/v1/kv/${key}`, { method: 'PUT', body })
+    const stays = agent('--name', 'stays', '--join', gossip, ...flags)
+    const url = `http://${(await stays.event('ready')).http}`
+    const keys = async () => (await (await fetch(`${url}/v1/stats`)).json()).kv.keys
+    await vi.waitUntil(keys, { interval: 1, timeout: 20_000 })
+    return { goes, keys, stays, url }
+  }
+
+  test('leaves it all keys when it is stopped', async () => {
+    const { goes, keys, stays } = await copying(100)
+    goes.signal('SIGTERM')
+    await stays.event('leave')
+    expect([await keys(), stays.stderr.includes('went away')]).toEqual([100, false])
+  })
+
+  test('is missed by it after a crash', async () => {
+    // The copy cannot finish, because the newcomer has too little room.
+    const { goes, stays, url } = await copying(5, '--kv-max-bytes', '1MiB')
+    goes.signal('SIGKILL')
+    await stays.event('warning', ({ code }) => code === 'kv-copy-interrupted')
+    expect((await fetch(`${url}/v1/kv`)).headers.get('hearsay-incomplete')).toBe('true')
+  })
+})
+
 describe('An agent that is stopped right after its writes', { timeout: 60_000 }, () => {
   test('gives them to the other first', async () => {
     const { stays, goes, http } = await writtenAlone()
@@ -51,6 +81,7 @@ describe('An agent that is stopped right after its writes', { timeout: 60_000 },
     const { goes } = await writtenAlone()
     goes.signal('SIGTERM')
     expect(await goes.ended).toBe(0)
-    expect(goes.events).toContainEqual(expect.objectContaining({ code: 'kv-unsent' }))
+    const { text } = await goes.event('warning', ({ code }) => code === 'kv-unsent')
+    expect(text).toContain('within 24000 ms')
   })
 })

@@ -26,5 +26,6 @@ export const chineseWarnings: Readonly<Record<string, string>> = {
   'kv-storage': '磁盘拒绝写入；磁盘恢复后会自动继续。',
   'kv-wire':
     '有成员使用 Go 示例的协议写入键值，此 Agent 会忽略这些写入。请加上 --kv go-example 启动所有 Agent（演示集群：npm start -- --kv go-example）。',
+  'kv-copy-interrupted': '某个成员在当前节点复制完它的键之前就消失了，部分键可能缺失。',
   'kv-damaged': '存储文件已损坏，已将其隔离并重建。',
 }
