@@ -34,6 +34,11 @@ export class Connections {
     return this.exchanges.some((each) => !isSubscription(each)) || this.abandoned.names.length > 0
   }
 
+  /** Whether a response has ended, and is waiting for its client to read it. */
+  get isSending(): boolean {
+    return this.exchanges.some((each) => this.responses.get(each)?.writableEnded === true)
+  }
+
   get hasEventStreams(): boolean {
     return this.exchanges.some(isEventStream)
   }

@@ -9,6 +9,7 @@ export type { Server }
 /** Bun and Deno have HTTP servers of their own, which need their own `close`. */
 const isNodejs = !('bun' in process.versions || 'deno' in process.versions)
 
+const SENDING_POLL_MS = 10
 const REQUESTS = 'http.server.request.start'
 
 /**
@@ -81,6 +82,11 @@ export class Servers {
   /** Accepts no more connections. Those that are open go on. */
   stopListening(): void {
     this.isClosed = true
+    // Bun's `close` cuts off a response that has ended but is still being sent.
+    if (!isNodejs && this.connections.isSending) {
+      setTimeout(() => this.stopListening(), SENDING_POLL_MS).unref()
+      return
+    }
     for (const server of this.all) {
       if (!server.listening) continue
       // HTTP's own `close` also destroys the connections that it takes for idle: those whose next
