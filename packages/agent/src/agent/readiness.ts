@@ -45,6 +45,8 @@ const texts = {
 export class Readiness {
   readonly firstCopy: FirstCopy
   isLeaving = false
+  /** It has had its signal, and still serves until `--shutdown-delay` is over. */
+  isAboutToLeave = false
   /** The first attempt to join is under way. */
   isJoining = false
   /** Somebody is to be joined, and nobody answered yet. */
@@ -86,7 +88,7 @@ export class Readiness {
     const reasons: ReadinessReason[] = []
     const add = (code: keyof typeof texts, count = 0) =>
       reasons.push({ code, text: texts[code](count) })
-    if (this.isLeaving) add('leaving')
+    if (this.isLeaving || this.isAboutToLeave) add('leaving')
     const unreadable = this.store.unreadableMembers?.length ?? 0
     if (unreadable > 0) add('store-version', unreadable)
     else if (this.awaitsGreetings || this.awaitsMembers) add('joining')

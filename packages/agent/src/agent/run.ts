@@ -1,3 +1,5 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isHurried } from 'hearsay/internal'
 import { addressText } from '../configuration/address.ts'
 import { CommandFailure, exitCodes } from '../failure.ts'
 import type { AgentEvent } from '../http/schemas.ts'
@@ -37,7 +39,7 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
     ...{ configuration, report, log, events },
     ...{ narratesEvents, onLeaveAsked, interrupted },
   }
-  await withAgent(parts, async (agent, toJoin) => {
+  await withAgent(parts, async (agent, toJoin, server) => {
     if (narratesEvents) {
       const { bound, local } = agent.list
       const gossip = addressText(bound.host, bound.port)
@@ -50,7 +52,15 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
     await aborted(ended)
     if (asked.signal.aborted) return
     log.info('Leaving. A second signal ends this at once.')
-    await agent.leave(leaveTimeoutMs, false)
+    const signal =
+      (interrupted.reason as Error | undefined)?.message === 'SIGINT' ? 'SIGINT' : 'SIGTERM'
+    if (configuration.shutdownDelay > 0 && !isHurried(signal)) {
+      agent.readiness.isAboutToLeave = true
+      const delay = sleep(configuration.shutdownDelay)
+      await server.sendClientsAway(Promise.race([delay, aborted(asked.signal)]))
+    }
+    // A client may have asked for it during the delay.
+    await (agent.isLeaving ? aborted(asked.signal) : agent.leave(leaveTimeoutMs, false))
   }).finally(stopWriting)
 }
 

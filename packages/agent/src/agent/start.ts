@@ -31,11 +31,11 @@ export interface StartOptions
 /**
  * Opens everything that an agent has, and closes it in reverse order when it has run, or when
  * something cannot be opened.
- * @param run gets the agent and the addresses to join, from `--join` and from the last run
+ * @param run gets the agent, the addresses to join (from `--join` and the last run), and the server
  */
 export async function withAgent(
   { configuration, report, interrupted, ...parts }: StartOptions,
-  run: (agent: Agent, toJoin: readonly string[]) => Promise<void>,
+  run: (agent: Agent, toJoin: readonly string[], server: HttpServer) => Promise<void>,
 ): Promise<void> {
   const { dataDir, forgetFailed: forgetFailedMs, kv, linkPort } = configuration
   const { log } = parts
@@ -92,7 +92,7 @@ export async function withAgent(
     closes.push(() => server[Symbol.asyncDispose]())
     interrupted.throwIfAborted()
     agent.announceReady(gossip, addressText(server.bound.host, server.bound.port))
-    await run(agent, toJoin)
+    await run(agent, toJoin, server)
   } finally {
     while (closes.length > 0) await closes.pop()?.()
   }

@@ -154,6 +154,12 @@ export const agentFlags = {
   readyWhenCutOff: toggle(
     'stay ready at /readyz when no other member answers, provided that the agent has copied the keys. The last survivor then stays in service, but an agent that is cut off may serve old values',
   ),
+  shutdownDelay: defaulted(
+    'TIME',
+    'how long to keep serving after SIGTERM or SIGINT while /readyz already fails, so that a load balancer can stop sending requests. Ctrl-C at a terminal skips it',
+    readDuration(0, 3_600_000),
+    '0s',
+  ),
   dataDir: single(
     'DIR',
     'save the key/value store and the list of known members in this folder',

@@ -76,6 +76,22 @@ describe('hearsay agent', patience, () => {
     expect(await hearsay('doctor', '-o', 'ndjson', '--http', http)).toMatchObject({ exitCode: 0 })
   })
 
+  test.each(['SIGTERM', 'SIGINT'] as const)(
+    'takes writes while unready during --shutdown-delay after %s',
+    async (signal) => {
+      const first = agent('--shutdown-delay', '1h')
+      const url = `http://${(await first.event('ready')).http}`
+      first.signal(signal)
+      await first.narrated('Leaving.')
+      const ready = await fetch(`${url}/readyz`)
+      expect([ready.status, await ready.text()]).toEqual([503, expect.stringContaining('leaving')])
+      const put = await fetch(`${url}/v1/kv/a`, { method: 'PUT', body: 'b' })
+      expect([put.status, put.headers.get('connection')]).toEqual([200, 'close'])
+      expect((await fetch(`${url}/v1/leave`, { method: 'POST' })).status).toBe(200)
+      expect(await first.ended).toBe(0)
+    },
+  )
+
   test.each([
     ['SIGINT', 130],
     ['SIGTERM', 143],

@@ -54,6 +54,18 @@ export class HttpServer implements AsyncDisposable {
     return new HttpServer(server, { host: at.host, port })
   }
 
+  /**
+   * Keeps serving until `delay` resolves, but ends keep-alive. A load balancer chooses a server only
+   * for a new connection, so a client that kept its own would stay until it is refused.
+   */
+  async sendClientsAway(delay: Promise<unknown>): Promise<void> {
+    this.server.prependListener('request', (_, outgoing) =>
+      outgoing.setHeader('connection', 'close'),
+    )
+    await delay
+    this.server.closeIdleConnections()
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     const closed = new Promise<void>((resolve) => this.server.close(() => resolve()))
     this.server.closeIdleConnections()
