@@ -232,6 +232,11 @@ export class Topic<Data> {
     this.listeners?.emit(data, { from }, headers, bytes)
   }
 
+  /** @internal For a listener that cannot make up for this gap. */
+  warnOfGap(gap: Gap): void {
+    this.host.unheard(this.name, gap)
+  }
+
   /** @internal */
   missed(gap: Gap): void {
     this.gapsTold++

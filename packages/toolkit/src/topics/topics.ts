@@ -88,6 +88,8 @@ export class Topics implements Feature {
   /** The application can listen for the gaps of its own topics, but not for those of an adapter. */
   private unheard(name: string, { from, reason }: Gap): void {
     const { clock, logger } = this.node
+    // A process that has left hears no goodbye from one that leaves with it, and has no subscribers.
+    if (this.node.isClosed) return
     if (!name.startsWith(RESERVED) || !this.warnings.admit(clock.now())) return
     logger.warn(
       `Messages from ${from} on ${JSON.stringify(name)} may have been lost (${reason}), and the ` +

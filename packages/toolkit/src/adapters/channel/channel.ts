@@ -3,7 +3,7 @@ import { type Stop, stopOf } from '../../common/emitter.ts'
 import { HearsayError, messageOf } from '../../common/errors.ts'
 import { fields } from '../../common/shapes.ts'
 import { every } from '../../common/timing.ts'
-import type { Topic } from '../../topics/topic.ts'
+import type { Gap, Topic } from '../../topics/topic.ts'
 import { attempt } from '../support/attempt.ts'
 import { internalsOf } from '../support/internals.ts'
 import { fitName } from '../support/names.ts'
@@ -25,6 +25,8 @@ export interface HearOptions {
   readonly missed?: (() => void) | undefined
   /** Whether `missed` makes up for the loss. Otherwise the node warns of it. Default: true. */
   readonly isRepaired?: boolean
+  /** Whether nobody can have needed the messages of this gap, so that it is worth no warning. */
+  readonly isHarmless?: (gap: Gap) => boolean
 }
 
 const RETRY_MS = 1_000
@@ -73,7 +75,7 @@ export class Channel<Message extends object> {
   /** @throws HearsayError ERR_OVERLOAD, ERR_TOO_LARGE: the process has no room for a subscription */
   hear(
     listener: (message: Message) => void,
-    { missed, isRepaired = true }: HearOptions = {},
+    { missed, isRepaired = true, isHarmless }: HearOptions = {},
   ): Stop {
     const { topic } = this
     const { node } = internalsOf(this.cluster)
@@ -97,6 +99,9 @@ export class Channel<Message extends object> {
     ]
     if (missed !== undefined) {
       stops.push(isRepaired ? topic.on('gap', missed) : topic.onGapQuietly(missed))
+    }
+    if (isHarmless !== undefined) {
+      stops.push(topic.on('gap', (gap) => isHarmless(gap) || topic.warnOfGap(gap)))
     }
     // This way, messages published before the others confirm the subscription cause no gap.
     void this.ready()

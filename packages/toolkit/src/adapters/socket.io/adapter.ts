@@ -15,7 +15,7 @@ import type { Cluster } from '../../cluster.ts'
 import { HearsayError, messageOf } from '../../common/errors.ts'
 import { every } from '../../common/timing.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
-import { Channel } from '../channel/channel.ts'
+import { Channel, type HearOptions } from '../channel/channel.ts'
 import { withBuffers } from '../channel/with-buffers.ts'
 import { attempt } from '../support/attempt.ts'
 import { checkHost } from '../support/check-host.ts'
@@ -62,6 +62,8 @@ const DONE = Promise.resolve()
 const NEVER = { heartbeatInterval: 2 ** 31 - 1, heartbeatTimeout: Number.POSITIVE_INFINITY }
 /** Socket.IO's own limit is 5 s, which is too short to notice that a server has crashed. */
 const ANSWER_MS = 15_000
+/** The time in which a new server has its links to all the others. */
+const NEW_SERVER_MS = 10_000
 const heartbeats: ReadonlySet<MessageType> = new Set([
   MessageType.INITIAL_HEARTBEAT,
   MessageType.HEARTBEAT,
@@ -230,9 +232,17 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
   /** Never throws, because a client can cause it by opening a namespace. */
   private connect(name: string): void {
     const { cluster, recovery } = this
+    const { clock } = internalsOf(cluster).node
+    const newUntil = clock.now() + NEW_SERVER_MS
     const stops: (() => void)[] = []
     // Connected clients cannot be told of a gap, so it is worth a warning even with recovery.
-    const gaps = { missed: () => recovery?.log.markGap(), isRepaired: false }
+    const gaps: HearOptions = {
+      missed: () => recovery?.log.markGap(),
+      isRepaired: false,
+      // A new server cannot always tell whether a broadcast came just before or after it subscribed.
+      isHarmless: ({ reason }) =>
+        reason === 'missed' && this.sids.size === 0 && clock.now() < newUntil,
+    }
     try {
       const servers = internalsOf(cluster).presence(name, { graceMs: 0 })
       stops.push(this.all.hear((message) => this.heard(message), gaps))
