@@ -1,4 +1,12 @@
-import { closeSync, constants, fsyncSync, mkdtempSync, openSync, writeSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  fsyncSync,
+  ftruncateSync,
+  mkdtempSync,
+  openSync,
+  writeSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Entry, KvEventMap } from '@hearsay/kv'
@@ -53,23 +61,24 @@ export class SetAside {
 }
 
 function append({ path, end, keys }: ExportFile, entries: readonly Entry[]): ExportFile {
-  const descriptor = openSync(path, end === 0 ? 'wx' : constants.O_WRONLY, 0o600)
-  let position = end
-  const write = (line: string): void => {
-    // The lines are ASCII.
-    if (writeSync(descriptor, line, position) < line.length) throw new Error('the disk is full')
-    position += line.length
+  let lines = end === 0 ? headerLine() : ''
+  for (const { key, value, expiresAt } of entries) {
+    const expiry = expiresAt === undefined ? undefined : new Date(expiresAt).toISOString()
+    lines += entryLine({ key, value: Buffer.from(value), expiresAt: expiry })
   }
+  // The lines are ASCII.
+  const file = { path, end: end + lines.length, keys: keys + entries.length }
+  const text = lines + lastLine(file.keys)
+  const descriptor = openSync(path, end === 0 ? 'wx' : constants.O_WRONLY, 0o600)
   try {
-    if (end === 0) write(headerLine())
-    for (const { key, value, expiresAt } of entries) {
-      const expiry = expiresAt === undefined ? undefined : new Date(expiresAt).toISOString()
-      write(entryLine({ key, value: Buffer.from(value), expiresAt: expiry }))
-    }
-    const file = { path, end: position, keys: keys + entries.length }
-    write(lastLine(file.keys))
+    // An import refuses a file without its last line, so one call replaces that line.
+    if (writeSync(descriptor, text, end) < text.length) throw new Error('the disk is full')
     fsyncSync(descriptor)
     return file
+  } catch (error) {
+    // The keys that were saved before must stay importable.
+    if (end > 0) ftruncateSync(descriptor, end + writeSync(descriptor, lastLine(keys), end))
+    throw error
   } finally {
     closeSync(descriptor)
   }

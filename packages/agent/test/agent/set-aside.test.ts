@@ -1,9 +1,14 @@
-import { createReadStream, mkdtempSync, rmSync } from 'node:fs'
+import { createReadStream, mkdtempSync, rmSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { decodeExport } from '../../src/backup/export-format.ts'
 import { SetAside } from '../../src/backup/set-aside.ts'
+
+vi.mock('node:fs', async (original) => {
+  const real = await original()
+  return { ...real, writeSync: vi.fn(real.writeSync) }
+})
 
 function setAside() {
   const folder = mkdtempSync(join(tmpdir(), 'set-aside'))
@@ -14,9 +19,9 @@ function setAside() {
   const drop = (key: string, expiresAt?: number) =>
     save({ member: 'b', entries: [{ key, value: Buffer.from(`of ${key}`), expiresAt }] })
   const path = () => logged.at(-1).split('hearsay kv import ')[1]
-  const read = async () => {
+  const read = async (file = path()) => {
     const found = []
-    for await (const { key, value, expiresAt } of decodeExport(createReadStream(path()))) {
+    for await (const { key, value, expiresAt } of decodeExport(createReadStream(file))) {
       found.push([key, value.toString(), expiresAt])
     }
     return found
@@ -39,6 +44,18 @@ describe('Dropped keys', () => {
     drop('a')
     rmSync(path())
     drop('b')
+    expect(await read()).toEqual([['b', 'of b', undefined]])
+  })
+
+  test('can still be imported if the disk fills up during a later drop', async () => {
+    const { drop, path, read } = setAside()
+    drop('a')
+    const first = path()
+    vi.mocked(writeSync).mockImplementationOnce((descriptor, text, position) =>
+      writeSync(descriptor, text.slice(0, 20), position),
+    )
+    drop('b')
+    expect(await read(first)).toEqual([['a', 'of a', undefined]])
     expect(await read()).toEqual([['b', 'of b', undefined]])
   })
 
