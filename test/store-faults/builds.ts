@@ -26,8 +26,8 @@ export type Builds = Readonly<Record<Version, Build>>
 const root = join(import.meta.dirname, '../..')
 const require = createRequire(import.meta.url)
 
-export async function loadBuilds(): Promise<Builds> {
-  const [today, release] = await Promise.all([load(root), load(sourcesOf(RELEASES[LAST_RELEASE]))])
+export async function loadBuilds(commit = RELEASES[LAST_RELEASE]): Promise<Builds> {
+  const [today, release] = await Promise.all([load(root), load(sourcesOf(commit))])
   return { today, release }
 }
 

@@ -67,7 +67,7 @@ export class Network {
     for (const other of this.others(member)) {
       const { process } = other
       if (isNoticed) process?.after(0, () => process.driver?.absent(member.name))
-      this.review(member, other, 1_000)
+      this.review(member, other, this.random.chance(0.8) ? 1_000 : 8_000)
     }
   }
 

@@ -206,11 +206,16 @@ class StepDrawer {
           ...this.start(random.pick(['empty', 'empty', 'own', 'old'])),
           afterMs: random.pick([0, 300]),
         }
+        const [source, ...rest] = random.sample(others, others.length)
+        // While the source is cut off from the rest, it cannot refill before it answers again.
+        const cut: Step[] = random.chance(0.5) ? [{ do: 'cut', member: source, from: rest }] : []
         return [
+          ...cut,
           { do: 'stop', member, how: 'kill' },
-          { do: 'stop', member: random.pick(others), how: 'kill', at, back },
+          { do: 'stop', member: source, how: 'kill', at, back },
           { do: 'start', member, ...this.start('empty') },
           { do: 'wait', ms: 4_000 },
+          { do: 'heal' },
         ]
       }
       case 'failing-disk':

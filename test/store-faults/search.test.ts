@@ -1,0 +1,43 @@
+import { beforeAll, expect, it } from 'vitest'
+import { RELEASES } from '../upgrade/release.ts'
+import { type Builds, loadBuilds } from './builds.ts'
+import { drawPlan, type Fault } from './plan.ts'
+import { runPlan } from './run.ts'
+
+let builds: Builds
+beforeAll(async () => {
+  builds = await loadBuilds(RELEASES['0.6'])
+})
+
+async function firstLoss(fault: Fault) {
+  for (let seed = 1; seed <= 500; seed++) {
+    const plan = drawPlan(seed, { versions: 'release', faults: [fault] })
+    const { violations } = await runPlan(plan, builds)
+    if (violations.some(({ kind }) => kind === 'lost')) return runPlan(plan, builds, 'on')
+  }
+  return undefined
+}
+
+it.for([
+  ['is killed while it repairs its files', 'damage', /stops \(.*\) at: .*(entries|confirmed)/],
+  ['has a clock that is ahead', 'clock', /clock . aheadMs=[1-9]/],
+  [
+    'copies from a member that restarts empty',
+    'mid-copy',
+    /stops \(kill\) at: (differences|lack|missing)/,
+  ],
+] as const)(
+  'finds that 0.6 loses keys at a healthy member if another %s',
+  async ([, fault, cause]) => {
+    const trace = (await firstLoss(fault))?.trace.join('\n')
+    expect(trace).toMatch(cause)
+    expect(trace).toMatch(/ (.) gets from .: deleted .*\n(.* \1 holds .*\n)+.*VIOLATION lost: \1 /)
+  },
+)
+
+it('replays a seed exactly, with or without a trace', async () => {
+  const plan = drawPlan(7)
+  const traced = await runPlan(plan, builds, 'details')
+  expect((await runPlan(plan, builds)).steps).toBe(traced.steps)
+  expect((await runPlan(plan, builds, 'details')).trace).toEqual(traced.trace)
+})
