@@ -148,7 +148,7 @@ export class MemberProcess implements VirtualProcess {
           const result = operation()
           if (this.isAlive) resolve(result)
         } catch (error) {
-          if (this.isAlive) reject(error as Error)
+          if (this.isAlive) reject(error instanceof Error ? error : new Error(String(error)))
         }
       })
     })

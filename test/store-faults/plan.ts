@@ -301,7 +301,7 @@ class StepDrawer {
     const { random, versions } = this
     const drawn = random.pick(['today', 'release'] as const)
     const diesAt: number[] = []
-    const operations = disk === 'own' ? 45 : 90
+    const operations = disk === 'own' ? 30 : 80
     while (diesAt.length < 3 && random.chance(deathChance)) diesAt.push(random.whole(1, operations))
     return {
       disk,

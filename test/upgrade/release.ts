@@ -4,7 +4,7 @@ import { cached, root, runOutside } from '../support/index.ts'
 import { IS_ALL } from '../support/variants.ts'
 
 /** The commits of the releases whose members must work in one cluster with today's. */
-export const RELEASES = {
+export const RELEASES: Readonly<Record<string, string>> = {
   '0.1': '2609ca0',
   '0.2': 'a869a62',
   '0.3': '7a445c4',
