@@ -35,7 +35,7 @@ export const simulations = [
   'packages/toolkit/test/{early-verdicts,starting}.test.ts',
   'packages/toolkit/test/leases/{heal,load,map-writes,memory,recovery,steps,with-coordinator}.test.ts',
   'packages/toolkit/test/leases/{busy,claims,goodbyes,last-copy,store-switch,switch-order}.test.ts',
-  'packages/toolkit/test/limiter/{handover,last-seen,outdated-counts,reserves}.test.ts',
-  'test/differential/virtual.test.ts',
+  'packages/toolkit/test/limiter/{handover,last-seen,outdated-counts,reserves,resets}.test.ts',
+  'test/differential/{limiters-virtual,virtual}.test.ts',
   'test/promises/host-states.test.ts',
 ]

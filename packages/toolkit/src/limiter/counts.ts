@@ -1,6 +1,7 @@
 import { type EntryBudget, Expiring } from '../common/expiring.ts'
 import type { Clock } from '../runtime/runtime.ts'
-import { ageOf, type Standing, type Tally } from './seen/tally.ts'
+import { LogicalClock } from './logical-clock.ts'
+import type { Standing, Tally } from './seen/tally.ts'
 
 /** The result of `take`. */
 export interface Taken {
@@ -33,6 +34,8 @@ export interface Take {
   /** The limit of an adapter's host, if it is known. It only says when the key is used up. */
   readonly hostLimit?: number | undefined
   readonly windowMs: number
+  /** Its number by the caller's logical clock. Without one, it counts as made when it arrives. */
+  at?: number | undefined
 }
 
 export interface Counted {
@@ -41,6 +44,10 @@ export interface Counted {
   readonly existed: boolean
   readonly count: number
   readonly resetAfterMs: number
+  /** @internal The number of the key's last reset. Only a numbered take is told. */
+  readonly setAt?: number | undefined
+  /** @internal The take came before that reset, and has only read the count. */
+  readonly isDropped?: boolean
 }
 
 /** The window of a key as it travels between processes, with its times relative to now. */
@@ -56,7 +63,7 @@ export interface Copy {
 interface Window {
   count: number
   endsAt: number
-  /** The wall-clock time of the last `set` or `delete`, or 0. */
+  /** The number of the last reset, which is a `set` or a `delete`, or 0. */
   setAt: number
   /**
    * Grows with each change, and at least by as much as the count moves. So a window wins over an
@@ -65,8 +72,6 @@ interface Window {
   version: number
   /** The count at which the key is used up, or Infinity. A copy does not carry it. */
   limit: number
-  /** The version that it had when another process reported a reset, which may be older or newer. */
-  versionAtReset?: number
 }
 
 /** Records a `set` or a `delete`, so that an older copy of the window cannot undo it. */
@@ -80,6 +85,8 @@ export const MAX_KEYS = 1_000_000
 export const KEY_BYTES = 400
 /** A process that was away for longer than this can bring back a count that was deleted meanwhile. */
 const TOMBSTONE_MS = 3_600_000
+/** The caller of an older take may have decided it alone. That is half its shortest wait. */
+const EXPIRED_MS = 25
 const UNKNOWN = Number.POSITIVE_INFINITY
 const MAX_TOMBSTONES = 100_000
 
@@ -92,11 +99,13 @@ export class Counts {
   /** They have their own bound, since an application may delete a key at every login. */
   readonly tombstones: Expiring<Tombstone>
   onNews: ((key: string, isUrgent?: boolean) => void) | undefined
-  private readonly clock: Pick<Clock, 'now' | 'wallNow'>
+  readonly logicalClock: LogicalClock
+  private readonly clock: Pick<Clock, 'now'>
 
   constructor(clock: Pick<Clock, 'now' | 'wallNow'>, share?: EntryBudget['share']) {
     const budget = share && { share, entryBytes: KEY_BYTES }
     this.clock = clock
+    this.logicalClock = new LogicalClock(clock)
     this.entries = new Expiring(MAX_KEYS, budget && { ...budget, part: 7 / 8, nameOf: limiterOf })
     this.tombstones = new Expiring(
       MAX_TOMBSTONES,
@@ -115,61 +124,75 @@ export class Counts {
     }
   }
 
-  take(take: Take): Counted {
-    const { key, operation, cost, limit, windowMs } = take
+  /**
+   * After a stall, the calls of different processes arrive in any order. So a reset only applies if it
+   * is the latest, and a take that has expired does not count after a reset that was made later.
+   */
+  take(take: Take, onNews = this.onNews): Counted {
+    const { key, operation, cost, limit, windowMs, at } = take
     const now = this.clock.now()
     const existing = this.entries.get(now, key)
-    const known = overwrites(take) ? undefined : existing
+    const existed = existing !== undefined
+    const isReset = overwrites(take)
+    let setAt = existing?.setAt ?? this.tombstones.get(now, key)?.setAt ?? 0
+    if (at !== undefined) this.logicalClock.hear(now, at)
+    if (
+      at !== undefined &&
+      (isReset ? at <= setAt : at < setAt && at + EXPIRED_MS < this.logicalClock.next(now))
+    ) {
+      const { count = 0, endsAt = now + windowMs } = existing ?? {}
+      const resetAfterMs = Math.ceil(endsAt - now)
+      return { allowed: at === setAt, existed, count, resetAfterMs, setAt, isDropped: at < setAt }
+    }
+    const known = isReset ? undefined : existing
     const before = known?.count ?? 0
     const most = limitOf(take)
     const allowed = before + cost <= limit
     const count = allowed ? countAfter(before, take) : before
     const keepsTime = known !== undefined && operation !== 'extend'
     const endsAt = keepsTime ? known.endsAt : now + windowMs
-    const isUrgent = overwrites(take) && this.isUrgent(now, existing, take)
-    if (overwrites(take)) {
-      const setAt = Math.max(this.clock.wallNow(), this.setAtOf(now, key) + 1)
-      this.entries.delete(key)
-      this.tombstones.set(now, key, { setAt, endsAt: now + TOMBSTONE_MS })
+    const isNews = isReset || count < before || (before < most && count >= most)
+    const isUrgentNews = isReset && isUrgent(existing, setAt, take)
+    if (isReset) {
+      setAt = at ?? this.logicalClock.next(now)
+      this.reset(now, key, setAt, TOMBSTONE_MS)
     }
     if (operation !== 'delete' && (operation !== 'add' || count !== before)) {
-      const window = known ?? {
-        count,
-        endsAt,
-        setAt: this.tombstones.get(now, key)?.setAt ?? 0,
-        version: 0,
-        limit: most,
-      }
+      const window = known ?? { count, endsAt, setAt, version: 0, limit: most }
       window.count = count
       if (most !== UNKNOWN) window.limit = most
       window.endsAt = endsAt
       window.version += Math.max(1, Math.abs(count - before))
       if (known === undefined) this.entries.set(now, key, window)
     }
-    if (overwrites(take)) this.onNews?.(key, isUrgent)
-    else if (count < before || (before < most && count >= most)) this.onNews?.(key)
+    if (isNews) onNews?.(key, isUrgentNews)
     const resetAfterMs = Math.ceil(keepsTime ? endsAt - now : windowMs)
-    return { allowed, existed: existing !== undefined, count, resetAfterMs }
+    const told = at === undefined ? undefined : setAt
+    return { allowed, existed, count, resetAfterMs, setAt: told, isDropped: false }
   }
 
   standingOf(key: string): Standing | undefined {
     const now = this.clock.now()
     const window = this.entries.get(now, key)
     if (window === undefined) return undefined
-    const { count, endsAt, limit } = window
-    return { count, resetAfterMs: endsAt - now, isBlocked: false, isUsedUp: count >= limit }
+    const { count, endsAt, limit, setAt } = window
+    return { count, resetAfterMs: endsAt - now, isBlocked: false, isUsedUp: count >= limit, setAt }
   }
 
-  restore(tally: Tally): void {
-    const { key, count, resetAfterMs, isUsedUp } = tally
-    const [now, wallNow] = [this.clock.now(), this.clock.wallNow()]
-    const setAt = this.setAtOf(now, key)
+  restore({ key, count, resetAfterMs: windowMs, isUsedUp, stamp, setAt: at }: Tally): void {
+    const now = this.clock.now()
+    const setAt = this.setAtOf(key)
     const own = this.entries.get(now, key)
-    const limit = Math.min(own?.limit ?? UNKNOWN, isUsedUp ? count : UNKNOWN)
+    const hostLimit = isUsedUp ? count : UNKNOWN
+    if (at !== undefined) {
+      const operation = windowMs > 0 ? 'set' : 'delete'
+      this.take({ key, operation, cost: count, limit: UNKNOWN, hostLimit, windowMs, at })
+      return
+    }
+    const limit = Math.min(own?.limit ?? UNKNOWN, hostLimit)
     if (own !== undefined) own.limit = limit
-    const wasResetSince = setAt > Math.max(0, wallNow - ageOf(tally, wallNow))
-    if (wasResetSince || count <= (own?.version ?? 0)) return
-    this.entries.set(now, key, { count, endsAt: now + resetAfterMs, setAt, version: count, limit })
+    if (stamp < setAt || count <= (own?.version ?? 0)) return
+    this.entries.set(now, key, { count, endsAt: now + windowMs, setAt, version: count, limit })
   }
 
   /** A tombstone travels as a window that has ended, and is kept for longer. */
@@ -180,14 +203,7 @@ export class Counts {
     if (window === undefined && tombstone === undefined) return undefined
     const { count = 0, endsAt = now, version = 0 } = window ?? {}
     const keepMs = Math.max(endsAt, tombstone?.endsAt ?? now) - now
-    return {
-      key,
-      count,
-      resetAfterMs: endsAt - now,
-      keepMs,
-      setAt: this.setAtOf(now, key),
-      version,
-    }
+    return { key, count, resetAfterMs: endsAt - now, keepMs, setAt: this.setAtOf(key), version }
   }
 
   /**
@@ -197,16 +213,13 @@ export class Counts {
   merge(copy: Copy): void {
     const now = this.clock.now()
     const { key, count, resetAfterMs, keepMs, setAt } = copy
-    const ownSetAt = this.setAtOf(now, key)
+    const ownSetAt = this.setAtOf(key)
     // The sender of an outdated copy remembers its count, and has to be corrected.
     if (setAt < ownSetAt) {
       this.onNews?.(key)
       return
     }
-    if (setAt > ownSetAt) {
-      this.entries.delete(key)
-      this.tombstones.set(now, key, { setAt, endsAt: now + Math.min(keepMs, TOMBSTONE_MS) })
-    }
+    if (setAt > ownSetAt) this.reset(now, key, setAt, Math.min(keepMs, TOMBSTONE_MS))
     // Earlier releases add 1 to the version, whatever the cost.
     const version = Math.max(copy.version, count)
     const own = this.entries.get(now, key)
@@ -225,32 +238,30 @@ export class Counts {
     return true
   }
 
-  /** A window that began with a `set` or `delete` may be newer than that reset, so `merge` decides. */
-  discard(key: string, keepsBlock: boolean): void {
-    const window = this.entries.get(this.clock.now(), key)
-    if (window === undefined) return
-    if (window.setAt === 0) this.entries.delete(key)
-    else if (!keepsBlock) window.versionAtReset = window.version
+  discard(key: string, stamp: number): void {
+    if (this.setAtOf(key) < stamp) this.entries.delete(key)
   }
 
-  mayBeReset(key: string): boolean {
-    const window = this.entries.get(this.clock.now(), key)
-    return window !== undefined && window.versionAtReset === window.version
-  }
-
-  /**
-   * Whether a `set` or `delete` frees a key that was used up, or blocks one that was reset. If this
-   * process stalled before it had reported that, the others would go by its last, contrary notice.
-   */
-  private isUrgent(now: number, window: Window | undefined, take: Take): boolean {
-    const limit = Math.min(window?.limit ?? UNKNOWN, limitOf(take))
-    if (window !== undefined && window.count >= limit) return take.cost < limit
-    return take.cost >= limit && this.setAtOf(now, take.key) > 0
-  }
-
-  private setAtOf(now: number, key: string): number {
+  setAtOf(key: string): number {
+    const now = this.clock.now()
     return (this.entries.get(now, key) ?? this.tombstones.get(now, key))?.setAt ?? 0
   }
+
+  private reset(now: number, key: string, setAt: number, keepMs: number): void {
+    this.logicalClock.hear(now, setAt)
+    this.entries.delete(key)
+    this.tombstones.set(now, key, { setAt, endsAt: now + keepMs })
+  }
+}
+
+/**
+ * Whether a reset frees a key that was used up, or blocks one that was reset. If this process stalled
+ * before it had reported that, the others would go by its last, contrary notice.
+ */
+function isUrgent(window: Window | undefined, setAt: number, take: Take): boolean {
+  const limit = Math.min(window?.limit ?? UNKNOWN, limitOf(take))
+  if (window !== undefined && window.count >= limit) return take.cost < limit
+  return take.cost >= limit && setAt > 0
 }
 
 /** The count after a take that was allowed. */

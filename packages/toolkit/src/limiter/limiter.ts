@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto'
 import { HearsayError } from '../common/errors.ts'
-import type { Clock } from '../runtime/runtime.ts'
 import {
   type Counted,
   type Operation,
@@ -30,7 +29,6 @@ export type Done = (counted: Counted, isFromOwner: boolean) => void
 
 /** What a limiter needs of its process. */
 export interface LimiterHost {
-  readonly clock: Pick<Clock, 'now'>
   readonly totals: { allowed: number; refused: number }
   /** One for all limiters, so that their number does not multiply its size. */
   readonly refusals: Refusals
@@ -86,26 +84,20 @@ export class Limiter {
       host.checkOpen()
       const { limit, exact } = this.options
       const take = this.takeOf(key, 'add', cost, limit)
-      const finish = (taken: Taken): void => {
-        host.totals[taken.allowed ? 'allowed' : 'refused']++
-        resolve(taken)
-      }
       const spent = exact ? undefined : host.reserves.spend(take)
-      if (spent !== undefined) {
-        finish(takenOf(true, limit - spent.count, spent.resetAfterMs))
-        return
-      }
-      const refused = refusals.size === 0 ? undefined : refusals.find(host.clock.now(), take)
-      if (refused !== undefined) {
-        finish(refused)
+      const known = spent
+        ? takenOf(true, limit - spent.count, spent.resetAfterMs)
+        : refusals.find(take)
+      if (known !== undefined) {
+        resolve(this.withStats(known))
         return
       }
       const { lifts } = refusals
       const done: Done = ({ allowed, count, resetAfterMs }, isFromOwner) => {
         const taken = takenOf(allowed, Math.max(0, limit - count), resetAfterMs)
-        if (isFromOwner && !allowed && lifts === refusals.lifts)
-          refusals.add(host.clock.now(), take, taken)
-        finish(taken)
+        if (isFromOwner && lifts === refusals.lifts) refusals.record(take, taken)
+        // Without the owner's answer, a refusal that was due for a check stands.
+        resolve(this.withStats(isFromOwner ? taken : (refusals.find(take) ?? taken)))
       }
       if (exact) host.count(take, done)
       else host.countAndReserve(take, limit, done)
@@ -122,9 +114,18 @@ export class Limiter {
     this.check(key, cost)
     this.host.checkOpen()
     const take = this.takeOf(key, 'add', 0, limit)
-    const counted = await new Promise<Counted>((resolve) => this.host.count(take, resolve))
-    const count = Math.max(0, counted.count - this.host.reserves.left(take.key))
-    return takenOf(count + cost <= limit, Math.max(0, limit - count), counted.resetAfterMs)
+    return await new Promise((resolve) => {
+      this.host.count(take, (counted, isFromOwner) => {
+        const count = Math.max(0, counted.count - this.host.reserves.left(take.key))
+        const taken = takenOf(
+          count + cost <= limit,
+          Math.max(0, limit - count),
+          counted.resetAfterMs,
+        )
+        if (isFromOwner && taken.allowed) this.host.refusals.record(take, taken)
+        resolve(taken)
+      })
+    })
   }
 
   /**
@@ -183,6 +184,12 @@ export class Limiter {
     return counted
   }
 
+  private withStats(taken: Taken): Taken {
+    if (taken.allowed) this.host.totals.allowed++
+    else this.host.totals.refused++
+    return taken
+  }
+
   private takeOf(
     key: string,
     operation: Operation,
@@ -190,24 +197,26 @@ export class Limiter {
     limit: number,
     hostLimit?: number,
   ): Take {
+    const { windowMs } = this.options
     return {
       key: wholeKey(this.name, key),
       operation,
       cost,
       limit,
       hostLimit,
-      windowMs: this.options.windowMs,
+      windowMs,
+      at: undefined,
     }
   }
 
   private check(key: unknown, cost: number): void {
-    const refuse = (why: string): never => {
-      throw new HearsayError('ERR_CONFIG', `"${this.name}" ${why}`)
-    }
     const { limit } = this.options
-    if (typeof key !== 'string') refuse(`counts by a key, which must be text, not ${typeof key}.`)
-    if (typeof cost === 'number' && cost > 0 && cost <= limit) return
-    refuse(`lets ${limit} through in a window, so a cost of ${cost} cannot be taken.`)
+    if (typeof key === 'string' && typeof cost === 'number' && cost > 0 && cost <= limit) return
+    const why =
+      typeof key === 'string'
+        ? `lets ${limit} through in a window, so a cost of ${cost} cannot be taken.`
+        : `counts by a key, which must be text, not ${typeof key}.`
+    throw new HearsayError('ERR_CONFIG', `"${this.name}" ${why}`)
   }
 }
 

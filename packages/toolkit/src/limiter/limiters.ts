@@ -19,7 +19,7 @@ import { SlowOwners } from './owned/slow-owners.ts'
 import { Refusals } from './refusals.ts'
 import { Reserves } from './reserves.ts'
 import { GuessedWindows } from './seen/guessed-windows.ts'
-import { copies, earlierTakes, results, takes } from './wire.ts'
+import { copies, earlierTakes, numberedTakes, results, takes } from './wire.ts'
 
 /** Figures on all limiters of this process. All but `keys` count from its start. */
 export interface LimiterStats {
@@ -44,14 +44,16 @@ const KIND: Omit<Kind<Take, Counted, Copy>, 'table'> = {
   answerMs: ANSWER_MS,
   takes,
   earlierTakes,
+  numberedTakes,
   results,
   copies,
   asWindowTake: (take) => take,
-  standingAfter: (take, { count, resetAfterMs }) => ({
+  standingAfter: (take, { count, resetAfterMs, setAt }) => ({
     count,
     resetAfterMs,
     isBlocked: false,
     isUsedUp: count >= limitOf(take),
+    setAt,
   }),
 }
 
@@ -70,15 +72,14 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     const share = node.memory.shares.limiters
     const table = new Counts(clock, share)
     const timings = { roundTrips: new RoundTrips(node), slowOwners: node.add(new SlowOwners(node)) }
-    super(node, { ...KIND, table }, timings)
+    super(node, { ...KIND, table }, { ...timings, logicalClock: table.logicalClock })
     this.counts = table
     const guessed = new GuessedWindows(node, this.peers, this.seen)
     this.seen.onGuess = (key) => guessed.add(key)
     this.byName = new Named(clock)
     this.host = {
-      clock,
       totals: this.totals,
-      refusals: new Refusals(),
+      refusals: new Refusals(clock),
       reserves: new Reserves(clock, share),
       checkOpen: () => node.checkOpen('it cannot count a rate limit'),
       count: (take, done) => this.count(take, done),
@@ -86,8 +87,8 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
       lift: (name, key) => this.lift(wholeKey(name, key)),
       liftElsewhere: (name, key) => this.liftElsewhere(name, key),
     }
-    this.caches = [table.tombstones, this.host.refusals, this.host.reserves]
-    share.track(() => this.host.refusals.size * KEY_BYTES)
+    this.caches = [table.tombstones, this.host.refusals.byKey, this.host.reserves]
+    share.track(() => this.host.refusals.byKey.size * KEY_BYTES)
     node.requests.handle(LIFT, tuple(text, text), ([name, key]) => this.host.lift(name, key))
   }
 
@@ -120,7 +121,8 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     this.totals.fallbacks++
     if (overwrites(take)) {
       // A block or a deletion must not be lost, so it is handed over when the owner is back.
-      this.counts.take(take)
+      // The others know of it from its announcement, and would take a notice for the owner's.
+      this.counts.take(take, () => undefined)
       this.handover.check([take])
     }
     return this.seen.countAlone(take, this.peers.processes)
@@ -142,7 +144,7 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   private lift(key: string): void {
     this.host.refusals.lift(key)
     this.host.reserves.lift(key)
-    this.seen.delete(key)
+    this.seen.lift(key)
   }
 
   private liftElsewhere(name: string, key: string): Promise<unknown> {
@@ -178,9 +180,16 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     })
   }
 
-  private count(take: Take, done: Done): void {
+  /**
+   * The owner drops a take that is numbered before the key's last reset. If its caller still waits,
+   * it may have been made later, so it is repeated once, with a number above that reset.
+   */
+  private count(take: Take, done: Done, isRepeat = false): void {
     this.route(take, (counted) => {
-      done(counted ?? this.countAlone(take), counted !== undefined)
+      if (counted === undefined) done(this.countAlone(take), false)
+      else if (!counted.isDropped) done(counted, true)
+      else if (isRepeat) done(this.seen.countAlone(take, this.peers.processes), false)
+      else this.count({ ...take, at: undefined }, done, true)
     })
   }
 }

@@ -1,48 +1,65 @@
-import type { ByteWriter } from '@hearsay/memberlist/wire'
 import type { Copy, Counted, Operation, Take } from './counts.ts'
 import type { Codec } from './owned/wire.ts'
 
 const operations: readonly Operation[] = ['add', 'set', 'adjust', 'extend', 'delete']
 
+/** Is added to the operation or to the flags of a result if a number follows. */
+const NUMBERED = 8
+
 /** A negative limit stands for the limit of a host, which does not refuse the take. */
-export const takes: Codec<Take> = {
-  write(writer, take) {
-    const { limit, hostLimit } = take
-    write(writer, take, hostLimit === undefined || Number.isFinite(limit) ? limit : -hostLimit)
+const takesWith = (hasHostLimits: boolean, hasNumbers: boolean): Codec<Take> => ({
+  write(writer, { key, cost, limit, hostLimit, windowMs, operation, at }) {
+    const isHosts = hasHostLimits && hostLimit !== undefined && !Number.isFinite(limit)
+    const sent = isHosts ? -hostLimit : limit
+    writer.text(key).double(cost).double(sent).double(windowMs)
+    if (!hasNumbers || at === undefined) writer.byte(operations.indexOf(operation))
+    else writer.byte(operations.indexOf(operation) | NUMBERED).double(at)
   },
   read(reader) {
     const key = reader.text(reader.left)
     const cost = reader.double()
     const given = reader.double()
     const windowMs = reader.double()
-    const operation = operations.at(reader.byte())
+    const code = reader.byte()
+    const operation = operations.at(code & ~NUMBERED)
+    const at = code & NUMBERED ? reader.double() : undefined
     const limit = given < 0 ? Number.POSITIVE_INFINITY : given
     const hostLimit = given < 0 ? -given : undefined
-    const isValid = Number.isFinite(cost) && limit > 0 && windowMs > 0 && Number.isFinite(windowMs)
-    return isValid && operation ? { key, operation, cost, limit, hostLimit, windowMs } : undefined
+    const isValid = Number.isFinite(cost) && Number.isFinite(windowMs + (at ?? 0)) && windowMs > 0
+    if (!isValid || !operation || !(limit > 0)) return undefined
+    return { key, operation, cost, limit, hostLimit, windowMs, at }
   },
-}
+})
 
-/** Releases up to 0.5 refuse a negative limit. */
-export const earlierTakes: Codec<Take> = {
-  ...takes,
-  write: (writer, take) => write(writer, take, take.limit),
-}
-
-function write(writer: ByteWriter, { key, cost, windowMs, operation }: Take, limit: number): void {
-  writer.text(key).double(cost).double(limit).double(windowMs).byte(operations.indexOf(operation))
-}
+/** Releases up to 0.5 refuse a negative limit, and those up to 0.6 a number. */
+export const earlierTakes = takesWith(false, false)
+export const takes = takesWith(true, false)
+export const numberedTakes = takesWith(true, true)
 
 export const results: Codec<Counted> = {
-  write(writer, { allowed, existed, count, resetAfterMs }) {
-    const flags = (allowed ? 1 : 0) | (existed ? 2 : 0)
-    writer.byte(flags).double(count).double(resetAfterMs)
+  write(writer, { allowed, existed, count, resetAfterMs, setAt, isDropped }) {
+    const flags = (allowed ? 1 : 0) | (existed ? 2 : 0) | (isDropped ? 4 : 0)
+    writer
+      .byte(setAt === undefined ? flags : flags | NUMBERED)
+      .double(count)
+      .double(resetAfterMs)
+    if (setAt !== undefined) writer.double(setAt)
   },
   read(reader) {
     const flags = reader.byte()
     const count = reader.double()
     const resetAfterMs = reader.double()
-    return { allowed: (flags & 1) > 0, existed: (flags & 2) > 0, count, resetAfterMs }
+    const setAt = flags & NUMBERED ? reader.double() : undefined
+    if (!Number.isFinite(setAt ?? 0)) return undefined
+    const isDropped = (flags & 4) > 0
+    return {
+      allowed: (flags & 1) > 0,
+      existed: (flags & 2) > 0,
+      count,
+      resetAfterMs,
+      setAt,
+      isDropped,
+    }
   },
 }
 

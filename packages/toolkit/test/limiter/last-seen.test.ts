@@ -214,7 +214,7 @@ it.each(['set', 'extend'])('keeps the end that a later %s gave a window', async 
   seen.countAlone(take, 3)
   seen.countAlone({ ...take, operation, windowMs: HOUR_MS }, 3)
   seen.correctGuess('a', 500)
-  expect(seen.tallyFor('a').resetAfterMs).toBeCloseTo(HOUR_MS)
+  expect(seen.talliesFor('a')[0].resetAfterMs).toBeCloseTo(HOUR_MS)
 })
 
 it('tells an owner of the takes that never reached it', async () => {
@@ -326,10 +326,10 @@ it("prefers its own former count to late takes, and the owner's word to both", a
   const own = { count: LIMIT, resetAfterMs: HOUR_MS, isBlocked: false, isUsedUp: true }
   seen.addLate({ key: 'a', operation: 'add', cost: 1, limit: LIMIT, windowMs: HOUR_MS }, 'owner')
   seen.keepOwn('a', own, undefined)
-  expect(seen.tallyFor('a').count).toBe(LIMIT)
+  expect(seen.talliesFor('a')[0].count).toBe(LIMIT)
   seen.answered(clock.now(), 'a', { ...own, count: 1, isUsedUp: false }, 'owner')
   seen.keepOwn('a', own, undefined)
-  expect(seen.tallyFor('a').count).toBe(1)
+  expect(seen.talliesFor('a')[0].count).toBe(1)
 })
 
 it('does not undo a reset with a count that a leaving process has yet to hand over', async () => {

@@ -27,9 +27,8 @@ class Processes {
     this.limiters = Array.from({ length: PROCESSES }, (_, index) => {
       const seen = new LastSeen(clock, nodeParts(clock).memory.shares.limiters)
       return new Limiter('logins', options, {
-        clock,
         totals: { allowed: 0, refused: 0 },
-        refusals: new Refusals(),
+        refusals: new Refusals(clock),
         checkOpen: () => undefined,
         count: (take, done) => {
           this.asked++
@@ -113,6 +112,17 @@ describe('a limiter', () => {
     ])
   })
 
+  it('asks about a refused key once a second, and refuses it if no answer comes', async () => {
+    const processes = new Processes({ limit: 1, windowMs: 60_000 })
+    await processes.take(0, 'ann')
+    const allowed = new Set()
+    for (; processes.now < 10_000; processes.now += 10) {
+      processes.answers = processes.now < 5_000
+      allowed.add((await processes.take(1, 'ann')).allowed)
+    }
+    expect([allowed, processes.asked]).toEqual([new Set([false]), 11])
+  })
+
   it('counts keys apart, and long ones too', async () => {
     const { limiters } = new Processes({ limit: 1, windowMs: 1_000 })
     const long = 'x'.repeat(100_000)
@@ -142,12 +152,15 @@ describe('a limiter', () => {
 
 describe('refusals', () => {
   it('are forgotten when their window is over, and have a bound before', () => {
-    const refusals = new Refusals(2)
+    const clock = { now: () => 0 }
+    const refusals = new Refusals(clock, 2)
     const take = { cost: 1, limit: 1, windowMs: 1_000, operation: 'add' }
     const refused = { allowed: false, remaining: 0, retryAfterMs: 1_000, resetAfterMs: 1_000 }
-    for (const key of ['ann', 'bob', 'cat']) refusals.add(0, { ...take, key }, refused)
-    const known = (now: number): string[] =>
-      ['ann', 'bob', 'cat'].filter((key) => refusals.find(now, { ...take, key }) !== undefined)
+    for (const key of ['ann', 'bob', 'cat']) refusals.record({ ...take, key }, refused)
+    const known = (now: number): string[] => {
+      clock.now = () => now
+      return ['ann', 'bob', 'cat'].filter((key) => refusals.find({ ...take, key }) !== undefined)
+    }
     expect([known(999), known(1_000)]).toEqual([[expect.any(String), 'cat'], []])
   })
 })
@@ -186,13 +199,14 @@ describe('takes that travel together', () => {
     cost: fc.double({ noNaN: true, noDefaultInfinity: true }),
     limit: positive,
     windowMs: positive,
+    at: fc.option(positive, { nil: undefined }),
   })
 
   it('are not counted when they are cut off', () => {
     fc.assert(
       fc.property(take, fc.nat(24), (one, cut) => {
         expect(
-          decodeCount(wire.takes, encode(wire.takes, [one], 'view').subarray(0, -1 - cut)),
+          decodeCount(wire.takes, encode(wire.numberedTakes, [one], 'view').subarray(0, -1 - cut)),
         ).toBeUndefined()
       }),
     )
@@ -201,7 +215,7 @@ describe('takes that travel together', () => {
   it('arrive as they are, in their order, and so do the results', () => {
     fc.assert(
       fc.property(fc.array(take), (takes) => {
-        expect(decodeCount(wire.takes, encode(wire.takes, takes, 'view'))).toEqual({
+        expect(decodeCount(wire.takes, encode(wire.numberedTakes, takes, 'view'))).toEqual({
           view: 'view',
           takes,
         })
@@ -210,6 +224,8 @@ describe('takes that travel together', () => {
           existed: index % 3 === 0,
           count: cost,
           resetAfterMs: index,
+          setAt: index % 4 === 0 ? undefined : index - 1,
+          isDropped: index % 5 === 0,
         }))
         expect(decode(wire.results, encode(wire.results, results))).toEqual(results)
       }),

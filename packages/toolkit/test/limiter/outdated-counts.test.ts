@@ -1,7 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Limiters } from '../../src/limiter/limiters.ts'
 import { encode } from '../../src/limiter/owned/wire.ts'
-import { tallies } from '../../src/limiter/seen/tally.ts'
 import { Deployment } from '../../src/testing/deployment.ts'
 import { hosts } from './hosts.ts'
 
@@ -38,6 +37,7 @@ describe.each([
     { waitMs: 650, wallOffsetMs: 0 },
     { waitMs: 650, wallOffsetMs: -60_000 },
     { waitMs: 0, wallOffsetMs: 60_000 },
+    { waitMs: 650, wallOffsetMs: 60_000 },
   ])('brings no count back (%o)', async ({ waitMs, wallOffsetMs }) => {
     const started = await start(wallOffsetMs)
     const { world, owner, sender, reset, passingAt, useUp } = started
@@ -45,10 +45,10 @@ describe.each([
     const { peers, seen } = sender.node.use(Limiters)
     const keys = seen.keys().filter((key) => peers.otherOwner(key) === owner.name)
     expect(keys).not.toEqual([])
-    const outdated = keys.map((key) => seen.tallyFor(key))
+    const outdated = keys.flatMap((key) => seen.talliesFor(key))
     await reset()
     started[receiver].block(waitMs)
-    peers.send([started[receiver].name], peers.handlers[handler], encode(tallies, outdated))
+    peers.send([started[receiver].name], peers.handlers[handler], encode(seen.codec, outdated))
     await world.advance(3_000)
     expect(await passingAt(owner)).toBe(clients.length)
   })

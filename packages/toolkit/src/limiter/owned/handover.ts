@@ -86,8 +86,7 @@ export class CountHandover<Copy extends Keyed> {
   remember(keys: readonly Keyed[], knownTo: string | undefined): void {
     for (const { key } of keys) {
       const standing = this.table.standingOf(key)
-      if (standing === undefined || this.table.mayBeReset?.(key)) continue
-      this.seen.keepOwn(key, standing, knownTo)
+      if (standing !== undefined) this.seen.keepOwn(key, standing, knownTo)
     }
   }
 

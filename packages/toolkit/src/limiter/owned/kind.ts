@@ -5,6 +5,7 @@ import type { Codec } from './wire.ts'
 
 export interface Keyed {
   readonly key: string
+  at?: number | undefined
 }
 
 /** The entries that one process holds. A copy is an entry on its way to another process. */
@@ -24,13 +25,10 @@ export interface Table<Take, Result, Copy> {
   merge(copy: Copy): void
   /** Forgets an entry that its owner has now. Returns false if it has changed since it was copied. */
   release(copy: Copy): boolean
-  /**
-   * Forgets an entry that was reset elsewhere before it could be handed over.
-   * @param keepsBlock the owner has not confirmed a block made here, so it may follow the reset
-   */
-  discard?(key: string, keepsBlock: boolean): void
-  /** Whether `discard` has kept the entry, because only its owner can tell if it still holds. */
-  mayBeReset?(key: string): boolean
+  /** Forgets an entry that has yet to be handed over, if it is older than this reset. */
+  discard?(key: string, stamp: number): void
+  /** The number of the key's last reset, or 0. */
+  setAtOf?(key: string): number
   /** How many small copies this one is worth in a request. Default: 1. */
   weightOf?(key: string): number
 }
@@ -50,6 +48,8 @@ export interface Kind<Take, Result, Copy> extends Scope {
   readonly takes: Codec<Take>
   /** For an owner of a release that remembers no counts, if it cannot read `takes`. */
   readonly earlierTakes?: Codec<Take>
+  /** For an owner that reads the numbers of takes. Without it, takes get none. */
+  readonly numberedTakes?: Codec<Take>
   readonly results: Codec<Result>
   readonly copies: Codec<Copy>
   /** The take in terms of a fixed window, which is how a process counts alone. */

@@ -5,6 +5,7 @@ import type { ClusterNode } from '../../node/node.ts'
 import type { Caller } from '../../node/requests/caller.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { overwrites } from '../counts.ts'
+import type { LogicalClock } from '../logical-clock.ts'
 import { LastSeen } from '../seen/last-seen.ts'
 import { LateTakes } from '../seen/late-takes.ts'
 import { Notices } from '../seen/notices.ts'
@@ -30,6 +31,7 @@ const SWEPT_PER_UPKEEP = 10_000
 export interface OwnerTimings {
   readonly roundTrips: RoundTrips
   readonly slowOwners: SlowOwners
+  readonly logicalClock: LogicalClock
 }
 
 export interface Cache {
@@ -66,7 +68,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     this.kind = kind
     this.peers = peers
     this.timings = timings
-    this.seen = new LastSeen(node.clock, node.memory.shares.limiters)
+    this.seen = new LastSeen(node.clock, node.memory.shares.limiters, timings.logicalClock)
     this.handover = new CountHandover(node, peers, kind, this.seen, () => this.legacy)
     this.lateTakes = new LateTakes(node, peers, this.seen)
     const notices = new Notices(node, peers, kind.table, this.seen)
@@ -180,7 +182,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
       return results.includes(undefined) ? [] : (results as Result[])
     }
     for (const take of takes) {
-      // The caller hands over a reset itself, with the time at which it was made.
+      // The caller hands over a reset itself, with its number.
       const isOurs = peers.otherOwner(take.key) === undefined
       if (isOurs || !overwrites(kind.asWindowTake(take))) this.countHere(take)
     }
@@ -196,6 +198,10 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     isForwarded: boolean,
   ): Promise<void> {
     const { kind, node, peers, lateTakes } = this
+    const sentAt = node.clock.now()
+    if (kind.numberedTakes !== undefined && !isForwarded) {
+      for (const take of takes) take.at = this.timings.logicalClock.next(sentAt)
+    }
     if (member === node.self.name) {
       deliver(await this.fetchAndCount(takes, view))
       return
@@ -206,7 +212,6 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     const remembers = peers.remembers(member)
     // A process whose release we do not know yet cannot be told what we saw.
     const refused = remembers || peers.isKnown(member) ? undefined : this.usedUpAmong(takes)
-    const sentAt = node.clock.now()
     // The process that a forwarded take came from announces it.
     const announced = () => (isForwarded ? [] : takes.map((take) => kind.asWindowTake(take)))
     const waiting = lateTakes.begin(member, sentAt + timeoutMs / 2, announced)
@@ -217,7 +222,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
         this.handover.overtaken(takes, view)
         this.recovery.sendAhead(member, owner, takes)
       }
-      const codec = remembers ? kind.takes : (kind.earlierTakes ?? kind.takes)
+      const latest = peers.readsNumbers(member) ? kind.numberedTakes : undefined
+      const codec = (remembers ? latest : kind.earlierTakes) ?? kind.takes
       const head = isForwarded ? FORWARDED : view
       const data = encode(codec, takes, remembers ? addressed(owner, head) : head)
       const { count } = peers.handlers

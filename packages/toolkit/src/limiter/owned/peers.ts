@@ -9,8 +9,8 @@ import type { Scope } from './kind.ts'
 import { NOBODY, Progress } from './progress.ts'
 import type { RoundTrips } from './round-trips.ts'
 
-type HandlerName = 'count' | 'fetch' | 'store' | 'restore' | 'notice' | 'late'
-
+const HANDLERS = ['count', 'fetch', 'store', 'restore', 'notice', 'late'] as const
+type HandlerName = (typeof HANDLERS)[number]
 const NOTHING = new Uint8Array(0)
 
 /** The other processes that hold one kind of state: what they have announced, and requests to them. */
@@ -26,15 +26,8 @@ export class OwnerPeers {
   private digest = ''
 
   constructor(node: ClusterNode, scope: Scope, roundTrips: RoundTrips) {
-    const prefix = `hearsay:${scope.name}`
-    this.handlers = {
-      count: `${prefix}:count`,
-      fetch: `${prefix}:fetch`,
-      store: `${prefix}:store`,
-      restore: `${prefix}:restore`,
-      notice: `${prefix}:notice`,
-      late: `${prefix}:late`,
-    }
+    const entries = HANDLERS.map((name) => [name, `hearsay:${scope.name}:${name}`])
+    this.handlers = Object.fromEntries(entries) as Record<HandlerName, string>
     this.scope = scope
     this.batches = `${scope.name}Batches`
     this.remembersCounts = `${scope.name}Remembers`
@@ -91,10 +84,15 @@ export class OwnerPeers {
 
   announce(): void {
     this.node.capabilities.announce(this.remembersCounts)
+    this.node.capabilities.announce('limiterNumbers')
   }
 
   remembers(member: string): boolean {
     return this.node.capabilities.has(member, this.remembersCounts)
+  }
+
+  readsNumbers(member: string): boolean {
+    return this.node.capabilities.has(member, 'limiterNumbers')
   }
 
   /** Unlike `!remembers`, it is false until the member's state has arrived. */

@@ -10,11 +10,15 @@ import {
   overwrites,
   type Take,
 } from '../counts.ts'
-import type { Standing, Tally } from './tally.ts'
+import { LogicalClock } from '../logical-clock.ts'
+import type { Codec } from '../owned/wire.ts'
+import { type Standing, type Tally, tallyCodec, UNUSED } from './tally.ts'
 
 const MAX_KEYS = 100_000
 /** An entry without a count is only kept for the takes that timed out together with its own. */
 const EMPTY_MS = 1_000
+/** It outlasts the time in which an owner that does not answer loses its keys. */
+const RESET_MS = 60_000
 
 /**
  * What this process knows of a key that another one owns. `count` and `late` are both lower bounds of
@@ -29,16 +33,22 @@ interface Seen {
   shareUsed: number
   isBlocked: boolean
   isUsedUp: boolean
-  /** The owner has said that the key is used up. */
-  isConfirmed: boolean
   /** An answer cannot allow a take that was sent before this time. See `overrules`. */
   refusesUntil: number | undefined
-  seenAt: number
+  /** See `Tally`. */
+  stamp: number
   endsAt: number
   /** The owner's window may have begun before this process saw the key, and so end earlier. */
   isEndGuessed: boolean
   /** The instance of the process that has all this in its own count. Any other has to be told. */
   knownTo: string | undefined
+}
+
+/** A reset that was decided alone, here or elsewhere, and that the owner may not have read yet. */
+interface PendingReset {
+  readonly take: Take
+  readonly setAt: number
+  readonly endsAt: number
 }
 
 export interface Held {
@@ -52,16 +62,29 @@ export class LastSeen {
   onGuess: ((key: string) => void) | undefined
   /** Is called after each write but an answer's, since the key's present owner may not know of it. */
   onWrite: ((key: string) => void) | undefined
-  private readonly clock: Pick<Clock, 'now' | 'wallNow'>
+  readonly logicalClock: LogicalClock
+  readonly codec: Codec<Tally>
+  private readonly clock: Pick<Clock, 'now'>
   private readonly open: Expiring<Seen>
   /** These are apart, so that a flood of new keys cannot push them out. */
   private readonly usedUp: Expiring<Seen>
+  private readonly pending: Expiring<PendingReset>
+  /** The resets that owners have confirmed, since announcements from before them may still arrive. */
+  private readonly confirmed: Expiring<{ readonly setAt: number; readonly endsAt: number }>
   /** By key, what `hold` has set aside. Bound: the takes that wait for an answer. */
   private readonly held = new Map<string, { takes: number; share: number }>()
 
-  constructor(clock: Pick<Clock, 'now' | 'wallNow'>, share: Share) {
+  constructor(
+    clock: Pick<Clock, 'now' | 'wallNow'>,
+    share: Share,
+    logical = new LogicalClock(clock),
+  ) {
     const budget = { share, entryBytes: KEY_BYTES, isCache: true }
     this.clock = clock
+    this.logicalClock = logical
+    this.codec = tallyCodec(clock, logical)
+    this.pending = new Expiring(MAX_KEYS, { ...budget, part: 1 / 64 })
+    this.confirmed = new Expiring(MAX_KEYS, { ...budget, part: 1 / 128 })
     this.open = new Expiring(MAX_KEYS, { ...budget, part: 1 / 16 })
     this.usedUp = new Expiring(MAX_KEYS, { ...budget, part: 1 / 32, nameOf: limiterOf })
   }
@@ -70,58 +93,49 @@ export class LastSeen {
     return this.open.size + this.usedUp.size
   }
 
-  /** The keys that are used up come first. */
-  keys(): string[] {
-    return [...this.usedUp.keys(), ...this.open.keys()]
+  get hasPendingResets(): boolean {
+    return this.pending.size > 0
   }
 
-  /** @param ageMs a reset in this last stretch of time is newer than the standing */
-  record(key: string, standing: Standing, ageMs: number, owner: string | undefined): void {
+  /** The keys that are used up come first. */
+  keys(): string[] {
+    return [...this.usedUp.keys(), ...this.pending.keys(), ...this.open.keys()]
+  }
+
+  /** Takes note of what an owner tells all processes. */
+  noticed(tally: Tally, owner: string): void {
+    const { key, setAt, stamp, isUsedUp } = tally
     const now = this.clock.now()
-    this.answered(now, key, standing, owner)
-    const seen = this.find(now, key)
-    if (seen !== undefined) seen.seenAt = now - ageMs
+    // The notice of a pending reset precedes the takes that were counted alone after it.
+    const isKnown = setAt !== undefined && setAt === this.pending.get(now, key)?.setAt
+    if ((setAt && setAt < this.lastReset(now, key)) || !this.accepts(now, key, setAt)) return
+    if (!isUsedUp && (isKnown || this.find(now, key) === undefined)) return
+    this.store(now, key, tally, stamp, owner)
     this.onWrite?.(key)
   }
 
-  /**
-   * Like `record`, for the answer of the key's present owner.
-   * @param at when the owner said it, or earlier
-   */
+  /** @param at when the key's present owner gave this answer, or earlier */
   answered(at: number, key: string, standing: Standing, owner: string | undefined): void {
-    const { count, resetAfterMs, isBlocked, isUsedUp } = standing
-    if (count <= 0 && !isBlocked) {
-      this.delete(key)
-      return
-    }
-    const known = this.find(at, key)
-    // A key's first take is worth less than any count that it would push out.
-    if (known === undefined && count <= 1 && !isUsedUp && this.open.isFull) return
-    const seen = known ?? this.create(at, key, resetAfterMs, isUsedUp)
-    seen.count = count
-    // The rest was refunded, or belonged to an earlier window.
-    seen.late = Math.min(seen.late, count)
-    seen.isBlocked = isBlocked
-    seen.seenAt = at
-    seen.endsAt = at + resetAfterMs
-    seen.isEndGuessed = false
-    seen.knownTo = owner
-    seen.isConfirmed = isUsedUp
-    seen.refusesUntil = undefined
-    this.classify(at, key, seen, isUsedUp)
+    if (!this.accepts(at, key, standing.setAt)) return
+    this.store(at, key, standing, standing.setAt ?? this.logicalClock.next(at), owner)
   }
 
-  /** Keeps what this process has counted as the key's former owner. Any reset elsewhere may be newer. */
+  /** Keeps what this process has counted as the key's former owner. */
   keepOwn(key: string, standing: Standing, owner: string | undefined): void {
-    const known = this.find(this.clock.now(), key)
+    const now = this.clock.now()
+    const { setAt = 0 } = standing
+    const known = this.find(now, key)
     if (known !== undefined && !isGuessBelow(known, standing)) return
-    this.record(key, standing, Number.MAX_SAFE_INTEGER, owner)
+    if (setAt < (this.pending.get(now, key)?.setAt ?? 0)) return
+    this.store(now, key, standing, setAt, owner)
+    this.onWrite?.(key)
   }
 
   /** An owner of an earlier release announces no resets, so its counts could be outdated unnoticed. */
   forgetCount(key: string): void {
     const now = this.clock.now()
     const seen = this.find(now, key)
+    this.pending.delete(key)
     if (seen === undefined) return
     seen.count = 0
     seen.late = 0
@@ -145,9 +159,11 @@ export class LastSeen {
    * they may not hear each other, but a first take always fits the share. An adapter has no limit here.
    * Its host gets only the hits that really happened, since it may block a client for long.
    */
-  countAlone(take: Take, processes: number): Counted {
-    const { key, operation, cost, limit, windowMs } = take
+  countAlone(made: Take, processes: number): Counted {
     const now = this.clock.now()
+    const isVoid = overwrites(made) && this.isOutdated(now, made)
+    const take: Take = isVoid ? { ...made, operation: 'add', cost: 0 } : made
+    const { key, operation, cost, limit, windowMs } = take
     const known = this.find(now, key)
     const existed = known !== undefined && !isEmpty(known)
     const seen = this.windowFor(now, take)
@@ -163,7 +179,7 @@ export class LastSeen {
     const real = allowed ? countAfter(before, take) : before
     const resetAfterMs = Math.ceil(seen.endsAt - now)
     this.classifyFor(now, take, seen)
-    if (seen.isUsedUp && !seen.isConfirmed) seen.refusesUntil ??= Number.POSITIVE_INFINITY
+    if (seen.isUsedUp) seen.refusesUntil ??= Number.POSITIVE_INFINITY
     const count = share > 0 ? Math.max(real, seen.shareUsed) : real
     return { allowed, existed, count, resetAfterMs }
   }
@@ -191,6 +207,8 @@ export class LastSeen {
   /** Another process is waiting in vain for the answer to this take. */
   addLate(take: Take, owner: string | undefined): void {
     const now = this.clock.now()
+    this.logicalClock.hear(now, take.at ?? 0)
+    if (this.isOutdated(now, take)) return
     const isNew = this.find(now, take.key) === undefined
     const seen = this.windowFor(now, take)
     if (isNew) seen.knownTo = owner
@@ -205,15 +223,21 @@ export class LastSeen {
     if (seen?.isEndGuessed === true) seen.endsAt = Math.min(seen.endsAt, now + resetAfterMs)
   }
 
-  /** Undefined if nothing is known, or nothing that this owner lacks. */
-  tallyFor(key: string, owner?: string): Tally | undefined {
+  /** What this owner may lack: a pending reset, and then the count. */
+  talliesFor(key: string, owner?: string): Tally[] {
     const now = this.clock.now()
-    const seen = this.find(now, key)
-    if (seen === undefined || (owner !== undefined && seen.knownTo === owner)) return undefined
-    const { isBlocked, isUsedUp, endsAt, seenAt } = seen
+    const [reset, seen] = [this.pending.get(now, key), this.find(now, key)]
+    const all: Tally[] = []
+    if (reset !== undefined) {
+      const { take, setAt, endsAt } = reset
+      const resetAfterMs = take.operation === 'set' ? take.windowMs - (now + RESET_MS - endsAt) : 0
+      const isUsedUp = take.cost >= limitOf(take)
+      all.push({ ...UNUSED, key, count: take.cost, resetAfterMs, isUsedUp, stamp: setAt, setAt })
+    }
+    if (seen === undefined || (owner !== undefined && seen.knownTo === owner)) return all
+    const { isBlocked, isUsedUp, endsAt, stamp } = seen
     const count = Math.max(seen.count, seen.late)
-    const [ageMs, sentAt] = [now - seenAt, this.clock.wallNow()]
-    return { key, count, resetAfterMs: endsAt - now, ageMs, sentAt, isBlocked, isUsedUp }
+    return [...all, { key, count, resetAfterMs: endsAt - now, stamp, isBlocked, isUsedUp }]
   }
 
   /** Whether the take would consume from a key that is known to be used up. */
@@ -237,28 +261,69 @@ export class LastSeen {
     return true
   }
 
-  /** Whether the key is used up here, although its owner has not said so. */
-  isUnconfirmed(key: string): boolean {
-    return this.usedUp.get(this.clock.now(), key)?.isConfirmed === false
-  }
-
   given(key: string, owner: string): void {
     const seen = this.find(this.clock.now(), key)
     if (seen !== undefined) seen.knownTo = owner
   }
 
-  has(key: string): boolean {
-    return this.size > 0 && this.find(this.clock.now(), key) !== undefined
+  delete(key: string): void {
+    for (const each of [this.open, this.usedUp, this.pending]) each.delete(key)
   }
 
-  delete(key: string): void {
-    this.open.delete(key)
-    this.usedUp.delete(key)
+  /** Forgets the count after a reset at another process, unless that has announced the reset. */
+  lift(key: string): void {
+    if (this.pending.get(this.clock.now(), key) === undefined) this.delete(key)
   }
 
   sweep(now: number, count: number): void {
-    this.open.sweep(now, count)
-    this.usedUp.sweep(now, count)
+    for (const each of [this.open, this.usedUp, this.pending, this.confirmed])
+      each.sweep(now, count)
+  }
+
+  /** Whether an owner's word holds, which it does not if the owner has yet to read a pending reset. */
+  private accepts(now: number, key: string, setAt: number | undefined): boolean {
+    if (this.hasPendingResets) {
+      if (setAt !== undefined && setAt < (this.pending.get(now, key)?.setAt ?? 0)) return false
+      this.pending.delete(key)
+    }
+    if (setAt && setAt !== this.find(now, key)?.stamp) {
+      this.logicalClock.hear(this.clock.now(), setAt)
+      this.confirmed.set(now, key, { setAt, endsAt: now + RESET_MS })
+    }
+    return true
+  }
+
+  /** Whether the take came before a reset that is known here, or is that reset. */
+  private isOutdated(now: number, take: Take): boolean {
+    const [at, setAt] = [take.at ?? Number.POSITIVE_INFINITY, this.lastReset(now, take.key)]
+    return overwrites(take) ? at <= setAt : at < setAt
+  }
+
+  private lastReset(now: number, key: string): number {
+    return (this.pending.get(now, key) ?? this.confirmed.get(now, key))?.setAt ?? 0
+  }
+
+  private store(at: number, key: string, standing: Standing, stamp: number, owner?: string): void {
+    const { count, resetAfterMs, isBlocked, isUsedUp } = standing
+    const known = this.find(at, key)
+    if (count <= 0 && !isBlocked) {
+      if (known !== undefined) this.tableOf(known).delete(key)
+      return
+    }
+    // A key's first take is worth less than any count that it would push out.
+    if (known === undefined && count <= 1 && !isUsedUp && this.open.isFull) return
+    const seen = known ?? this.create(at, key, resetAfterMs, isUsedUp)
+    // The rest was refunded, or belonged to an earlier window.
+    seen.late = Math.min(seen.late, count)
+    seen.count = count
+    seen.isBlocked = isBlocked
+    seen.stamp = stamp
+    seen.endsAt = at + resetAfterMs
+    seen.isEndGuessed = false
+    seen.knownTo = owner
+    // An owner that has found the key used up itself is never overruled.
+    seen.refusesUntil = isUsedUp ? Number.NEGATIVE_INFINITY : undefined
+    this.classify(at, key, seen, isUsedUp)
   }
 
   private find(now: number, key: string): Seen | undefined {
@@ -283,8 +348,13 @@ export class LastSeen {
       this.onGuess?.(take.key)
     }
     if (!overwrites(take) && !isEmpty(seen)) return seen
-    const fresh = { count: 0, late: 0, shareUsed: 0, isBlocked: false, isConfirmed: false }
-    return Object.assign(seen, fresh, { seenAt: now, endsAt: now + take.windowMs })
+    const { key, at } = take
+    const endsAt = now + take.windowMs
+    if (overwrites(take)) this.pending.delete(key)
+    if (overwrites(take) && at)
+      this.pending.set(now, key, { take, setAt: at, endsAt: now + RESET_MS })
+    const fresh = { count: 0, late: 0, shareUsed: 0, isBlocked: false, refusesUntil: undefined }
+    return Object.assign(seen, fresh, { stamp: at ?? this.logicalClock.next(now), endsAt })
   }
 
   private create(now: number, key: string, windowMs: number, isUsedUp: boolean): Seen {
@@ -294,9 +364,8 @@ export class LastSeen {
       shareUsed: 0,
       isBlocked: false,
       isUsedUp,
-      isConfirmed: false,
       refusesUntil: undefined,
-      seenAt: now,
+      stamp: 0,
       endsAt: now + windowMs,
       isEndGuessed: false,
       knownTo: undefined,

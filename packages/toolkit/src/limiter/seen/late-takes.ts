@@ -1,8 +1,8 @@
 import type { ClusterNode } from '../../node/node.ts'
-import type { Take } from '../counts.ts'
+import { overwrites, type Take } from '../counts.ts'
 import type { OwnerPeers } from '../owned/peers.ts'
 import { decodeCount, encode } from '../owned/wire.ts'
-import { takes as codec } from '../wire.ts'
+import { takes as codec, numberedTakes } from '../wire.ts'
 import type { Held, LastSeen } from './last-seen.ts'
 
 /** A timer that is later than this means that this process was blocked. */
@@ -58,8 +58,10 @@ export class LateTakes {
       this.lamportTime = Math.max(this.lamportTime, received.order)
       const announcement = { ...received, from }
       const undecided = this.undecided.get(received.owner)
-      if (undecided === undefined) this.count(announcement)
-      else undecided.held.push(announcement)
+      undecided?.held.push(announcement)
+      // A reset is not held back, since the next takes have to follow it. It applies only once.
+      const isDue = (take: Take) => !undecided || (take.at !== undefined && overwrites(take))
+      this.count({ ...announcement, takes: received.takes.filter(isDue) })
     })
   }
 
@@ -130,7 +132,12 @@ export class LateTakes {
     waiting.held = this.seen.hold(waiting.takes(), peers.processes)
     const { takes } = waiting.held
     if (takes.length === 0) return
-    peers.send(others, peers.handlers.late, encode(codec, takes, `${order} ${owner}`))
+    const [plain, numbered] = [codec, numberedTakes].map((each) =>
+      encode(each, takes, `${order} ${owner}`),
+    )
+    for (const member of others) {
+      peers.send([member], peers.handlers.late, peers.readsNumbers(member) ? numbered : plain)
+    }
   }
 
   private count({ owner, takes }: Announcement): void {

@@ -5,11 +5,13 @@ import type { Table } from '../owned/kind.ts'
 import type { OwnerPeers } from '../owned/peers.ts'
 import { decode, encode } from '../owned/wire.ts'
 import type { LastSeen } from './last-seen.ts'
-import { ageOf, type Standing, type Tally, tallies, UNUSED } from './tally.ts'
+import { type Standing, type Tally, UNUSED } from './tally.ts'
 
 /** A process sends about a hundred notices a second at most, however many peers it has. */
 const PAUSE_PER_PEER_MS = 10
 const MAX_INFORMED = 4_096
+/** The key of a notice that only sets the receiver's logical clock. */
+const TIME = ''
 
 type Change = readonly [key: string, isDeleted: boolean]
 
@@ -21,7 +23,8 @@ type Change = readonly [key: string, isDeleted: boolean]
 export class Notices {
   private readonly node: ClusterNode
   private readonly peers: OwnerPeers
-  private readonly table: Pick<Table<never, unknown, never>, 'keys' | 'standingOf' | 'discard'>
+  private readonly table: Table<never, unknown, unknown>
+  private readonly seen: LastSeen
   /** The keys to report, and whether each was left without an entry. */
   private readonly changed = new Map<string, boolean>()
   private isPaused = false
@@ -36,18 +39,16 @@ export class Notices {
     this.node = node
     this.peers = peers
     this.table = table
+    this.seen = seen
     peers.listen(
       peers.handlers.notice,
-      (data) => decode(tallies, data),
+      (data) => decode(seen.codec, data),
       (all, from) => {
-        const [wallNow, owner] = [node.clock.wallNow(), peers.instanceOf(from)]
-        for (const tally of all) {
-          const keepsBlock = seen.isUnconfirmed(tally.key)
-          const ageMs = ageOf(tally, wallNow)
-          if (tally.isUsedUp || seen.has(tally.key)) seen.record(tally.key, tally, ageMs, owner)
-          const isReset = tally.count <= 0 && !tally.isBlocked
-          if (isReset && peers.otherOwner(tally.key) !== undefined)
-            table.discard?.(tally.key, keepsBlock)
+        for (const tally of all.filter(({ key }) => key !== TIME)) {
+          seen.noticed(tally, peers.instanceOf(from))
+          const isReset = tally.setAt !== undefined || tally.count <= 0
+          if (isReset && table.size > 0 && peers.otherOwner(tally.key) !== undefined)
+            table.discard?.(tally.key, tally.stamp)
         }
       },
     )
@@ -77,7 +78,7 @@ export class Notices {
     return results
   }
 
-  /** Tells processes that have joined since the last call which of our keys are used up. */
+  /** Tells processes that have joined since the last call our logical time, and the used-up keys. */
   async informNewcomers(): Promise<void> {
     const { node, peers, table } = this
     const { remembering } = peers
@@ -88,6 +89,8 @@ export class Notices {
       if (this.informed.size <= MAX_INFORMED) break
       this.informed.delete(oldest)
     }
+    const setAt = this.seen.logicalClock.next(node.clock.now())
+    this.notify(newcomers, [{ ...UNUSED, key: TIME, stamp: setAt, setAt }])
     const keys = [...table.keys()]
     for (let at = 0; at < keys.length && !node.isClosed; at += MAX_BATCH) {
       if (at > 0) await nextTurn(node.clock)
@@ -97,7 +100,7 @@ export class Notices {
         const isNews = standing?.isUsedUp === true && peers.otherOwner(key) === undefined
         return isNews ? [this.tallyOf(key, standing)] : []
       })
-      if (all.length > 0) peers.send(newcomers, peers.handlers.notice, encode(tallies, all))
+      this.notify(newcomers, all)
     }
   }
 
@@ -127,17 +130,21 @@ export class Notices {
   }
 
   private tallyOf(key: string, standing: Standing): Tally {
-    return { key, ageMs: 0, sentAt: this.node.clock.wallNow(), ...standing }
+    const setAt = this.table.setAtOf?.(key)
+    return { ...standing, key, stamp: setAt ?? 0, setAt }
   }
 
   private tell(members: readonly string[], changes: readonly Change[]): void {
-    const { peers, table } = this
     const all = changes.flatMap(([key, isDeleted]): Tally[] => {
       // An entry that has been handed over meanwhile must not look like one that was deleted.
-      const standing = table.standingOf(key) ?? (isDeleted ? UNUSED : undefined)
+      const standing = this.table.standingOf(key) ?? (isDeleted ? UNUSED : undefined)
       return standing === undefined ? [] : [this.tallyOf(key, standing)]
     })
+    this.notify(members, all)
+  }
+
+  private notify(members: readonly string[], all: readonly Tally[]): void {
     if (all.length === 0 || this.node.isClosed) return
-    peers.send(members, peers.handlers.notice, encode(tallies, all))
+    this.peers.send(members, this.peers.handlers.notice, encode(this.seen.codec, all))
   }
 }

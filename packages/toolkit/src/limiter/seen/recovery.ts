@@ -6,7 +6,7 @@ import type { OwnerPeers } from '../owned/peers.ts'
 import { decode, encode } from '../owned/wire.ts'
 import type { LastSeen } from './last-seen.ts'
 import type { Notices } from './notices.ts'
-import { type Tally, tallies } from './tally.ts'
+import type { Tally } from './tally.ts'
 
 const RESTORE_MS = 2_000
 
@@ -40,7 +40,7 @@ export class CountRecovery {
     this.notices = notices
     peers.listen(
       peers.handlers.restore,
-      (data) => decode(tallies, data),
+      (data) => decode(seen.codec, data),
       (all) => {
         for (const tally of all) this.restore(tally)
       },
@@ -52,24 +52,18 @@ export class CountRecovery {
 
   /** Is called before this process counts a key as its owner. */
   restoreHere(key: string): void {
-    const tally = this.seen.tallyFor(key)
-    if (tally === undefined) return
-    this.seen.delete(key)
-    this.restore(tally)
+    const all = this.seen.talliesFor(key)
+    if (all.length > 0) this.seen.delete(key)
+    for (const tally of all) this.restore(tally)
   }
 
   /** Sends what the owner lacks ahead of these takes, which must not wait for `run` to reach them. */
   sendAhead(member: string, owner: string, takes: readonly Keyed[]): void {
-    if (this.isDone) return
     const { peers, seen } = this
-    let lacking: Tally[] | undefined
-    for (const { key } of takes) {
-      const tally = seen.tallyFor(key, owner)
-      if (tally === undefined) continue
-      lacking ??= []
-      lacking.push(tally)
-    }
-    if (lacking) peers.send([member], peers.handlers.restore, encode(tallies, lacking))
+    if (this.isDone && !seen.hasPendingResets) return
+    const lacking = takes.flatMap(({ key }) => seen.talliesFor(key, owner))
+    if (lacking.length > 0)
+      peers.send([member], peers.handlers.restore, encode(seen.codec, lacking))
   }
 
   /** Makes the next `run` check every key, even if the owners stay the same. */
@@ -121,11 +115,11 @@ export class CountRecovery {
     if (this.doneView === undefined) return
     const member = this.peers.otherOwner(key)
     const owner = member === undefined ? undefined : this.peers.instanceOf(member)
-    if (this.seen.tallyFor(key, owner) !== undefined) this.repeat()
+    if (this.seen.talliesFor(key, owner).length > 0) this.repeat()
   }
 
   private restore(tally: Tally): void {
-    if (tally.count <= 0 && !tally.isBlocked) return
+    if (tally.count <= 0 && !tally.isBlocked && tally.setAt === undefined) return
     this.store(tally)
     // Without owners every process counts every key, so each would answer a notice with its own.
     if (tally.isUsedUp && this.peers.owners.length > 0) this.notices.add(tally.key)
@@ -153,11 +147,11 @@ export class CountRecovery {
       const member = peers.otherOwner(key)
       if (member === undefined) this.restoreHere(key)
       else if (peers.remembers(member)) {
-        const tally = seen.tallyFor(key, isLeaving ? undefined : peers.instanceOf(member))
-        if (tally === undefined || (isLeaving && !tally.isUsedUp)) continue
+        const lacking = seen.talliesFor(key, isLeaving ? undefined : peers.instanceOf(member))
+        if (!lacking.some(({ isUsedUp }) => isUsedUp || !isLeaving)) continue
         const all = byOwner.get(member) ?? []
         byOwner.set(member, all)
-        all.push(tally)
+        all.push(...lacking)
       } else if (peers.isEarlierRelease(member)) seen.forgetCount(key)
       else this.repeat()
     }
@@ -167,7 +161,7 @@ export class CountRecovery {
   private async give(member: string, all: readonly Tally[]): Promise<boolean> {
     const { peers } = this
     const owner = peers.instanceOf(member)
-    const data = encode(tallies, all)
+    const data = encode(this.seen.codec, all)
     const answer = await peers.request(member, peers.handlers.restore, data, RESTORE_MS)
     if (answer === undefined) return false
     for (const { key } of all) this.seen.given(key, owner)

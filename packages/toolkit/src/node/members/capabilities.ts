@@ -44,6 +44,10 @@ const CAPABILITIES = {
   limiterRemembers: { entry: 'remembers-limiter' },
   /** As `limiterRemembers`, for NestJS's throttler. */
   throttlingRemembers: { entry: 'remembers-throttling' },
+
+  // Since 0.7.
+  /** It reads takes that their caller has numbered. */
+  limiterNumbers: { entry: 'numbers-limiter' },
 } as const satisfies Record<string, Sign>
 
 export type Capability = keyof typeof CAPABILITIES

@@ -1,0 +1,149 @@
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
+import { Limiters } from '../../src/limiter/limiters.ts'
+import { Deployment } from '../../src/testing/deployment.ts'
+import { hosts } from './hosts.ts'
+
+const LIMIT = 5
+const HOUR_MS = 3_600_000
+const keys = Array.from({ length: 12 }, (_, index) => `client ${index}`)
+
+/** @param hours how far the wall clock of each process is ahead */
+async function start(open, hours = [0, 0, 0], prepare = (_process) => undefined) {
+  const world = new Deployment(1, 0.5)
+  onTestFinished(() => world[Symbol.asyncDispose]())
+  const all = []
+  for (const ahead of hours) {
+    const process = await world.join({}, { wallOffsetMs: ahead * HOUR_MS })
+    prepare(process)
+    all.push(Object.assign(process, { limits: open(process.cluster, LIMIT, HOUR_MS) }))
+  }
+  await world.advance(500)
+  /** The distinct results of a call for every client. */
+  const each = async (call) => [...new Set(await world.during(Promise.all(keys.map(call))))]
+  return { world, all, each }
+}
+
+const flexible = (cluster) => new RateLimiterHearsay({ cluster, points: LIMIT, duration: 3_600 })
+const countAt = (process) => async (key) => (await process.limits.get(key))?.consumedPoints ?? 0
+const calls = {
+  block: (limits, key) => limits.block(key, 3_600),
+  delete: (limits, key) => limits.delete(key),
+  async 'five requests'(limits, key) {
+    for (let left = LIMIT; left > 0; left--) await limits.consume(key)
+  },
+}
+const ORDERS = [
+  ['block', 'delete', 0],
+  ['delete', 'block', LIMIT + 1],
+  ['delete', 'five requests', LIMIT],
+  ['five requests', 'delete', 0],
+]
+const CLOCKS = [
+  [0, 0, 0],
+  [0, 2, -2],
+  [0, -2, 2],
+  [2, 0, 0],
+]
+
+describe.each(CLOCKS)('with clocks that are %i, %i and %i hours ahead', (...hours) => {
+  describe.each(['resumes', 'crashes'])('an owner that stalls and %s', (end) => {
+    it.each(ORDERS)('keeps the order of %s and then %s', async (first, second, count) => {
+      const { world, all, each } = await start(flexible, hours)
+      const [owner, b, c] = all
+      owner.block(900)
+      await each(async (key) => {
+        // The owner will read this link first.
+        await c.limits.get(key)
+        await calls[first](b.limits, key)
+        await calls[second](c.limits, key)
+      })
+      if (end === 'crashes') owner.crash()
+      await world.advance(10_000)
+      expect(await each(countAt(c))).toEqual([count])
+    })
+  })
+
+  it('keeps what was counted alone after a reset, if the owner then crashes', async () => {
+    const { world, all, each } = await start(flexible, hours)
+    await each((key) => all[0].limits.delete(key))
+    all[0].block(900)
+    await each((key) => calls['five requests'](all[1].limits, key))
+    all[0].crash()
+    await world.advance(10_000)
+    expect(await each(countAt(all[2]))).toEqual([LIMIT])
+  })
+
+  it.each(ORDERS)(
+    'repeats a call that is numbered too low: %s, %s',
+    async (first, second, count) => {
+      // Without notices, a process hears the others' numbers only from answers.
+      const { all, each } = await start(flexible, hours, ({ node }) => {
+        node.use(Limiters).peers.send = () => undefined
+      })
+      await each((key) => calls[first](all[1].limits, key))
+      await each((key) => calls[second](all[2].limits, key))
+      expect(await each(countAt(all[0]))).toEqual([count])
+    },
+  )
+})
+
+describe.each(['cluster.limiter', 'express-rate-limit', 'rate-limiter-flexible'])('%s', (name) => {
+  const passing = async (process, key) => {
+    let passed = 0
+    for (let left = LIMIT + 1; left > 0; left--) passed += Number(await process.limits.passes(key))
+    return passed
+  }
+
+  it('counts the requests after a reset in a stall, and none before it', async () => {
+    const { world, all, each } = await start(hosts[name])
+    const [owner, b, c] = all
+    owner.block(1_800)
+    await each(async (key) => {
+      await passing(c, key)
+      await b.limits.reset(key)
+      expect(await c.limits.passes(key)).toBe(true)
+    })
+    await world.advance(5_000)
+    expect(await each((key) => passing(b, key))).toEqual([LIMIT - 1])
+  })
+
+  it.each([3_000, 30_000])(
+    'lets a client in at a process that was cut off for %i ms during its reset',
+    async (cutMs) => {
+      const { world, all, each } = await start(hosts[name])
+      const [, b, c] = all
+      expect(await each((key) => passing(c, key))).toEqual([LIMIT])
+      const heal = world.partition([c])
+      await world.advance(cutMs - 1_500)
+      await each((key) => b.limits.reset(key))
+      await world.advance(1_500)
+      heal()
+      await world.advance(40_000)
+      expect(await each((key) => passing(c, key))).toEqual([LIMIT])
+    },
+  )
+})
+
+it('applies a reset once, although the process that made it crashes with the owner', async () => {
+  const { world, all, each } = await start(flexible, [0, 0, 0, 0])
+  const [owner, b, c, d] = all
+  owner.block(2_000)
+  await each((key) => b.limits.delete(key))
+  await world.advance(1_500)
+  owner.crash()
+  b.crash()
+  await world.advance(10_000)
+  await each((key) => calls['five requests'](c.limits, key))
+  expect(await each(countAt(d))).toEqual([LIMIT])
+})
+
+it('lets a client in as soon as `peek` says so, at a process that has missed the reset', async () => {
+  const open = (cluster) => cluster.limiter('logins', { limit: 1, windowMs: HOUR_MS })
+  const { all, each } = await start(open)
+  const take = async (key) => (await all[2].limits.take(key)).allowed
+  expect([await each(take), await each(take)]).toEqual([[true], [false]])
+  await each((key) => all[1].limits.resetHere(key))
+  expect(await each(async (key) => (await all[2].limits.peek(key)).allowed)).toEqual([true])
+  expect(await each(take)).toEqual([true])
+})
