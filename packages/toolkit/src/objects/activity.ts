@@ -8,6 +8,8 @@ import type { Task, Tasks } from './tasks.ts'
 export interface Watcher {
   readonly timeoutMs: number
   readonly stuckMs: number
+  /** The oldest task has outlasted half of `timeoutMs`. With undefined, that task has ended. */
+  slow(task: Task | undefined): void
   /** The task has outlasted `timeoutMs`, and is the only one of its name that has. */
   stuck(task: Task): void
   /** The task has outlasted `stuckMs`. */
@@ -47,7 +49,7 @@ export class Activity {
 
   end(task: Task): void {
     this.tasks.end(task)
-    this.running.delete(task)
+    if (this.running.delete(task) && task.isSlow) this.watcher.slow(undefined)
   }
 
   /** Runs `open` or `close` in a slice, since thousands are due at once in a deploy. */
@@ -70,7 +72,7 @@ export class Activity {
   /** It checks earlier if a task that begins from now on could be due by then. */
   private checkAt(time: number): void {
     const { clock, watcher } = this
-    const delayMs = Math.min(time - clock.now(), watcher.timeoutMs, watcher.stuckMs)
+    const delayMs = Math.min(time - clock.now(), watcher.timeoutMs / 2, watcher.stuckMs)
     const boundedMs = Math.max(SHORTEST_CHECK_MS, Math.min(delayMs, LONGEST_CHECK_MS))
     // If this thread was blocked, what a task waits for may have come already.
     this.cancelTimer = clock.after(boundedMs, () => clock.defer(() => this.check()))
@@ -86,6 +88,10 @@ export class Activity {
       watcher.giveUp(oldest)
       return
     }
+    const slowAt = oldest.startedAt + watcher.timeoutMs / 2
+    oldest.isSlow = slowAt <= now
+    if (oldest.isSlow) watcher.slow(oldest)
+    else dueAt = Math.min(dueAt, slowAt)
     const stuckNames = new Set<string>()
     for (const task of this.running) {
       if (now < task.startedAt + watcher.timeoutMs) {

@@ -16,6 +16,7 @@ import type { OpenFailures } from './open-failures.ts'
 import { FINISHING, OBJECT, OPENING, type OpenResult, type Origin } from './protocol.ts'
 import type { ListedObject, ObjectCounts } from './stats.ts'
 import type { Task, Tasks } from './tasks.ts'
+import { explainWaits, WAITS, type Wait } from './waits.ts'
 
 /** An object's control over its own life. `open` gets it as its third argument. */
 export interface ObjectLife {
@@ -102,6 +103,7 @@ export class Instance {
     this.activity = new Activity(node, parts.tasks, {
       timeoutMs: definition.timeoutMs,
       stuckMs: definition.stuckMs,
+      slow: (task) => this.listWait(task),
       stuck: (task) => this.reportStuck(task),
       giveUp: (task) => this.giveUp(task),
     })
@@ -289,13 +291,24 @@ export class Instance {
     else void this.release()
   }
 
+  /** In a concurrent object, a task that waits keeps no other call from running. */
+  private listWait(task: Task | undefined): void {
+    if (this.definition.isConcurrent) return
+    const awaited = task && this.parts.tasks.findAwaited?.(task, this.key)
+    const wait: Wait | undefined = task && awaited && { ...awaited, task: this.labelOf(task) }
+    this.node.state.set(WAITS + this.key, wait)
+  }
+
   private reportStuck(task: Task): void {
     const { node, definition } = this
     const { name, timeoutMs, stuckMs } = definition
     const outlook = Number.isFinite(stuckMs)
       ? `The object is given up after ${stuckMs} ms.`
       : 'Give what it waits for a timeout, or set `stuckMs`.'
-    node.logger.warn(`${this.labelOf(task)} has not ended within ${timeoutMs} ms. ${outlook}`)
+    const waits = explainWaits(node, this.key)
+    node.logger.warn(
+      `${this.labelOf(task)} has not ended within ${timeoutMs} ms.${waits} ${outlook}`,
+    )
     if (this.calls === undefined) this.parts.failures.failed(name, this.key)
     this.events.stuck()
   }

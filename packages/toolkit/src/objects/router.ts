@@ -2,6 +2,7 @@ import { backoff, detached } from '@hearsay/memberlist/internal'
 import type { RequestResult } from '@hearsay/memberlist/links'
 import { encodeContent } from '../codec/content.ts'
 import { decodeOne } from '../codec/values.ts'
+import { HearsayError } from '../common/errors.ts'
 import { labelOf } from '../common/ids.ts'
 import { anything } from '../common/shapes.ts'
 import { Condition, sleep } from '../common/timing.ts'
@@ -16,6 +17,7 @@ import { Attempts, type ObjectId, type Placement } from './placement.ts'
 import { type CallRequest, LEAVING, type Origin, objectLimits } from './protocol.ts'
 import type { ObjectCounts } from './stats.ts'
 import type { Task, Tasks } from './tasks.ts'
+import { type Awaited, explainWaits } from './waits.ts'
 
 interface Call {
   readonly number: number
@@ -24,6 +26,7 @@ interface Call {
   readonly form: number
   readonly data: Uint8Array | string
   readonly headers: string | undefined
+  readonly startedAt: number
   readonly deadline: number
   /** It was made by an `open`, call or `close` of an object, or may have been. */
   readonly isNested: boolean
@@ -69,6 +72,8 @@ const ORDER_MS = 1_000
 const LEAVING_POLL_MS = 5
 /** What the first call to an object that is not open takes in addition. */
 const SEARCH_BYTES = 4_096
+/** Thousands of objects can be slow at once, so each looks at only this many calls. */
+const MOST_CANDIDATES = 1_000
 
 /** Takes the calls of this process to wherever their objects live. */
 export class ObjectRouter implements Feature {
@@ -78,6 +83,8 @@ export class ObjectRouter implements Feature {
   private readonly tasks: Tasks
   private readonly canReopen: Parts['canReopen']
   private readonly routes = new Map<string, Route>()
+  /** The nested calls that have no answer yet, with the oldest first. */
+  private readonly nested = new Map<Call, ObjectId>()
   private readonly waits: WaitBudget
   private searches = 0
   private lastNumber = 0
@@ -90,6 +97,7 @@ export class ObjectRouter implements Feature {
     this.tasks = tasks
     this.canReopen = canReopen
     this.waits = new WaitBudget(node)
+    tasks.findAwaited = (task, key) => this.findAwaited(task, key)
     directory.changes.add((key) => {
       const route = this.routes.get(key)
       route?.search?.changed.notify()
@@ -131,6 +139,7 @@ export class ObjectRouter implements Feature {
         form,
         data,
         headers,
+        startedAt: now,
         deadline: now + timeoutMs,
         isNested,
         task,
@@ -139,6 +148,7 @@ export class ObjectRouter implements Feature {
         reject,
       }
       task?.countCall(1, now)
+      if (isNested) this.nested.set(call, object)
       if (method !== undefined) counts.calls++
       if (counts.waiting++ === 0) node.keepAlive.began()
       routes.set(object.key, route)
@@ -163,6 +173,31 @@ export class ObjectRouter implements Feature {
     if (wait !== undefined && wait.callsOfName <= objectLimits.calls && !isFull) return wait
     wait?.end()
     throw tooManyCalls(isFull ? 'objects to open' : labelOf(name, id))
+  }
+
+  /**
+   * For a task that is not tracked, this is the oldest call that began after it. Calls to its own
+   * object do not count then, since they may simply be queued behind it.
+   */
+  private findAwaited(task: Task, ownKey: string): Awaited | undefined {
+    const { isTracked, startedAt } = task
+    // A call that has only just begun is not what has made the task slow.
+    const latest = (startedAt + this.node.clock.now()) / 2
+    let left = MOST_CANDIDATES
+    for (const [call, { key, name, id }] of this.nested) {
+      if (left-- === 0 || call.startedAt > latest) break
+      const mayBeOwn = call.task === undefined && call.startedAt >= startedAt && key !== ownKey
+      if (isTracked ? call.task === task : mayBeOwn) {
+        return { key, label: labelOf(name, id), isCertain: isTracked }
+      }
+    }
+    return undefined
+  }
+
+  private explained(error: HearsayError, { key }: ObjectId): HearsayError {
+    const waits = error.code === 'ERR_TIMEOUT' ? explainWaits(this.node, key) : ''
+    if (waits === '') return error
+    return new HearsayError(error.code, error.message + waits, undefined, error.mayHaveRun)
   }
 
   private encode(
@@ -212,7 +247,10 @@ export class ObjectRouter implements Feature {
         this.wait(route, call)
         return
       }
-      if (outcome !== 'value') call.reject(callError(route.object, call.method, entry, answer))
+      if (outcome !== 'value')
+        call.reject(
+          this.explained(callError(route.object, call.method, entry, answer), route.object),
+        )
       else call.resolve(call.method === undefined ? entry : decodeOne(answer))
       this.ended(route, call)
     }
@@ -229,7 +267,11 @@ export class ObjectRouter implements Feature {
     const { search } = route
     const timeOut = (): void => {
       if (search.waiting.has(call))
-        this.reject(route, call, notOpened(route.object, search.attempts))
+        this.reject(
+          route,
+          call,
+          this.explained(notOpened(route.object, search.attempts), route.object),
+        )
     }
     search.waiting.add(call)
     call.wait.limit(Math.max(0, call.deadline - clock.now()), timeOut)
@@ -297,6 +339,7 @@ export class ObjectRouter implements Feature {
 
   private ended(route: Route, call: Call): void {
     call.wait.end()
+    if (call.isNested) this.nested.delete(call)
     call.task?.countCall(-1, this.node.clock.now())
     this.forgetIfUnused(route)
     if (--this.counts.waiting > 0) return

@@ -2,6 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import type { ClusterNode } from '../node/node.ts'
 import type { Clock } from '../runtime/runtime.ts'
 import type { Origin } from './protocol.ts'
+import type { Awaited } from './waits.ts'
 
 const storage = new AsyncLocalStorage<Task>()
 
@@ -13,6 +14,8 @@ export class Task {
   readonly origin: Origin | undefined
   isRunning = true
   isStuck = false
+  /** It has outlasted half of `timeoutMs`. */
+  isSlow = false
   /** Its calls of objects that have no answer yet, and when that number last changed. */
   private unanswered = 0
   private changedAt = 0
@@ -47,6 +50,8 @@ export class Tasks {
   isTracking = false
   /** Until then, any code may belong to a task that is not tracked. */
   guessUntil = Number.POSITIVE_INFINITY
+  /** Finds what a task of the object with this key waits for. The router sets it. */
+  findAwaited: ((task: Task, key: string) => Awaited | undefined) | undefined
   private readonly clock: Clock
   private untracked = 0
 
