@@ -281,8 +281,7 @@ describe('the source of a stream', () => {
 
 describe('the limits of streams', () => {
   it.each([
-    ['a chunk', ['x'.repeat(streamLimits.chunkBytes)], 0, 'ERR_TOO_LARGE'],
-    ['a stream', Array(9).fill(new Uint8Array(1_000_000)), 8, 'ERR_TOO_LARGE'],
+    ['a chunk', [new Uint8Array(streamLimits.chunkBytes + 1)], 0, 'ERR_TOO_LARGE'],
     ['what is no data', ['x', () => 1], 1, 'ERR_DATA'],
   ])('abort the producer for %s', async (_, chunks, count, code) => {
     const { all } = await deploy(1)
@@ -375,5 +374,14 @@ describe('the limits of streams', () => {
     expect(await all[0].cluster.streams('other').read('__proto__')).toBeUndefined()
     await all[0].stop()
     expect(await codeOf(streams.read('chat'))).toBe('ERR_CLOSED')
+  })
+})
+
+describe('chunks', () => {
+  it('carry numbers that are not finite', async () => {
+    const { all } = await deploy(2)
+    const chunks = [Number.NaN, { mean: Number.NaN, range: [-Infinity, Infinity], text: '\0fNaN' }]
+    await answers(all[0]).start('chat', () => chunks)
+    expect((await readAll(all[1], 'chat')).data).toEqual(chunks)
   })
 })

@@ -10,7 +10,8 @@ import { HearsayError } from '../common/errors.ts'
 //   1  one Uint8Array
 //   2  JSON text | count uint | so many bytes, each with its length. What JSON lacks stands in the text
 //      as a string: "\0" and a number for these bytes, "\0d" and the milliseconds for a Date, "\0n" and
-//      the digits for a bigint. A string of the application that begins with \0 gets one more.
+//      the digits for a bigint, "\0f" and the name of a number that is not finite (releases up to 0.6
+//      read that as undefined). A string of the application that begins with \0 gets one more.
 //   3  `count` Uint8Arrays, each with its length
 //   4  a JSON array of `count` values, marked as in form 2, but without bytes
 //
@@ -37,18 +38,21 @@ const HIDDEN = 'is an iterator, or an instance without public fields or toJSON'
 /** JSON would turn these into empty objects. */
 const emptied = [Map, Set, WeakMap, WeakSet, Promise, RegExp, Error, ArrayBuffer]
 
-/** @throws HearsayError ERR_DATA: the value cannot be sent. The message says what, and where. */
-export function encodeValue(value: unknown): Encoded {
-  const piece = encodePiece(value)
+/**
+ * @param anyNumber whether NaN and the infinities are sent, and not refused
+ * @throws HearsayError ERR_DATA: the value cannot be sent. The message says what, and where.
+ */
+export function encodeValue(value: unknown, anyNumber = false): Encoded {
+  const piece = encodePiece(value, anyNumber)
   if (piece.form === BYTES) return { form: BYTES, data: copyOf(piece.data) }
   return piece.form === MARKED_VALUES ? withAttachments(piece.text, []) : piece
 }
 
 /** @throws HearsayError ERR_DATA */
-export function encodePiece(value: unknown): Piece {
+export function encodePiece(value: unknown, anyNumber = false): Piece {
   if (value instanceof Uint8Array) return { form: BYTES, data: value }
-  if (isPlain(value)) return { form: JSON_VALUES, text: textOf(value) }
-  const marks: Marks = { attached: [], count: 0 }
+  if (isPlain(value, anyNumber)) return { form: JSON_VALUES, text: textOf(value) }
+  const marks: Marks = { attached: [], count: 0, anyNumber }
   const text = textOf(value, marks)
   const { attached, count } = marks
   if (count === 0) return { form: JSON_VALUES, text }
@@ -172,27 +176,31 @@ function unmark(text: string, attached: readonly Uint8Array[]): unknown {
   const rest = text.slice(2)
   if (text[1] === MARK) return text.slice(1)
   if (text[1] === 'd') return new Date(rest === '' ? Number.NaN : Number(rest))
+  if (text[1] === 'f') return Number(rest)
   if (text[1] === 'n') return /^-?\d+$/.test(rest) ? BigInt(rest) : undefined
   return attached[Number(text.slice(1))]
 }
 
 /** Whether plain JSON is known to preserve the value. Cheaper than a replacer for `JSON.stringify`. */
-function isPlain(value: unknown): boolean {
+function isPlain(value: unknown, anyNumber: boolean): boolean {
   try {
-    return isPlainAt(value, 0, undefined)
+    return isPlainAt(value, 0, anyNumber)
   } catch {
     // Once more, to say where the reason is.
-    return isPlainAt(value, 0, [])
+    return isPlainAt(value, 0, anyNumber, [])
   }
 }
 
 /** @param path the keys that lead to the value; undefined: nobody needs them yet */
-function isPlainAt(value: unknown, depth: number, path: string[] | undefined): boolean {
+function isPlainAt(value: unknown, depth: number, anyNumber: boolean, path?: string[]): boolean {
   if (typeof value === 'string') return !isMarked(value)
   if (typeof value === 'bigint') return false
   if (typeof value === 'function' || typeof value === 'symbol') throw notData(value, path)
   // JSON would turn these into null.
-  if (typeof value === 'number' && !Number.isFinite(value)) throw notData(value, path)
+  if (isNotFinite(value)) {
+    if (anyNumber) return false
+    throw notData(value, path)
+  }
   if (typeof value !== 'object' || value === null) return true
   if (depth > MAX_DEPTH) throw notData(value, path)
   if (!isOrdinary(value)) {
@@ -205,7 +213,7 @@ function isPlainAt(value: unknown, depth: number, path: string[] | undefined): b
   if (hasToJson(value)) return false
   let plain = true
   if (Array.isArray(value) && path === undefined) {
-    for (const each of value) if (!isPlainAt(each, depth + 1, path)) plain = false
+    for (const each of value) if (!isPlainAt(each, depth + 1, anyNumber, path)) plain = false
     return plain
   }
   let isEmpty = true
@@ -213,7 +221,7 @@ function isPlainAt(value: unknown, depth: number, path: string[] | undefined): b
     isEmpty = false
     path?.push(key)
     const each: unknown = (value as Record<string, unknown>)[key]
-    if (!isPlainAt(each, depth + 1, path)) plain = false
+    if (!isPlainAt(each, depth + 1, anyNumber, path)) plain = false
     path?.pop()
   }
   if ((isEmpty || !isOrdinary(value)) && hidesContent(value)) throw notData(value, path, HIDDEN)
@@ -247,12 +255,13 @@ function isOrdinary(value: object): boolean {
 interface Marks {
   readonly attached: Uint8Array[]
   count: number
+  readonly anyNumber: boolean
 }
 
 /** A copy in which JSON can hold everything. Like JSON, it calls `toJSON` once for each key. */
 function mark(given: unknown, key: string | number, marks: Marks): unknown {
   const value = hasToJson(given) && !isBeyondJson(given) ? given.toJSON(String(key)) : given
-  if (isBeyondJson(value)) {
+  if (isBeyondJson(value) || (marks.anyNumber && isNotFinite(value))) {
     marks.count++
     return MARK + markOf(value, marks.attached)
   }
@@ -274,8 +283,16 @@ function isBeyondJson(value: unknown): value is string | bigint | Date | Uint8Ar
   return typeof value === 'bigint' || value instanceof Date || value instanceof Uint8Array
 }
 
-function markOf(value: string | bigint | Date | Uint8Array, attached: Uint8Array[]): string {
+function isNotFinite(value: unknown): value is number {
+  return typeof value === 'number' && !Number.isFinite(value)
+}
+
+function markOf(
+  value: string | number | bigint | Date | Uint8Array,
+  attached: Uint8Array[],
+): string {
   if (typeof value === 'string') return value
+  if (typeof value === 'number') return `f${value}`
   if (typeof value === 'bigint') return `n${value}`
   if (value instanceof Uint8Array) return `${attached.push(value) - 1}`
   const time = value.getTime()

@@ -1,6 +1,18 @@
 import { within } from '../common/timing.ts'
 import type { ClusterNode } from '../node/node.ts'
-import { ADOPT, type Transfer } from './protocol.ts'
+import type { Asking } from '../node/requests/requests.ts'
+import {
+  ADOPT,
+  type Chunk,
+  COPY,
+  type End,
+  isPage,
+  memoryOf,
+  type Offer,
+  PULL,
+  streamLimits,
+  type Transfer,
+} from './protocol.ts'
 import type { StreamLog } from './stream-log.ts'
 
 interface Held {
@@ -12,6 +24,7 @@ interface Held {
 const TRANSFERS_AT_ONCE = 32
 /** The time after the deadline in which the streams that it has cut short can move. */
 const LAST_TRANSFERS_MS = 1_000
+const COPY_MS = 10_000
 
 /** Moves each stream to another process once it is finished. Producers get until the deadline. */
 export async function handOverStreams(
@@ -52,14 +65,41 @@ export async function handOverStreams(
 
 /** A process of an older release has no handler, and a full one refuses. Then the next is asked. */
 async function move(node: ClusterNode, log: StreamLog): Promise<void> {
-  const { key, generation, chunks, end } = log
+  const { key, generation, chunks, end, memoryBytes } = log
   for (const member of takersOf(node)) {
     const keepMs = log.expiresAt - node.clock.now()
     if (keepMs <= 0 || log.isHandedOver || node.isClosed) return
     const transfer: Transfer = { key, generation, chunks, end, keepMs }
-    const answer = await node.requests.request(member, ADOPT, transfer).catch(() => false)
-    if (answer === true) log.isHandedOver = true
+    const offer: Offer = { key, generation, keepMs, memoryBytes }
+    const asking =
+      log.bytes <= streamLimits.smallStreamBytes
+        ? node.requests.request(member, ADOPT, transfer)
+        : node.requests.request(member, COPY, offer, { timeoutMs: COPY_MS })
+    if ((await asking.catch(() => false)) === true) log.isHandedOver = true
   }
+}
+
+/** Gives up when the sender does, or if the stream takes more memory than it has announced. */
+export async function pullAll(
+  node: ClusterNode,
+  { key, generation, memoryBytes }: Offer,
+  asking: Asking,
+): Promise<{ chunks: Chunk[]; end: End } | undefined> {
+  const chunks: Chunk[] = []
+  for (let bytes = 0; bytes <= memoryBytes && asking.isGone !== true; ) {
+    const page = await node.requests.request(asking.from, PULL, {
+      key,
+      generation,
+      from: chunks.length,
+    })
+    if (!isPage(page)) break
+    for (const chunk of page.chunks) {
+      chunks.push(chunk)
+      bytes += memoryOf(chunk)
+    }
+    if (page.end !== undefined) return { chunks, end: page.end }
+  }
+  return undefined
 }
 
 function takersOf(node: ClusterNode): string[] {

@@ -13,6 +13,7 @@
 
 import { Buffer } from 'node:buffer'
 import { inspect } from 'node:util'
+import { linkLimits } from '@hearsay/memberlist/links'
 import { decodeOne, encodeValue } from '../codec/values.ts'
 import { type ErrorCode, errorCodes, HearsayError } from '../common/errors.ts'
 import { amount, fields, integer, optional, text, where } from '../common/shapes.ts'
@@ -24,17 +25,23 @@ export const PULL = 'hearsay:stream-pull'
 export const CANCEL = 'hearsay:stream-cancel'
 export const REPLACE = 'hearsay:stream-replace'
 export const ADOPT = 'hearsay:stream-adopt'
+export const COPY = 'hearsay:stream-copy'
 export const STREAM = 'stream:'
 
 export const POLL_MS = 2_000
 export const PAGE_BYTES = 256 * 1024
+/** A longer chunk is kept as bytes, which need no escaping, and gets a page to itself. */
+export const LARGE_CHUNK_BYTES = 1024 * 1024
 
 export const streamLimits = {
-  chunkBytes: 1024 * 1024,
+  /** It leaves room for the page around the chunk. */
+  chunkBytes: linkLimits.requestBytes - 1024,
   /** What a chunk costs besides its data. */
   chunkOverheadBytes: 64,
-  /** A stream moves in one request, in which escaping can double its size. */
-  streamBytes: 8 * 1024 * 1024,
+  /** Every heap allows a stream of this size. It moves in one request, in which escaping can double it. */
+  smallStreamBytes: 8 * 1024 * 1024,
+  /** The memory that a larger stream may take, if that is at most half of the share. */
+  streamBytes: 64 * 1024 * 1024,
   streams: 10_000,
   /**
    * Calls and readers that wait for an answer. They must leave room on the links for other requests.
@@ -80,6 +87,12 @@ export interface Transfer extends StreamId, Page {
   readonly keepMs: number
 }
 
+/** Asks a successor to pull a stream that is too large for one request. Releases up to 0.6 cannot. */
+export interface Offer extends StreamId {
+  readonly keepMs: number
+  readonly memoryBytes: number
+}
+
 const BINARY_CHUNK_BYTES = 320
 const TIME_DIGITS = 9
 const GENERATION = /^[0-9a-z]{17}$/
@@ -117,8 +130,11 @@ export function parseCursor(text: unknown): Cursor | undefined {
 
 /** @throws HearsayError ERR_DATA */
 export function encodeChunk(value: unknown): Chunk {
-  const encoded = encodeValue(value)
-  return 'text' in encoded ? encoded.text : [encoded.form, encoded.data]
+  // A refusal would end the whole stream, and its producer often only passes on what others computed.
+  const encoded = encodeValue(value, true)
+  if (!('text' in encoded)) return [encoded.form, encoded.data]
+  const { form, text } = encoded
+  return text.length <= LARGE_CHUNK_BYTES ? text : [form, Buffer.from(`[${text}]`)]
 }
 
 export function decodeChunk(chunk: Chunk): unknown {
@@ -139,6 +155,7 @@ export function memoryOf(chunk: Chunk): number {
 
 const streamId = { key: text, generation: isGeneration }
 export const isStreamId = fields<StreamId>(streamId)
+export const isOffer = fields<Offer>({ ...streamId, keepMs: amount, memoryBytes: amount })
 export const isPull = fields<Pull>({
   ...streamId,
   from: where(integer, amount),

@@ -4,6 +4,7 @@ import type { Clock } from '../runtime/runtime.ts'
 import {
   type Chunk,
   type End,
+  LARGE_CHUNK_BYTES,
   memoryOf,
   PAGE_BYTES,
   type Page,
@@ -72,7 +73,13 @@ export class StreamLog implements StreamId {
     const pageBytes = maxBytes > 0 ? Math.min(maxBytes, PAGE_BYTES) : PAGE_BYTES
     const last = Math.min(chunks.length, from + PAGE_CHUNKS)
     let to = from
-    for (let bytes = 0; to < last && bytes < pageBytes; to++) bytes += sizeOf(chunks[to])
+    for (let bytes = 0; to < last && bytes < pageBytes; to++) {
+      const size = sizeOf(chunks[to])
+      // Other chunks or the stack of an error could make the response too large.
+      if (size > LARGE_CHUNK_BYTES && to === from) return { chunks: [chunks[to]] }
+      if (size > LARGE_CHUNK_BYTES) break
+      bytes += size
+    }
     const isCurrent = to >= chunks.length
     return { chunks: chunks.slice(from, to), end: isCurrent ? this.end : undefined, isCurrent }
   }

@@ -3,20 +3,24 @@ import { text } from '../common/shapes.ts'
 import type { Feature } from '../node/feature.ts'
 import type { Share } from '../node/load/memory.ts'
 import type { ClusterNode } from '../node/node.ts'
+import type { Asking } from '../node/requests/requests.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
-import { handOverStreams } from './handover.ts'
+import { handOverStreams, pullAll } from './handover.ts'
 import {
   ADOPT,
   CANCEL,
   type Chunk,
+  COPY,
   type End,
   FIND,
   generationAfter,
   isGeneration,
+  isOffer,
   isPull,
   isStreamId,
   isTransfer,
   memoryOf,
+  type Offer,
   PULL,
   REPLACE,
   STREAM,
@@ -62,6 +66,7 @@ export class StreamStore implements Feature {
     })
     requests.handle(REPLACE, isStreamId, ({ key, generation }) => this.dropBefore(key, generation))
     requests.handle(ADOPT, isTransfer, (transfer) => this.adopt(transfer))
+    requests.handle(COPY, isOffer, (offer, asking) => this.copy(offer, asking))
     state.watch(STREAM, isGeneration, (_, id, generation) =>
       this.dropBefore(id.slice(STREAM.length), generation),
     )
@@ -95,16 +100,20 @@ export class StreamStore implements Feature {
 
   /** @throws HearsayError ERR_TOO_LARGE, ERR_OVERLOAD */
   append(log: StreamLog, chunk: Chunk): void {
-    const { chunkBytes, streamBytes, chunkOverheadBytes } = streamLimits
+    const { smallStreamBytes, chunkOverheadBytes } = streamLimits
+    const chunkBytes = Math.min(streamLimits.chunkBytes, this.node.pubsub.messageBytes)
+    const streamBytes = Math.min(streamLimits.streamBytes, Math.floor(this.share.maxBytes / 2))
     const size = sizeOf(chunk)
-    const bytes = size + chunkOverheadBytes
+    const memoryBytes = memoryOf(chunk)
     if (size > chunkBytes) {
       throw new HearsayError('ERR_TOO_LARGE', `A chunk may have ${chunkBytes} bytes, not ${size}.`)
     }
-    if (log.bytes + bytes > streamBytes) {
-      throw new HearsayError('ERR_TOO_LARGE', `A stream may have ${streamBytes} bytes.`)
+    const isSmall = log.bytes + size + chunkOverheadBytes <= smallStreamBytes
+    if (!isSmall && log.memoryBytes + memoryBytes > streamBytes) {
+      const most = Math.max(smallStreamBytes, streamBytes)
+      throw new HearsayError('ERR_TOO_LARGE', `A stream may have ${most} bytes.`)
     }
-    if (!this.share.reserve(memoryOf(chunk))) {
+    if (!this.share.reserve(memoryBytes)) {
       const message = `The streams of a process may have ${this.share.maxBytes} bytes. Lower \`keepMs\`.`
       throw new HearsayError('ERR_OVERLOAD', message)
     }
@@ -193,6 +202,14 @@ export class StreamStore implements Feature {
     this.add(log)
     this.keep(log, end)
     return true
+  }
+
+  private async copy(offer: Offer, asking: Asking): Promise<boolean> {
+    const { node, share } = this
+    if (node.phase === 'leaving' || !this.hasRoom(offer.key, offer.memoryBytes)) return false
+    share.add(offer.memoryBytes)
+    const page = await pullAll(node, offer, asking).finally(() => share.release(offer.memoryBytes))
+    return page !== undefined && this.adopt({ ...offer, ...page })
   }
 
   private dropBefore(key: string, generation = ''): void {

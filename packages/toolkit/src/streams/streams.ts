@@ -29,6 +29,15 @@ export type Producer<Data> = (context: {
   readonly signal: AbortSignal
 }) => AsyncIterable<Data> | Iterable<Data> | PromiseLike<AsyncIterable<Data> | Iterable<Data>>
 
+/** A producer of a web stream. Its type is iterable only if `lib` has `dom.asynciterable`. */
+type WebProducer<Data> = (context: {
+  readonly signal: AbortSignal
+}) => WebStream<Data> | PromiseLike<WebStream<Data>>
+
+interface WebStream<Data> {
+  getReader(): { read(): Promise<{ done: false; value: Data } | { done: true }> }
+}
+
 /** Streams by id, which every process can read from any position. `cluster.streams` returns it. */
 export interface Streams<Data> {
   /**
@@ -36,7 +45,7 @@ export interface Streams<Data> {
    * an earlier stream of this id.
    * @throws HearsayError ERR_NAME, ERR_OVERLOAD, ERR_CLOSED
    */
-  start(id: string, produce: Producer<Data>): Promise<void>
+  start(id: string, produce: Producer<Data> | WebProducer<Data>): Promise<void>
   /**
    * Gives the chunks so far and those to come, or undefined if the stream is unknown or has expired.
    * The loop throws unless the producer reached its end.
@@ -82,7 +91,7 @@ export class NamedStreams<Data> implements Streams<Data> {
     this.client = client
   }
 
-  start(id: string, produce: Producer<Data>): Promise<void> {
+  start(id: string, produce: Producer<Data> | WebProducer<Data>): Promise<void> {
     return this.call('start', id, (wanted, headers) => {
       checkFunction(produce, 'A producer')
       return this.client.admit(wanted, () => this.replace(wanted, produce, headers))
@@ -138,7 +147,7 @@ export class NamedStreams<Data> implements Streams<Data> {
 
   private async replace(
     { key, label }: Wanted,
-    produce: Producer<Data>,
+    produce: Producer<Data> | WebProducer<Data>,
     headers: TraceHeaders,
   ): Promise<void> {
     const { node, client } = this
@@ -158,7 +167,7 @@ export class NamedStreams<Data> implements Streams<Data> {
   private async run(
     log: StreamLog,
     label: string,
-    produce: Producer<Data>,
+    produce: Producer<Data> | WebProducer<Data>,
     headers: TraceHeaders,
   ): Promise<void> {
     const { name: member } = this.node.self
@@ -170,7 +179,11 @@ export class NamedStreams<Data> implements Streams<Data> {
     }
   }
 
-  private async consume(log: StreamLog, label: string, produce: Producer<Data>): Promise<void> {
+  private async consume(
+    log: StreamLog,
+    label: string,
+    produce: Producer<Data> | WebProducer<Data>,
+  ): Promise<void> {
     const { slices } = this.node
     const { signal } = log
     const source = await slices.call(() => produce({ signal }))

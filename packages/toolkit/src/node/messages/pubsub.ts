@@ -36,7 +36,7 @@ export class PubSub {
   private links: LinkNode | undefined
   private readonly shares: Memory['shares']
   /** The size of the largest message that this process sends or takes. */
-  private readonly messageBytes: number
+  readonly messageBytes: number
   private self = ''
 
   constructor({ clock, slices, memory }: WaitParts, keepAlive: KeepAlive, logger: Logger) {

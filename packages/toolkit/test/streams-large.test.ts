@@ -1,0 +1,86 @@
+import { describe, expect, it } from 'vitest'
+import { anything } from '../src/common/shapes.ts'
+import { COPY, streamLimits } from '../src/streams/protocol.ts'
+import { deploy } from './leases/support.ts'
+
+const MIB = 2 ** 20
+const answers = ({ cluster }) => cluster.streams('answers')
+const bytesAt = ({ cluster }) => cluster.stats().streams.bytes
+/** It is too large to move in one request. */
+const large = ['x', new Uint8Array(9 * MIB), 'yz']
+
+/** The length of each chunk, and then the code of the error, if there is one. */
+async function lengths(process) {
+  const seen = []
+  try {
+    for await (const { data } of await answers(process).read('chat')) seen.push(data.length)
+  } catch (error) {
+    seen.push(error.code)
+  }
+  return seen
+}
+
+async function join(...heapsMib: number[]) {
+  const { world } = await deploy(0)
+  const all = []
+  for (const each of heapsMib) all.push(await world.join({}, { heapBytes: each * MIB }))
+  await world.advance(3_000)
+  return { world, all }
+}
+
+describe('a large stream', () => {
+  it('has chunks up to the limit, whatever surrounds them and however they are escaped', async () => {
+    const { all } = await join(4_096, 4_096)
+    const { chunkBytes } = streamLimits
+    const quotes = '"'.repeat(chunkBytes / 2 - 2)
+    await answers(all[0]).start('chat', function* () {
+      yield* ['x'.repeat(5_000), quotes, new Uint8Array(chunkBytes)]
+      throw new Error('long'.repeat(2_000))
+    })
+    const expected = [5_000, quotes.length, chunkBytes, 'ERR_HANDLER']
+    expect(await lengths(all[1])).toEqual(expected)
+    await all[0].stop()
+    expect([await lengths(all[1]), all[1].cluster.stats().streams.count]).toEqual([expected, 1])
+  })
+
+  it.each([
+    ['a chunk beyond the limit', 4_096, [streamLimits.chunkBytes + 1], 0],
+    ['a chunk beyond a sixteenth of the heap', 64, [4 * MIB, 4 * MIB + 1], 1],
+    ['more than 64 MiB', 4_096, Array(5).fill(13 * MIB), 4],
+    ['more than a sixteenth of the heap', 256, Array(4).fill(5 * MIB), 3],
+    ['more than 8 MiB in a small heap', 96, Array(9).fill(1_000_000), 8],
+  ])('ends with %s, and leaves room for others', async (_, heapMib, sizes, count) => {
+    const { all } = await join(heapMib)
+    await answers(all[0]).start('chat', () => sizes.map((size) => new Uint8Array(size)))
+    expect(await lengths(all[0])).toEqual([...sizes.slice(0, count), 'ERR_TOO_LARGE'])
+    await answers(all[0]).start('other', () => ['x'])
+  })
+
+  it('moves past a process that is too small, and one of an older release', async () => {
+    const { all } = await join(4_096, 4_096, 64, 4_096)
+    all[3].node.requests.handle(COPY, anything, () => 0)()
+    await answers(all[0]).start('chat', () => large)
+    await lengths(all[0])
+    const bytes = bytesAt(all[0])
+    await all[0].stop()
+    expect([all.slice(1).map(bytesAt), all[0].warnings]).toEqual([[bytes, 0, 0], []])
+    expect(await lengths(all[2])).toEqual([1, 9 * MIB, 2])
+  })
+
+  it('ends with a warning if nobody can take it', async () => {
+    const { all } = await join(4_096, 64)
+    await answers(all[0]).start('chat', () => large)
+    await all[0].stop()
+    expect(all[0].warnings).toEqual([expect.stringContaining('no other took them')])
+  })
+
+  it('leaves nothing behind if its process crashes while it moves', async () => {
+    const { world, all } = await join(4_096, 4_096)
+    await answers(all[0]).start('chat', () => large)
+    void all[0].stop()
+    while (bytesAt(all[1]) === 0) await world.advance(0.1)
+    all[0].crash()
+    await world.advance(10_000)
+    expect(all[1].cluster.stats().streams).toMatchObject({ count: 0, bytes: 0 })
+  })
+})
