@@ -32,10 +32,12 @@ export const POLL_MS = 2_000
 export const PAGE_BYTES = 256 * 1024
 /** A longer chunk is kept as bytes, which need no escaping, and gets a page to itself. */
 export const LARGE_CHUNK_BYTES = 1024 * 1024
+/** The room that a response needs for the page around its only chunk. */
+const ENVELOPE_BYTES = 1024
 
 export const streamLimits = {
-  /** It leaves room for the page around the chunk. */
-  chunkBytes: linkLimits.requestBytes - 1024,
+  chunkBytes: linkLimits.requestBytes - ENVELOPE_BYTES,
+  envelopeBytes: ENVELOPE_BYTES,
   /** What a chunk costs besides its data. */
   chunkOverheadBytes: 64,
   /** Every heap allows a stream of this size. It moves in one request, in which escaping can double it. */
