@@ -1,7 +1,11 @@
 // The HTTP routes. They get the cluster as a parameter, so that a test can pass a virtual one.
 import { readFileSync } from 'node:fs'
 import rateLimit from '@fastify/rate-limit'
-import Fastify, { type FastifyError, type FastifyInstance } from 'fastify'
+import Fastify, {
+  type FastifyError,
+  type FastifyInstance,
+  type RouteShorthandOptions,
+} from 'fastify'
 import type { Cluster } from 'hearsay'
 import { FastifyStore } from 'hearsay/rate-limit'
 import type { Accounts } from './database.ts'
@@ -21,26 +25,44 @@ interface Login {
 
 const page = readFileSync(new URL('page.html', import.meta.url), 'utf8')
 
-/** Each address gets five tries at such a route, whichever replicas they reach. */
-const limited = {
-  config: { rateLimit: { max: 5, timeWindow: '15 minutes' } },
+const NAME_RULE = 'Enter a name of up to 32 letters, digits, spaces, hyphens or apostrophes.'
+const PASSWORD_RULE = 'Enter a password of 8 to 200 characters.'
+
+/** Each address gets five tries at such a route, whichever replicas they reach. A typo is no try. */
+const limited: RouteShorthandOptions = {
+  config: { rateLimit: { max: 5, timeWindow: '15 minutes', hook: 'preHandler' } },
   schema: {
     body: {
       type: 'object',
       required: ['name', 'password'],
       properties: {
-        name: { type: 'string', pattern: '^[a-z0-9-]{1,32}$' },
+        name: { type: 'string', maxLength: 32, pattern: "^ *[\\p{L}\\d][\\p{L}\\p{M}\\d '’-]*$" },
         password: { type: 'string', minLength: 8, maxLength: 200 },
       },
     },
   },
+  schemaErrorFormatter: ([{ instancePath, params }]) => {
+    const isOfPassword = instancePath === '/password' || params['missingProperty'] === 'password'
+    return new Error(isOfPassword ? PASSWORD_RULE : NAME_RULE)
+  },
 }
+
+/** "Ann" and "ann " are the same user. */
+const userNamed = (name: string): string =>
+  name.trim().replace(/ +/g, ' ').toLowerCase().normalize()
 
 export async function createApp(parts: Parts): Promise<FastifyInstance> {
   const { cluster, accounts, sessions, logger = false } = parts
   // Only the load balancer, which is the first hop, may say what a client's address is.
   const app = Fastify({ logger, trustProxy: (_address, hop) => hop === 0 })
-  await app.register(rateLimit, { global: false, store: FastifyStore.with({ cluster }) })
+  await app.register(rateLimit, {
+    global: false,
+    store: FastifyStore.with({ cluster }),
+    errorResponseBuilder: (_request, { after }) => ({
+      statusCode: 429,
+      message: `That was too many tries. Try again in ${after}.`,
+    }),
+  })
 
   app.setErrorHandler<FastifyError>((error, request, reply) => {
     const { statusCode = 500, message } = error
@@ -57,16 +79,18 @@ export async function createApp(parts: Parts): Promise<FastifyInstance> {
     return reply.code(ready ? 200 : 503).send({ status })
   })
 
-  app.post<Login>('/users', limited, async ({ body: { name, password } }, reply) => {
-    const isNew = await accounts.addUser(name, await hashPassword(password))
-    if (!isNew) return reply.code(409).send({ message: 'That name is taken.' })
-    return reply.code(201).send({ token: sessions.open(name) })
+  app.post<Login>('/users', limited, async ({ body }, reply) => {
+    const name = userNamed(body.name)
+    const isNew = await accounts.addUser(name, await hashPassword(body.password))
+    if (!isNew) return reply.code(409).send({ message: 'That name is taken. Choose another.' })
+    return reply.code(201).send({ name, token: sessions.open(name) })
   })
 
-  app.post<Login>('/login', limited, async ({ body: { name, password } }, reply) => {
+  app.post<Login>('/login', limited, async ({ body }, reply) => {
+    const name = userNamed(body.name)
     const hash = await accounts.passwordHashOf(name)
-    if (hash !== undefined && (await isPassword(password, hash))) {
-      return { token: sessions.open(name) }
+    if (hash !== undefined && (await isPassword(body.password, hash))) {
+      return { name, token: sessions.open(name) }
     }
     return reply.code(401).send({ message: 'The name or the password is wrong.' })
   })

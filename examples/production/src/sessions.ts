@@ -10,17 +10,21 @@ export class Sessions {
     this.secret = secret
   }
 
-  /** Returns a token. The name must have no dot. */
+  /** Returns a token that fits into an HTTP header. The name must have no dot. */
   open(user: string, endsAt = Date.now() + SESSION_MS): string {
-    const claims = `${user}.${endsAt}`
-    return `${claims}.${createHmac('sha256', this.secret).update(claims).digest('base64url')}`
+    const claims = `${encodeURIComponent(user)}.${endsAt}`
+    return `${claims}.${this.sign(claims)}`
   }
 
   userOf(token: unknown): string | undefined {
     if (typeof token !== 'string') return undefined
-    const [user, endsAt] = token.split('.')
-    const [given, expected] = [Buffer.from(token), Buffer.from(this.open(user, Number(endsAt)))]
+    const [user, endsAt, signature = ''] = token.split('.')
+    const [given, expected] = [Buffer.from(signature), Buffer.from(this.sign(`${user}.${endsAt}`))]
     const isSigned = given.length === expected.length && timingSafeEqual(given, expected)
-    return isSigned && Number(endsAt) > Date.now() ? user : undefined
+    return isSigned && Number(endsAt) > Date.now() ? decodeURIComponent(user) : undefined
+  }
+
+  private sign(claims: string): string {
+    return createHmac('sha256', this.secret).update(claims).digest('base64url')
   }
 }

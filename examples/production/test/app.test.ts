@@ -16,7 +16,7 @@ async function startReplicas(t: TestContext) {
   const gifts: string[] = []
   let credits = 2
   const accounts: Accounts = {
-    addUser: () => Promise.resolve(false),
+    addUser: (name) => Promise.resolve(name !== 'bob'),
     passwordHashOf: () => Promise.resolve(undefined),
     balanceOf: (_user, id) => Promise.resolve({ credits, hasGift: gifts.includes(id) }),
     async addGift(_lease, { id, creditsLeft }) {
@@ -52,6 +52,24 @@ await test('a client gets five logins in all, and stays blocked after a crash', 
   network.crash(replicas[0].cluster)
   await network.advance(10_000)
   for (const { app } of replicas.slice(1)) assert.equal(await logIn(app), 429)
+})
+
+await test('signing up takes everyday names, and explains a refusal in a sentence', async (t) => {
+  const [{ app }] = (await startReplicas(t)).replicas
+  const signUp = async (name: string, password = 'long enough'): Promise<string> => {
+    const response = await app.inject({ method: 'POST', url: '/users', body: { name, password } })
+    const { token, message } = response.json<{ token?: string; message: string }>()
+    return sessions.userOf(token) ?? message
+  }
+  for (const name of ['', ' ', 'a.b', '<b>', 'a'.repeat(33)]) {
+    assert.match(await signUp(name), /^Enter a name of/)
+  }
+  assert.match(await signUp('Ann', 'short'), /^Enter a password of/)
+  assert.equal(await signUp('Ann'), 'ann')
+  assert.equal(await signUp(' Zoë  Ann '), 'zoë ann')
+  assert.equal(await signUp('小明'), '小明')
+  for (const name of ['Bob', 'BOB']) assert.match(await signUp(name), /^That name is taken/)
+  assert.equal(await signUp('Eve'), 'That was too many tries. Try again in 15 minutes.')
 })
 
 await test('three replicas at once do not spend more credits than there are', async (t) => {
