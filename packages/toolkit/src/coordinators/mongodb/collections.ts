@@ -61,7 +61,8 @@ async function indexClaims({ claims }: Collections, warn: (text: string) => void
   try {
     await claims
       .findOne({ expiresAt: 0 }, { ...LIMITED, hint: key })
-      .catch(() => claims.createIndex(key, CREATING))
+      // Unlike `createIndex`, this takes its options in the same place in every version of the driver.
+      .catch(() => claims.createIndexes([{ key }], CREATING))
   } catch (error) {
     if (!UNAUTHORIZED.test(failureOf(error).code)) throw error
     warn(
