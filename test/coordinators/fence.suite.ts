@@ -1,9 +1,12 @@
 // On PostgreSQL: who ends a fenced transaction, and the transactions of the lighter libraries.
+import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { fence, postgres } from 'hearsay/postgres'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import type { LocalPostgres } from '../../scripts/local-postgres.ts'
 import { defer, installNpm, startPostgres } from '../support/index.ts'
-import { testLibraries } from './libraries.ts'
+import { holdingWith, testLibraries } from './libraries.ts'
+import { libraries } from './library-clients.ts'
 import { PASSWORD, startPgbouncer, urlAt, ways } from './pgbouncer.ts'
 import {
   connect,
@@ -16,14 +19,20 @@ import {
   unique,
 } from './support.ts'
 
-const LEASE_MS = 1_000
+const LEASE_MS = 2_000
 
 let server: LocalPostgres
 let ports: Awaited<ReturnType<typeof startPgbouncer>>
 let folder: string
 
 beforeAll(async () => {
-  folder = await installNpm('light-libraries', 'drizzle-orm@0.45', 'kysely@0.28', 'postgres@4')
+  folder = await installNpm(
+    'light-libraries',
+    'drizzle-orm@0.45',
+    'kysely@0.28',
+    'postgres@4',
+    'postgres3@npm:postgres@3',
+  )
   server = await startPostgres()
   ports = await startPgbouncer(server, 20)
   await firstClaim(postgres(server.url))
@@ -36,7 +45,7 @@ testLibraries(
   () => newDatabaseAt(server.url),
 )
 
-/** The lease stays held until `expire`. The next holder takes a transaction for idle after a second. */
+/** The lease stays held until `expire`. The next holder takes a transaction for idle after 2 s. */
 async function holding(urls: { hearsay: string; application?: string; next?: string }) {
   const { hearsay, application = hearsay, next = hearsay } = urls
   const [app, warn] = [unique(), vi.fn()]
@@ -87,12 +96,12 @@ describe.concurrent('an idle transaction', () => {
     const granted = await vi.waitUntil(() => take('living', 'frozen'), patiently)
     expect(granted.resource).toContain('frozen')
     await expect(frozen.query('COMMIT')).rejects.toThrow()
-    expect(await timeoutOf(living)).toBe('0')
+    expect(await timeoutOf(living)).toBe('3s')
     expect([(await living.query('COMMIT')).command, warn.mock.calls]).toEqual(['COMMIT', []])
   })
 
-  it('is left alone while a statement runs, or with idleTimeoutMs: 0', async () => {
-    const { begin, take, expire } = await holding({ hearsay: server.url })
+  it('is only reported while a statement runs, or with idleTimeoutMs: 0', async () => {
+    const { begin, take, expire, warn } = await holding({ hearsay: server.url })
     const blocker = await openClient(server.url)
     await blocker.query('SELECT pg_advisory_lock(1)')
     const [busy, exempt] = [await begin('busy'), await begin('exempt', '', { idleTimeoutMs: 0 })]
@@ -101,6 +110,15 @@ describe.concurrent('an idle transaction', () => {
     for (const name of ['busy', 'exempt', 'frozen']) await expire(name)
     // One look covers all three, so the last one shows that the others were passed over.
     const granted = await vi.waitUntil(() => take('busy', 'exempt', 'frozen'), patiently)
+    await vi.waitUntil(
+      () => take('busy', 'exempt').then(() => warn.mock.calls.length === 2),
+      patiently,
+    )
+    for (const { processID } of [busy, exempt]) {
+      expect(warn.mock.calls.join()).toContain(
+        `pg_terminate_backend(${processID}). hearsay leaves it`,
+      )
+    }
     await blocker.end()
     await Promise.all([running, exempt.query('COMMIT')])
     expect(granted.resource).toContain('frozen')
@@ -133,7 +151,7 @@ describe.concurrent('an idle transaction', () => {
     const rights = ['', `IN ROLE ${new URL(application).username}`]
     rights.push('IN ROLE pg_signal_backend', 'IN ROLE pg_signal_backend, pg_read_all_stats')
     const timeouts = rights.map(async (each) => timeoutWith(await newRole(each)))
-    expect(await Promise.all(timeouts)).toEqual(['1s', '0', '1s', '0'])
+    expect(await Promise.all(timeouts)).toEqual(['2s', '3s', '2s', '3s'])
   })
 
   it("is left to the server's timeout while a process of an older release is listed", async () => {
@@ -154,7 +172,7 @@ describe.concurrent('an idle transaction', () => {
     const mixed = await timeoutOf(await begin('mixed'))
     for (const table of ['hearsay_members', 'hearsay_leases']) await expireAt('2000-01-01', table)
     await lookUp(5)
-    expect([upgraded, mixed, await timeoutOf(await begin('after'))]).toEqual(['0', '1s', '0'])
+    expect([upgraded, mixed, await timeoutOf(await begin('after'))]).toEqual(['3s', '2s', '3s'])
   })
 
   it.each([
@@ -187,26 +205,154 @@ describe.concurrent('an idle transaction', () => {
     defer(() => client.end())
     await client.query('BEGIN')
     await fence(client, { token: 0n, ...grant })
-    expect(await timeoutOf(client)).toBe('0')
+    expect(await timeoutOf(client)).toBe('15min')
   })
 
   it("keeps the session's own timeout, and makes it as long as a lease", async () => {
     const { begin } = await holding({ hearsay: server.url })
-    const given = async (time: string) =>
-      timeoutOf(await begin(time, `SET LOCAL idle_in_transaction_session_timeout = '${time}'`))
-    expect([await given('900ms'), await given('5min')]).toEqual(['1s', '5min'])
+    const given = (time: string) =>
+      begin(time, `SET LOCAL idle_in_transaction_session_timeout = '${time}'`)
+    expect(await timeoutOf(await given('900ms'))).toBe('2s')
+    const client = await given('4s')
+    const since = performance.now()
+    expect(await once(client, 'error')).toMatchObject([{ code: '25P03' }])
+    expect(performance.now() - since).toBeGreaterThan(3_500)
   })
+
+  it.for([...ways, 'with a role that may not end it'])(
+    'outlasts the timeout while its holder lives: %s',
+    async (way) => {
+      const limited = urlAt(ports[way] ?? server.port, 'postgres', `limited:${PASSWORD}`)
+      const { begin } = await holding({
+        hearsay: limited,
+        application: way in ports ? limited : server.url,
+      })
+      const client = await begin()
+      await client.query('SAVEPOINT a; SELECT 1 / 0').catch(() => undefined)
+      await sleep(2.5 * LEASE_MS)
+      expect((await client.query('ROLLBACK TO a; COMMIT'))[1].command).toBe('COMMIT')
+    },
+  )
+
+  it('gets no heartbeat after it has ended, or while a statement runs', async () => {
+    const { begin } = await holding({ hearsay: server.url })
+    const [ended, busy, idle] = [await begin('ended'), await begin('busy'), await begin('idle')]
+    await ended.query('COMMIT; BEGIN')
+    const sleeping = busy.query('SELECT pg_sleep(3)')
+    const spies = [ended, busy, idle].map((client) => vi.spyOn(client, 'query'))
+    await sleeping
+    expect(spies.map(({ mock }) => mock.calls.length > 0)).toEqual([false, false, true])
+  })
+
+  it('has no timeout in a process that was only passed the lease, since that sends no heartbeats', async () => {
+    const { leases } = await connect(postgres(server.url))
+    const [{ token, resource }] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
+    const client = await openClient(server.url)
+    defer(() => client.end())
+    await client.query('BEGIN')
+    await fence(client, { token, resource: resource.replace('"watcher":"', '"watcher":"other') })
+    expect(await timeoutOf(client)).toBe('0')
+  })
+
+  it.for([{}, { idleTimeoutMs: 3_000 }])(
+    'is ended at a lookup if its client stops reading: %o',
+    async (options) => {
+      const { app, begin, expire } = await holding({ hearsay: server.url })
+      const { discovery } = await connect(postgres(server.url, { leaseMs: LEASE_MS }), app)
+      const [flooded, cursor] = [
+        await begin('flooded', '', options),
+        await begin('cursor', '', options),
+      ]
+      flooded.connection.stream.pause()
+      flooded
+        .query("SELECT repeat('x', 1000) FROM generate_series(1, 100000)")
+        .catch(() => undefined)
+      // A cursor fetches some rows, and sends no Sync.
+      const { connection } = cursor
+      for (const event of ['dataRow', 'portalSuspended']) connection.removeAllListeners(event)
+      connection.parse({ text: 'SELECT generate_series(1, 10)' })
+      connection.bind({})
+      connection.execute({ rows: 1 })
+      connection.flush()
+      for (const name of ['flooded', 'cursor']) await expire(name)
+      const open = async () => {
+        await discovery.lookup({ host: '127.0.0.1', port: 1, signal: never() })
+        return sql(server.url, 'SELECT FROM pg_stat_activity WHERE pid = ANY ($1)', [
+          flooded.processID,
+          cursor.processID,
+        ])
+      }
+      await vi.waitUntil(async () => (await open()).length === 0, patiently)
+      flooded.connection.stream.destroy()
+    },
+  )
 
   it('is named by a next holder whose role may not end it', async () => {
     const { begin, take, expire, warn } = await holding({
       hearsay: server.url,
       next: await newRole(),
     })
-    const [{ pid }] = (await (await begin()).query('SELECT pg_backend_pid() AS pid')).rows
+    const { processID: pid } = await begin('lock', '', { idleTimeoutMs: 600_000 })
     await expire()
     const warnings = () => take().then(() => warn.mock.calls.join())
     expect(await vi.waitUntil(warnings, patiently)).toContain(
       `SELECT pg_terminate_backend(${pid}).`,
     )
+  })
+})
+
+it('refuses a client that gives each call a transaction of its own', async () => {
+  const { leases } = await connect(postgres(server.url))
+  const [grant] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
+  const client = await openClient(server.url)
+  defer(() => client.end())
+  const query = (text: string) => client.query(`BEGIN; ${text}; COMMIT`)
+  await expect(fence({ query }, grant)).rejects.toThrow('needs an open transaction')
+})
+
+describe('postgres.js 3', () => {
+  const open = async (name = 'postgres.js 3') =>
+    holdingWith(libraries[name], folder, await newDatabaseAt(server.url))
+  const END_OTHERS = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+    WHERE datname = current_database() AND state = 'idle in transaction'`
+
+  it.each([
+    ['postgres.js 3', 'directly'],
+    ['postgres.js 3', 'in an open savepoint'],
+    ['postgres.js 3', 'in a new savepoint'],
+    ['Drizzle on postgres.js 3', 'directly'],
+  ])('refuses a write after the connection was closed: %s, %s', async (name, way) => {
+    const { url, warn, pool, inTransaction, send, fence } = await open(name)
+    await sql(url, 'CREATE TABLE writes (late boolean)')
+    const reconnect = () =>
+      Promise.all(Array.from({ length: 10 }, () => send(pool, 'SELECT pg_sleep(0.1)')))
+    let closed: Promise<unknown>
+    const lose = () =>
+      sql(url, END_OTHERS)
+        .then(() => closed)
+        .then(reconnect)
+    const write = (tx) => send(tx, 'INSERT INTO writes VALUES (true)')
+    const outcome = await new Promise((resolve) => {
+      closed = inTransaction(async (tx) => {
+        await fence(tx)
+        const late =
+          way === 'in an open savepoint'
+            ? tx.savepoint((inner) => lose().then(() => write(inner)))
+            : lose().then(() => (way === 'directly' ? write(tx) : tx.savepoint(write)))
+        resolve(await late.catch((error) => error.cause ?? error))
+      }).catch(() => undefined)
+    })
+    expect(outcome).toMatchObject({ code: 'ERR_LEASE_LOST' })
+    // The connection still serves the pool and later transactions.
+    await reconnect()
+    await Promise.all(Array.from({ length: 10 }, () => inTransaction(fence)))
+    expect([await sql(url, 'SELECT FROM writes'), warn.mock.calls]).toEqual([[], []])
+  })
+
+  it('warns once if a wrapper hides the transaction', async () => {
+    const { warn, inTransaction, fence } = await open()
+    const wrapped = () => inTransaction((tx) => fence({ query: (text) => tx.unsafe(text) }))
+    await wrapped().then(wrapped)
+    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('postgres.js 3'))
   })
 })

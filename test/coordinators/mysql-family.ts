@@ -94,6 +94,61 @@ export function testMysql(flavour: Flavour) {
     await expect(client.begin()).resolves.toBeDefined()
   })
 
+  it('ends at a lookup a fence whose client stops reading, and names one that is busy', async () => {
+    const [url, app, warn] = [await server.newDatabase(), unique(), vi.fn()]
+    const { leases, discovery } = await connect(mysql(url, { leaseMs: 1_000 }), app, warn)
+    const { leases: patient } = await connect(mysql(url, { leaseMs: 600_000 }), app)
+    const begin = async (name: string, statement: string) => {
+      const [grant] = await patient.acquire([{ name, holder: 'one' }], never())
+      const connection = await createConnection(url)
+      defer(() => connection.destroy())
+      await connection.on('error', () => undefined).beginTransaction()
+      await fence(connection, { token: 0n, ...grant }, { idleTimeoutMs: 1_000 })
+      connection.connection.stream.pause()
+      connection.query(statement).catch(() => undefined)
+      return connection
+    }
+    await begin('flooded', "SELECT REPEAT('x', 1e6) FROM information_schema.collations")
+    const busy = await begin('busy', 'SELECT SLEEP(600)')
+    await begin('living', 'DO 0')
+    await server.sql(
+      `SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED;
+      UPDATE hearsay_leases SET expires_at = UTC_TIMESTAMP() WHERE part = 'lease' AND name <> 'living'`,
+      url,
+    )
+    const open = async () => {
+      await discovery.lookup({ name: 'web', host: '127.0.0.1', port: 1, signal: never() })
+      const uncommitted = 'SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED'
+      return (await server.sql(`${uncommitted}; SELECT 1 FROM hearsay_fences`, url))[1].length
+    }
+    // The server's own timeout for a write is a minute.
+    await expect.poll(open, { timeout: 45_000 }).toBe(2)
+    await expect
+      .poll(() => open().then(() => warn.mock.calls.join()))
+      .toContain(`KILL ${busy.threadId}. hearsay leaves`)
+    const requests = ['flooded', 'busy'].map((name) => ({ name, holder: 'two' }))
+    expect((await leases.acquire(requests, never())).map(Boolean)).toEqual([true, false])
+    await server.sql(`KILL ${busy.threadId}`)
+  })
+
+  it.each(['query', 'execute'])(
+    'tells one transaction from one for each call, by %s',
+    async (method) => {
+      const [{ lease }, connection] = [
+        await holding(server.url),
+        await createConnection(server.url),
+      ]
+      defer(() => connection.destroy())
+      const inOwn = async (text: string) => {
+        await connection.beginTransaction()
+        return await connection[method](text).finally(() => connection.commit())
+      }
+      await expect(fence({ query: inOwn }, lease)).rejects.toThrow('needs an open transaction')
+      await connection.beginTransaction()
+      await fence({ query: (text) => connection[method](text) }, lease)
+    },
+  )
+
   it('warns of a process of the same application in another database', async () => {
     const [app, warn] = [unique(), vi.fn()]
     // hearsay reads only the first databases, and other tests leave many.

@@ -31,6 +31,17 @@ export class Resources<Row> {
   }
 }
 
+/**
+ * Leads from an id in a lease's `resource` to the open coordinator that granted the lease, if that is in
+ * this thread. It is global because a bundler may give `fence` and the coordinator a module each.
+ */
+export function localWatchers<Watcher>(engine: string): Map<string | undefined, Watcher> {
+  const shared = globalThis as Record<symbol, Map<string | undefined, Watcher> | undefined>
+  const key = Symbol.for(`hearsay.fence-watchers.${engine}.1`)
+  shared[key] ??= new Map()
+  return shared[key]
+}
+
 export function fenceNeeds(what: string, cause?: unknown): HearsayError {
   return new HearsayError('ERR_CONFIG', `fence() needs ${what}.`, cause)
 }

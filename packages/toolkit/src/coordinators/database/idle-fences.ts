@@ -2,6 +2,10 @@ import { systemClock } from '@hearsay/memberlist/internal'
 
 const INTERVAL_MS = 1_000
 
+/** Why a fenced transaction whose lease is over was reported, and not ended. */
+export const STILL_AT_WORK =
+  'hearsay leaves it open because it still runs statements, or because of its `idleTimeoutMs`.'
+
 /** Looks for the fenced transactions of frozen holders, at most once a second. */
 export class IdleFences {
   private readonly end: (leases: readonly string[]) => Promise<void>

@@ -45,16 +45,24 @@ export function mongodbCoordinator(
       })
       const database = new Database(driver, target, (text) => context.warn(text))
       const app = storedName(context.app)
+      const leases = new MongodbLeases(
+        database,
+        app,
+        leaseMs ?? context.leaseMs ?? DEFAULT_LEASE_MS,
+      )
       return startDatabase(
         {
           name: 'MongoDB',
-          leases: new MongodbLeases(database, app, leaseMs ?? context.leaseMs ?? DEFAULT_LEASE_MS),
-          members: membersOf(database, app),
+          leases,
+          members: membersOf(database, app, () => leases.fenced.endIdle()),
           record: recordOf(database, app, target.hosts),
           server: database.server,
           verify: (signal) => database.run(() => Promise.resolve(), signal),
           sweep: (signal) => sweep(database, signal),
-          close: () => database.close(),
+          close: () => {
+            leases.fenced.close()
+            return database.close()
+          },
         },
         context,
       )

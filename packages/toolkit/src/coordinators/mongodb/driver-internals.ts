@@ -1,7 +1,7 @@
 // The driver has no options for what this file does, so it reads the driver's own state.
 import type { Socket } from 'node:net'
 import { systemClock } from '@hearsay/memberlist/internal'
-import type { MongoClient, ObjectId } from 'mongodb'
+import type { ClientSession, MongoClient, ObjectId } from 'mongodb'
 import type { CurrentServer } from '../database/current-server.ts'
 
 /** After these the driver has opened a socket or set a timer. */
@@ -49,6 +49,11 @@ export function followServer(client: MongoClient, current: CurrentServer): void 
       if (current.differsFrom(serverOf(each))) (at(each, 'socket') as Socket | undefined)?.destroy()
     }
   })
+}
+
+/** The driver adds a new transaction to the session's count only when it sends the first command. */
+export function txnNumberOf(session: ClientSession): number {
+  return session.serverSession.txnNumber + Number(at(session, 'txnNumberIncrement') ?? 0)
 }
 
 /** The routers of a sharded cluster take turns, and say nothing about the data behind them. */

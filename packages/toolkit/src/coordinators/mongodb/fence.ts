@@ -3,6 +3,8 @@ import type { Grant } from '../../leases/store/lease-store.ts'
 import { fenceNeeds, leaseLost, Resources } from '../database/fence.ts'
 import { failureOf } from '../engine.ts'
 import type { Collections } from './collections.ts'
+import { txnNumberOf } from './driver-internals.ts'
+import { keyOf, watchers } from './idle-fences.ts'
 
 /** A `ClientSession` with an open transaction. */
 export interface Transaction {
@@ -13,6 +15,8 @@ interface LeaseRow {
   readonly database: string
   readonly id: string
   readonly name: string
+  /** The id of the holder's `FencedTransactions`. A lease from version 0.6 or earlier has none. */
+  readonly watcher?: string
 }
 
 const WRITE_CONFLICT = '112'
@@ -34,7 +38,7 @@ export const resources = new Resources<LeaseRow>('mongodb:', 'MongoDB', (row) =>
  * @throws HearsayError ERR_LEASE_LOST if the lease is over, ERR_CONFIG
  */
 export async function fence(transaction: Transaction, lease: Grant): Promise<void> {
-  const { database, id, name } = resources.rowOf(lease)
+  const { database, id, name, watcher } = resources.rowOf(lease)
   const session = transaction as ClientSession & { readonly client?: MongoClient }
   if (session?.client === undefined || !session.inTransaction()) {
     throw fenceNeeds('a session with an open transaction: call it in session.withTransaction')
@@ -49,6 +53,9 @@ export async function fence(transaction: Transaction, lease: Grant): Promise<voi
   const collection = (kind: string): Collections['leases'] => db.collection(`hearsay_${kind}`)
   const isHeld = async (options = {}): Promise<boolean> =>
     (await collection('leases').findOne(held, options)) !== null
+  if (session.id !== undefined) {
+    watchers.get(watcher)?.note(id, held.token, keyOf(session.id, txnNumberOf(session)))
+  }
   try {
     const change = { $inc: { writes: 1 } }
     await collection('guards').updateOne({ _id: id }, change, { session, upsert: true })

@@ -15,6 +15,7 @@ import { findIds, upsertAll, valueById } from './batches.ts'
 import { after, type Collections, idOf, LIMITED, literal, UNREPLICATED } from './collections.ts'
 import type { Database } from './database.ts'
 import { resources } from './fence.ts'
+import { FencedTransactions } from './idle-fences.ts'
 import { TOKEN_FLOOR } from './sweep.ts'
 
 /** How long a new holder waits for the open fence of the last one. */
@@ -43,6 +44,7 @@ function notBefore(ms: number): object {
 /** Only the server's clock decides what has expired. */
 export class MongodbLeases implements LeaseStore {
   readonly leaseMs: number
+  readonly fenced: FencedTransactions
   private readonly database: Database
   private readonly app: string
 
@@ -50,6 +52,7 @@ export class MongodbLeases implements LeaseStore {
     this.database = database
     this.app = app
     this.leaseMs = leaseMs
+    this.fenced = new FencedTransactions(database, leaseMs)
   }
 
   claim({ name, holder, ttlMs, ageMs }: ClaimRequest, signal: AbortSignal): Promise<boolean> {
@@ -82,6 +85,7 @@ export class MongodbLeases implements LeaseStore {
         collections.stores.findOne({ _id: TOKEN_FLOOR }, { ...LIMITED, ...TOKEN }),
       ])
       const least = BigInt(String(floor?.['token'] ?? 0)) + 1n
+      if (passed.length < taken.length) this.fenced.endIdle()
       const isOrdered = passed.every(({ token }) => token >= least)
       return isOrdered ? passed : await this.take(collections, passed, least)
     }, signal)
@@ -90,7 +94,10 @@ export class MongodbLeases implements LeaseStore {
       const token = tokens.get(id)
       if (token === undefined) return undefined
       const { name } = requests[index]
-      return { token, resource: resources.of({ database: database.name, id, name }) }
+      return {
+        token,
+        resource: resources.of({ database: database.name, id, name, watcher: this.fenced.id }),
+      }
     })
   }
 

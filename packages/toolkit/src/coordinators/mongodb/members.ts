@@ -2,7 +2,8 @@ import { LISTED_MS, MAX_EXPIRED, type MemberTable } from '../database/discovery.
 import { after, idOf, LIMITED, literal, UNREPLICATED } from './collections.ts'
 import type { Database } from './database.ts'
 
-export function membersOf(database: Database, app: string): MemberTable {
+/** @param endFences is called after each lookup */
+export function membersOf(database: Database, app: string, endFences: () => void): MemberTable {
   return {
     register: (instance, own, signal) =>
       database.run(async ({ members }) => {
@@ -12,6 +13,7 @@ export function membersOf(database: Database, app: string): MemberTable {
         await members.updateOne({ _id }, [{ $set: terms }], { ...LIMITED, upsert: true })
         const others = { app, _id: { $ne: _id }, $expr: { $gt: ['$expiresAt', '$$NOW'] } }
         const found = await members.find(others, LIMITED).toArray()
+        endFences()
         return found.map((each) => ({
           address: String(each['address']),
           expiry: Number(each['expiresAt']),

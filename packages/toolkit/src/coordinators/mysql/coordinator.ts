@@ -6,6 +6,7 @@ import { DEFAULT_LEASE_MS, startDatabase } from '../database/start.ts'
 import { checkLeaseMs, storedName } from '../records.ts'
 import { type Driver, MysqlConnection } from './connection.ts'
 import { createDatabase } from './database.ts'
+import { endIdleFences } from './idle-fences.ts'
 import { MysqlLeases } from './leases.ts'
 import { membersOf } from './members.ts'
 import { checkOtherDatabases } from './other-databases.ts'
@@ -46,11 +47,14 @@ export function mysqlCoordinator(
         (text) => context.warn(text),
       )
       const app = storedName(context.app)
+      const leases = new MysqlLeases(database, app, leaseMs ?? context.leaseMs ?? DEFAULT_LEASE_MS)
+      const endFences = (): Promise<void> =>
+        endIdleFences(database, { app, leaseMs: leases.leaseMs })
       return startDatabase(
         {
           name: 'MySQL',
-          leases: new MysqlLeases(database, app, leaseMs ?? context.leaseMs ?? DEFAULT_LEASE_MS),
-          members: membersOf(database, app),
+          leases,
+          members: membersOf(database, app, endFences),
           record: recordOf(database, app, socketPath ?? endpointText(host, port)),
           server: database.server,
           verify: (signal) => database.query(() => 'DO 0', signal),

@@ -2,8 +2,8 @@ import { checkOptionsOf } from '../../common/checks.ts'
 import type { Grant } from '../../leases/store/lease-store.ts'
 import { fenceNeeds, idleTimeoutOf, leaseLost, Resources } from '../database/fence.ts'
 import {
+  ask,
   codesOf,
-  findsRow,
   type LibraryTransaction,
   type Session,
   sessionOf,
@@ -17,7 +17,7 @@ export interface Transaction {
 
 export interface FenceOptions {
   /**
-   * Once the lease is over, a process that wants it closes the connection if the transaction has been
+   * Once the lease is over, another process closes the connection if the transaction has been
    * idle for this long, in whole seconds. 0 means never. Default: the length of a lease.
    */
   readonly idleTimeoutMs?: number | undefined
@@ -32,14 +32,16 @@ interface LeaseRow {
 
 const IN_TRANSACTION = 1
 const OPEN_TRANSACTION =
-  "an open transaction: pass your library's transaction, or the connection after beginTransaction, and not a pool"
+  "an open transaction: pass your library's transaction, or the connection after beginTransaction, and not a pool or a client that gives each call a transaction of its own"
 const ER_CHECKREAD = '1020'
 const ER_TABLEACCESS_DENIED = '1142'
 const ER_NO_SUCH_TABLE = '1146'
+const ER_UNSUPPORTED_PS = '1295'
 const ER_NO_SUCH_SAVEPOINT = '1305'
 
 /** What the caller got wrong, by the server's error number. */
 const needs: Readonly<Record<string, string | undefined>> = {
+  [ER_UNSUPPORTED_PS]: OPEN_TRANSACTION,
   [ER_NO_SUCH_SAVEPOINT]: OPEN_TRANSACTION,
   [ER_NO_SUCH_TABLE]: "a connection to the coordinator's server",
   [ER_TABLEACCESS_DENIED]:
@@ -69,21 +71,24 @@ export async function fence(
   const { schema, id, name, leaseMs } = resources.rowOf(lease)
   const idleS = Math.ceil(idleTimeoutOf(options.idleTimeoutMs, leaseMs) / 1_000)
   const session = sessionOf(connection)
-  const has = (part: string, rest: string): Promise<boolean> =>
-    findsRow(
-      session,
-      `SELECT 1 AS found FROM ${schema}.hearsay_leases
-      WHERE part = '${part}' AND id = x'${id}' AND token = ${BigInt(lease.token)} ${rest}`,
-    )
+  const found = (part: string, rest: string): string => `COALESCE((
+    SELECT '${part}' FROM ${schema}.hearsay_leases
+    WHERE part = '${part}' AND id = x'${id}' AND token = ${BigInt(lease.token)} ${rest}), 'none')`
   try {
     // This row tells those who wait for the lease which connection keeps it.
     const terms = `idle_s = ${idleS}, expires_at = ${after(idleS * 1_000)}`
     const result = await session.send(`INSERT INTO ${schema}.hearsay_fences
       SET id = x'${id}', connection_id = CONNECTION_ID(), ${terms} ON DUPLICATE KEY UPDATE ${terms}`)
-    await checkTransaction(session, result)
     // The first read sees the latest holder even in an old snapshot. The second must not block renewals.
-    const isLatest = await has('guard', 'LOCK IN SHARE MODE')
-    if (isLatest && (await has('lease', `AND holder IS NOT NULL AND expires_at > ${NOW}`))) return
+    const { values } = await ask(
+      session,
+      'ROW_COUNT()',
+      found('guard', 'LOCK IN SHARE MODE'),
+      found('lease', `AND holder IS NOT NULL AND expires_at > ${NOW}`),
+    )
+    const [inserted, guard, held] = values
+    await checkTransaction(session, result, Number(inserted) > 0)
+    if (guard === 'guard' && held === 'lease') return
   } catch (error) {
     const codes = codesOf(error)
     const need = codes.map((code) => needs[code]).find(Boolean)
@@ -94,14 +99,21 @@ export async function fence(
   throw leaseLost(name)
 }
 
-/** Outside a transaction the row lock would protect nothing. */
-async function checkTransaction(session: Session, result: unknown): Promise<void> {
+/**
+ * Unless one transaction spans the statements, the row lock is gone already.
+ * @param isUnbroken the server has run nothing between them, and so no COMMIT
+ */
+async function checkTransaction(
+  session: Session,
+  result: unknown,
+  isUnbroken: boolean,
+): Promise<void> {
   const { serverStatus } = Object([result].flat()[0]) as { serverStatus?: number }
   const isOpen =
     serverStatus === undefined ? session.isTransaction : (serverStatus & IN_TRANSACTION) !== 0
   if (isOpen === false) throw fenceNeeds(OPEN_TRANSACTION)
-  if (isOpen) return
-  // The library hides the server's status. Only in a transaction does a savepoint outlast its statement.
+  if (isOpen && isUnbroken) return
+  // A savepoint lasts as long as its transaction. It is the last resort, since MySQL cannot prepare it.
   await session.send('SAVEPOINT hearsay_fence')
   await session.send('RELEASE SAVEPOINT hearsay_fence')
 }

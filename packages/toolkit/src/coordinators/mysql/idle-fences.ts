@@ -1,36 +1,57 @@
-import type { Database } from './database.ts'
+import { STILL_AT_WORK } from '../database/idle-fences.ts'
+import { after, bytes, type Database, NOW } from './database.ts'
 
 /** MySQL reads only the first of these comments, and MariaDB only the second. */
 const SHARED = '/*!80000 FOR SHARE */ /*M! LOCK IN SHARE MODE */'
+/** MySQL and MariaDB have different names for a session whose client does not read its result. */
+const WAITS_FOR_CLIENT =
+  "(process.command = 'Sleep' OR process.state IN ('Sending to client', 'Writing to net'))"
 
 // A fence's row is uncommitted and locked for as long as its transaction is open. A user sees the
 // connections of others only with the privilege PROCESS.
-const findSql = (ids: readonly string[]): string => `
+const findSql = (which: string, leaseMs: number): string => `
   SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED;
-  SELECT fence.connection_id FROM hearsay_fences AS fence
+  SELECT fence.connection_id, lease.expires_at < ${after(-2 * leaseMs)} AS is_overdue,
+    fence.idle_s > 0 AND IF(process.id IS NULL, fence.expires_at < ${NOW},
+      ${WAITS_FOR_CLIENT} AND process.time >= fence.idle_s) AS is_idle
+  FROM hearsay_leases AS lease
+  STRAIGHT_JOIN hearsay_fences AS fence ON fence.id = lease.id
   LEFT JOIN information_schema.processlist AS process ON process.id = fence.connection_id
-  WHERE fence.id IN (${ids.map((id) => `x'${id}'`).join()}) AND fence.idle_s > 0
-    AND IF(process.id IS NULL, fence.expires_at < UTC_TIMESTAMP(6),
-      process.command = 'Sleep' AND process.time >= fence.idle_s)
+  WHERE lease.part = 'lease' AND ${which} AND (lease.holder IS NULL OR lease.expires_at <= ${NOW})
     AND (SELECT 1 FROM hearsay_fences AS ended
       WHERE ended.id = fence.id AND ended.connection_id = fence.connection_id
       ${SHARED} SKIP LOCKED) IS NULL`
 
 /**
  * MySQL has no timeout for one idle transaction, so the fence of a frozen or vanished holder would keep
- * its lease for hours. Those who want the lease close that connection.
+ * its lease and its rows for hours. The other processes close that connection.
+ * @param ids without them, all leases of the application that have run out
  */
-export async function endIdleFences(database: Database, ids: readonly string[]): Promise<void> {
+export async function endIdleFences(
+  database: Database,
+  { app, leaseMs }: { readonly app: string; readonly leaseMs: number },
+  ids?: readonly string[],
+): Promise<void> {
   const { signal } = new AbortController()
-  for (const row of await database.query<'connection_id'>(() => findSql(ids), signal)) {
+  const which = ids
+    ? `lease.id IN (${ids.map((id) => `x'${id}'`).join()})`
+    : `lease.app = ${bytes(app)} AND lease.holder IS NOT NULL`
+  type Column = 'connection_id' | 'is_overdue' | 'is_idle'
+  for (const row of await database.query<Column>(() => findSql(which, leaseMs), signal)) {
     const kill = `KILL ${BigInt(row.connection_id)}`
+    const report = (user: string, why: string): void =>
+      database.warnOnce(
+        `A fenced transaction of ${user} keeps a lease that is over. End it with: ${kill}. ${why}`,
+      )
+    if (row.is_idle !== '1') {
+      if (row.is_overdue === '1') report('MySQL', STILL_AT_WORK)
+      continue
+    }
     await database
       .query(() => kill, signal)
       .catch((error: unknown) => {
         if (!/not owner/.test(String(error))) return
-        database.warnOnce(
-          `A fenced transaction of another MySQL user keeps a lease that is over. End it with: ${kill}. hearsay does that itself if both use the same user.`,
-        )
+        report('another MySQL user', 'hearsay does that itself if both use the same user.')
       })
   }
 }

@@ -85,7 +85,7 @@ export class MysqlLeases implements LeaseStore {
     this.database = database
     this.app = app
     this.leaseMs = leaseMs
-    this.idleFences = new IdleFences((ids) => endIdleFences(database, ids))
+    this.idleFences = new IdleFences((ids) => endIdleFences(database, { app, leaseMs }, ids))
   }
 
   async claim({ name, holder, ttlMs, ageMs }: ClaimRequest, signal: AbortSignal): Promise<boolean> {

@@ -1,7 +1,12 @@
 import { LISTED_MS, MAX_EXPIRED, type MemberTable } from '../database/discovery.ts'
 import { after, bytes, type Database, idOf, microsecondsOf, NOW } from './database.ts'
 
-export function membersOf(database: Database, app: string): MemberTable {
+/** @param endFences is called after a lookup that finds a lease that has run out */
+export function membersOf(
+  database: Database,
+  app: string,
+  endFences: () => Promise<void>,
+): MemberTable {
   const keyOf = (instance: string): string => `x'${idOf(app, instance)}'`
   return {
     register: async (instance, own, signal) => {
@@ -10,8 +15,13 @@ export function membersOf(database: Database, app: string): MemberTable {
         INSERT INTO hearsay_members SET id = ${keyOf(instance)}, app = ${bytes(app)}, ${terms}
         ON DUPLICATE KEY UPDATE ${terms};
         SELECT address, ${microsecondsOf('expires_at')} AS expiry FROM hearsay_members
-        WHERE app = ${bytes(app)} AND id <> ${keyOf(instance)} AND expires_at > ${NOW}`
-      const rows = await database.query<'address' | 'expiry'>(() => statement, signal)
+        WHERE app = ${bytes(app)} AND id <> ${keyOf(instance)} AND expires_at > ${NOW};
+        SELECT '' AS address FROM hearsay_leases
+        WHERE part = 'lease' AND app = ${bytes(app)} AND holder IS NOT NULL AND expires_at <= ${NOW} LIMIT 1`
+      const found = await database.query<'address' | 'expiry'>(() => statement, signal)
+      const rows = found.filter(({ address }) => address !== '')
+      // The next lookup tries again.
+      if (rows.length < found.length) endFences().catch(() => undefined)
       return rows.map(({ address, expiry }) => ({ address, expiry: Number(expiry) }))
     },
     expired: async (signal) => {

@@ -63,13 +63,16 @@ export function postgresCoordinator(
         {
           name: 'PostgreSQL',
           leases,
-          members: new PostgresMembers(database, app),
+          members: new PostgresMembers(database, app, () => leases.endAllIdleFences()),
           record: new PostgresRecord(database, app, endpointText(host, port)),
           server: database.server,
           verify: (signal) => database.query(() => ({ text: 'SELECT' }), signal),
           sweep: (signal) => sweep(database, signal).then(() => leases.endAllIdleFences()),
           checkOtherStores: (signal) => checkOtherSchemas(database, app, signal),
-          close: () => database.close(),
+          close: () => {
+            leases.heartbeats.close()
+            return database.close()
+          },
         },
         context,
       )

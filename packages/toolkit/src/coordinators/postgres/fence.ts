@@ -1,9 +1,11 @@
 import { checkOptionsOf } from '../../common/checks.ts'
 import type { Grant } from '../../leases/store/lease-store.ts'
 import { fenceNeeds, idleTimeoutOf, leaseLost, Resources } from '../database/fence.ts'
-import { codesOf, findsRow, type LibraryTransaction, sessionOf } from '../database/libraries.ts'
-import { FENCE_KEY, mayEndSql } from './idle-fences.ts'
+import { ask, codesOf, type LibraryTransaction, sessionOf } from '../database/libraries.ts'
+import { watchers } from './heartbeats.ts'
+import { markSql, mayEndSql, maySeeSql } from './idle-fences.ts'
 import { hasOlderSql } from './older-releases.ts'
+import { confineToTransaction, postgresJsOf, UNCONFINED } from './postgres-js.ts'
 
 /** A connection with an open transaction, such as a `pg.Client` after BEGIN. */
 export interface Transaction {
@@ -13,8 +15,8 @@ export interface Transaction {
 export interface FenceOptions {
   /**
    * Makes PostgreSQL close the connection if the transaction is idle for this long, even while the
-   * lease is held. 0 means that nobody ever closes it. Default: once the lease is over, a process that
-   * wants it closes the connection if the transaction has been idle for the length of a lease.
+   * lease is held. 0 means that nobody ever closes it. Default: the connection stays open while the
+   * lease is held, and is closed within a lease and a half after the process has frozen.
    */
   readonly idleTimeoutMs?: number | undefined
 }
@@ -26,16 +28,23 @@ interface LeaseRow {
   readonly leaseMs: number
   /** The role of hearsay's own connections. A lease from version 0.5 or earlier has none. */
   readonly role?: string
+  /** The id of the holder's `Heartbeats`. A lease from version 0.6 or earlier has none. */
+  readonly watcher?: string
 }
 
 const IDENTIFIER = /^(?:[\w$]+|"(?:[^"]|"")+")$/
 const SERIALIZATION_FAILURE = '40001'
 const IDLE_TIMEOUT = "'idle_in_transaction_session_timeout'"
+/** The form that `pg_stat_activity` shows. */
+const TRANSACTION_ID = 'mod(txid_current(), 4294967296)'
+const OWN_TIMEOUT_MS = `round(1000 * extract(epoch FROM CAST(current_setting(${IDLE_TIMEOUT}) AS interval)))`
+/** In leases. It leaves time for a heartbeat from a process that works in steps of 40 % of a lease. */
+const BACKSTOP = 1.5
+const OPEN_TRANSACTION =
+  "an open transaction: pass your library's transaction, or the client after BEGIN, and not a pool or a client that gives each call a transaction of its own"
 
 /** What the caller got wrong, by PostgreSQL's error code. */
 const needs: Readonly<Record<string, string | undefined>> = {
-  '25P01':
-    "an open transaction: pass your library's transaction, or the client after BEGIN, and not a pool",
   '42P01': "a connection to the coordinator's database",
   '42501': 'a role with SELECT and UPDATE on hearsay_leases',
 }
@@ -60,16 +69,35 @@ export async function fence(
   checkOptionsOf('fence()', options, 'idleTimeoutMs')
   const session = sessionOf(client)
   const row = resources.rowOf(lease)
+  const { idleTimeoutMs } = options
+  const watcher = watchers.get(row.watcher)
   const table = `${withoutPlaceholders(row.schema)}.hearsay_leases`
-  // FOR KEY SHARE keeps out a new holder, and lets this holder's renewals pass.
-  const lockRow = `SELECT ${endingSql(table, row, options.idleTimeoutMs)} FROM ${table} AS lease
-    WHERE app = ${literal(row.app)} AND name = ${literal(row.name)} AND token = ${BigInt(lease.token)}
-      AND holder IS NOT NULL AND expires_at > clock_timestamp()
-    FOR KEY SHARE OF lease`
   try {
-    // This fails outside a transaction, where the row lock would protect nothing.
-    await session.send(`LOCK TABLE ${table} IN ACCESS SHARE MODE`)
-    if (await findsRow(session, lockRow)) return
+    const first = await ask(session, TRANSACTION_ID, OWN_TIMEOUT_MS)
+    const [id, ownMs] = [first.values[0], Number(first.values[1])]
+    const postgresJs = postgresJsOf(first.result)
+    const isConfined = postgresJs !== '3' || (await confineToTransaction(client))
+    const timeout =
+      idleTimeoutMs === undefined
+        ? defaultTimeoutSql(table, row, ownMs, watcher !== undefined)
+        : `'${idleTimeoutOf(idleTimeoutMs, row.leaseMs)}'`
+    // FOR KEY SHARE keeps out a new holder, and lets this holder's renewals pass.
+    const lockRow = `(SELECT concat_ws(' ', 'held', ${maySeeSql(literal(row.role ?? ''))},
+        ${markSql(idleTimeoutMs === undefined ? undefined : timeout)},
+        set_config(${IDLE_TIMEOUT}, ${timeout}, true))
+      FROM ${table} AS lease
+      WHERE app = ${literal(row.app)} AND name = ${literal(row.name)} AND token = ${BigInt(lease.token)}
+        AND holder IS NOT NULL AND expires_at > clock_timestamp()
+      FOR KEY SHARE OF lease)`
+    const [laterId, state, isVisible] = (await ask(session, TRANSACTION_ID, lockRow)).values
+    // Unless one transaction spans both statements, the row lock is gone already.
+    if (laterId !== id) throw fenceNeeds(OPEN_TRANSACTION)
+    if (state === 'held') {
+      if (!isConfined) watcher?.warn(UNCONFINED)
+      if (idleTimeoutMs !== undefined || isVisible !== 't') watcher?.forget(id)
+      else watcher?.add(id, row.name, { session, ownMs, canQueue: postgresJs === undefined })
+      return
+    }
   } catch (error) {
     const codes = codesOf(error)
     const need = codes.map((code) => needs[code]).find(Boolean)
@@ -81,23 +109,21 @@ export async function fence(
 }
 
 /**
- * Arranges for the transaction to end if its process freezes. The server's timeout also hits a holder
- * that lives, so it is the default only where hearsay's role, or a process of an older release, cannot
- * end the transaction. A timeout that the session already has stays, but lasts at least as long as a lease.
+ * The server's idle timeout ends the transaction if the process freezes, and heartbeats hold it off until
+ * then. Without heartbeats it would hit a living process, so that is left to the other processes.
+ * If hearsay's role, or a process of an older release, cannot end the transaction, the next holder
+ * depends on the timeout, so it is one lease. A shorter timeout of the session's own is raised to that.
  */
-function endingSql(
+function defaultTimeoutSql(
   table: string,
   { leaseMs, role = '' }: LeaseRow,
-  idleTimeoutMs: number | undefined,
+  ownMs: number,
+  hasHeartbeats: boolean,
 ): string {
-  const idleMs = idleTimeoutOf(idleTimeoutMs, leaseMs)
-  const setTimeout = `set_config(${IDLE_TIMEOUT}, '${idleMs}', true)`
-  if (idleTimeoutMs !== undefined) return setTimeout
-  const current = `CAST(current_setting(${IDLE_TIMEOUT}) AS interval)`
-  return `pg_try_advisory_xact_lock_shared(${FENCE_KEY}) AS marked,
-    CASE WHEN ${mayEndSql(literal(role), 'session_user')} AND NOT ${hasOlderSql(table)}
-      AND (${current} = interval '0' OR ${current} > interval '${idleMs} ms')
-    THEN '' ELSE ${setTimeout} END AS timeout`
+  const limitMs = Math.min(ownMs || Infinity, hasHeartbeats ? BACKSTOP * leaseMs : Infinity)
+  const usualMs = limitMs === Infinity ? 0 : Math.ceil(Math.max(limitMs, leaseMs))
+  return `CASE WHEN ${mayEndSql(literal(role), 'session_user')} AND NOT ${hasOlderSql(table)}
+    THEN '${usualMs}' ELSE '${leaseMs}' END`
 }
 
 /** No setting of the session changes its meaning, and no library finds a placeholder in it. */

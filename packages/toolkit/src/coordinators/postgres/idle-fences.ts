@@ -1,13 +1,23 @@
-// The fence of a frozen or vanished holder would keep its lease for hours, so those who want the lease
+// The fence of a frozen or vanished holder would keep its lease for hours, so the other processes
 // close that connection. A holder that still renews is never touched, however long it is idle.
+import { STILL_AT_WORK } from '../database/idle-fences.ts'
 import type { Database, Statement } from './database.ts'
 
 /**
  * Other sessions cannot see who has locked a row, so a fence also takes a shared advisory lock with
  * this key, which `pg_locks` shows. Processes of different releases must compute the same key.
  */
-export const FENCE_KEY = `hashtextextended(
-  concat_ws(chr(10), lease.tableoid, lease.app, lease.name, lease.token), 0)`
+const keySql = (seed: string): string => `hashtextextended(
+  concat_ws(chr(10), lease.tableoid, lease.app, lease.name, lease.token), ${seed})`
+/** The first half of the key of a further advisory lock. Its second half is the option `idleTimeoutMs`. */
+const TIMEOUT_CLASS = 7947
+
+/** A fence with a timeout of its own has another seed, or version 0.6 would end it after one lease. */
+export function markSql(timeoutMs: string | undefined): string {
+  const lock = (key: string): string => `pg_try_advisory_xact_lock_shared(${key})`
+  if (timeoutMs === undefined) return lock(keySql('0'))
+  return `${lock(keySql('1'))}, ${lock(`${TIMEOUT_CLASS}, ${timeoutMs}`)}`
+}
 
 // Some servers revoke the right to read `pg_roles`, so these two do without it.
 const oidSql = (role: string): string => `CAST(to_regrole(quote_ident(NULLIF(${role}, ''))) AS oid)`
@@ -15,36 +25,50 @@ const oidSql = (role: string): string => `CAST(to_regrole(quote_ident(NULLIF(${r
 const isSuperSql = (oid: string): string =>
   `has_table_privilege(${oid}, 'pg_catalog.pg_authid', 'TRUNCATE')`
 
+/** Whether a role may list the open fences. */
+export const maySeeSql = (role: string): string => `COALESCE(
+  has_table_privilege(${oidSql(role)}, 'pg_locks', 'SELECT')
+  AND has_table_privilege(${oidSql(role)}, 'pg_stat_activity', 'SELECT'), false)`
+
 /** Whether one role may both see that a session of another is idle, and end it. */
 export const mayEndSql = (role: string, sessionRole: string): string => `EXISTS (
   SELECT FROM (SELECT ${oidSql(role)} AS oid) AS ender, (SELECT ${oidSql(sessionRole)} AS oid) AS ended
   WHERE current_setting('track_activities') = 'on'
     AND (${isSuperSql('ender.oid')} OR NOT ${isSuperSql('ended.oid')})
-    AND has_table_privilege(ender.oid, 'pg_locks', 'SELECT')
-    AND has_table_privilege(ender.oid, 'pg_stat_activity', 'SELECT')
+    AND ${maySeeSql(role)}
     AND has_function_privilege(ender.oid, CAST('pg_catalog.pg_terminate_backend' AS regproc), 'EXECUTE')
     AND (pg_has_role(ender.oid, ended.oid, 'USAGE')
       OR pg_has_role(ender.oid, 'pg_signal_backend', 'USAGE')
         AND pg_has_role(ender.oid, 'pg_read_all_stats', 'USAGE')))`
 
+/** The open fences of the application $1 under the leases $2, or under all if that is NULL. */
+export const fencesSql = (schema: string): string => `${schema}.hearsay_leases AS lease
+  JOIN (VALUES (0), (1)) AS seeds (seed) ON app = $1 AND ($2::text[] IS NULL OR name = ANY ($2))
+  JOIN pg_locks ON locktype = 'advisory' AND objsubid = 1 AND mode = 'ShareLock'
+    AND (classid::bigint << 32 | objid::bigint) = ${keySql('seed')}
+  JOIN pg_stat_activity AS activity ON activity.pid = pg_locks.pid AND datname = current_database()`
+export const IS_OVER = '(holder IS NULL OR expires_at <= now())'
+
 // One statement finds and ends them, so that the session has no time to begin other work in between.
+// A session that waits for its client to read or send data is `active`, and no timeout applies to it.
 // The state of another role's session is hidden. If it has the server's timeout, that has struck by
 // the time that the lease has been over for twice its length.
 const endSql = (schema: string): string => `
-  SELECT pid, usename AS role, CASE WHEN NOT may_end THEN false
-    WHEN state LIKE 'idle in transaction%' AND state_change <= now() - $3 * interval '1 ms'
-    THEN pg_terminate_backend(pid) END AS is_ended,
-    expires_at < now() - 2 * $3 * interval '1 ms' AS is_overdue
-  FROM ${schema}.hearsay_leases AS lease
-  JOIN pg_locks ON locktype = 'advisory' AND objsubid = 1 AND mode = 'ShareLock'
-    AND (classid::bigint << 32 | objid::bigint) = ${FENCE_KEY}
-  JOIN pg_stat_activity USING (pid),
-  LATERAL (SELECT ${mayEndSql('current_user', 'usename')} AS may_end) AS rights
-  WHERE datname = current_database() AND app = $1 AND ($2::text[] IS NULL OR name = ANY ($2))
-    AND (holder IS NULL OR expires_at <= now())`
+  SELECT activity.pid, usename AS role, may_end, CASE WHEN may_end AND idle_ms > 0
+      AND (state LIKE 'idle in transaction%' OR wait_event_type = 'Client')
+      AND state_change <= now() - idle_ms * interval '1 ms'
+    THEN pg_terminate_backend(activity.pid) ELSE false END AS is_ended,
+    expires_at < now() - 2 * $3::bigint * interval '1 ms' AS is_overdue
+  FROM ${fencesSql(schema)},
+  LATERAL (SELECT ${mayEndSql('current_user', 'usename')} AS may_end,
+    CASE seed WHEN 0 THEN $3::bigint ELSE (SELECT max(objid::bigint) FROM pg_locks AS chosen
+      WHERE (chosen.pid, chosen.locktype, chosen.classid, chosen.objsubid)
+        = (activity.pid, 'advisory', ${TIMEOUT_CLASS}, 2)) END AS idle_ms) AS terms
+  WHERE ${IS_OVER}`
 
 /**
- * Ends the idle fenced transactions of leases that are over.
+ * Ends the fenced transactions that wait for their client although their lease is over. It reports those
+ * that stay open for any other reason.
  * @param names without them, all leases of the application
  */
 export async function endIdleFences(
@@ -54,11 +78,13 @@ export async function endIdleFences(
 ): Promise<void> {
   const statement: Statement = (schema) => ({ text: endSql(schema), values: [app, names, leaseMs] })
   const { signal } = new AbortController()
-  const rows = await database.query<'pid' | 'role' | 'is_ended' | 'is_overdue'>(statement, signal)
-  for (const { pid, role, is_ended, is_overdue } of rows) {
-    if (is_ended !== 'f' || is_overdue !== 't') continue
+  type Column = 'pid' | 'role' | 'may_end' | 'is_ended' | 'is_overdue'
+  for (const row of await database.query<Column>(statement, signal)) {
+    if (row.is_ended !== 'f' || row.is_overdue !== 't') continue
+    const why =
+      row.may_end === 't' ? STILL_AT_WORK : 'hearsay does that itself if both use the same role.'
     database.warnOnce(
-      `A fenced transaction of the PostgreSQL role ${role} keeps a lease that is over. End it with: SELECT pg_terminate_backend(${pid}). hearsay does that itself if both use the same role.`,
+      `A fenced transaction of the PostgreSQL role ${row.role} keeps a lease that is over. End it with: SELECT pg_terminate_backend(${row.pid}). ${why}`,
     )
   }
 }

@@ -9,6 +9,7 @@ import type {
 import { IdleFences } from '../database/idle-fences.ts'
 import type { Database, Statement } from './database.ts'
 import { resources } from './fence.ts'
+import { Heartbeats } from './heartbeats.ts'
 import { endIdleFences } from './idle-fences.ts'
 import { TOKEN_FLOOR } from './sweep.ts'
 
@@ -72,6 +73,7 @@ const releaseSql = (schema: string, which: string): string => `
 /** Every call is one statement, and only the database's clock decides what has expired. */
 export class PostgresLeases implements LeaseStore {
   readonly leaseMs: number
+  readonly heartbeats: Heartbeats
   private readonly database: Database
   private readonly app: string
   private readonly idleFences: IdleFences
@@ -80,6 +82,7 @@ export class PostgresLeases implements LeaseStore {
     this.database = database
     this.app = app
     this.leaseMs = leaseMs
+    this.heartbeats = new Heartbeats(database, app, leaseMs)
     this.idleFences = new IdleFences((names) => endIdleFences(database, { app, leaseMs }, names))
   }
 
@@ -99,6 +102,7 @@ export class PostgresLeases implements LeaseStore {
     signal: AbortSignal,
   ): Promise<(Grant | undefined)[]> {
     const { app, leaseMs } = this
+    const watcher = this.heartbeats.id
     const [names, holders] = columnsOf(requests)
     let schema = ''
     const rows = await this.database.query<'name' | 'token' | 'role'>((found) => {
@@ -112,7 +116,7 @@ export class PostgresLeases implements LeaseStore {
     return names.map((name) => {
       const row = won.get(name)
       if (row === undefined) return undefined
-      const resource = resources.of({ schema, app, name, leaseMs, role: row.role })
+      const resource = resources.of({ schema, app, name, leaseMs, role: row.role, watcher })
       return { token: BigInt(row.token), resource }
     })
   }

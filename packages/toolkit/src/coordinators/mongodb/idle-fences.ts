@@ -1,0 +1,77 @@
+// MongoDB lets a frozen holder's transaction keep its documents for a minute or more. It does not show
+// what a transaction has locked, so the holder notes each fenced one in its lease's document.
+import { randomUUID } from 'node:crypto'
+import { localWatchers } from '../database/fence.ts'
+import { type Collections, LIMITED, UNREPLICATED } from './collections.ts'
+import type { Database } from './database.ts'
+
+export const watchers = /* @__PURE__ */ localWatchers<FencedTransactions>('mongodb')
+
+/** Only one fence of a lease is open at a time, but others may have been tried since. */
+const MAX_NOTED = 32
+
+interface SessionId {
+  readonly id: { toString(encoding: 'hex'): string }
+}
+
+interface IdleSession {
+  readonly lsid: SessionId
+  readonly transaction: { readonly parameters: { readonly txnNumber: unknown } }
+}
+
+export function keyOf(session: SessionId, txnNumber: unknown): string {
+  return `${session.id.toString('hex')} ${String(txnNumber)}`
+}
+
+/** All of it works in the background. If it fails, the server's own limit still ends the transaction. */
+export class FencedTransactions {
+  readonly id = randomUUID()
+  private readonly database: Database
+  private readonly leaseMs: number
+
+  constructor(database: Database, leaseMs: number) {
+    this.database = database
+    this.leaseMs = leaseMs
+    watchers.set(this.id, this)
+  }
+
+  note(_id: string, token: bigint, key: string): void {
+    const all = { $concatArrays: [{ $ifNull: ['$fences', []] }, [{ key, token }]] }
+    const update = [{ $set: { fences: { $slice: [all, -MAX_NOTED] } } }]
+    this.run(({ leases }) => leases.updateOne({ _id, token }, update, UNREPLICATED))
+  }
+
+  /** Aborts the noted transactions of this user that have been idle for a lease, if theirs is over. */
+  endIdle(): void {
+    this.run(async ({ db, leases }) => {
+      const isIdle = {
+        active: false,
+        'transaction.timeInactiveMicros': { $gte: this.leaseMs * 1_000 },
+      }
+      const pipeline = [{ $currentOp: { idleSessions: true } }, { $match: isIdle }]
+      const answer = await db.admin().command({ aggregate: 1, pipeline, cursor: {}, ...LIMITED })
+      for (const { lsid, transaction } of (answer['cursor'] as { firstBatch: IdleSession[] })
+        .firstBatch) {
+        const key = keyOf(lsid, transaction.parameters.txnNumber)
+        const own = {
+          $first: { $filter: { input: '$fences', cond: { $eq: ['$$this.key', key] } } },
+        }
+        const hasMoved = { $ne: ['$token', { $let: { vars: { own }, in: '$$own.token' } }] }
+        const isOver = { $or: [{ $lte: ['$expiresAt', '$$NOW'] }, hasMoved] }
+        if ((await leases.findOne({ 'fences.key': key, $expr: isOver }, LIMITED)) === null) continue
+        await db.admin().command({ killSessions: [{ id: lsid.id }] })
+      }
+    })
+  }
+
+  close(): void {
+    watchers.delete(this.id)
+  }
+
+  private run(work: (collections: Collections) => Promise<unknown>): void {
+    // Some servers refuse these commands, which is no outage.
+    const quietly = (collections: Collections): Promise<unknown> =>
+      work(collections).catch(() => undefined)
+    this.database.run(quietly, new AbortController().signal).catch(() => undefined)
+  }
+}

@@ -1,0 +1,120 @@
+// PostgreSQL's idle timeout cannot tell a frozen process from one that waits for another service. So a
+// living holder resets it with an empty statement. The application does not say when its transaction
+// ends, so the server is asked first: a connection that has gone back to its pool gets nothing.
+import { AsyncResource } from 'node:async_hooks'
+import { randomUUID } from 'node:crypto'
+import { systemClock } from '@hearsay/memberlist/internal'
+import { localWatchers } from '../database/fence.ts'
+import type { Session } from '../database/libraries.ts'
+import type { Database, Statement } from './database.ts'
+import { fencesSql, IS_OVER } from './idle-fences.ts'
+
+export const watchers = /* @__PURE__ */ localWatchers<Heartbeats>('postgres')
+
+/** Unlike a SELECT, it also succeeds after an error within a savepoint. */
+const HEARTBEAT = '/* hearsay: the holder of this fence is alive */'
+
+const openSql = (schema: string): string => `
+  SELECT backend_xid AS id, bool_or(${IS_OVER}) AS is_over, min(NULLIF(state, 'disabled')) AS state,
+    min(1000 * extract(epoch FROM now() - state_change)) AS idle_ms, min(query) AS query
+  FROM ${fencesSql(schema)} GROUP BY 1`
+type Column = 'id' | 'is_over' | 'idle_ms'
+type Activity = Record<Column, string> & Partial<Record<'state' | 'query', string | null>>
+
+interface Fenced {
+  readonly session: Session
+  /** The idle timeout that the session had before, or 0. Heartbeats do not outlast it. */
+  readonly ownMs: number
+  /** Whether the library lets a statement wait behind any other. postgres.js fails during a COPY. */
+  readonly canQueue: boolean
+}
+
+interface Watched extends Fenced {
+  readonly names: Set<string>
+  seenAt: number
+  /** When the application's own last statement ended. */
+  usedAt: number
+  isSending?: boolean
+}
+
+/** Keeps this process's fenced transactions open while their leases are held. */
+export class Heartbeats {
+  readonly id = randomUUID()
+  private readonly database: Database
+  private readonly app: string
+  private readonly leaseMs: number
+  /** By the id of the transaction. */
+  private readonly watched = new Map<string, Watched>()
+  private cancelLook: (() => void) | undefined
+
+  constructor(database: Database, app: string, leaseMs: number) {
+    this.database = database
+    this.app = app
+    this.leaseMs = leaseMs
+    watchers.set(this.id, this)
+  }
+
+  add(id: string, name: string, fenced: Fenced): void {
+    const now = systemClock.now()
+    // An application's own wrapper may find its transaction through an AsyncLocalStorage.
+    const session = { send: AsyncResource.bind((text: string) => fenced.session.send(text)) }
+    const fresh = { ...fenced, session, names: new Set<string>(), seenAt: now, usedAt: now }
+    const watched = this.watched.get(id) ?? fresh
+    watched.names.add(name)
+    this.watched.set(id, watched)
+    this.schedule()
+  }
+
+  forget(id: string): void {
+    this.watched.delete(id)
+  }
+
+  warn(text: string): void {
+    this.database.warnOnce(text)
+  }
+
+  close(): void {
+    watchers.delete(this.id)
+    this.watched.clear()
+    this.cancelLook?.()
+  }
+
+  private schedule(): void {
+    this.cancelLook ??= systemClock.after(this.leaseMs / 4, () => {
+      this.cancelLook = undefined
+      if (this.watched.size === 0) return
+      // A busy process reads the answer late, so the next look does not wait for it.
+      this.schedule()
+      void this.look()
+    })
+  }
+
+  private async look(): Promise<void> {
+    const asked = [...this.watched]
+    const values = [this.app, [...new Set(asked.flatMap(([, { names }]) => [...names]))]]
+    const statement: Statement = (schema) => ({ text: openSql(schema), values })
+    const { signal } = new AbortController()
+    const rows = await this.database.query<Column>(statement, signal, true).catch(() => undefined)
+    const open = new Map(rows?.map((row) => [row.id, row]))
+    for (const [id, watched] of asked) {
+      const activity = open.get(id)
+      if (activity !== undefined) this.beat(watched, activity)
+      // Without an answer for this long, the server's timeout has ended an idle transaction anyway.
+      else if (rows || systemClock.now() > watched.seenAt + 2 * this.leaseMs) this.forget(id)
+    }
+  }
+
+  private beat(watched: Watched, { is_over, state, idle_ms, query }: Activity): void {
+    const now = systemClock.now()
+    watched.seenAt = now
+    // The state of another role's session is hidden.
+    if (state && !query?.includes(HEARTBEAT)) watched.usedAt = now - Number(idle_ms)
+    const isIdle = state?.startsWith('idle in') && Number(idle_ms) >= this.leaseMs / 8
+    const isAllowed = watched.ownMs === 0 || now - watched.usedAt + this.leaseMs < watched.ownMs
+    if (!(isIdle ?? watched.canQueue) || !isAllowed || is_over === 't' || watched.isSending) return
+    watched.isSending = true
+    const send = async (): Promise<unknown> => await watched.session.send(HEARTBEAT)
+    // The application learns of a broken connection from its own next statement.
+    void Promise.allSettled([send()]).then(() => (watched.isSending = false))
+  }
+}
