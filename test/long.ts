@@ -32,6 +32,7 @@ export const simulations = [
   'packages/memberlist/test/{shell/rejoining,shell/seed-restart,wire/lzw}.test.ts',
   'packages/simulator/test/{simulate,scenarios/all,world/zones}.test.ts',
   'packages/toolkit/test/{busy-application,map-deploy,named,objects-life,objects-load,overview}.test.ts',
+  'packages/toolkit/test/{objects-cycles,streams-large}.test.ts',
   'packages/toolkit/test/{early-verdicts,starting}.test.ts',
   'packages/toolkit/test/leases/{heal,load,map-writes,memory,recovery,steps,with-coordinator}.test.ts',
   'packages/toolkit/test/leases/{busy,claims,goodbyes,last-copy,store-switch,switch-order}.test.ts',
