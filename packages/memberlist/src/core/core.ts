@@ -105,6 +105,8 @@ export class Core {
   self = -1
   /** Another process that has our name; see `OwnName`. */
   nameHolder: NodeRecord | undefined
+  /** The ping that asks for such a process, and what to do if we receive it ourselves. */
+  namePing: { readonly sequence: number; cameBack(): void } | undefined
   /** Monotonic ms of the current call. */
   now = 0
   leaving = false

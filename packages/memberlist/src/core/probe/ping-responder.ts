@@ -41,6 +41,14 @@ export class PingResponder {
    */
   answer(ping: PingView, from: Address, authentic: boolean, questionBytes: number): void {
     const { core } = this
+    const { namePing, selfRecord } = core
+    if (
+      ping.sequence === namePing?.sequence &&
+      selfRecord.sameAddress(ping.sourceAddress, ping.sourcePort)
+    ) {
+      namePing.cameBack()
+      return
+    }
     if (!this.isForUs(ping, from)) return
     const payload = core.hooks.ackPayload?.()
     const to = this.askerOf(ping, from)

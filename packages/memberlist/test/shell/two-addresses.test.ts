@@ -1,0 +1,37 @@
+import { describe, expect, it, vi } from 'vitest'
+import { bytes, text } from './bytes.ts'
+import { addressOf, VirtualCluster } from './virtual-cluster.ts'
+
+describe('a member that the others know at another address of its machine', () => {
+  const first = { host: '10.0.8.1', port: 7946 }
+  const second = { host: '10.0.9.1', port: 7946 }
+  /** Nobody notices that the predecessor has gone. */
+  const options = { crashWatch: false, probeIntervalMs: 60_000 }
+
+  it.each([
+    ['do not reach', second, true],
+    ['reach too', first, false],
+  ])('keeps its name if they %s that address', async (_, expected, isCutOff) => {
+    await using cluster = new VirtualCluster()
+    const { network } = cluster
+    const a = await cluster.start('a', options)
+    const before = await cluster.start('b', { ...options, at: first })
+    await cluster.join(before, a)
+    await cluster.until(() => a.members.length === 2)
+    await before.shutdown()
+
+    // Its sockets listen on both addresses.
+    const at = network.at.bind(network)
+    vi.spyOn(network, 'at').mockImplementation((host, port) =>
+      at(host === first.host ? second.host : host, port),
+    )
+    if (isCutOff) network.partition([first], [a.local])
+    const b = await cluster.start('b', { ...options, at: second, meta: bytes('new') })
+    expect((await cluster.finish(b.join([addressOf(a)]))).joined).toBe(1)
+
+    await cluster.until(() => text(a.member('b').meta) === 'new', 8_000)
+    await cluster.elapse(2_000)
+    expect([a.member('b').host, b.local.host]).toEqual([expected.host, expected.host])
+    expect(b.nameTakenBy).toBeUndefined()
+  })
+})
