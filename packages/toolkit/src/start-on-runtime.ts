@@ -5,6 +5,7 @@ import { HearsayError } from './common/errors.ts'
 import { internalsByCluster } from './common/internals.ts'
 import type { ClusterSettings } from './config/settings.ts'
 import { coordinatorFrom } from './coordinators/from-environment.ts'
+import type { Discovery } from './discovery/discovery.ts'
 import { sourcesOf } from './discovery/sources.ts'
 import { Leasing } from './leases/leasing.ts'
 import { SliceLimit } from './leases/slice-limit.ts'
@@ -54,18 +55,21 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
     node.add(new SuccessorSearch(node))
   }
   const sources = sourcesOf(settings)
+  let registry: Discovery | undefined
   if (coordinator !== undefined) {
     const engine =
       typeof coordinator === 'string' ? await coordinatorFrom(coordinator) : coordinator
     const { app, leaseMs } = settings
-    const source = await leasing.connect(engine, { app, leaseMs: leaseMs && Math.ceil(leaseMs) })
-    if (discovery.by !== 'nobody') sources.push(source)
+    registry = await leasing.connect(engine, { app, leaseMs: leaseMs && Math.ceil(leaseMs) })
+    if (discovery.by !== 'nobody') sources.push(registry)
   }
   await node.open(openRequestOf(settings), linkOptionsOf(settings))
   await node.start()
   node.slices.limit = new SliceLimit(leasing)
   void backend.register()
-  await joining.join(sources, settings.bootstrapTimeoutMs, () => backend.needsNoPeers)
+  await joining.join(sources, settings.bootstrapTimeoutMs, () =>
+    backend.needsNoPeers ? registry : undefined,
+  )
   await backend.register()
   logger.info(describeStart(node, settings))
 }

@@ -28,6 +28,7 @@ function searching(options, environment = {}) {
     self: () => self,
     members: () => [self, { name: 'b' }],
     isJoining: () => true,
+    completeSource: () => undefined,
     changed: vi.fn(),
     join: async (addresses) => {
       if (addresses.includes('slow')) await new Promise((resolve) => setTimeout(resolve, 10_000))

@@ -75,7 +75,7 @@ export function reasonsOf(source: Discovery, round: Round, isInDoubt: boolean): 
     // A registry lists what processes advertise, and one that nobody reaches never learns of it.
     const suspect =
       source.withdraw === undefined ? description : 'the HEARSAY_ADVERTISE of those processes'
-    const message = `Some addresses could not be joined: ${problemsOf(unsettled)} Check ${suspect} and the firewall; this process keeps trying.`
+    const message = `Some addresses could not be joined: ${problemsOf(unsettled)} If their processes have ended, this passes when ${description} stops listing them. If they run, check ${suspect} and the firewall.`
     return [{ code: 'seeds-unreachable', message }]
   }
   if (isListed(round)) return []

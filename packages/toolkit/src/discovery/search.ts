@@ -28,6 +28,8 @@ export interface SearchHost {
   self(): Peer
   members(): readonly Peer[]
   isJoining(): boolean
+  /** The source that is known to list every process, if there is one. */
+  completeSource(): Discovery | undefined
   /** Calls overlap while an address is slow to answer. */
   join(addresses: readonly string[]): Promise<JoinReport>
   /** `isExhaustive` or `reasons()` has changed. */
@@ -37,7 +39,7 @@ export interface SearchHost {
 const JOINING_INTERVAL_MS = 1_000
 const INTERVAL_MS = 5_000
 const LOOKUP_TIMEOUT_MS = 10_000
-/** How long a round waits for suggested addresses. Usually they are dead, and delay the start. */
+/** How long addresses get to answer at which no process is expected. Usually they are dead. */
 const SUGGESTED_MS = 1_000
 /** Jobs run once through an outage of under 5 s. The rest allows for clocks that run fast. */
 const OUTAGE_MS = 5_500
@@ -94,7 +96,10 @@ export class Search {
 
   /** Whether there is evidence that no process runs other than those that this one has met. */
   get isExhaustive(): boolean {
-    const rounds = this.polls.map(({ round }) => round)
+    const isEarly = this.host.clock.now() < this.startedAt + SUGGESTED_MS
+    const counts = ({ source, round }: Poll): boolean =>
+      isEarly || !this.isRedundant(source) || (round !== undefined && isConclusive(round))
+    const rounds = this.polls.filter(counts).map(({ round }) => round)
     if (!rounds.every((round) => round !== undefined)) return false
     // A member with a wrong advertised address answers at the listed one, and then seems to fail.
     if ((this.hasFoundOthers || this.mayBeRestartedSeed) && this.isAlone) return false
@@ -162,6 +167,11 @@ export class Search {
     return this.polls.length > 0 && this.polls.every(listsOnlyUs)
   }
 
+  /** What such a source adds to the complete list is usually out of date, as DNS is after a deploy. */
+  private isRedundant(source: Discovery): boolean {
+    return source !== (this.host.completeSource() ?? source)
+  }
+
   private get isAlone(): boolean {
     const { name } = this.host.self()
     return this.host.members().every((member) => member.name === name)
@@ -170,7 +180,7 @@ export class Search {
   private sourceReasons(): Reason[] {
     const isInDoubt = (this.host.isJoining() || this.isAlone) && !this.isExhaustive
     return this.polls.flatMap(({ source, round }) =>
-      round === undefined ? [] : reasonsOf(source, round, isInDoubt),
+      round === undefined ? [] : reasonsOf(source, round, isInDoubt && !this.isRedundant(source)),
     )
   }
 

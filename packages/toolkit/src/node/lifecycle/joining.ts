@@ -56,13 +56,14 @@ export class Joining implements Feature {
 
   /**
    * Starts the search. Resolves when the process has joined, or when it goes on in the background.
-   * @param needsNoPeers whether the process can decide on its jobs before it has joined
+   * @param completeSource gives the coordinator's source once its record says that every process
+   * uses it. The process can then decide on its jobs before it has joined.
    * @throws HearsayError ERR_NAME_TAKEN
    */
   async join(
     sources: readonly Discovery[],
     bootstrapTimeoutMs: number,
-    needsNoPeers: () => boolean = () => false,
+    completeSource: () => Discovery | undefined = () => undefined,
   ): Promise<void> {
     const { node } = this
     const { clock, logger, membership } = node
@@ -74,13 +75,14 @@ export class Joining implements Feature {
         self: () => membership.self,
         members: () => membership.members,
         isJoining: () => node.phase === 'joining' || this.isUnsure,
+        completeSource,
         join: (addresses) => membership.join(addresses),
         changed: () => node.updateHealth(),
       },
       sources,
     )
     this.search = search
-    this.needsNoPeers = needsNoPeers
+    this.needsNoPeers = () => completeSource() !== undefined
     this.looksForOthers = sources.length > 0
     this.sourceNames = sources.map(({ description }) => description).join(' and ')
     // A slow start leaves at least half of the time for meeting the others.
