@@ -2,9 +2,18 @@ import { describe, expect, it, vi } from 'vitest'
 import { bytes, text } from './bytes.ts'
 import { addressOf, VirtualCluster } from './virtual-cluster.ts'
 
+const first = { host: '10.0.8.1', port: 7946 }
+const second = { host: '10.0.9.1', port: 7946 }
+
+/** What is sent to the first address reaches the member at the second. */
+function listenOnBoth(network) {
+  const at = network.at.bind(network)
+  vi.spyOn(network, 'at').mockImplementation((host, port) =>
+    at(host === first.host ? second.host : host, port),
+  )
+}
+
 describe('a member that the others know at another address of its machine', () => {
-  const first = { host: '10.0.8.1', port: 7946 }
-  const second = { host: '10.0.9.1', port: 7946 }
   /** Nobody notices that the predecessor has gone. */
   const options = { crashWatch: false, probeIntervalMs: 60_000 }
 
@@ -20,11 +29,7 @@ describe('a member that the others know at another address of its machine', () =
     await cluster.until(() => a.members.length === 2)
     await before.shutdown()
 
-    // Its sockets listen on both addresses.
-    const at = network.at.bind(network)
-    vi.spyOn(network, 'at').mockImplementation((host, port) =>
-      at(host === first.host ? second.host : host, port),
-    )
+    listenOnBoth(network)
     if (isCutOff) network.partition([first], [a.local])
     const b = await cluster.start('b', { ...options, at: second, meta: bytes('new') })
     expect((await cluster.finish(b.join([addressOf(a)]))).joined).toBe(1)
@@ -34,4 +39,23 @@ describe('a member that the others know at another address of its machine', () =
     expect([a.member('b').host, b.local.host]).toEqual([expected.host, expected.host])
     expect(b.nameTakenBy).toBeUndefined()
   })
+})
+
+it('joins a member that pinged it before it had chosen its address', async () => {
+  await using cluster = new VirtualCluster()
+  const { network } = cluster
+  const secretKey = new Uint8Array(32)
+  const a = await cluster.start('a', { secretKey })
+  const b = await cluster.start('b', { secretKey, at: second, advertise: first })
+  listenOnBoth(network)
+  network.partition([first], [a.local])
+  // The toolkit pings an address that has refused TCP. The answer carries gossip.
+  a.echo(second, () => undefined)
+  await cluster.until(() => a.member('b')?.host === first.host, 100)
+
+  b.node.engine.move(performance.now(), Uint8Array.of(10, 0, 9, 1), second.host)
+  expect((await cluster.finish(b.join([addressOf(a)]))).joined).toBe(1)
+  await cluster.until(() => a.member('b')?.host === second.host, 1_000)
+  await cluster.elapse(3_000)
+  expect([b.local.host, b.nameTakenBy]).toEqual([second.host, undefined])
 })
