@@ -24,6 +24,10 @@ const RECOVERY_MS = 2_000
 
 export const EXCUSES = {
   'own clock': 'a member whose own clock is ahead lets a value expire early',
+  'new history': 'a member whose clock was wrong has forgotten a deletion',
+  'deletion first': 'a doubted key is kept, after a member had its deletion without its value',
+  'false report':
+    'beside the last release, a doubted key is kept or a member that missed writes drops one',
   'last release': 'in a mixed cluster, a member of the last release has the faults of that release',
 } as const
 
@@ -47,12 +51,16 @@ interface Written {
   /** Whether it was acknowledged, or has reached another process. Until then it may be undone. */
   isInEffect: boolean
   isRefused: boolean
+  /** Whether a member has got a later write of the key without having had this one. */
+  isOvertaken?: boolean
 }
 
 /** That a member has had a write, and whether it saw it go. Times are the scheduler's `workedMs`. */
 interface Sighting {
   at: number
   goneAt?: number | undefined
+  /** Whether the member's clock has been wrong since it had the write. */
+  isDoubted?: boolean
 }
 
 /** What the checker knows about one member. */
@@ -79,6 +87,7 @@ export class Checker {
   private readonly members: readonly Member[]
   private readonly keys: string[]
   private readonly byVersion = new Map<string, Written>()
+  private readonly byValue = new Map<string, Written>()
   private readonly accounts = new Map<Member, Account>()
   private count = 0
 
@@ -123,6 +132,8 @@ export class Checker {
       isRefused: false,
     }
     this.byVersion.set(key + version, written)
+    if (value !== undefined) this.byValue.set(value, written)
+    this.offered(member, [write])
     answer.then(
       (holders) => this.acknowledged(written, holders),
       (error: unknown) => {
@@ -132,10 +143,21 @@ export class Checker {
     )
   }
 
+  /** The member has made or been sent these writes, though it may never hold them. */
+  offered(member: Member, writes: readonly Write[]): void {
+    for (const write of writes) {
+      if (!write.isDelete && write.expiresAt === 0) continue
+      const sightings = this.accountOf(member).of(write.key)
+      for (const older of this.byValue.values()) {
+        if (older.key !== write.key || sightings.has(older)) continue
+        older.isOvertaken ||= older.version < versionOf(write)
+      }
+    }
+  }
+
   nameOf(write: Write): string {
-    return (
-      this.byVersion.get(write.key + versionOf(write))?.name ?? `${write.key.replace('\0', '')}?`
-    )
+    const original = this.byVersion.get(write.key + versionOf(write))?.name
+    return original ?? `${textOf(write.value)?.trim() ?? write.key.replace('\0', '')}(by the store)`
   }
 
   afterStep(): void {
@@ -173,6 +195,12 @@ export class Checker {
     account.held.clear()
   }
 
+  clockChanged(member: Member): void {
+    for (const sightings of this.accountOf(member).sightings.values()) {
+      for (const sighting of sightings.values()) sighting.isDoubted = true
+    }
+  }
+
   lostData(member: Member): void {
     this.accounts.delete(member)
   }
@@ -190,9 +218,9 @@ export class Checker {
   share(from: Member, to: Member): void {
     for (const [key, sightings] of this.accountOf(from).sightings) {
       const known = this.accountOf(to).of(key)
-      for (const [written, { goneAt }] of sightings) {
+      for (const [written, { goneAt, isDoubted = false }] of sightings) {
         if (goneAt !== undefined && !known.has(written))
-          known.set(written, { at: this.now, goneAt: this.now })
+          known.set(written, { at: this.now, goneAt: this.now, isDoubted })
       }
     }
   }
@@ -255,14 +283,17 @@ export class Checker {
     const state = hasValue ? `${version}+` : version
     if (account.held.get(key) === state) return
     account.held.set(key, state)
-    const held = this.byVersion.get(key + version)
+    // A member may write a doubted value again. For its clients, that is still the same write.
+    const held = hasValue
+      ? this.byValue.get(textOf(write.value) ?? '')
+      : this.byVersion.get(key + version)
     if (this.world.isTraced) {
       const isExpired = write !== undefined && !hasValue && !write.isDelete
       member.log(
         `holds ${write === undefined ? `nothing for ${key}` : this.nameOf(write)}${isExpired ? ', expired' : ''}`,
       )
     }
-    if (hasValue && held?.value !== textOf(write.value)) {
+    if (hasValue && held?.key !== key) {
       this.reportAt(member, 'invented', `has a value of ${key} that no client wrote`)
       return
     }
@@ -271,7 +302,7 @@ export class Checker {
       held.isInEffect ||= held.writer !== member.process
       if (!held.isInEffect) return
       if (hasValue && sightings.get(held)?.goneAt !== undefined && !this.isExpired(held)) {
-        this.reportAt(member, 'returned', `has ${held.name} again, which it saw go`)
+        this.judgeReturn(member, held, version !== held.version)
         sightings.delete(held)
       }
       if (hasValue || held.value === undefined || this.isExpired(held))
@@ -283,15 +314,42 @@ export class Checker {
       if (this.isExpired(written) || this.isReplaced(written)) sighting.goneAt = this.now
       else {
         sightings.delete(written)
-        if (this.isExpired(written, member.clockAheadMs)) this.excuse(member, 'own clock')
-        else
-          this.reportAt(
-            member,
-            'lost',
-            `has lost ${written.name}, which nobody overwrote or deleted`,
-          )
+        this.judgeLoss(member, written)
       }
     }
+  }
+
+  private judgeReturn(member: Member, written: Written, isRewritten: boolean): void {
+    const sighting = this.accountOf(member).of(written.key).get(written)
+    if (sighting?.isDoubted === true) this.excuse(member, 'new history')
+    else if (isRewritten && this.isMixed) this.excuse(member, 'false report')
+    else if (isRewritten && (written.isOvertaken === true || this.isConcurrent(written)))
+      this.excuse(member, 'deletion first')
+    else this.reportAt(member, 'returned', `has ${written.name} again, which it saw go`)
+  }
+
+  private judgeLoss(member: Member, written: Written): void {
+    const account = this.accountOf(member)
+    const isMissed = (each: Written): boolean => !account.of(each.key).has(each)
+    const hasMissed = [...this.byVersion.values()].some(
+      (each) => each !== written && isMissed(each),
+    )
+    if (this.isExpired(written, member.clockAheadMs)) this.excuse(member, 'own clock')
+    else if (this.isMixed && hasMissed) this.excuse(member, 'false report')
+    else
+      this.reportAt(member, 'lost', `has lost ${written.name}, which nobody overwrote or deleted`)
+  }
+
+  private get isMixed(): boolean {
+    return this.world.plan.versions === 'mixed'
+  }
+
+  /** Whether a later write of the key had been made before this one. */
+  private isConcurrent(written: Written): boolean {
+    const all = [...this.byVersion.values()]
+    return all
+      .slice(0, all.indexOf(written))
+      .some(({ key, version }) => key === written.key && version > written.version)
   }
 
   private isExpired({ expiresAt }: Written, aheadMs = 0): boolean {

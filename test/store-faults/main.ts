@@ -113,9 +113,15 @@ async function runAll(): Promise<void> {
     fork(program, [...given, '--job', String(index + 1)], { execArgv }).on('message', count),
   )
   await Promise.all(children.map((child) => once(child, 'close')))
+  let isUsual = true
   for (const [excuse, meaning] of Object.entries(EXCUSES)) {
     const users = outcomes.filter(({ excuses }) => excuses.some((each) => each === excuse))
     console.log(`${String(users.length).padStart(6)} seeds excused: ${meaning}`)
+    // A fault could hide behind an excuse. Chosen faults or versions need some of them far more often.
+    const ceiling = 5 + seeds * (excuse === 'own clock' ? 0.05 : 0.005)
+    if (users.length <= ceiling || faults !== undefined || versions !== undefined) continue
+    console.log(`That is more than the ceiling of ${Math.floor(ceiling)}.`)
+    isUsual = false
   }
   const passed = outcomes.filter(({ violations }) => violations.length === 0).length
   if (passed < seeds) {
@@ -128,7 +134,7 @@ async function runAll(): Promise<void> {
   console.log(
     `Seeds ${from} to ${from + seeds - 1}, ${steps} steps: ${passed} passed, ${seeds - passed} failed`,
   )
-  process.exitCode = passed === seeds ? 0 : 1
+  process.exitCode = isUsual && passed === seeds ? 0 : 1
 }
 
 if (values.seed !== undefined) await replay(numberOf('seed', 1))

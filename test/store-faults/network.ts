@@ -1,5 +1,6 @@
 // Links and membership, as the store sees them. Messages between two members keep their order. Each
 // member learns of a start, a death or a cut in its own time, and may miss a quick restart.
+import type { Write } from '../../packages/kv/src/internal.ts'
 import { Generator } from '../../packages/virtual/src/generator.ts'
 import type { Checker } from './checker.ts'
 import { type Member, type MemberProcess, named } from './member.ts'
@@ -7,7 +8,9 @@ import type { World } from './world.ts'
 
 /** How long a message waits for a process to deliver it to, or for the news that it is lost. */
 const PATIENCE_MS = 1_000
+/** The second byte of a message is its type. */
 const STATUS = 0
+const WITH_WRITES = [1, 7]
 
 export class Network {
   lossShare = 0
@@ -55,6 +58,8 @@ export class Network {
         process.after(0, () => {
           if (isCounted ? world.isTraced : world.isDetailed)
             to.log(`gets from ${from.name}: ${type}`)
+          if (WITH_WRITES.includes(bytes[1]))
+            this.checker.offered(to, this.decode(sender, bytes).writes)
           if (process.driver?.isClosed === false) process.driver.heard(from.name, bytes)
         })
       }
@@ -111,11 +116,16 @@ export class Network {
     return this.members.filter((other) => other !== member)
   }
 
-  private describe({ version }: MemberProcess, bytes: Uint8Array): string {
+  private describe(sender: MemberProcess, bytes: Uint8Array): string {
+    const { type, writes } = this.decode(sender, bytes)
+    return [type, ...writes.map((write) => this.checker.nameOf(write))].join(' ')
+  }
+
+  private decode(
+    { version }: MemberProcess,
+    bytes: Uint8Array,
+  ): { type: string; writes: readonly Write[] } {
     const decoded = this.world.builds[version].decodeMessage(bytes)
-    if ('refusal' in decoded) return decoded.refusal
-    const { message } = decoded
-    const writes = 'writes' in message ? message.writes : []
-    return [message.type, ...writes.map((write) => this.checker.nameOf(write))].join(' ')
+    return { writes: [], ...('refusal' in decoded ? { type: decoded.refusal } : decoded.message) }
   }
 }

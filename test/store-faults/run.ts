@@ -101,6 +101,7 @@ async function play(cluster: Cluster, step: Step): Promise<void> {
       break
     case 'clock':
       members[step.member].clockAheadMs = step.aheadMs
+      cluster.checker.clockChanged(members[step.member])
       break
     case 'fail':
       cluster.failDisk(members[step.member], step.how, step.after, step.ms)
@@ -155,7 +156,10 @@ async function settle(cluster: Cluster): Promise<void> {
   world.hasFaults = false
   network.lossShare = 0
   network.heal()
-  for (const member of members) member.endFaults()
+  for (const member of members) {
+    if (member.clockAheadMs !== 0) cluster.checker.clockChanged(member)
+    member.endFaults()
+  }
   await cluster.run(200)
   for (const member of members) {
     if (member.process?.version !== version) cluster.stop(member, { how: 'kill' })
