@@ -14,7 +14,7 @@
 // believes. Exceptions are in `EXCUSES`, and each is one that the manual states.
 import type { Write } from '../../packages/kv/src/internal.ts'
 import { type Member, type MemberProcess, named } from './member.ts'
-import type { ClientWrite } from './plan.ts'
+import { type ClientWrite, DAY_MS } from './plan.ts'
 import type { World } from './world.ts'
 
 /** A working disk has stored what its member has had for this long. */
@@ -28,6 +28,8 @@ export const EXCUSES = {
   'deletion first': 'a doubted key is kept, after a member had its deletion without its value',
   'false report':
     'beside the last release, a doubted key is kept or a member that missed writes drops one',
+  'evicted early':
+    'a full member has forgotten a deletion, and others keep the key until it is a day old',
   'last release': 'in a mixed cluster, a member of the last release has the faults of that release',
 } as const
 
@@ -44,6 +46,7 @@ interface Written {
   readonly key: string
   /** Undefined for a delete. */
   readonly value: string | undefined
+  readonly stampMs: number
   readonly expiresAt: number
   /** Sorts as the writes of a key do. */
   readonly version: string
@@ -126,6 +129,7 @@ export class Checker {
       key,
       value,
       version,
+      stampMs: write.ms,
       expiresAt: write.expiresAt,
       writer: process,
       isInEffect: false,
@@ -225,20 +229,32 @@ export class Checker {
     }
   }
 
-  /** Returns a key that the members read differently, with what each reads. */
-  difference(): string | undefined {
-    const { members } = this
-    for (const key of this.keys) {
-      const values = members.map(
-        ({ process }) => textOf(process?.store?.read(key))?.trim() ?? 'nothing',
-      )
-      if (new Set(values).size === 1) continue
-      return members.map(({ name }, index) => `${name} reads ${values[index]}`).join(', ')
-    }
-    return undefined
+  /** The keys that the members read differently. */
+  get unequalKeys(): string[] {
+    return this.keys.filter((key) => new Set(this.readings(key)).size > 1)
   }
 
-  report(kind: Violation['kind'], text: string): void {
+  /** Call it once the members have had time to agree. */
+  checkEqual(): void {
+    const mayHaveEvicted = this.world.plan.faults.includes('eviction')
+    const isYoung = (value: string | undefined): boolean =>
+      value === undefined || this.world.trueTime < (this.byValue.get(value)?.stampMs ?? 0) + DAY_MS
+    for (const key of this.unequalKeys) {
+      const values = this.readings(key)
+      const texts = values.map(
+        (value, index) => `${this.members[index].name} reads ${value?.trim() ?? 'nothing'}`,
+      )
+      if (mayHaveEvicted && values.includes(undefined) && values.every(isYoung))
+        this.excuses.add('evicted early')
+      else this.report('unequal', texts.join(', '))
+    }
+  }
+
+  private readings(key: string): (string | undefined)[] {
+    return this.members.map(({ process }) => textOf(process?.store?.read(key)))
+  }
+
+  private report(kind: Violation['kind'], text: string): void {
     this.world.log(`VIOLATION ${kind}: ${text}`)
     this.violations.push({ kind, text })
   }
@@ -321,7 +337,8 @@ export class Checker {
 
   private judgeReturn(member: Member, written: Written, isRewritten: boolean): void {
     const sighting = this.accountOf(member).of(written.key).get(written)
-    if (sighting?.isDoubted === true) this.excuse(member, 'new history')
+    if (sighting?.isDoubted === true || member.clockAheadMs !== 0)
+      this.excuse(member, 'new history')
     else if (isRewritten && this.isMixed) this.excuse(member, 'false report')
     else if (isRewritten && (written.isOvertaken === true || this.isConcurrent(written)))
       this.excuse(member, 'deletion first')

@@ -176,14 +176,12 @@ async function agree(cluster: Cluster): Promise<boolean> {
   await cluster.run(3_000)
   for (
     let waitedMs = 0;
-    waitedMs < SETTLING_MS && checker.difference() !== undefined;
+    waitedMs < SETTLING_MS && checker.unequalKeys.length > 0;
     waitedMs += 3_000
   ) {
     await cluster.run(3_000)
   }
-  const difference = checker.difference()
-  if (difference !== undefined && checker.violations.length === 0)
-    checker.report('unequal', difference)
+  checker.checkEqual()
   return checker.violations.length === 0
 }
 
