@@ -39,4 +39,5 @@ export const simulations = [
   'packages/toolkit/test/limiter/{handover,last-seen,outdated-counts,reserves,resets}.test.ts',
   'test/differential/{limiters-virtual,virtual}.test.ts',
   'test/promises/host-states.test.ts',
+  'test/store-faults/search.test.ts',
 ]
