@@ -96,6 +96,7 @@ const menu = [
       ['docs/reference/vote.md', 'The vote among the peers', '进程间投票'],
       ['docs/reference/maps.md', 'Maps in detail', 'Map 的细节'],
       ['docs/reference/objects.md', 'Live objects in detail', '活动对象的细节'],
+      ['docs/reference/limiter.md', 'Rate limits in detail', '限流的细节'],
       ['docs/reference/streams.md', 'Streams in detail', '流的细节'],
       ['docs/reference/deploy.md', 'Deploys in detail', '部署的细节'],
       ['docs/reference/production.md', 'The example in detail', '生产环境示例的细节'],
