@@ -6,6 +6,7 @@ import { hearsayEmitter } from '../../src/adapters/mqemitter.ts'
 import { HearsayModule, InjectCluster } from '../../src/adapters/nestjs.ts'
 import { createCoordinator } from '../../src/adapters/node-cron.ts'
 import { internalsOf } from '../../src/adapters/support/internals.ts'
+import { nextTurn } from '../../src/common/timing.ts'
 import { joinCluster } from '../../src/index.ts'
 import { next, Servers } from './socket.io-servers.ts'
 import { virtualCluster } from './virtual.ts'
@@ -78,6 +79,27 @@ describe('Socket.IO', () => {
     expect(await answered).toBe('saved')
     await leaving
     expect(server.sockets.size).toBe(0)
+  })
+
+  it('warns of broadcasts that a new server has missed only if it has clients', async () => {
+    const warnings: string[] = []
+    const logger = { info: () => undefined, warn: (text) => warnings.push(text) }
+    const cluster = await joinCluster({ ...alone, logger })
+    onTestFinished(() => cluster.leave())
+    const servers = new Servers()
+    onTestFinished(() => servers.close())
+    const server = await servers.add(cluster)
+    const miss = async () => {
+      internalsOf(cluster)
+        .topic(`socket.io:${server.name}`)
+        .missed({ from: 'old', reason: 'missed' })
+      await nextTurn(internalsOf(cluster).node.clock)
+    }
+    await miss()
+    expect(warnings).toEqual([])
+    await servers.connect(server)
+    await miss()
+    expect(warnings).toEqual([expect.stringContaining('may have been lost')])
   })
 })
 

@@ -1,0 +1,139 @@
+import { once } from 'node:events'
+import { get, request } from 'node:http'
+import { connect as connectHttp2 } from 'node:http2'
+import { text } from 'node:stream/consumers'
+import { io } from 'socket.io-client'
+import { describe, expect, it } from 'vitest'
+import { defer, Process, until } from '../support/index.ts'
+import { program, start } from './neighbours.ts'
+import { blockOf, projectOf, startReplica } from './pages.ts'
+
+describe('another listener for the signal', () => {
+  it('is named in a warning if it exits under a request', async () => {
+    const { child, url } = await start({ listener: 'exits' })
+    const answer = fetch(`${url}/slow`).catch(() => 'failed')
+    await child.event({ step: 'began' })
+    await child.stop()
+    expect(await answer).toBe('failed')
+    expect(child.output).toMatch(/cuts off the requests "GET \/slow".*another listener for SIGTERM/)
+  })
+
+  it('finishes its work after our hooks, without a warning', async () => {
+    const { child, release, steps } = await start({ listener: 'flushes' })
+    child.signal('SIGTERM')
+    await child.event({ step: 'afterLeave' })
+    release()
+    expect(await child.ended).toBe(0)
+    expect(steps().at(-1)).toBe('flushed')
+    expect(child.output).not.toContain('listener')
+  })
+
+  it('may raise the signal again, which ends no request', async () => {
+    const { child, url, release } = await start({ listener: 'raises', lingers: true })
+    const answer = fetch(url).then((response) => response.text())
+    await child.event({ step: 'began' })
+    child.signal('SIGTERM')
+    await child.event({ step: 'raised' })
+    release()
+    expect([await answer, await child.ended]).toEqual(['finished', 0])
+    expect(child.output).not.toContain('listener')
+  })
+
+  it('does not keep a process for ever', async () => {
+    const { child } = await start({ listener: 'logs', lingers: true })
+    expect(await child.stop()).toBe(0)
+    expect(child.output).toContain('another listener for SIGTERM may still be at work')
+  })
+})
+
+describe('the shutdown waits for', () => {
+  const clients = {
+    'HTTP/1': ({ url }) => get(url),
+    'HTTP/2': ({ http2 }) => connectHttp2(`http://127.0.0.1:${http2}`).request().session,
+  }
+  it.each(Object.keys(clients))('a handler whose %s client has gone', async (version) => {
+    const server = await start()
+    const { child, release, steps } = server
+    const client = clients[version](server).on('error', () => undefined)
+    await child.event({ step: 'began' })
+    client.destroy()
+    await child.event({ step: 'closed' })
+    child.signal('SIGTERM')
+    await child.printed('waits for running requests: "GET /" (its client has gone)')
+    release()
+    expect(await child.ended).toBe(0)
+    expect(steps().slice(-2)).toEqual(['finished', 'afterLeave'])
+  })
+
+  it('an upload that a listener for checkContinue has taken', async () => {
+    const { child, url } = await start()
+    const upload = request(url, { method: 'PUT', headers: { expect: '100-continue' } })
+    await once(upload, 'continue')
+    child.signal('SIGTERM')
+    await child.printed('waits for running requests: "PUT /"')
+    const [response] = await once(upload.end('all of it'), 'response')
+    expect([await text(response), await child.ended]).toEqual(['all of it', 0])
+  })
+
+  it("an event stream that passes on another process's stream", async () => {
+    const producer = await start({ app: 'relay' })
+    const relay = await start({ app: 'relay' })
+    await fetch(`${producer.url}/produce`)
+    const response = await fetch(`${relay.url}/relay`)
+    relay.child.signal('SIGTERM')
+    await relay.child.printed('waits for running requests: "GET /relay"')
+    producer.release()
+    expect([await response.text(), await relay.child.ended]).toEqual(['firstlast', 0])
+  })
+
+  it("Fastify's onClose hooks", async () => {
+    const hook =
+      "app.addHook('onClose', async () => console.log('pool closed'))\ncluster.shutDownOnSignal("
+    const shown = blockOf('adapters/rate-limits.md', 'FastifyStore')
+    const main = shown.replace('cluster.shutDownOnSignal(', hook)
+    const { child } = await startReplica(projectOf({ 'main.mjs': main }))
+    expect(await child.stop()).toBe(0)
+    expect(child.output).toContain('pool closed')
+  })
+})
+
+it("does not wait for a long poll of Socket.IO without hearsay's adapter", async () => {
+  const { child, url } = await start({ socketIo: true })
+  const client = io(url, { transports: ['polling'], reconnection: false })
+  defer(() => client.close())
+  await once(client, 'connect')
+  const disconnected = once(client, 'disconnect')
+  expect(await child.stop()).toBe(0)
+  expect((await disconnected)[0]).toBe('transport error')
+  expect(child.output).not.toContain('running')
+})
+
+describe('delayMs', () => {
+  const delayMs = 600_000
+  const env = { SETUP: JSON.stringify({ delayMs }) }
+
+  it('applies after SIGINT without a terminal, as under PM2', async () => {
+    const { child, url, release } = await start({ delayMs })
+    release()
+    child.signal('SIGINT')
+    await child.event({ step: 'unready' })
+    expect(await (await fetch(url)).text()).toBe('finished')
+    await child.kill()
+  })
+
+  it('is skipped at Ctrl-C in a terminal', async () => {
+    const command = `exec '${process.execPath}' '${program}'`
+    const terminal = new Process(['script', '-qefc', command, '/dev/null'], { env })
+    await terminal.printed('"port"')
+    terminal.child.stdin?.write('\x03')
+    expect(await terminal.ended).toBe(0)
+    expect(terminal.output).toContain('afterLeave')
+  })
+
+  it('is skipped when node --watch ends the process', async () => {
+    const watcher = new Process([process.execPath, '--watch', program], { env })
+    await watcher.printed('"port"')
+    watcher.signal('SIGTERM')
+    await until('it has left', () => watcher.output.includes('afterLeave'))
+  })
+})
