@@ -98,6 +98,7 @@ const menu = [
       ['docs/reference/objects.md', 'Live objects in detail', '活动对象的细节'],
       ['docs/reference/limiter.md', 'Rate limits in detail', '限流的细节'],
       ['docs/reference/streams.md', 'Streams in detail', '流的细节'],
+      ['docs/reference/shutdown.md', 'The shutdown in detail', '退出的细节'],
       ['docs/reference/deploy.md', 'Deploys in detail', '部署的细节'],
       ['docs/reference/production.md', 'The example in detail', '生产环境示例的细节'],
       ['docs/reference/options.md', 'Options and variables', '选项和环境变量'],
