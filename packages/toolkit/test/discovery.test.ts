@@ -65,6 +65,17 @@ describe('a search', () => {
     expect(host.logger.warn).toHaveBeenCalledTimes(codes.length)
   })
 
+  it('does not warn of a dead address beside a member, unless joining drags on', async () => {
+    const { search, host } = searching({ join: () => ['a self', 'b joined', 'c failed'] })
+    await vi.advanceTimersByTimeAsync(3_000)
+    expect(search.reasons()).toMatchObject([{ code: 'seeds-unreachable' }])
+    expect(host.logger.warn).not.toHaveBeenCalled()
+    vi.spyOn(globalClock, 'now').mockReturnValue(globalClock.now() + 15_000)
+    onTestFinished(() => void vi.restoreAllMocks())
+    await vi.advanceTimersByTimeAsync(3_000)
+    expect(host.logger.warn).toHaveBeenCalledTimes(1)
+  })
+
   it('tries suggested addresses, waits a second for them, and takes their silence lightly', async () => {
     const { search, host } = searching({
       join: ({ suggest }) => {

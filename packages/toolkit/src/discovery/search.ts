@@ -45,6 +45,8 @@ const SUGGESTED_MS = 1_000
 const OUTAGE_MS = 5_500
 /** The survivors of a cluster look for its seed twice a second. */
 const SEED_GRACE_MS = 700
+/** A process that has met another one, and is still joining after this time, says what it waits for. */
+const USUAL_JOIN_MS = 15_000
 
 interface Poll {
   readonly source: Discovery
@@ -172,6 +174,12 @@ export class Search {
     return source !== (this.host.completeSource() ?? source)
   }
 
+  /** Once a member has answered, joining usually ends soon, whatever the other addresses do. */
+  private get isAboutToJoin(): boolean {
+    const isEarly = this.host.clock.now() < this.startedAt + USUAL_JOIN_MS
+    return isEarly && this.hasFoundOthers && !this.isAlone
+  }
+
   private get isAlone(): boolean {
     const { name } = this.host.self()
     return this.host.members().every((member) => member.name === name)
@@ -253,7 +261,9 @@ export class Search {
 
   private report(): void {
     // The member itself warns about its address.
-    const reasons = this.sourceReasons()
+    const reasons = this.sourceReasons().filter(
+      ({ code }) => code !== 'seeds-unreachable' || !this.isAboutToJoin,
+    )
     for (const { code, message } of reasons) {
       // In a shutdown, the DNS name or the pool of a `join` function may be gone already.
       if (!this.warned.has(code) && this.lastSearch === undefined) this.host.logger.warn(message)
