@@ -130,6 +130,7 @@ export interface KvWarning {
     | 'damaged'
     | 'forged'
     | 'deleted'
+    | 'kept'
     | 'unsent'
   /** What happened, and what to do. */
   readonly text: string
@@ -197,7 +198,7 @@ export interface KvStats extends DeprecatedStats {
   readonly comparisonsFailed: number
   /** Keys that we dropped because the others had deleted them long ago. */
   readonly dropped: number
-  /** Always 0. See the event `dropped` for keys that another member calls deleted. */
+  /** Keys that we wrote again, because another member took them for deleted without evidence. */
   readonly rewritten: number
   /** Messages between stores, and their bytes. */
   readonly messagesSent: number

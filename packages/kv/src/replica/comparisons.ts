@@ -1,9 +1,12 @@
 import { kvLimits } from '../limits.ts'
-import type { MessageOf } from '../wire/message.ts'
+import { type MessageOf, WANTS_EVIDENCE } from '../wire/message.ts'
 import type { ReplicaCore } from './core.ts'
-import type { OriginHistory } from './history.ts'
+import { allLeaves } from './hash-tree.ts'
+import { ReplicaHistory } from './history.ts'
 import type { IncomingWrites } from './inbox.ts'
+import type { LongAbsence } from './long-absence.ts'
 import type { ReplicaPeer } from './peers.ts'
+import type { Origin, Write } from './write.ts'
 
 const MOST_PAUSE_MS = 30_000
 const MOST_TRIES = 4
@@ -11,13 +14,23 @@ const MOST_TRIES = 4
 interface Comparison {
   readonly peer: ReplicaPeer
   readonly startedAt: number
+  readonly wantsAll: boolean
   /** The request that waits for an answer, and is repeated until one comes. */
   question: MessageOf<'compare'> | MessageOf<'lack'>
   sentAt: number
   tries: number
   leaves: number[]
   /** Which writes the peer had received when we began. Undefined if we did not ask. */
-  history: readonly OriginHistory[] | undefined
+  history: ReplicaHistory | undefined
+  /** From the peer's last answer. Undefined if it runs an earlier release. */
+  evidence: MessageOf<'differences'>['evidence']
+  /** Our values that are in its history, but not among its entries. Undefined if it does not say. */
+  absent: Write[] | undefined
+  /** Our writes of keys for which it has offered an earlier one. It holds those keys. */
+  readonly ahead: Set<Write>
+  /** Our own origin and `inbox.oldPushes` when we began. If they change, so have leaves that we passed. */
+  readonly self: Origin
+  readonly oldPushes: number
   taken: number
   isWhole: boolean
 }
@@ -32,23 +45,26 @@ interface Comparison {
  *              ◀───────────────── missing: the writes that we do not have     (repeated as needed)
  *
  * The replica that asks only receives. What the peer is missing, it asks for itself. When we have
- * received everything, we have what the peer had when we began, or something newer. So everything
- * that the peer had ever received counts as received by us, too (`history.ts`).
+ * received everything, we have what the peer had when we began, or something newer. If we also hold
+ * nothing that was deleted there (`long-absence.ts`), all that the peer had ever received counts as
+ * received by us, too.
  *
  * Bound: one comparison at a time, so that we fetch each write only once.
  */
 export class Comparisons {
   private readonly core: ReplicaCore
   private readonly inbox: IncomingWrites
+  private readonly absence: LongAbsence
   private current: Comparison | undefined
   private requests: number
   private nextAt = 0
   private nextHistoryAt = 0
 
-  constructor(core: ReplicaCore, inbox: IncomingWrites) {
+  constructor(core: ReplicaCore, inbox: IncomingWrites, absence: LongAbsence) {
     this.core = core
     this.inbox = inbox
-    this.requests = core.random(2 ** 32)
+    this.absence = absence
+    this.requests = WANTS_EVIDENCE + core.random(2 ** 32)
   }
 
   /** Whether to ask again what others have received. The larger the history, the less often. */
@@ -56,27 +72,37 @@ export class Comparisons {
     return this.core.at.now >= this.nextHistoryAt
   }
 
-  /** Starts a comparison, unless one is running or it is too early. */
-  begin(peer: ReplicaPeer): void {
+  /**
+   * Starts a comparison, unless one is running or it is too early.
+   * @param wantsAll whether to fetch every write, because equal digests hide a difference
+   */
+  begin(peer: ReplicaPeer, wantsAll = false): void {
     const { core } = this
     const { now } = core.at
     if (this.current !== undefined || this.inbox.isOverloaded || now < peer.nextComparisonAt) return
     if (now < this.nextAt && peer.isCaughtUpWith) return
     core.counters.comparisons++
+    const wantsHistory = this.wantsHistory || !peer.isCaughtUpWith || peer.reported.size > 0
     const question: MessageOf<'compare'> = {
       type: 'compare',
       request: ++this.requests,
-      wantsHistory: this.wantsHistory || !peer.isCaughtUpWith,
+      wantsHistory: wantsHistory && !wantsAll,
       sums: core.state.entries.groupSums(),
     }
     this.current = {
       peer,
       startedAt: now,
+      wantsAll,
       question,
       sentAt: now,
       tries: 1,
       leaves: [],
       history: undefined,
+      evidence: undefined,
+      absent: [],
+      ahead: new Set(),
+      self: core.state.self,
+      oldPushes: this.inbox.oldPushes,
       taken: 0,
       isWhole: true,
     }
@@ -101,14 +127,22 @@ export class Comparisons {
     this.fail(current)
   }
 
-  differences(peer: ReplicaPeer, { request, groups, history }: MessageOf<'differences'>): void {
+  differences(peer: ReplicaPeer, answer: MessageOf<'differences'>): void {
     const { current } = this
-    if (current?.peer !== peer || current.question.request !== request) return
+    if (current?.peer !== peer || current.question.request !== answer.request) return
     if (current.question.type !== 'compare') return
-    const differing = [...this.core.state.entries.differingLeaves(groups)]
-    // There is nothing to get from an empty leaf, and most leaves of a newcomer are empty.
-    current.leaves = differing.filter(([, sum]) => sum !== 0).map(([leaf]) => leaf)
-    if (current.question.wantsHistory) current.history = history
+    current.evidence = answer.evidence
+    peer.isOlderRelease = answer.evidence === undefined
+    if (current.question.wantsHistory) {
+      current.history = new ReplicaHistory()
+      current.history.merge(answer.history)
+    }
+    for (const [leaf, sum] of this.core.state.entries.differingLeaves(answer.groups)) {
+      // There is nothing to get from an empty leaf, and most leaves of a newcomer are empty.
+      if (sum === 0) this.findAbsent(current, leaf, () => true)
+      else current.leaves.push(leaf)
+    }
+    if (current.wantsAll) current.leaves = allLeaves()
     this.askOrEnd(current)
   }
 
@@ -116,20 +150,43 @@ export class Comparisons {
     const { current } = this
     if (current?.peer !== peer || current.question.request !== answer.request) return
     if (current.question.type !== 'lack') return
-    if (answer.doneLeaves === 0 && answer.writes.length === 0) {
+    // The history and the leaves of a peer's earlier process say nothing about its present one.
+    const isRestarted = answer.evidence?.originId !== current.evidence?.originId
+    if (isRestarted || (answer.doneLeaves === 0 && answer.writes.length === 0)) {
       this.fail(current)
       return
     }
     const asked = current.question.leaves.length
     const { taken, isWhole } = this.inbox.receive(peer, answer.writes)
+    for (const { isHeld, key } of answer.writes) {
+      const ours = isHeld ? undefined : this.core.state.entries.get(key)
+      if (ours !== undefined) current.ahead.add(ours)
+    }
     current.taken += taken
     current.isWhole &&= isWhole && answer.isWhole
     // Skip a leaf from which we could accept nothing. Otherwise we would ask for it forever.
     const isStuck = answer.doneLeaves === 0 && taken === 0
     if (isStuck) current.isWhole = false
-    current.leaves.splice(0, Math.min(asked, isStuck ? 1 : answer.doneLeaves))
+    const done = current.leaves.splice(0, Math.min(asked, isStuck ? 1 : answer.doneLeaves))
+    current.evidence = answer.evidence
+    if (answer.evidence === undefined) current.absent = undefined
+    else if (answer.evidence.surplus.length > 0) {
+      const surplus = new Set(answer.evidence.surplus)
+      for (const leaf of done) this.findAbsent(current, leaf, ({ digest }) => surplus.has(digest))
+    }
     // Naming thousands of leaves is wasted while an answer has room for only a few.
     this.askOrEnd(current, 64 + 2 * answer.doneLeaves)
+  }
+
+  private findAbsent(
+    { absent, history }: Comparison,
+    leaf: number,
+    isSurplus: (write: Write) => boolean,
+  ): void {
+    if (absent === undefined || history === undefined) return
+    for (const write of this.core.state.entries.writesIn(leaf)) {
+      if (isSurplus(write) && history.has(write.origin.id, write.number)) absent.push(write)
+    }
   }
 
   /** The peer does not answer, or its answers do not help. */
@@ -141,13 +198,15 @@ export class Comparisons {
   private askOrEnd(current: Comparison, maxLeaves = current.leaves.length): void {
     if (current.leaves.length === 0) {
       this.end(current, current.isWhole)
+      this.adoptHistory(current)
       return
     }
     const { entries, room } = this.core.state
     const leaves: { leaf: number; digests: number[] }[] = []
     let count = 0
     for (const leaf of current.leaves.slice(0, maxLeaves)) {
-      const digests = Array.from(entries.writesIn(leaf), ({ digest }) => digest)
+      const known = current.wantsAll ? [] : entries.writesIn(leaf)
+      const digests = Array.from(known, ({ digest }) => digest)
       count += digests.length
       if (leaves.length > 0 && count > kvLimits.questionDigests) break
       leaves.push({ leaf, digests })
@@ -162,8 +221,8 @@ export class Comparisons {
     this.core.send(current.peer.name, current.question)
   }
 
-  private end({ peer, history, taken, startedAt }: Comparison, isWhole: boolean): void {
-    const { at, settings, state } = this.core
+  private end({ peer, taken, startedAt }: Comparison, isWhole: boolean): void {
+    const { at, settings } = this.core
     this.current = undefined
     this.nextAt = startedAt + settings.compareMs
     peer.differences = 0
@@ -172,12 +231,35 @@ export class Comparisons {
       taken > 0 ? 0 : Math.min(MOST_PAUSE_MS, Math.max(settings.compareMs, peer.pauseMs * 2))
     peer.nextComparisonAt = at.now + peer.pauseMs
     peer.isCaughtUpWith = isWhole
-    if (!isWhole || history === undefined) return
-    for (const { originId, numbers } of history) {
-      this.core.checkOwnNumber(originId, numbers.highest)
-    }
-    state.history.merge(history)
-    state.markUnsaved()
+  }
+
+  /** Settles what the peer has seen and does not hold, and then adds its history to ours. */
+  private adoptHistory(comparison: Comparison): void {
+    const { peer, history, evidence, absent, ahead, isWhole, oldPushes } = comparison
+    const { core, absence } = this
+    const { at, state, time } = core
+    if (history === undefined || comparison.self !== state.self) return
+    const seen = history.list()
+    for (const { originId, numbers } of seen) core.checkOwnNumber(originId, numbers.highest)
     this.nextHistoryAt = at.now + 1_000 + 100 * state.history.size
+    // A peer whose clock is ahead has let keys expire that are alive. Earlier releases only show it
+    // by their clocks.
+    const letGoAt = evidence?.letGoAt ?? at.now + (peer.clockLead ?? Number.NEGATIVE_INFINITY)
+    if (letGoAt > time + Math.max(absence.youngMs, core.settings.maxSkewMs)) return
+    const isAbsent = (write: Write): boolean =>
+      state.live(write.key, time) === write &&
+      !ahead.has(write) &&
+      history.has(write.origin.id, write.number)
+    for (const write of peer.reported) if (!isAbsent(write)) peer.reported.delete(write)
+    // Unless we took all that it offered, it may hold later writes of the keys in `absent`.
+    if (absent === undefined || !isWhole) {
+      if (peer.isReportComplete) absence.settle(peer, { history: seen, absent: [...peer.reported] })
+      return
+    }
+    peer.reported.clear()
+    const isSettled = absence.settle(peer, { history: seen, absent: absent.filter(isAbsent) })
+    if (!isSettled || oldPushes !== this.inbox.oldPushes) return
+    state.history.merge(seen)
+    state.markUnsaved()
   }
 }

@@ -1,7 +1,7 @@
 import { kvLimits } from '../limits.ts'
 import type { MessageOf } from '../wire/message.ts'
 import type { ReplicaCore } from './core.ts'
-import { GROUPS, LEAVES_OF_GROUP } from './hash-tree.ts'
+import { allLeaves } from './hash-tree.ts'
 import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
 
@@ -34,10 +34,10 @@ export class ReplicaHandover {
     this.onEnd = onEnd
     this.core = core
     this.peer = peer
-    // The requests of comparisons have lower numbers.
+    // The requests of comparisons have higher numbers.
     this.request = 2 ** 40 + core.random(2 ** 32)
     this.progressAt = core.at.now
-    this.leaves = Array.from({ length: GROUPS * LEAVES_OF_GROUP }, (_, leaf) => leaf)
+    this.leaves = allLeaves()
   }
 
   round(): void {

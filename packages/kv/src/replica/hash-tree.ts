@@ -4,6 +4,10 @@ export const GROUPS = 64
 export const LEAVES_OF_GROUP = 64
 const MODULUS = 2 ** 48
 
+export function allLeaves(): number[] {
+  return Array.from({ length: GROUPS * LEAVES_OF_GROUP }, (_, leaf) => leaf)
+}
+
 /**
  * Sums over the digests of all writes that we hold, in 64 groups of 64 leaves, by the hash of the
  * key. If two replicas have the same sum, they hold the same writes (an error has a chance of 1 in
@@ -13,6 +17,8 @@ const MODULUS = 2 ** 48
  */
 export class HashTree {
   size = 0
+  /** A sum over when the writes end. Digests leave that out, so a forged copy can differ in it. */
+  endSum = 0
   private sum = 0
   private readonly groups = new Float64Array(GROUPS)
   private readonly leaves = new Float64Array(GROUPS * LEAVES_OF_GROUP)
@@ -37,11 +43,13 @@ export class HashTree {
     if (before === undefined) this.size++
     else {
       this.count(leaf, MODULUS - before.digest)
+      this.countEnd(before, -1)
       // The Map keeps its string, so a second one would only take memory.
       write.key = before.key
     }
     this.writes[leaf] = writes.set(write.key, write)
     this.count(leaf, write.digest)
+    this.countEnd(write, 1)
   }
 
   remove(write: Write): void {
@@ -50,6 +58,7 @@ export class HashTree {
     if (writes?.size === 0) this.writes[write.leaf] = undefined
     this.size--
     this.count(write.leaf, MODULUS - write.digest)
+    this.countEnd(write, -1)
   }
 
   groupSums(): number[] {
@@ -77,6 +86,11 @@ export class HashTree {
 
   writesIn(leaf: number): Iterable<Write> {
     return this.writes[leaf]?.values() ?? []
+  }
+
+  private countEnd({ endsAt }: Write, sign: 1 | -1): void {
+    if (endsAt === Infinity) return
+    this.endSum = (this.endSum + MODULUS + sign * ((endsAt + 1) % MODULUS)) % MODULUS
   }
 
   private count(leaf: number, digest: number): void {

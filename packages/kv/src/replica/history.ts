@@ -9,8 +9,7 @@ export interface OriginHistory {
 
 /**
  * Which writes this replica has ever received, including those that were out of date when they
- * came. This is needed for one thing: if another member offers an old write that we once had, but
- * its key does not exist here, then the key was deleted, even though the tombstone is forgotten.
+ * came. `long-absence.ts` compares histories to find the keys whose tombstones are forgotten.
  *
  * Bound: `limits.origins`. The origin that was silent for longest is forgotten.
  */
@@ -32,6 +31,15 @@ export class ReplicaHistory {
     return this.byOrigin.get(originId)?.has(number) === true
   }
 
+  /** How many writes of another history are not in this one, up to a number for each origin. */
+  countMissed(others: readonly OriginHistory[], limits: ReadonlyMap<string, number>): number {
+    let count = 0
+    for (const { originId, numbers } of others) {
+      count += numbers.countOutside(this.byOrigin.get(originId), limits.get(originId) ?? Infinity)
+    }
+    return count
+  }
+
   add(originId: string, number: number): void {
     this.knownSum = undefined
     const known = this.byOrigin.get(originId)
@@ -43,7 +51,7 @@ export class ReplicaHistory {
     if (this.size > kvLimits.origins) this.forgetOldest()
   }
 
-  /** Adds another replica's history. Only allowed when we hold everything that it holds. */
+  /** Adds another replica's history. Only allowed when we hold all that it holds, and nothing that it has seen go. */
   merge(others: readonly OriginHistory[]): void {
     this.knownSum = undefined
     for (const { originId, numbers } of others) {

@@ -16,6 +16,8 @@ interface Fetch {
 
 /** Takes writes of other members. Large values are fetched, each from one member at a time. */
 export class IncomingWrites {
+  /** How many pushes have brought old values, which a comparison that is under way may have passed. */
+  oldPushes = 0
   private readonly core: ReplicaCore
   private readonly batches: Batches
   /** By key. Bound: `limits.fetches`. */
@@ -32,7 +34,9 @@ export class IncomingWrites {
 
   pushed(peer: ReplicaPeer, { writes, toConfirm }: MessageOf<'push'>): void {
     this.receive(peer, writes)
-    const { entries } = this.core.state
+    const { state, time } = this.core
+    const { entries } = state
+    if (writes.some((write) => write.isHeld && state.isForgotten(write, time))) this.oldPushes++
     const digests: number[] = []
     for (const place of toConfirm) {
       const write = writes.at(place)
@@ -65,14 +69,13 @@ export class IncomingWrites {
         this.fetches.delete(write.key)
       } else if (outcome === 'known') counters.superseded++
       else if (outcome === 'value-missing') toFetch.push(write)
-      else {
-        core.refuse(outcome, peer.name)
-        if (outcome === 'deleted') deleted.push(write.withoutValue())
-      }
+      else if (outcome !== 'unsettled') core.refuse(outcome, peer.name)
+      if (outcome === 'deleted') deleted.push(write.withoutValue())
       if (outcome !== 'taken' && outcome !== 'known' && outcome !== 'deleted') isWhole = false
     }
     if (toFetch.length > 0) this.fetch(peer, toFetch)
     if (isFetched) this.fetchRest(peer)
+    if (peer.isOlderRelease) for (const write of deleted) state.expireAgain(write, time)
     if (deleted.length > 0) core.send(peer.name, { type: 'deleted', writes: deleted })
     return { taken, isWhole }
   }

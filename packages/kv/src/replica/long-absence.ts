@@ -1,40 +1,128 @@
 import type { MessageOf } from '../wire/message.ts'
 import type { ReplicaCore } from './core.ts'
+import type { OriginHistory } from './history.ts'
 import type { ReplicaPeer } from './peers.ts'
+import { HORIZON_KEY } from './retention.ts'
 import type { Write } from './write.ts'
 
 /** A member that makes us drop more than this many keys plus this share of the rest gets a warning. */
 const USUAL_DROPS = 100
 const USUAL_DROPS_PART = 0.1
+/** More keys would block the event loop. The next comparison finds the rest. */
+const KEYS_AT_ONCE = 50_000
+/** How long other members have to prove a deletion, before we write a doubted key again. */
+const PATIENCE_MS = 20_000
+
+/** What a comparison has found out about a peer. */
+export interface Findings {
+  /** The writes that the peer had seen when the comparison began. */
+  readonly history: readonly OriginHistory[]
+  /** Our values that it has seen, but does not hold. */
+  readonly absent: readonly Write[]
+}
 
 /**
  * A member that was away for longer than tombstones live still has keys that were deleted
- * meanwhile. When it sends such a key, the others refuse it: they once had this very write, and
- * have nothing for its key now. Then we drop the key here, too.
- *
- * One member's word has to be enough, because it may be the only one left that saw the deletion.
- * But its history could be corrupt. So this applies only to writes that are older than a tombstone
- * lives, and the event `dropped` lets the host keep a copy.
+ * meanwhile. Its peers have seen those writes, and hold nothing for their keys. But a peer that has
+ * lost keys looks the same. So we drop keys only if we have missed enough writes to explain them
+ * all, since each deletion is a write. docs/internals/kv.md has the argument.
  */
-export function dropDeleted(
-  core: ReplicaCore,
-  peer: ReplicaPeer,
-  message: MessageOf<'deleted'>,
-): void {
-  const { effects, state, time } = core
-  const writes = new Set<Write>()
-  for (const { key, digest } of message.writes) {
-    const write = state.live(key, time)
-    if (write?.digest === digest && state.isForgotten(write, time)) writes.add(write)
+export class LongAbsence {
+  private readonly core: ReplicaCore
+
+  constructor(core: ReplicaCore) {
+    this.core = core
   }
-  if (writes.size === 0) return
-  effects.emit({ type: 'dropped', member: peer.name, writes: [...writes] })
-  for (const write of writes) state.drop(write)
-  peer.dropped += writes.size
-  if (peer.dropped <= USUAL_DROPS + state.keyCount * USUAL_DROPS_PART) return
-  core.warn(
-    'deleted',
-    `${peer.name} says that at least ${peer.dropped} keys here were deleted long ago, so they were ` +
-      'dropped. That is expected if this member was away for longer than tombstones live.',
-  )
+
+  /** Even a full store keeps a tombstone for this long. */
+  get youngMs(): number {
+    return this.core.settings.tombstoneLifeMs / 24
+  }
+
+  /** Remembers a write from which on the peer's writes are too young for a forgotten deletion. */
+  pushed(peer: ReplicaPeer, { writes }: MessageOf<'push'>): void {
+    const first = writes.at(0)
+    if (first?.origin.name !== peer.name || !this.isYoung(first)) return
+    if (peer.recent?.origin.id === first.origin.id && this.isYoung(peer.recent)) return
+    peer.recent = { origin: first.origin, number: first.number, ms: first.ms }
+  }
+
+  /** The peer has refused these writes. It does so in each of its comparisons, so it will repeat. */
+  reported(peer: ReplicaPeer, { writes }: MessageOf<'deleted'>): void {
+    const { state, time } = this.core
+    const before = peer.reported.size
+    for (const { key, digest } of writes) {
+      const write = state.live(key, time)
+      if (write?.digest === digest) peer.reported.add(write)
+    }
+    peer.isReportComplete = peer.reported.size === before
+    peer.nextComparisonAt = 0
+  }
+
+  /** Drops or keeps the absent values. Returns whether none of them is left. */
+  settle(peer: ReplicaPeer, { history, absent }: Findings): boolean {
+    const { at, peers, state, time } = this.core
+    if (absent.length === 0) {
+      peer.doubtedSince = undefined
+      return true
+    }
+    // A doubt lasts, or the last few of the lost keys would pass for deleted ones.
+    if (absent.length > this.countMissed(history)) peer.doubtedSince ??= at.now
+    if (peer.doubtedSince === undefined) {
+      const old = absent.filter((write) => state.isOld(write, time)).slice(0, KEYS_AT_ONCE)
+      if (old.length > 0) this.drop(peer, old)
+      return old.length === absent.length
+    }
+    const isEveryoneHeard = peers.speakers.every(({ isCaughtUpWith }) => isCaughtUpWith)
+    if (at.now - peer.doubtedSince >= PATIENCE_MS && isEveryoneHeard) this.keep(peer, absent)
+    return false
+  }
+
+  private countMissed(history: readonly OriginHistory[]): number {
+    const { peers, state } = this.core
+    const youngFrom = new Map<string, number>()
+    // A store that forgets expired keys to make room forgets young writes, too.
+    if (state.entries.get(HORIZON_KEY) === undefined) {
+      for (const { recent } of peers.speakers) {
+        if (recent !== undefined && this.isYoung(recent)) {
+          youngFrom.set(recent.origin.id, recent.number)
+        }
+      }
+    }
+    return state.history.countMissed(history, youngFrom)
+  }
+
+  private isYoung({ ms }: Pick<Write, 'ms'>): boolean {
+    const ageMs = this.core.time - ms
+    return ageMs < this.youngMs && ageMs > -this.core.settings.maxSkewMs
+  }
+
+  private drop(peer: ReplicaPeer, writes: readonly Write[]): void {
+    const { core } = this
+    core.effects.emit({ type: 'dropped', member: peer.name, writes })
+    for (const write of writes) core.state.drop(write)
+    peer.dropped += writes.length
+    peer.nextComparisonAt = 0
+    if (peer.dropped <= USUAL_DROPS + core.state.keyCount * USUAL_DROPS_PART) return
+    core.warn(
+      'deleted',
+      `${peer.name} says that at least ${peer.dropped} keys here were deleted long ago, so they were ` +
+        'dropped. That is expected if this member was away for longer than tombstones live.',
+    )
+  }
+
+  private keep(peer: ReplicaPeer, writes: readonly Write[]): void {
+    const { core } = this
+    for (const write of writes.slice(0, KEYS_AT_ONCE)) {
+      core.counters.rewritten++
+      core.state.rewrite(write, core.time)
+    }
+    peer.nextComparisonAt = 0
+    core.warn(
+      'kept',
+      `${peer.name} takes ${writes.length} keys for deleted, such as ${JSON.stringify(writes[0].key)}, ` +
+        'but nothing shows that they were. They were kept, and are sent to it again. Check its disk ' +
+        'and its clock. If the keys should be gone, delete them.',
+    )
+  }
 }

@@ -6,7 +6,7 @@ import type { OriginHistory, ReplicaHistory } from './history.ts'
 const VERSION = 1
 
 export interface ReplicaMeta {
-  /** The latest time at which an entry expired or was forgotten. */
+  /** See `ReplicaState.letGoAt`. */
   readonly letGoAt: number
   readonly history: readonly OriginHistory[]
 }

@@ -28,6 +28,23 @@ export class NumberRanges {
     return place < this.ends.length && this.ends[place] <= value
   }
 
+  /** How many of these numbers are below `limit` and not among the others. */
+  countOutside(others: NumberRanges | undefined, limit: number): number {
+    const theirs = others?.ends ?? []
+    let count = 0
+    for (let index = 0; index < this.ends.length; index += 2) {
+      const low = this.ends[index]
+      const high = Math.min(this.ends[index + 1], limit - 1)
+      if (high < low) break
+      count += high - low + 1
+      let place = others?.placeOf(low) ?? 0
+      for (; place < theirs.length && theirs[place] <= high; place += 2) {
+        count -= Math.min(high, theirs[place + 1]) - Math.max(low, theirs[place]) + 1
+      }
+    }
+    return count
+  }
+
   add(low: number, high: number, most: number): void {
     const { ends } = this
     const last = ends.length - 1

@@ -20,6 +20,15 @@ export class ReplicaPeer {
   lastPushAt = Number.NEGATIVE_INFINITY
   /** How many keys we dropped because it said that they were deleted long ago. */
   dropped = 0
+  /** Our writes that it has refused as deleted, and whether its last such report had nothing new. */
+  readonly reported = new Set<Write>()
+  isReportComplete = false
+  /** Since when it has lacked more of our keys than deletions can explain. */
+  doubtedSince: number | undefined
+  /** A write that it pushed recently. The writes of that origin with higher numbers are younger. */
+  recent: Pick<Write, 'origin' | 'number' | 'ms'> | undefined
+  /** Whether it runs 0.6 or an earlier release. */
+  isOlderRelease = false
   /** The sum in its last status. */
   sum: number | undefined
 

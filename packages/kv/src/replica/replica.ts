@@ -8,7 +8,7 @@ import { type Counters, ReplicaCore, ROUND_MS, randomId } from './core.ts'
 import type { Instant, ReplicaEffects, ReplicaRandom, ReplicaTimer, SendToken } from './effects.ts'
 import { announcementOf, isNeeded, ReplicaHandover } from './handover.ts'
 import { IncomingWrites } from './inbox.ts'
-import { dropDeleted } from './long-absence.ts'
+import { LongAbsence } from './long-absence.ts'
 import type { ReplicaMeta } from './meta.ts'
 import { Peers, ReplicaPeer } from './peers.ts'
 import { Pushes } from './pushes.ts'
@@ -49,6 +49,7 @@ export class Replica {
   readonly counters: Counters
   private readonly core: ReplicaCore
   private readonly inbox: IncomingWrites
+  private readonly absence: LongAbsence
   private readonly comparisons: Comparisons
   private readonly responder: ReplicaResponder
   private readonly statuses: Statuses
@@ -78,7 +79,8 @@ export class Replica {
     this.confirmations = new WriteConfirmations(this.core)
     this.pushes = new Pushes(this.core, this.confirmations)
     this.inbox = new IncomingWrites(this.core, this.batches)
-    this.comparisons = new Comparisons(this.core, this.inbox)
+    this.absence = new LongAbsence(this.core)
+    this.comparisons = new Comparisons(this.core, this.inbox, this.absence)
     this.responder = new ReplicaResponder(this.core, this.batches, this.confirmations)
     this.statuses = new Statuses(this.core, this.comparisons)
     if (meta === undefined) return
@@ -247,6 +249,7 @@ export class Replica {
         this.statuses.heard(peer, message)
         return
       case 'push':
+        this.absence.pushed(peer, message)
         this.inbox.pushed(peer, message)
         return
       case 'confirm':
@@ -267,7 +270,7 @@ export class Replica {
         this.comparisons.missing(peer, message)
         return
       case 'deleted':
-        dropDeleted(this.core, peer, message)
+        this.absence.reported(peer, message)
         return
     }
   }

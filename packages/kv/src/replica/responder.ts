@@ -1,5 +1,5 @@
 import { kvLimits } from '../limits.ts'
-import type { KvMessage, MessageOf } from '../wire/message.ts'
+import { type KvMessage, type MessageOf, WANTS_EVIDENCE } from '../wire/message.ts'
 import { bytesWithoutLargeValue, WRITE_HEADER_BYTES, withoutLargeValue } from '../wire/write.ts'
 import type { Batches } from './batches.ts'
 import type { WriteConfirmations } from './confirmations.ts'
@@ -68,7 +68,15 @@ export class ReplicaResponder {
       .flatMap((sum, group) =>
         sum === sums[group] ? [] : { group, sums: entries.leafSums(group) },
       )
-    return { type: 'differences', request, groups, history: wantsHistory ? history.list() : [] }
+    const seen = wantsHistory ? history.list() : []
+    return { type: 'differences', request, groups, history: seen, evidence: this.evidence(request) }
+  }
+
+  private evidence(request: number): MessageOf<'differences'>['evidence'] {
+    const { self, letGoAt } = this.core.state
+    return request < WANTS_EVIDENCE
+      ? undefined
+      : { originId: self.id, letGoAt: Math.floor(letGoAt) }
   }
 
   private missing({ request, room, leaves }: MessageOf<'lack'>): MessageOf<'missing'> {
@@ -77,25 +85,30 @@ export class ReplicaResponder {
     let bytes = 0
     let roomLeft = room
     let isWhole = true
+    const surplus: number[] = []
+    const answer = (doneLeaves: number): MessageOf<'missing'> => {
+      const responder = this.evidence(request)
+      const evidence = responder && { ...responder, surplus }
+      return { type: 'missing', request, doneLeaves, isWhole, writes, evidence }
+    }
     for (const [doneLeaves, { leaf, digests }] of leaves.entries()) {
-      const known = new Set(digests)
+      const unmatched = new Set(digests)
       for (const write of entries.writesIn(leaf)) {
-        if (known.has(write.digest)) continue
+        if (unmatched.delete(write.digest)) continue
         const { valueBytes } = write
         if (valueBytes > roomLeft) {
           isWhole = false
           continue
         }
         const size = bytesWithoutLargeValue(write)
-        if (writes.length > 0 && bytes + size > kvLimits.messageBytes) {
-          return { type: 'missing', request, doneLeaves, isWhole, writes }
-        }
+        if (writes.length > 0 && bytes + size > kvLimits.messageBytes) return answer(doneLeaves)
         bytes += size
         roomLeft -= valueBytes
         writes.push(withoutLargeValue(write))
       }
+      for (const digest of unmatched) surplus.push(digest)
     }
-    return { type: 'missing', request, doneLeaves: leaves.length, isWhole, writes }
+    return answer(leaves.length)
   }
 
   private fetched(keys: readonly string[]): Write[] {

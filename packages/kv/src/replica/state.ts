@@ -17,7 +17,10 @@ export type TakeOutcome =
   | 'known'
   /** It is new to us, but came without its value. */
   | 'value-missing'
+  /** We once had it, and its key is gone. */
   | 'deleted'
+  /** It loses against a write of ours that may still be undone, so it has to be offered again. */
+  | 'unsettled'
   /** Its stamp is more than ten years ahead. */
   | 'clock'
   | 'full'
@@ -56,7 +59,7 @@ export class ReplicaState {
   readonly history = new ReplicaHistory()
   self: Origin
   number = 0
-  /** The latest time at which an entry expired or was forgotten. */
+  /** The latest time for which we have let a value expire, or forgotten a key to make room. */
   letGoAt = 0
   /** Without the entries of the reserve. */
   bytes = 0
@@ -121,17 +124,16 @@ export class ReplicaState {
     const current = this.entries.get(write.key)
     const isNews =
       current === undefined || isTooFarAhead(current, time) || write.isLaterThan(current)
-    if (!isNews) return this.note(write)
+    if (!isNews) return current.isProvisional ? 'unsettled' : this.note(write)
     if (isTooFarAhead(write, time)) return 'clock'
     const isOver = write.isOver(time)
-    if (isOver) write.dropValue()
+    if (isOver) this.endValue(write)
     else if (!write.hasValue) return 'value-missing'
     if (current === undefined) {
-      if (isOver && this.isForgotten(write, time)) return this.note(write)
-      if (!isOver && this.history.has(write.origin.id, write.number)) {
-        if (this.retention.isBehindHorizon(write, time)) return this.expireAgain(write, time)
-        if (this.isForgotten(write, time)) return 'deleted'
-      }
+      // It stays out of the history, since we may yet be sent the value that it replaced.
+      if (isOver && this.isForgotten(write, time)) return 'known'
+      const isSeen = !isOver && this.history.has(write.origin.id, write.number)
+      if (isSeen && this.isOld(write, time)) return 'deleted'
     }
     if (!this.makeRoom(write.key, cost(write), current, time)) return 'full'
     this.own(write)
@@ -161,7 +163,7 @@ export class ReplicaState {
    * Our clock was ahead, so some entries expired or were forgotten too early. Nobody else knows
    * about this. To repair it, we forget entries that lost their value, so that they count as
    * missing and are sent again. We also clear our history, so that a missing entry does not count
-   * as deleted, not even one of our own.
+   * as deleted, not even one of our own. The history then has the entries that remain.
    */
   undoEarlyEnds(self: Origin, time: number): void {
     this.letGoAt = 0
@@ -172,12 +174,26 @@ export class ReplicaState {
       if (!write.isHeld) continue
       const isVoid = isTooFarAhead(write, time)
       if (!write.hasValue && (isVoid || !write.isOver(time))) this.remove(write)
-      else if (isVoid) this.writeAnew(write, time)
+      else if (isVoid) this.write(write.key, write.value, write.expiresAt, time)
+      else this.note(write)
     }
   }
 
-  writeAnew(write: Write, time: number): void {
-    if (write.hasValue) this.write(write.key, write.value, write.expiresAt, time)
+  /** Writes a value again with the very next stamp, so that later writes of its key still win. */
+  rewrite({ key, stamp, expiresAt, value }: Write, time: number): void {
+    this.commit({ key, stamp: stampAfter(stamp, 0), isDelete: false, expiresAt, value }, time)
+  }
+
+  /**
+   * A member of 0.6 or earlier offers a value whose successor has expired, and was forgotten to make
+   * room. It would keep the value for a day. A tombstone with the very next stamp removes it there.
+   */
+  expireAgain(write: Write, time: number): void {
+    const { key, keyBytes, stamp } = write
+    if (!this.retention.isBehindHorizon(write, time)) return
+    if (!this.makeRoom(key, kvLimits.entryOverheadBytes + keyBytes, undefined, time)) return
+    const fields = { key, isDelete: false, expiresAt: Math.floor(time), value: undefined }
+    this.commit({ ...fields, stamp: stampAfter(stamp, 0) }, time)
   }
 
   drop(write: Write): void {
@@ -188,7 +204,10 @@ export class ReplicaState {
 
   /** These writes are stored, so the ones that they replaced are not needed any more. */
   confirmOwn(written: readonly OwnWrite[]): void {
-    for (const { before } of written) if (before !== undefined) before.dropValue()
+    for (const { write, before } of written) {
+      write.isProvisional = false
+      before?.dropValue()
+    }
   }
 
   /** These writes could not be stored, and their callers are told so. Undo them. */
@@ -209,6 +228,11 @@ export class ReplicaState {
 
   isForgotten(write: Write, time: number): boolean {
     return this.retention.isForgotten(write, time)
+  }
+
+  /** Whether a tombstone that replaced this value could be forgotten by now. */
+  isOld(write: Write, time: number): boolean {
+    return this.isForgotten(write, time) || this.retention.isBehindHorizon(write, time)
   }
 
   /** Room can also come from the host. */
@@ -234,23 +258,10 @@ export class ReplicaState {
     const write = new Write({ key, stamp, origin: this.self, number, isDelete, expiresAt, value })
     const before = this.entries.get(key)
     write.keepValue()
+    write.isProvisional = before?.hasValue !== true || before.isProvisional
     this.written.push({ write, before })
     this.replace(before, write, time)
     return write
-  }
-
-  /**
-   * A member offers a value that we once had. What replaced it has expired, and was forgotten to make
-   * room. A new tombstone with the very next stamp removes that value everywhere, and no later one.
-   */
-  private expireAgain({ key, keyBytes, stamp }: Write, time: number): TakeOutcome {
-    if (!this.makeRoom(key, kvLimits.entryOverheadBytes + keyBytes, undefined, time)) return 'full'
-    const expiresAt = Math.floor(time)
-    this.commit(
-      { key, stamp: stampAfter(stamp, 0), isDelete: false, expiresAt, value: undefined },
-      time,
-    )
-    return 'known'
   }
 
   /** Copies the value, which is a view of a message, and shares the origin. */
@@ -268,7 +279,6 @@ export class ReplicaState {
   }
 
   private letGo(write: Write, time: number): void {
-    this.letGoAt = Math.max(this.letGoAt, time)
     if (write.hasValue) this.expire(write, time)
     else {
       this.purged++
@@ -276,10 +286,16 @@ export class ReplicaState {
     }
   }
 
+  /** The one place where our clock ends a value, so that `undoEarlyEnds` runs if the clock was wrong. */
+  private endValue(write: Write): void {
+    this.letGoAt = Math.max(this.letGoAt, write.expiresAt)
+    write.dropValue()
+  }
+
   private expire(write: Write, time: number): void {
     this.retention.remove(write)
     this.count(write, -write.valueBytes, 0)
-    write.dropValue()
+    this.endValue(write)
     this.tombstones++
     this.expired++
     this.keys?.remove(write.key)

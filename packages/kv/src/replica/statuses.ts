@@ -1,4 +1,4 @@
-import type { MessageOf } from '../wire/message.ts'
+import { type MessageOf, WANTS_EVIDENCE } from '../wire/message.ts'
 import type { Comparisons } from './comparisons.ts'
 import type { ReplicaCore } from './core.ts'
 import type { ReplicaPeer } from './peers.ts'
@@ -61,7 +61,7 @@ export class Statuses {
     const isUnsure = isSame && !peer.isCaughtUpWith && status.answerTo === 0
     if (status.question > 0 || isUnsure) this.tell(peer, isUnsure, status.question)
     if (isUnsure) return
-    const delayMs = at.now - (status.answerTo - 1)
+    const delayMs = at.now - (status.answerTo - WANTS_EVIDENCE)
     if (status.answerTo > 0 && delayMs >= 0 && delayMs <= MOST_CLOCK_DELAY_MS) {
       peer.clockLead = status.clockMs + delayMs / 2 - at.now
       const leads = peers.speakers.map(({ clockLead }) => clockLead)
@@ -70,6 +70,10 @@ export class Statuses {
     if (isSame) {
       peer.differences = 0
       peer.isCaughtUpWith = true
+      if (status.evidence !== undefined && status.evidence.endSum !== state.entries.endSum) {
+        this.comparisons.begin(peer, true)
+        return
+      }
       peer.pauseMs = 0
       const isHistoryNews = status.historySum !== state.history.sum
       if (isHistoryNews && this.comparisons.wantsHistory) this.comparisons.begin(peer)
@@ -90,8 +94,9 @@ export class Statuses {
       sum: state.entries.total,
       historySum: state.history.sum,
       clockMs: Math.max(0, Math.floor(at.wallMs)),
-      question: wantsAnswer ? 1 + Math.floor(at.now) : 0,
+      question: wantsAnswer ? WANTS_EVIDENCE + Math.floor(at.now) : 0,
       answerTo,
+      evidence: answerTo >= WANTS_EVIDENCE ? { endSum: state.entries.endSum } : undefined,
     })
   }
 

@@ -42,6 +42,7 @@ export function unpack(value: PackedValue): Uint8Array {
 const MAX_PACKED_BYTES = 512
 const IS_DELETE = 1 << 28
 const IS_HELD = 1 << 29
+const IS_PROVISIONAL = 1 << 30
 
 /** A write of a key. It is the same on every replica, except that its value may be missing. */
 export class Write implements WriteFields, Stamp {
@@ -53,7 +54,7 @@ export class Write implements WriteFields, Stamp {
   private content: PackedValue | undefined
   /** Identifies this write: 48 bits of its key, stamp and origin. */
   readonly digest: number
-  /** Counter, leaf and two flags share one field, because a replica holds millions of writes. */
+  /** Counter, leaf and three flags share one field, because a replica holds millions of writes. */
   private bits: number
   deadlinePlace = 0
 
@@ -96,8 +97,22 @@ export class Write implements WriteFields, Stamp {
     this.bits = isHeld ? this.bits | IS_HELD : this.bits & ~IS_HELD
   }
 
+  /** Whether this is our own write, is not stored yet, and would leave no value if it were undone. */
+  get isProvisional(): boolean {
+    return (this.bits & IS_PROVISIONAL) !== 0
+  }
+
+  set isProvisional(isProvisional: boolean) {
+    this.bits = isProvisional ? this.bits | IS_PROVISIONAL : this.bits & ~IS_PROVISIONAL
+  }
+
   get stamp(): Stamp {
     return { ms: this.ms, counter: this.counter }
+  }
+
+  /** From when on it leaves its key without a value. */
+  get endsAt(): number {
+    return this.isDelete ? 0 : this.expiresAt || Infinity
   }
 
   get keyBytes(): number {
@@ -143,10 +158,15 @@ export class Write implements WriteFields, Stamp {
     return this.isDelete || (this.expiresAt > 0 && this.expiresAt <= time)
   }
 
-  /** The later write of a key wins. If the stamps are equal, the greater origin wins. */
+  /**
+   * The later write of a key wins. If the stamps are equal, the greater origin wins. Copies of one
+   * write differ only if one is forged, and then the one that ends later wins.
+   */
   isLaterThan(other: Write): boolean {
     const order = this.ms - other.ms || this.counter - other.counter
-    return order === 0 ? this.origin.id > other.origin.id : order > 0
+    if (order !== 0) return order > 0
+    const [id, otherId] = [this.origin.id, other.origin.id]
+    return id === otherId ? this.endsAt > other.endsAt : id > otherId
   }
 
   withoutValue(): Write {

@@ -6,7 +6,10 @@ import { encodeLine, Ledger } from './ledger.ts'
 import { linkAll, removeAll } from './snapshot.ts'
 import { dropDamagedBlocks } from './tables.ts'
 
-/** Makes a new database from what can still be read in the damaged files, which stay. */
+/**
+ * Makes a new database from the entries that can still be read in the damaged files, which stay.
+ * It gets no meta records: they describe entries that may be lost, which would then look deleted.
+ */
 export async function rebuild(path: string, damaged: string, sequence: number): Promise<void> {
   const salvaged = `${path}.salvaged`
   const rebuilt = `${path}.rebuilt`
@@ -63,7 +66,7 @@ async function copyReadable(
 
 async function copy(pairs: StoredPair[], target: Database, ledger: Ledger): Promise<void> {
   const batch = pairs
-    .filter(([key, value]) => key[0] !== spaces.ledger && recordOf(key, value) !== undefined)
+    .filter(([key, value]) => key[0] === spaces.entry && recordOf(key, value) !== undefined)
     .map(([key, value]) => ({ type: 'put' as const, key, value }))
   for (const { key, value } of batch) ledger.set(key, checksumOf(value))
   const line = storedValue(ledgerKey, encodeLine(ledger.advance()))

@@ -50,6 +50,16 @@ export function list<Value>({ write, read }: Field<Value>, leastBytes = 1): Fiel
   }
 }
 
+/** A field at the end of a message, which earlier releases neither send nor expect. */
+export function optional<Value>({ write, read }: Field<Value>): Field<Value | undefined> {
+  return {
+    write: (writer, value) => {
+      if (value !== undefined) write(writer, value)
+    },
+    read: (reader) => (reader.left > 0 ? read(reader) : undefined),
+  }
+}
+
 export function record<Values extends object>(
   fields: {
     readonly [Name in keyof Values]: Field<Values[Name]>

@@ -2,13 +2,29 @@ import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 import { kvLimits } from '../limits.ts'
 import { GROUPS, LEAVES_OF_GROUP } from '../replica/hash-tree.ts'
 import type { RefusalReason } from '../store.ts'
-import { type Field, flag, list, record, text, times, uint, type ValueOf } from './fields.ts'
+import {
+  type Field,
+  flag,
+  list,
+  optional,
+  record,
+  text,
+  times,
+  uint,
+  type ValueOf,
+} from './fields.ts'
 import { history } from './history.ts'
-import { writes } from './write.ts'
+import { originId, writes } from './write.ts'
 
 const VERSION = 1
 
+/** A request with this number or a higher one asks for the field `evidence` in its answer. */
+export const WANTS_EVIDENCE = 2 ** 41
+
 const numbers = list(uint())
+
+/** Whether the responder's history can be relied on: see `ReplicaState.self` and `letGoAt`. */
+const responder = { originId, letGoAt: uint() }
 
 /** The fields of each type of message, in their order on the wire. */
 const bodies = {
@@ -20,6 +36,7 @@ const bodies = {
     /** The answer repeats this number. 0 asks for no answer. */
     question: uint(),
     answerTo: uint(),
+    evidence: optional(record({ endSum: uint() })),
   }),
   /** The sender's own new writes, or writes that we have fetched. */
   push: record({
@@ -41,6 +58,7 @@ const bodies = {
       1 + LEAVES_OF_GROUP,
     ),
     history,
+    evidence: optional(record(responder)),
   }),
   /** The second request, repeated as needed: these are my writes in these leaves. Which do I lack? */
   lack: record({
@@ -56,6 +74,8 @@ const bodies = {
     /** False if something was left out because the other side has no room for it. */
     isWhole: flag,
     writes,
+    /** `surplus` has the digests of the covered leaves that the responder does not hold. */
+    evidence: optional(record({ ...responder, surplus: numbers })),
   }),
   /** The sender once had these writes, and their keys were deleted long ago. Without values. */
   deleted: record({ writes }),

@@ -130,25 +130,3 @@ describe('no lie makes a later honest write impossible', () => {
     expectHonestWritesToArrive(world, honest)
   })
 })
-
-describe('a member that says that everything was deleted long ago', () => {
-  it('makes the others warn, and hand every value that they drop to their host', () => {
-    const { world, nodes } = cluster(60_000)
-    const [one, two, three, liar] = nodes
-    const honest = [one, two, three]
-    for (let index = 0; index < 2_000; index++) one.write(`k${index}`, text('v'))
-    world.run(120_000)
-    liar.crash()
-    liar.disk.entries.clear()
-    liar.restart()
-    for (const { replica } of honest) liar.replica.state.history.merge(replica.state.history.list())
-    world.run(90_000)
-    for (const node of nodes) expect(canonicalBytes(node)).toBe(canonicalBytes(one))
-    for (const { events, replica } of honest) {
-      const kept = events.flatMap((event) => (event.type === 'dropped' ? event.writes : []))
-      expect(kept.filter(({ hasValue }) => hasValue).length + replica.state.keyCount).toBe(2_004)
-      const codes = events.flatMap((event) => (event.type === 'warning' ? event.warning.code : []))
-      expect(codes).toContain('deleted')
-    }
-  })
-})

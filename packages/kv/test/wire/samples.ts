@@ -45,6 +45,7 @@ const history: fc.Arbitrary<OriginHistory[]> = fc.array(
 )
 const writes = fc.array(write, { maxLength: 5 })
 const numbers = fc.array(count, { maxLength: 10 })
+const orNone = (fields) => fc.option(fc.record(fields), { nil: undefined })
 const sums = fc.array(count, { minLength: 64, maxLength: 64 })
 
 /** Any message that a replica might make. */
@@ -56,6 +57,7 @@ export const message: fc.Arbitrary<KvMessage> = fc.oneof(
     clockMs: count,
     question: count,
     answerTo: count,
+    evidence: orNone({ endSum: count }),
   }),
   fc
     .record({ type: fc.constant('push' as const), toConfirm: fc.array(fc.nat(4)), writes })
@@ -76,6 +78,7 @@ export const message: fc.Arbitrary<KvMessage> = fc.oneof(
     request: count,
     groups: fc.array(fc.record({ group: fc.nat(63), sums }), { maxLength: 3 }),
     history,
+    evidence: orNone({ originId: id, letGoAt: count }),
   }),
   fc.record({
     type: fc.constant('lack' as const),
@@ -89,6 +92,7 @@ export const message: fc.Arbitrary<KvMessage> = fc.oneof(
     doneLeaves: count,
     isWhole: fc.boolean(),
     writes,
+    evidence: orNone({ originId: id, letGoAt: count, surplus: numbers }),
   }),
   fc.record({ type: fc.constant('deleted' as const), writes }),
 )

@@ -1,0 +1,235 @@
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { NumberRanges } from '../../src/replica/number-ranges.ts'
+import { Write } from '../../src/replica/write.ts'
+import { decodeMessage, encodeMessage } from '../../src/wire/message.ts'
+import { canonicalBytes } from '../canonical.ts'
+import { World } from '../world.ts'
+
+const LIFE_MS = 48_000
+const KEYS = 300
+const value = Buffer.from('v')
+
+/** Members whose keys are older than a tombstone lives. */
+function cluster(count, ttlMs = 0, bytes = value) {
+  const world = new World(5, { tombstoneLifeMs: LIFE_MS })
+  const nodes = world.cluster(count)
+  world.run(1_000)
+  for (let key = 0; key < KEYS; key++) nodes[0].write(`k${key}`, bytes, ttlMs)
+  world.run(LIFE_MS + 5_000)
+  return { world, nodes }
+}
+
+/** Loses entries and keeps the history, as an unknown fault would. */
+function loseKeys(node, count) {
+  node.crash()
+  for (let key = 0; key < count; key++) {
+    node.disk.entries.delete(Buffer.from(`k${key}`).toString('hex'))
+  }
+  node.restart()
+}
+
+function deleteWithout(world, away, writer, count) {
+  for (const node of away) node.crash()
+  for (let key = KEYS - count; key < KEYS; key++) writer.write(`k${key}`, undefined)
+  world.run(LIFE_MS + 5_000)
+  expect(writer.replica.state.tombstones).toBe(0)
+}
+
+/** Its answers lack the evidence, like those of 0.6. */
+function answerAsOlderRelease(node) {
+  const send = node.send.bind(node)
+  node.send = (member, bytes, token) => {
+    const { message } = decodeMessage(bytes)
+    send(member, encodeMessage({ ...message, evidence: undefined }), token)
+  }
+}
+
+const counts = (nodes) => nodes.map(({ replica }) => replica.state.keyCount)
+const dropped = ({ events }) =>
+  events.flatMap((each) => (each.type === 'dropped' ? each.writes : []))
+const warnings = ({ events }) => events.flatMap((each) => each.warning?.code ?? [])
+
+describe.each(['this release', 'an older release'])('Beside a peer of %s,', (release) => {
+  function pair() {
+    const { world, nodes } = cluster(2)
+    if (release !== 'this release') answerAsOlderRelease(nodes[1])
+    return { world, nodes, member: nodes[0], peer: nodes[1] }
+  }
+
+  it.each([1, KEYS])(
+    'a member that missed nothing keeps the %i keys that the peer lost',
+    (lost) => {
+      const { world, nodes, member, peer } = pair()
+      loseKeys(peer, lost)
+      world.run(70_000)
+      expect([counts(nodes), dropped(member)]).toEqual([[KEYS, KEYS], []])
+      expect(warnings(member)).toContain('kept')
+      expect(canonicalBytes(peer)).toBe(canonicalBytes(member))
+    },
+  )
+
+  it('a member that was away drops what was deleted, and hands the values to its host', () => {
+    const { world, nodes, member, peer } = pair()
+    deleteWithout(world, [member], peer, 200)
+    member.restart()
+    world.run(10_000)
+    expect(counts(nodes)).toEqual([100, 100])
+    expect(dropped(member).filter(({ hasValue }) => hasValue)).toHaveLength(200)
+    expect(warnings(member)).toEqual(['deleted'])
+  })
+
+  it('a member drops nothing if the peer lacks more keys than it has missed writes', () => {
+    const { world, nodes, member, peer } = pair()
+    deleteWithout(world, [member], peer, 50)
+    loseKeys(peer, 1)
+    member.restart()
+    world.run(70_000)
+    expect([counts(nodes), dropped(member)]).toEqual([[KEYS, KEYS], []])
+  })
+})
+
+it('does not take the overwritten writes of a busy key for deletions', () => {
+  const { world, nodes } = cluster(2)
+  const [member, peer] = nodes
+  loseKeys(peer, 5)
+  peer.write('busy', value)
+  world.run(30)
+  for (let turn = 0; turn < 20; turn++) {
+    for (let write = 0; write < 20; write++) peer.write('busy', value)
+    world.run(30)
+  }
+  world.run(70_000)
+  expect([counts(nodes), dropped(member)]).toEqual([[KEYS + 1, KEYS + 1], []])
+})
+
+it('keeps keys deleted if two members were away together, and meet each other first', () => {
+  const { world, nodes } = cluster(3)
+  const [witness, ...away] = nodes
+  deleteWithout(world, away, witness, 200)
+  witness.crash()
+  for (const node of away) node.restart()
+  world.run(30_000)
+  witness.restart()
+  world.run(40_000)
+  expect(counts(nodes)).toEqual([100, 100, 100])
+})
+
+it('keeps keys deleted while clients write all the time', () => {
+  const { world, nodes } = cluster(2)
+  const [member, peer] = nodes
+  deleteWithout(world, [member], peer, 200)
+  member.restart()
+  for (let turn = 0; turn < 1_000; turn++) {
+    nodes[turn % 2].write(`k${turn % 10}`, value)
+    world.run(3)
+  }
+  expect(counts(nodes)).toEqual([100, 100])
+})
+
+it('lets a write that a cut-off member made win against a key that is written again', () => {
+  const { world, nodes } = cluster(3)
+  const [, peer, away] = nodes
+  world.partition((index) => (index === 2 ? 1 : 0))
+  away.write('k0', Buffer.from('later'))
+  world.run(100)
+  away.crash()
+  loseKeys(peer, 1)
+  world.run(70_000)
+  expect(peer.read('k0')).toBe('v')
+  world.heal()
+  away.restart()
+  world.run(5_000)
+  expect(nodes.map((node) => node.read('k0'))).toEqual(['later', 'later', 'later'])
+})
+
+describe('No key is even in doubt after', () => {
+  function expectNoDoubt(nodes, keys = KEYS) {
+    expect(counts(nodes)).toEqual(nodes.map(() => keys))
+    expect(nodes.map(({ replica }) => replica.counters.rewritten)).toEqual(nodes.map(() => 0))
+  }
+
+  it('a newcomer has copied with a clock that was a year ahead', () => {
+    const { world, nodes } = cluster(2, 86_400_000)
+    const [, newcomer] = nodes
+    newcomer.crash()
+    newcomer.disk.entries.clear()
+    newcomer.disk.meta.clear()
+    newcomer.clockOffsetMs = 365 * 86_400_000
+    newcomer.restart()
+    world.run(4_000)
+    newcomer.clockOffsetMs = 0
+    world.run(15_000)
+    expectNoDoubt(nodes)
+  })
+
+  it('the source of a copy has restarted empty, unnoticed', () => {
+    const { world, nodes } = cluster(3, 0, Buffer.alloc(5_000))
+    const [healthy, source, newcomer] = nodes
+    for (const node of [healthy, newcomer]) node.crash()
+    newcomer.disk.entries.clear()
+    newcomer.disk.meta.clear()
+    newcomer.restart()
+    while (newcomer.replica.state.keyCount === 0) world.run(1)
+    newcomer.replica.memberDown = () => undefined
+    source.crash()
+    source.disk.entries.clear()
+    source.disk.meta.clear()
+    source.restart()
+    world.run(3_000)
+    expect(newcomer.replica.state.keyCount).toBeLessThan(KEYS)
+    healthy.restart()
+    world.run(15_000)
+    expectNoDoubt(nodes)
+  })
+
+  it('a value has lost against a write that the disk then refused', () => {
+    const { world, nodes } = cluster(2)
+    const [member, newcomer] = nodes
+    newcomer.crash()
+    newcomer.disk.entries.clear()
+    newcomer.disk.meta.clear()
+    newcomer.restart()
+    newcomer.isFull = true
+    newcomer.write('k0', Buffer.from('refused'))
+    const writes = [member.replica.state.entries.get('k0')]
+    newcomer.receive(member.name, encodeMessage({ type: 'push', toConfirm: [], writes }))
+    world.run(500)
+    newcomer.isFull = false
+    world.run(15_000)
+    expectNoDoubt(nodes)
+  })
+})
+
+it.each([
+  ['an earlier expiry', { expiresAt: 1_700_000_000_001 }],
+  ['a later expiry', { expiresAt: 1_800_000_000_000 }],
+  ['no expiry', { expiresAt: 0 }],
+  ['the flag of a delete', { expiresAt: 0, isDelete: true, value: undefined }],
+])('makes replicas equal after a copy of a write was forged with %s', (_name, change) => {
+  const world = new World(5, { tombstoneLifeMs: 86_400_000 })
+  const nodes = world.cluster(3)
+  world.run(1_000)
+  const { key, stamp, origin, number } = nodes[0].write('key', value, 3_600_000)
+  const writes = [new Write({ key, stamp, origin, number, isDelete: false, value, ...change })]
+  nodes[1].receive('n2', encodeMessage({ type: 'push', toConfirm: [], writes }))
+  world.run(20_000)
+  for (const node of nodes) {
+    expect([node.read('key'), canonicalBytes(node)]).toEqual(['v', canonicalBytes(nodes[0])])
+  }
+})
+
+it('counts the numbers that one set of ranges has and another lacks', () => {
+  const numbers = fc.uniqueArray(fc.integer({ min: 1, max: 40 }))
+  const rangesOf = (values) => {
+    const ranges = new NumberRanges()
+    for (const each of values) ranges.add(each, each, 100)
+    return ranges
+  }
+  fc.assert(
+    fc.property(numbers, numbers, fc.nat(45), (one, other, limit) => {
+      const outside = one.filter((each) => each < limit && !other.includes(each))
+      expect(rangesOf(one).countOutside(rangesOf(other), limit)).toBe(outside.length)
+    }),
+  )
+})
