@@ -28,8 +28,7 @@ export const EXCUSES = {
   'deletion first': 'a doubted key is kept, after a member had its deletion without its value',
   'false report':
     'beside the last release, a doubted key is kept or a member that missed writes drops one',
-  'evicted early':
-    'a full member has forgotten a deletion, and others keep the key until it is a day old',
+  'evicted early': 'a full member has forgotten the deletion of a value that is under a day old',
   'last release': 'in a mixed cluster, a member of the last release has the faults of that release',
 } as const
 
@@ -64,6 +63,8 @@ interface Sighting {
   goneAt?: number | undefined
   /** Whether the member's clock has been wrong since it had the write. */
   isDoubted?: boolean
+  /** Whether the member has restarted since it saw the write go. */
+  hasRestarted?: boolean
 }
 
 /** What the checker knows about one member. */
@@ -193,6 +194,7 @@ export class Checker {
       for (const [written, sighting] of sightings) {
         if (sighting.at > storedUntil) sightings.delete(written)
         else if ((sighting.goneAt ?? 0) > storedUntil) sighting.goneAt = undefined
+        sighting.hasRestarted = sighting.goneAt !== undefined
       }
     }
     account.sum = Number.NaN
@@ -206,7 +208,7 @@ export class Checker {
   }
 
   lostData(member: Member): void {
-    this.accounts.delete(member)
+    this.accountOf(member).sightings.clear()
   }
 
   couldNotStart(member: Member, error: unknown): void {
@@ -236,16 +238,16 @@ export class Checker {
 
   /** Call it once the members have had time to agree. */
   checkEqual(): void {
-    const mayHaveEvicted = this.world.plan.faults.includes('eviction')
-    const isYoung = (value: string | undefined): boolean =>
-      value === undefined || this.world.trueTime < (this.byValue.get(value)?.stampMs ?? 0) + DAY_MS
+    const isExcusable = (value: string | undefined): boolean => {
+      const written = this.byValue.get(value ?? '')
+      return written === undefined || this.mayBeEvicted(written)
+    }
     for (const key of this.unequalKeys) {
       const values = this.readings(key)
       const texts = values.map(
         (value, index) => `${this.members[index].name} reads ${value?.trim() ?? 'nothing'}`,
       )
-      if (mayHaveEvicted && values.includes(undefined) && values.every(isYoung))
-        this.excuses.add('evicted early')
+      if (values.includes(undefined) && values.every(isExcusable)) this.excuses.add('evicted early')
       else this.report('unequal', texts.join(', '))
     }
   }
@@ -339,6 +341,8 @@ export class Checker {
     const sighting = this.accountOf(member).of(written.key).get(written)
     if (sighting?.isDoubted === true || member.clockAheadMs !== 0)
       this.excuse(member, 'new history')
+    else if (sighting?.hasRestarted === true && this.mayBeEvicted(written))
+      this.excuse(member, 'evicted early')
     else if (isRewritten && this.isMixed) this.excuse(member, 'false report')
     else if (isRewritten && (written.isOvertaken === true || this.isConcurrent(written)))
       this.excuse(member, 'deletion first')
@@ -355,6 +359,11 @@ export class Checker {
     else if (this.isMixed && hasMissed) this.excuse(member, 'false report')
     else
       this.reportAt(member, 'lost', `has lost ${written.name}, which nobody overwrote or deleted`)
+  }
+
+  /** Whether only a full store could have forgotten what replaced this value. */
+  private mayBeEvicted({ stampMs }: Written): boolean {
+    return this.world.plan.faults.includes('eviction') && this.world.trueTime < stampMs + DAY_MS
   }
 
   private get isMixed(): boolean {

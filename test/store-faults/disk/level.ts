@@ -1,6 +1,7 @@
 // A model of LevelDB's files, with its awkward sides. Opening turns the log into a table and removes
 // the log. A log that lacks batches, or a table with a changed byte, is read without an error. An
 // unreadable table fails a scan only at its end. Without `CURRENT`, opening discards all tables.
+import { dirname } from 'node:path/posix'
 import { currentProcess } from '../scheduler.ts'
 import { type Change, type Disk, type File, type Folder, newFile } from './disk.ts'
 
@@ -92,7 +93,9 @@ export class VirtualLevel {
   private recover(disk: Disk, createIfMissing: boolean): Manifest {
     const { location } = this
     disk.checkWritable(location)
-    if (disk.find(location) === undefined) disk.create(location, new Map())
+    for (const path of [dirname(location), location]) {
+      if (disk.find(path) === undefined) disk.create(path, new Map())
+    }
     const folder = disk.folder(location)
     if (!folder.has('CURRENT') && !createIfMissing) {
       throw new Error(`Invalid argument: ${location}: does not exist (create_if_missing is false)`)
