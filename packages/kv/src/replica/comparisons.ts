@@ -1,5 +1,5 @@
 import { kvLimits } from '../limits.ts'
-import { type MessageOf, WANTS_EVIDENCE } from '../wire/message.ts'
+import { type MessageOf, type Responder, WANTS_EVIDENCE } from '../wire/message.ts'
 import type { ReplicaCore } from './core.ts'
 import { allLeaves } from './hash-tree.ts'
 import { ReplicaHistory } from './history.ts'
@@ -23,7 +23,7 @@ interface Comparison {
   /** Which writes the peer had received when we began. Undefined if we did not ask. */
   history: ReplicaHistory | undefined
   /** From the peer's last answer. Undefined if it runs an earlier release. */
-  evidence: MessageOf<'differences'>['evidence']
+  evidence: Responder | undefined
   /** Our values that are in its history, but not among its entries. Undefined if it does not say. */
   absent: Write[] | undefined
   /** Our writes of keys for which it has offered an earlier one. It holds those keys. */
@@ -137,6 +137,8 @@ export class Comparisons {
       current.history = new ReplicaHistory()
       current.history.merge(answer.history)
     }
+    // What we do not take here leaves a difference, and is asked for below.
+    current.taken += this.inbox.receive(peer, answer.evidence?.writes ?? []).taken
     for (const [leaf, sum] of this.core.state.entries.differingLeaves(answer.groups)) {
       // There is nothing to get from an empty leaf, and most leaves of a newcomer are empty.
       if (sum === 0) this.findAbsent(current, leaf, () => true)
@@ -259,7 +261,9 @@ export class Comparisons {
     peer.reported.clear()
     const isSettled = absence.settle(peer, { history: seen, absent: absent.filter(isAbsent) })
     if (!isSettled || oldPushes !== this.inbox.oldPushes) return
+    const { sum } = state.history
     state.history.merge(seen)
-    state.markUnsaved()
+    // Our answers wait for whatever is unsaved, which in a busy process costs a whole step.
+    if (state.history.sum !== sum) state.markUnsaved()
   }
 }

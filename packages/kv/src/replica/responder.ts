@@ -1,9 +1,10 @@
 import { kvLimits } from '../limits.ts'
-import { type KvMessage, type MessageOf, WANTS_EVIDENCE } from '../wire/message.ts'
+import { type KvMessage, type MessageOf, type Responder, WANTS_EVIDENCE } from '../wire/message.ts'
 import { bytesWithoutLargeValue, WRITE_HEADER_BYTES, withoutLargeValue } from '../wire/write.ts'
 import type { Batches } from './batches.ts'
 import type { WriteConfirmations } from './confirmations.ts'
 import type { ReplicaCore, ReplicaRequest } from './core.ts'
+import { LEAVES_OF_GROUP } from './hash-tree.ts'
 import type { ReplicaPeer } from './peers.ts'
 import type { Write } from './write.ts'
 
@@ -69,10 +70,21 @@ export class ReplicaResponder {
         sum === sums[group] ? [] : { group, sums: entries.leafSums(group) },
       )
     const seen = wantsHistory ? history.list() : []
-    return { type: 'differences', request, groups, history: seen, evidence: this.evidence(request) }
+    const responder = this.evidence(request)
+    const evidence = responder && { ...responder, writes: this.firstWrites(sums) }
+    return { type: 'differences', request, groups, history: seen, evidence }
   }
 
-  private evidence(request: number): MessageOf<'differences'>['evidence'] {
+  /** Saves a newcomer a round trip, which beside a busy process takes seconds. */
+  private firstWrites(sums: readonly number[]): Write[] {
+    const { bytes, entries, reserved } = this.core.state
+    if (bytes + reserved.bytes > kvLimits.pushBytes) return []
+    return [...entries.values()].filter(
+      ({ leaf }) => sums[Math.floor(leaf / LEAVES_OF_GROUP)] === 0,
+    )
+  }
+
+  private evidence(request: number): Responder | undefined {
     const { self, letGoAt } = this.core.state
     return request < WANTS_EVIDENCE
       ? undefined

@@ -25,6 +25,7 @@ const numbers = list(uint())
 
 /** Whether the responder's history can be relied on: see `ReplicaState.self` and `letGoAt`. */
 const responder = { originId, letGoAt: uint() }
+export type Responder = { readonly originId: string; readonly letGoAt: number }
 
 /** The fields of each type of message, in their order on the wire. */
 const bodies = {
@@ -58,7 +59,8 @@ const bodies = {
       1 + LEAVES_OF_GROUP,
     ),
     history,
-    evidence: optional(record(responder)),
+    /** A small store sends its `writes` for the asker's empty groups at once. */
+    evidence: optional(record({ ...responder, writes })),
   }),
   /** The second request, repeated as needed: these are my writes in these leaves. Which do I lack? */
   lack: record({

@@ -13,6 +13,14 @@ async function start(name: string, other: string) {
     hear: (messages: Uint8Array[]) => {
       for (const message of messages.splice(0)) driver.heard(other, message)
     },
+    write(key: string) {
+      const options = { ttlMs: 0, acks: 0, isTraced: false }
+      driver.replica.write(driver.instant(), key, Buffer.from('v'), options)
+      // Before a push, so that the write can arrive only by comparison.
+      driver.absent(other)
+      return driver.saver.stored().then(() => driver.present(other))
+    },
+    keyCount: () => driver.replica.state.keyCount,
     isCaughtUp: () => driver.replica.peers.get(other)?.isCaughtUpWith,
     [Symbol.asyncDispose]: () => driver.close(),
   }
@@ -28,4 +36,14 @@ it('a new replica believes that it has everything only after an answer to its ow
   a.hear(b.sent)
   b.hear(a.sent)
   expect([a.isCaughtUp(), b.isCaughtUp(), a.sent, b.sent]).toEqual([true, true, [], []])
+})
+
+it('a newcomer copies a small store with the answer to its first comparison', async () => {
+  await using a = await start('a', 'b')
+  await a.write('key')
+  await using b = await start('b', 'a')
+  b.hear(a.sent)
+  a.hear(b.sent)
+  b.hear(a.sent)
+  expect([b.isCaughtUp(), b.keyCount()]).toEqual([true, 1])
 })

@@ -74,6 +74,8 @@ async function openTwice(directory: string) {
   await first.close()
   const second = await openStorage(directory)
   expect(second.damage).toBeUndefined()
+  // This start knows of no damage, so it would trust records that describe the lost entries.
+  if (damage !== undefined) expect(second.readMeta('last')).toBeUndefined()
   expect(await contents(second)).toEqual({ ...found, after: 'written' })
   await second.close()
   for (const [key, value] of Object.entries(found)) expect(value).toBe(valueFor(key))

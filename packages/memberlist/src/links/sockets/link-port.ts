@@ -9,7 +9,7 @@ import { commonHandshake, OWN_HANDSHAKES } from './handshakes.ts'
 import { type LinkSecret, PREAMBLE_BYTES, readPreamble, writePreamble } from './preamble.ts'
 import { readFirst } from './read-first.ts'
 import type { LinkSecrets } from './secrets.ts'
-import { SocketPipe } from './socket-pipe.ts'
+import { SocketPipe, watchTurns } from './socket-pipe.ts'
 import { encryptIncoming, encryptOutgoing } from './tls.ts'
 
 const BUSY_SHARE = 0.9
@@ -145,6 +145,7 @@ export class LinkPort implements LinkSockets {
   }
 
   private hold(socket: Socket): void {
+    watchTurns()
     this.open.add(socket)
     socket.once('close', () => this.open.delete(socket))
   }

@@ -218,6 +218,19 @@ function joinAdjacent(frames: Uint8Array[]): Uint8Array[] {
  */
 let isAlwaysBusy = false
 
+/**
+ * Finds out whether every turn takes long. Done during a connection's handshake, it spares the first
+ * write the same wait, which would cost a busy process three more of its steps.
+ */
+export function watchTurns(turnsLeft = MOST_POLLS - 1): void {
+  const before = busyMs()
+  systemClock.defer(() => {
+    if (isAlwaysBusy || busyMs() - before < STALE_MS) return
+    if (turnsLeft > 1) watchTurns(turnsLeft - 1)
+    else stayBusyUntilShortTurn()
+  })
+}
+
 function stayBusyUntilShortTurn(): void {
   const before = busyMs()
   isAlwaysBusy = true
