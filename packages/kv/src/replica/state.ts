@@ -148,6 +148,8 @@ export class ReplicaState {
     this.entries.add(write)
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
+    // 0.6 did not record every expiry that its clock caused.
+    else this.endValue(write)
   }
 
   /** Expires and forgets what is due, but at most so many entries. */
