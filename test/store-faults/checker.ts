@@ -350,6 +350,8 @@ export class Checker {
   }
 
   private judgeLoss(member: Member, written: Written): void {
+    // It can reappear after a failed sync, but its client was told that it had failed.
+    if (written.isRefused) return
     const account = this.accountOf(member)
     const isMissed = (each: Written): boolean => !account.of(each.key).has(each)
     const hasMissed = [...this.byVersion.values()].some(
