@@ -22,8 +22,8 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # Leaving in good order takes up to five seconds.
-      terminationGracePeriodSeconds: 30
+      # More than HEARSAY_SHUTDOWN_DELAY plus the 30 s that handing the keys over can take.
+      terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -56,6 +56,15 @@ spec:
                   fieldPath: status.podIP
             - name: HEARSAY_JOIN
               value: hearsay-gossip
+            # The Service still sends requests for a few seconds after SIGTERM.
+            - name: HEARSAY_SHUTDOWN_DELAY
+              value: 5s
+            # An agent that reaches no other cannot tell whether they are lost or it is cut off. One
+            # that clients still reach is more likely the survivor, and Kubernetes takes the pods of a
+            # lost node out of the Service by itself. The price: if clients do reach an agent that is
+            # cut off, they can read old values.
+            - name: HEARSAY_READY_WHEN_CUT_OFF
+              value: "true"
             - name: HEARSAY_KV_MAX_BYTES
               value: 64MiB
             - name: HEARSAY_KEY
