@@ -27,7 +27,7 @@ const app = await createApp({ cluster, accounts: database, sessions, logger: tru
 const online = openChat(app.server, cluster, sessions)
 
 // Every replica schedules the job, and one of them gets each run.
-cron.schedule(
+const report = cron.schedule(
   setting('REPORT_SCHEDULE', '* * * * *'),
   async ({ date }) => {
     await database.writeReport(date, online.list().length)
@@ -36,9 +36,10 @@ cron.schedule(
   { name: 'report', distributed: true, runCoordinator: createCoordinator({ cluster }) },
 )
 
-cluster.shutDownOnSignal(app.server, {
+cluster.shutDownOnSignal(app, {
   // The load balancer needs this long to notice that /ready fails.
   delayMs: Number(setting('SHUTDOWN_DELAY_MS', '5000')),
+  beforeLeave: () => report.stop(),
   afterLeave: () => database.close(),
 })
 await app.listen({ host: setting('HOST', '0.0.0.0'), port: Number(setting('PORT', '3000')) })
