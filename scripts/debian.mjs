@@ -9,9 +9,12 @@ const run = promisify(execFile)
 /** Package of each program. */
 const PACKAGES = {
   chromium: 'chromium',
+  conntrack: 'conntrack',
+  containerd: 'containerd',
   docker: 'docker.io',
   dockerd: 'docker.io',
   etcd: 'etcd-server',
+  'host-local': 'containernetworking-plugins',
   ip: 'iproute2',
   iptables: 'iptables',
   'mariadbd-safe': 'mariadb-server',
@@ -36,9 +39,12 @@ const PACKAGES = {
 /** Asked by the packages' scripts whether their services may start: not while this is there. */
 const POLICY = '/usr/sbin/policy-rc.d'
 
+/** Where Debian puts the network plugins of containers, such as host-local. */
+const CNI = '/usr/lib/cni'
+
 /** The path of a program, or undefined when it is not installed. */
 export function find(program) {
-  const folders = [...(process.env.PATH ?? '').split(delimiter), '/usr/bin', '/usr/sbin']
+  const folders = [...(process.env.PATH ?? '').split(delimiter), '/usr/bin', '/usr/sbin', CNI]
   return folders.map((folder) => join(folder, program)).find((path) => existsSync(path))
 }
 

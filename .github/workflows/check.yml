@@ -36,6 +36,9 @@ jobs:
           path: ${{ runner.temp }}/downloads
           key: downloads-${{ hashFiles('package-lock.json', '**/go.sum') }}
           restore-keys: downloads-
+      # The Kubernetes suite needs this module, and changes nothing on the machine itself.
+      - if: ${{ contains(inputs.flags, '--all') }}
+        run: sudo modprobe br_netfilter
       # Hosts of its own and packages of Debian need root.
       - run: |
           downloads=$RUNNER_TEMP/downloads

@@ -50,7 +50,7 @@ for (const { name, files } of findSuites()) {
   untimedSuites.push(...checksOf(untimedName, files.filter(isUntimedFile), '--testTimeout=0'))
 }
 const isPrompt = ({ name }) => /^(busy-hosts|interop)\b/.test(name)
-const isAlone = ({ name }) => /^(chaos|objects|runbook)\b/.test(name)
+const isAlone = ({ name }) => /^(chaos|kubernetes|objects|runbook)\b/.test(name)
 /** These start first, so that the others do not end long before them. */
 const isLong = ({ name }) => /^(coordinators|hosts|image|integrations|load|upgrade)\b/.test(name)
 
@@ -161,6 +161,7 @@ async function installPrograms() {
   const servers = ['pg_createcluster', 'pgbouncer', 'redis-server', 'prometheus-alertmanager']
   const tools = ['ip', 'nft', 'ping', 'openssl', 'promtool', 'serf', 'chromium', 'systemd-analyze']
   if (IS_ALL) tools.push('mariadbd-safe', 'dockerd', 'iptables', 'mmdebstrap', 'wine')
+  if (IS_ALL) tools.push('containerd', 'conntrack', 'host-local')
   // Each check says for itself what it lacks.
   console.log((await install(...servers, ...tools)) ?? 'All programs are installed.')
   return outcome(true)
