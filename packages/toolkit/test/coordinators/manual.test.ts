@@ -3,7 +3,7 @@ import { it } from 'vitest'
 import { leaseStoreChecks } from '../../src/coordinators/conformance.ts'
 
 const page = readFileSync(
-  new URL('../../../../docs/guides/coordinators.md', import.meta.url),
+  new URL('../../../../docs/reference/coordinators.md', import.meta.url),
   'utf8',
 )
 const [, example] = /## Write your own.*?^import .*?$(.*?)^const discovery/ms.exec(page) ?? []
