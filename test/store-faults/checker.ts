@@ -290,6 +290,8 @@ export class Checker {
     sighting.at = Math.min(sighting.at, at)
     sightings.set(written, sighting)
     for (const [older, other] of sightings) {
+      // An acknowledgement can come so late that the write is forgotten, and an older one is held.
+      if (this.accountOf(member).held.get(older.key) === `${older.version}+`) continue
       if (older.version < written.version) other.goneAt = Math.min(other.goneAt ?? at, at)
     }
   }
