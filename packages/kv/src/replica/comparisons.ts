@@ -26,7 +26,7 @@ interface Comparison {
   evidence: Responder | undefined
   /** Our values that are in its history, but not among its entries. Undefined if it does not say. */
   absent: Write[] | undefined
-  /** Our writes of keys for which it has offered an earlier one. It holds those keys. */
+  /** Our writes of keys for which it has offered an earlier value. It holds those keys. */
   readonly ahead: Set<Write>
   /** Our own origin and `inbox.oldPushes` when we began. If they change, so have leaves that we passed. */
   readonly self: Origin
@@ -160,8 +160,9 @@ export class Comparisons {
     }
     const asked = current.question.leaves.length
     const { taken, isWhole } = this.inbox.receive(peer, answer.writes)
-    for (const { isHeld, key } of answer.writes) {
-      const ours = isHeld ? undefined : this.core.state.entries.get(key)
+    const { state, time } = this.core
+    for (const write of answer.writes) {
+      const ours = write.isHeld || write.isOver(time) ? undefined : state.entries.get(write.key)
       if (ours !== undefined) current.ahead.add(ours)
     }
     current.taken += taken
@@ -250,6 +251,8 @@ export class Comparisons {
     if (letGoAt > time + Math.max(absence.youngMs, core.settings.maxSkewMs)) return
     const isAbsent = (write: Write): boolean =>
       state.live(write.key, time) === write &&
+      // A clock that is only a little ahead has ended this value, and a full store forgets it at once.
+      !write.isOver(letGoAt) &&
       !ahead.has(write) &&
       history.has(write.origin.id, write.number)
     for (const write of peer.reported) if (!isAbsent(write)) peer.reported.delete(write)

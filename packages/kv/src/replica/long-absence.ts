@@ -29,6 +29,8 @@ export interface Findings {
  */
 export class LongAbsence {
   private readonly core: ReplicaCore
+  /** Values whose deletion some peer has explained, but which are too young to drop. */
+  private readonly explained = new WeakSet<Write>()
 
   constructor(core: ReplicaCore) {
     this.core = core
@@ -71,10 +73,13 @@ export class LongAbsence {
     if (peer.doubtedSince === undefined) {
       const old = absent.filter((write) => state.isOld(write, time)).slice(0, KEYS_AT_ONCE)
       if (old.length > 0) this.drop(peer, old)
+      for (const write of absent) if (write.isHeld) this.explained.add(write)
       return old.length === absent.length
     }
     const isEveryoneHeard = peers.speakers.every(({ isCaughtUpWith }) => isCaughtUpWith)
-    if (at.now - peer.doubtedSince >= PATIENCE_MS && isEveryoneHeard) this.keep(peer, absent)
+    if (at.now - peer.doubtedSince < PATIENCE_MS || !isEveryoneHeard) return false
+    const doubted = absent.filter((write) => !this.explained.has(write))
+    if (doubted.length > 0) this.keep(peer, doubted)
     return false
   }
 

@@ -129,12 +129,11 @@ export class ReplicaState {
     const isOver = write.isOver(time)
     if (isOver) this.endValue(write)
     else if (!write.hasValue) return 'value-missing'
-    if (current === undefined) {
-      // It stays out of the history, since we may yet be sent the value that it replaced.
-      if (isOver && this.isForgotten(write, time)) return 'known'
-      const isSeen = !isOver && this.history.has(write.origin.id, write.number)
-      if (isSeen && this.isOld(write, time)) return 'deleted'
-    }
+    // It stays out of the history, since we may yet be sent the value that it replaced.
+    if (current === undefined && isOver && this.isForgotten(write, time)) return 'known'
+    // An earlier tombstone changes nothing: the write came after it, and is gone too.
+    const isGone = current?.hasValue !== true && this.history.has(write.origin.id, write.number)
+    if (!isOver && isGone && this.isOld(write, time)) return 'deleted'
     if (!this.makeRoom(write.key, cost(write), current, time)) return 'full'
     this.own(write)
     this.replace(current?.isHeld === true ? current : undefined, write, time)
@@ -178,6 +177,8 @@ export class ReplicaState {
       if (!write.hasValue && (isVoid || !write.isOver(time))) this.remove(write)
       else if (isVoid) this.write(write.key, write.value, write.expiresAt, time)
       else this.note(write)
+      // Our clock may still be ahead.
+      if (write.isHeld && !write.hasValue) this.endValue(write)
     }
   }
 

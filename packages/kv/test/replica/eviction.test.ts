@@ -33,6 +33,17 @@ describe('In a full store, expired keys', () => {
     }
   })
 
+  test('are not taken for lost by a member whose clock is a little behind', () => {
+    const { world, nodes } = cluster(2)
+    nodes[1].clockOffsetMs = 1_000
+    nodes[1].replica.state.memory = { room: Infinity, tombstones: 0 }
+    for (let key = 0; key < 600; key++) {
+      nodes[0].write(`session/${key}`, Buffer.from('v'), 2_000)
+      world.run(100)
+    }
+    expect(nodes.map(({ replica }) => replica.counters.rewritten)).toEqual([0, 0])
+  })
+
   test.each(['runs on', 'restarts', 'is replaced'])(
     'bring no older value back, while the member that forgot them %s',
     (fate) => {

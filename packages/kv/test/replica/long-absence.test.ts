@@ -115,6 +115,27 @@ it('keeps keys deleted if two members were away together, and meet each other fi
   expect(counts(nodes)).toEqual([100, 100, 100])
 })
 
+it('keeps a key deleted if a member returns with an earlier tombstone of it', () => {
+  const { world, nodes } = cluster(3)
+  const [witness, holder, early] = nodes
+  witness.write('k0', undefined)
+  world.run(1_000)
+  early.crash()
+  witness.write('k0', value)
+  world.run(1_000)
+  holder.crash()
+  witness.write('k0', undefined)
+  world.run(LIFE_MS + 5_000)
+  early.restart()
+  world.run(2_000)
+  witness.crash()
+  holder.restart()
+  world.run(2_000)
+  witness.restart()
+  world.run(70_000)
+  expect(nodes.map((node) => node.read('k0'))).toEqual([undefined, undefined, undefined])
+})
+
 it('keeps keys deleted while clients write all the time', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
