@@ -59,8 +59,9 @@ const slowInBrowser = ['connection', 'everyone', 'foreign', 'now', 'thousand'].m
 )
 const fuzz = (...flags) => typeScriptTool('scripts/fuzz.mjs', ...flags)
 const deployments = (...flags) => typeScriptTool('test/deployments/main.ts', ...flags)
+const storeFaults = (...flags) => typeScriptTool('test/store-faults/main.ts', ...flags)
 /** Each night gets seeds that no earlier night had. A failure prints how to replay its seed. */
-const firstSeedOfToday = () => 1_000 * Math.floor(Date.now() / 86_400_000) + 1
+const firstSeedOfToday = (perDay = 1_000) => perDay * Math.floor(Date.now() / 86_400_000) + 1
 
 /** It has the machine to itself, since it is timed. */
 const first = [check('unit', unitTests)]
@@ -115,11 +116,15 @@ const untimed = [
   check('migration-table', migration),
   check('deployments', () => deployments('--seeds=60')),
   check('deployments-coordinator', () => deployments('--seeds=60', '--coordinator')),
+  check('store-faults', () => storeFaults('--seeds=200')),
   check('simulator-outputs', simulatorOutputs),
   check('swarm', () => swarm(1, 25)),
   slow('deployments-slow', () => deployments(`--from=${firstSeedOfToday()}`)),
   slow('deployments-coordinator-slow', () =>
     deployments(`--from=${firstSeedOfToday()}`, '--coordinator'),
+  ),
+  slow('store-faults-slow', () =>
+    storeFaults('--seeds=10000', `--from=${firstSeedOfToday(10_000)}`),
   ),
   slow('swarm-slow', () => swarm(26, 975)),
   slow('evidence', evidence),
