@@ -96,6 +96,9 @@ async function load(checkout: string): Promise<Build> {
 
 function virtualRequire(name: string): unknown {
   if (name === 'node:fs') return fileSystem
+  if (name === 'node:timers/promises') {
+    return { setImmediate: () => currentProcess().operate('pause', () => undefined) }
+  }
   return name === 'node:fs/promises' ? fileSystemPromises : require(name)
 }
 

@@ -7,7 +7,13 @@ export class KeyIndex {
 
   /** The key must not be in the index yet. */
   add(key: string): void {
-    if (this.chunks.length === 0) this.chunks.push([])
+    const last = this.chunks.at(-1)
+    // A storage gives its keys in order, so they need no search.
+    if (last === undefined || compareKeys(last[last.length - 1], key) < 0) {
+      if (last === undefined || last.length >= MAX_CHUNK_KEYS) this.chunks.push([key])
+      else last.push(key)
+      return
+    }
     const index = this.chunkOf(key)
     const chunk = this.chunks[index]
     chunk.splice(placeOf(chunk, key), 0, key)

@@ -8,7 +8,7 @@ import { crc32 } from 'node:zlib'
  * LevelDB reads the blocks of its tables without looking at their checksums, so each record has
  * one of its own, over the stored key and the record.
  */
-const CHECKSUM_BYTES = 4
+export const CHECKSUM_BYTES = 4
 
 /** The first byte of a stored key tells entries, meta records and the ledger apart. */
 export const spaces = { entry: 0x65, meta: 0x6d, ledger: 0x6c } as const

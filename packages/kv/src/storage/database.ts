@@ -15,6 +15,8 @@ const CHAINED_VALUE_BYTES = 1_024
 
 /** How much a scan reads at a time: some milliseconds of work. */
 const SCAN_BYTES = 1_048_576
+/** With more, a part's buffers outlive two minor garbage collections, and stay until a major one. */
+const SCAN_RECORDS = 1_000
 
 /**
  * Opens the LevelDB at this path, and creates it if necessary. Its lock belongs to an open file, so
@@ -32,6 +34,8 @@ export async function openDatabase(
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
     compression: false,
+    // The least that LevelDB allows. Open tables are mapped into memory, and we look nothing up.
+    maxOpenFiles: 74,
   })
   try {
     // LevelDB must not read a damaged table. With `failing` it only tries the lock, and then gives up.
@@ -96,7 +100,7 @@ export async function* scan(database: Database, space?: number): AsyncGenerator<
   })
   try {
     for (;;) {
-      const pairs = await iterator.nextv(10_000)
+      const pairs = await iterator.nextv(SCAN_RECORDS)
       if (pairs.length === 0) return
       yield pairs
     }

@@ -1,4 +1,6 @@
+import { setImmediate } from 'node:timers/promises'
 import { KvError } from '../errors.ts'
+import type { CheckedEntries } from './checked-entries.ts'
 import { reasonOf } from './disk.ts'
 import { Files } from './files.ts'
 import { entriesOf } from './inspection.ts'
@@ -23,9 +25,9 @@ interface WaitingWrite {
 export interface Found {
   readonly meta: Map<string, Uint8Array>
   readonly damage?: StorageDamage | undefined
-  /** Undefined if the disk did not allow writing. Then `entries` has the content. */
+  /** Undefined if the disk did not allow writing. */
   readonly files?: Files
-  readonly entries?: readonly (readonly StoredEntry[])[]
+  readonly entries: CheckedEntries
 }
 
 /** A `Storage` in a LevelDB. Use `openStorage`. */
@@ -33,14 +35,15 @@ export class DiskStorage implements Storage {
   readonly damage: StorageDamage | undefined
   private readonly path: string
   private readonly meta: Map<string, Uint8Array>
-  private entries: readonly (readonly StoredEntry[])[]
+  /** Undefined once they are loaded, or outdated by a write. */
+  private entries: CheckedEntries | undefined
   private files: Files | undefined
   /** Bound: the store limits what waits to be stored. */
   private waiting: WaitingWrite[] = []
   private writing: Promise<void> | undefined
   private closed: Promise<void> | undefined
 
-  constructor(path: string, { files, entries = [], meta, damage }: Found) {
+  constructor(path: string, { files, entries, meta, damage }: Found) {
     this.path = path
     this.files = files
     this.entries = entries
@@ -58,9 +61,13 @@ export class DiskStorage implements Storage {
   }
 
   async *load(): AsyncGenerator<readonly StoredEntry[]> {
-    yield* this.entries
-    this.entries = []
-    if (this.files !== undefined) yield* entriesOf(this.files.database)
+    const { entries, files } = this
+    this.entries = undefined
+    if (entries === undefined && files !== undefined) yield* entriesOf(files.database)
+    for (const part of entries?.take() ?? []) {
+      yield part
+      await setImmediate()
+    }
   }
 
   write(batch: StorageBatch): Promise<void> {
@@ -84,6 +91,7 @@ export class DiskStorage implements Storage {
       const group = this.takeGroup()
       try {
         this.files ??= await this.reopen()
+        this.entries = undefined
         await this.files.write(group.map(({ batch }) => batch))
         for (const { resolve } of group) resolve()
         await this.files.confirm()

@@ -1,18 +1,18 @@
 import { mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { CheckedEntries } from './checked-entries.ts'
 import { openDatabase } from './database.ts'
 import { confirmedPath } from './files.ts'
-import { entriesOf, type Inspection, inspect } from './inspection.ts'
+import { type Inspection, inspect } from './inspection.ts'
 import { namesIn } from './snapshot.ts'
-import type { StoredEntry } from './storage.ts'
 import { readConfirmed } from './witness.ts'
 
 /** Where there may be room if the disk of the data directory is full. The first one is in memory. */
 const places = ['/dev/shm', tmpdir()]
 
 export interface Read extends Pick<Inspection, 'meta' | 'fault'> {
-  readonly entries: readonly (readonly StoredEntry[])[]
+  readonly entries: CheckedEntries
 }
 
 /** LevelDB writes when it opens: so it gets a directory elsewhere, with links to the files. */
@@ -36,9 +36,9 @@ async function readIn(place: string, path: string): Promise<Read> {
     }
     const database = await openDatabase(links)
     try {
-      const { meta, fault } = await inspect(database, await readConfirmed(confirmedPath(path)))
-      const entries: (readonly StoredEntry[])[] = []
-      if (fault === undefined) for await (const part of entriesOf(database)) entries.push(part)
+      const entries = new CheckedEntries()
+      const confirmed = await readConfirmed(confirmedPath(path))
+      const { meta, fault } = await inspect(database, confirmed, entries)
       return { meta, fault, entries }
     } finally {
       await database.close()

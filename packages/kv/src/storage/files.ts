@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer'
 import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { CheckedEntries } from './checked-entries.ts'
 import { checksumOf, spaces, storedKey, storedValue } from './checked-record.ts'
 import { type Database, type Operation, openDatabase, writeDurably } from './database.ts'
 import { type Inspection, inspect, ledgerKey } from './inspection.ts'
@@ -33,13 +34,13 @@ export class Files implements AsyncDisposable {
    * Reads and checks everything.
    * @throws KvError, or LevelDB's own error if the files are damaged
    */
-  static async open(path: string): Promise<Files> {
+  static async open(path: string, entries?: CheckedEntries): Promise<Files> {
     const database = await openDatabase(path)
     let witness: FileHandle | undefined
     try {
       const confirmed = await readConfirmed(confirmedPath(path))
       witness = await openWitness(confirmedPath(path))
-      return new Files(database, witness, await inspect(database, confirmed))
+      return new Files(database, witness, await inspect(database, confirmed, entries))
     } catch (error) {
       await witness?.close()
       await database.close()

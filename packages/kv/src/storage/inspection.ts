@@ -1,7 +1,8 @@
 import { Buffer } from 'node:buffer'
 import { KvError } from '../errors.ts'
+import type { CheckedEntries } from './checked-entries.ts'
 import { checksumOf, recordOf, spaces, storedKey } from './checked-record.ts'
-import { type Database, scan } from './database.ts'
+import { type Database, type StoredPair, scan, unusable } from './database.ts'
 import { reasonOf } from './disk.ts'
 import { decodeLine, Ledger } from './ledger.ts'
 import type { StoredEntry } from './storage.ts'
@@ -18,11 +19,13 @@ export interface Inspection {
 /**
  * Reads all records, and compares them with the ledger, and the ledger with the witness.
  * `confirmed` is the number in the witness, or undefined if the witness itself is damaged.
+ * @param entries gets the intact entries
  * @throws KvError if a later version of this program has written the files
  */
 export async function inspect(
   database: Database,
   confirmed: number | undefined,
+  entries?: CheckedEntries,
 ): Promise<Inspection> {
   const ledger = new Ledger()
   const meta = new Map<string, Uint8Array>()
@@ -30,18 +33,29 @@ export async function inspect(
   let broken = 0
   let fault: string | undefined
   try {
+    // The ledger comes first, so that the progress can be told.
+    for await (const [[key, value]] of scan(database, spaces.ledger)) {
+      const announced = decodeLine(recordOf(key, value) ?? Buffer.alloc(0))
+      if (entries !== undefined && typeof announced === 'object') entries.expected = announced.count
+    }
     for await (const pairs of scan(database)) {
-      for (const [key, value] of pairs) {
+      const intact: StoredPair[] = []
+      for (const pair of pairs) {
+        const { 0: key, 1: value } = pair
         const record = recordOf(key, value)
         if (record === undefined) broken++
         else if (key[0] === spaces.ledger) line = decodeLine(record)
-        else ledger.set(key, checksumOf(value))
-        if (record !== undefined && key[0] === spaces.meta) {
-          meta.set(key.toString('utf8', 1), Uint8Array.from(record))
+        else {
+          ledger.setNew(key, checksumOf(value))
+          if (key[0] === spaces.entry) intact.push(pair)
+          if (key[0] === spaces.meta) meta.set(key.toString('utf8', 1), Uint8Array.from(record))
         }
       }
+      if (intact.length > 0) entries?.add(intact)
     }
   } catch (error) {
+    // A lack of memory says nothing about the files.
+    if (error instanceof RangeError) throw unusable(database.location, error.message, error)
     fault = reasonOf(error).text
   }
   if (line === 'newer') throw newerVersion(database.location)

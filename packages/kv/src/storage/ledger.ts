@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer'
-import { crc32 } from 'node:zlib'
+import { Checksums } from './checksums.ts'
 
 const VERSION = 1
 const SUM_MODULUS = 2 ** 40
@@ -18,42 +18,37 @@ export interface LedgerLine {
  * batches then shows that something is missing.
  *
  * It keeps the checksum of every record, since a record that is replaced leaves the sum. Bound: the
- * number of records, about a hundred bytes for each.
+ * number of records.
  */
 export class Ledger {
   private sequence = 0
   private sum = 0
   private count = 0
-  /** A single large Map would block the event loop as it grows. */
-  private readonly shards = Array.from({ length: 256 }, () => new Map<string, number>())
+  private readonly checksums = new Checksums()
 
   get line(): LedgerLine {
     return { sequence: this.sequence, count: this.count, sum: this.sum }
   }
 
   set(key: Buffer, checksum: number): void {
-    const name = key.toString('latin1')
-    const checksums = this.shardOf(key)
-    const before = checksums.get(name)
-    if (before === undefined) this.count++
-    checksums.set(name, checksum)
-    this.add(checksum - (before ?? 0))
+    this.delete(key)
+    this.setNew(key, checksum)
+  }
+
+  /** For a key that is known not to be here, which spares the search. */
+  setNew(key: Buffer, checksum: number): void {
+    this.checksums.add(key, checksum)
+    this.count++
+    this.add(checksum)
   }
 
   /** Returns false if there is no such record, so that nothing needs to be done. */
   delete(key: Buffer): boolean {
-    const name = key.toString('latin1')
-    const checksums = this.shardOf(key)
-    const before = checksums.get(name)
+    const before = this.checksums.take(key)
     if (before === undefined) return false
-    checksums.delete(name)
     this.count--
     this.add(-before)
     return true
-  }
-
-  private shardOf(key: Buffer): Map<string, number> {
-    return this.shards[crc32(key) % this.shards.length]
   }
 
   private add(difference: number): void {

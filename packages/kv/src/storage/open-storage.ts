@@ -1,6 +1,7 @@
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { KvError } from '../errors.ts'
+import { CheckedEntries, type OnProgress } from './checked-entries.ts'
 import { unusable } from './database.ts'
 import { diskRefuses, makeDirectory, reasonOf } from './disk.ts'
 import { DiskStorage, type Found } from './disk-storage.ts'
@@ -29,16 +30,24 @@ import { readConfirmed } from './witness.ts'
  * @throws KvError ERR_KV_STORAGE with `data.reason`: `in-use` by another process, `unusable` (no
  * permission, not a directory), or `version` (a later hearsay wrote it). Then nothing has changed.
  */
-export async function openStorage(
+export function openStorage(
   directory: string,
 ): Promise<Storage & { readonly pending: NonNullable<Storage['pending']> }> {
+  return openStorageWithProgress(directory)
+}
+
+/** @param onProgress follows the opening, and then the first `load` */
+export async function openStorageWithProgress(
+  directory: string,
+  onProgress?: OnProgress,
+): Promise<DiskStorage> {
   const path = join(directory, 'entries')
   try {
     makeDirectory(directory)
     const isMarked = checkFormat(directory)
     const snapshot = await takeSnapshot(path)
     try {
-      const found = await openOrRebuild(path, snapshot)
+      const found = await openOrRebuild(path, snapshot, onProgress)
       if (!isMarked) await markFormat(directory)
       return new DiskStorage(path, found)
     } finally {
@@ -51,14 +60,18 @@ export async function openStorage(
   }
 }
 
-async function openOrRebuild(path: string, snapshot: string): Promise<Found> {
-  const { files, fault, sequence = 0 } = await openOrFault(path)
+async function openOrRebuild(
+  path: string,
+  snapshot: string,
+  onProgress: OnProgress | undefined,
+): Promise<Found> {
+  const { files, entries, fault, sequence = 0 } = await openOrFault(path, onProgress)
   if (files !== undefined) {
     await removeSnapshots(path).catch(closeAndThrow(files))
-    return { files, meta: files.meta }
+    return { files, entries, meta: files.meta }
   }
   const confirmed = await readConfirmed(confirmedPath(path))
-  return rebuilt(path, snapshot, Math.max(sequence, confirmed ?? 0), fault)
+  return rebuilt(path, snapshot, Math.max(sequence, confirmed ?? 0), fault, onProgress)
 }
 
 function closeAndThrow(files: Files): (error: unknown) => Promise<never> {
@@ -69,14 +82,25 @@ function closeAndThrow(files: Files): (error: unknown) => Promise<never> {
 }
 
 type Opened =
-  | { readonly files: Files; readonly fault?: undefined; readonly sequence?: undefined }
-  | { readonly files?: undefined; readonly fault: string; readonly sequence?: number }
+  | {
+      readonly files: Files
+      readonly entries: CheckedEntries
+      readonly fault?: undefined
+      readonly sequence?: undefined
+    }
+  | {
+      readonly files?: undefined
+      readonly entries?: undefined
+      readonly fault: string
+      readonly sequence?: number
+    }
 
-async function openOrFault(path: string): Promise<Opened> {
+async function openOrFault(path: string, onProgress: OnProgress | undefined): Promise<Opened> {
   try {
-    const files = await Files.open(path)
+    const entries = new CheckedEntries(onProgress)
+    const files = await Files.open(path, entries)
     const { fault, sequence } = files
-    if (fault === undefined) return { files }
+    if (fault === undefined) return { files, entries }
     await files[Symbol.asyncDispose]()
     return { fault, sequence }
   } catch (error) {
@@ -91,16 +115,18 @@ async function rebuilt(
   snapshot: string,
   sequence: number,
   fault: string,
+  onProgress: OnProgress | undefined,
 ): Promise<Found> {
   const movedTo = `${path}.damaged-${new Date().toISOString().replaceAll(':', '-')}`
   await rename(snapshot, movedTo)
   await rebuild(path, movedTo, sequence)
   await rm(confirmedPath(path), { force: true })
-  const files = await Files.open(path)
+  const entries = new CheckedEntries(onProgress)
+  const files = await Files.open(path, entries)
   await files.confirm().catch(closeAndThrow(files))
   const { entryCount: kept, meta } = files
   const text = `${path} is damaged (${fault}). It was moved to ${movedTo}; ${kept} of its entries could be read and are kept, the rest comes from the other members.`
-  return { files, meta, damage: { text, movedTo, kept } }
+  return { files, entries, meta, damage: { text, movedTo, kept } }
 }
 
 /** @param why the disk refuses to have it opened for writing */

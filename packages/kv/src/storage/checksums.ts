@@ -1,0 +1,75 @@
+import { randomInt } from 'node:crypto'
+
+const BUCKETS = 16_384
+const HEAD_BYTES = 6
+/** Random, so that nobody can choose keys that all fall into one bucket. */
+const SEED = randomInt(2 ** 31)
+const EMPTY = new Uint8Array(0)
+
+/**
+ * A checksum for each key. A Map would take a hundred bytes for each, and keep the garbage collector
+ * busy. Here the items of a bucket lie one after the other in an array of bytes:
+ *
+ *     item   length of the key u16 | checksum u32 | key
+ */
+export class Checksums {
+  private readonly buckets = new Array<Uint8Array>(BUCKETS).fill(EMPTY)
+  private readonly ends = new Uint32Array(BUCKETS)
+
+  /** The key must not be here yet. */
+  add(key: Uint8Array, checksum: number): void {
+    const index = bucketOf(key)
+    const at = this.ends[index]
+    const end = at + HEAD_BYTES + key.length
+    if (end > this.buckets[index].length) this.resize(index, end)
+    const bucket = this.buckets[index]
+    bucket[at] = key.length
+    bucket[at + 1] = key.length >> 8
+    for (let byte = 0; byte < 4; byte++) bucket[at + 2 + byte] = checksum >>> (8 * byte)
+    bucket.set(key, at + HEAD_BYTES)
+    this.ends[index] = end
+  }
+
+  /** Removes the key, and returns the checksum that it had. */
+  take(key: Uint8Array): number | undefined {
+    const index = bucketOf(key)
+    const bucket = this.buckets[index]
+    const end = this.ends[index]
+    for (let at = 0, next = 0; at < end; at = next) {
+      const length = bucket[at] | (bucket[at + 1] << 8)
+      next = at + HEAD_BYTES + length
+      if (length !== key.length || !endsWith(bucket, next, key)) continue
+      let checksum = 0
+      for (let byte = 3; byte >= 0; byte--) checksum = checksum * 256 + bucket[at + 2 + byte]
+      bucket.copyWithin(at, next, end)
+      this.ends[index] -= next - at
+      // Room for this key stays, since it is usually added again at once.
+      if (4 * end < bucket.length) this.resize(index, end)
+      return checksum
+    }
+    return undefined
+  }
+
+  private resize(index: number, bytes: number): void {
+    const bucket = new Uint8Array(2 * bytes)
+    bucket.set(this.buckets[index].subarray(0, this.ends[index]))
+    this.buckets[index] = bucket
+  }
+}
+
+function bucketOf(key: Uint8Array): number {
+  let hash = SEED
+  for (let at = 0; at < key.length; at++) {
+    hash = Math.imul(hash ^ key[at], 0x85ebca6b)
+    hash ^= hash >>> 15
+  }
+  return hash & (BUCKETS - 1)
+}
+
+/** Compares from the end, because keys tend to begin alike. */
+function endsWith(bucket: Uint8Array, end: number, key: Uint8Array): boolean {
+  for (let back = 1; back <= key.length; back++) {
+    if (bucket[end - back] !== key[key.length - back]) return false
+  }
+  return true
+}

@@ -1,0 +1,53 @@
+import { Buffer } from 'node:buffer'
+import { expect, test } from 'vitest'
+import { Checksums } from '../../src/storage/checksums.ts'
+import { openStorage, openStorageWithProgress } from '../../src/storage/open-storage.ts'
+import { batchOf, contents, temporaryDirectory } from './contents.ts'
+
+async function stored(entries) {
+  const directory = temporaryDirectory()
+  await using storage = await openStorage(directory)
+  await storage.write(batchOf(entries))
+  return directory
+}
+
+test('Opening and loading report a progress that only grows, and give every entry', async () => {
+  const entries = Object.fromEntries(Array.from({ length: 5_000 }, (_, n) => [`k${n}`, `${n}`]))
+  const shares = []
+  await using storage = await openStorageWithProgress(await stored(entries), (share) =>
+    shares.push(share),
+  )
+  expect([shares[0] < 0.25, shares.at(-1)]).toEqual([true, 0.5])
+  expect(await contents(storage)).toEqual(entries)
+  expect(shares).toEqual(shares.toSorted((one, other) => one - other))
+  expect(shares.at(-1)).toBe(1)
+})
+
+test('A second load gives the entries again', async () => {
+  await using storage = await openStorage(await stored({ a: '1', empty: '' }))
+  await contents(storage)
+  expect(await contents(storage)).toEqual({ a: '1', empty: '' })
+})
+
+test('A load after a write does not give what was there at the opening', async () => {
+  await using storage = await openStorage(await stored({ a: '1', b: '2' }))
+  await storage.write(batchOf({ a: undefined, b: '3' }))
+  expect(await contents(storage)).toEqual({ b: '3' })
+})
+
+test('The checksums of keys that share buckets stay apart while those grow and shrink', () => {
+  const checksums = new Checksums()
+  const keys = Array.from({ length: 40_000 }, (_, n) =>
+    Buffer.from(`${n}`.padEnd(n % 50 === 0 ? 513 : 0)),
+  )
+  const checksumOf = (n) => Math.imul(n, 0x9e3779b1) >>> 0
+  for (const [n, key] of keys.entries()) checksums.add(key, checksumOf(n))
+  for (const rest of [1, 2, 0]) {
+    const wrong = keys.filter(
+      (key, n) =>
+        n % 3 === rest &&
+        (checksums.take(key) !== checksumOf(n) || checksums.take(key) !== undefined),
+    )
+    expect(wrong).toEqual([])
+  }
+})
