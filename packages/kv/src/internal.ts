@@ -2,7 +2,7 @@
 export { EmbeddedStore } from './embedded-store.ts'
 export type { PackedEntry } from './entries.ts'
 export { kvLimits } from './limits.ts'
-export { getPacked, handOverKeys, onSourceLost } from './native-store.ts'
+export { getPacked, handOverKeys, listPacked, onSourceLost } from './native-store.ts'
 export type { EncodedBatch, ReplicaBatch } from './replica/batches.ts'
 export type {
   Instant,
@@ -19,5 +19,6 @@ export { MAP_QUESTION, ReplicaDriver, type Send } from './replica-driver.ts'
 export { checkSettings, defaultKvSettings, type KvSettings } from './settings.ts'
 export { diskRefuses, makeDirectory } from './storage/disk.ts'
 export { checkFormat } from './storage/format.ts'
+export { openStorageWithProgress } from './storage/open-storage.ts'
 export { decodeMessage, encodeMessage } from './wire/message.ts'
 export { decodeRecord, encodeRecord } from './wire/write.ts'

@@ -3,7 +3,7 @@ import type { Delegate, Memberlist, Optional } from '@hearsay/memberlist'
 import { AckWaiters } from './ack-waiters.ts'
 import { attach } from './attachment.ts'
 import { BaseStore, type EntryPage } from './base-store.ts'
-import { checkCondition, checkKey, checkWriteOptions } from './checks.ts'
+import { checkCondition, checkKey, checkPrefix, checkWriteOptions } from './checks.ts'
 import type { Sender } from './departure.ts'
 import { deprecatedStats } from './deprecated.ts'
 import { entryOf, type PackedEntry, packedEntryOf, WrittenPut } from './entries.ts'
@@ -61,6 +61,25 @@ export async function openNativeStore(options: NativeStoreOptions = {}): Promise
  */
 export function getPacked(store: KeyValueStore, key: string): PackedEntry | undefined {
   return store instanceof NativeStore ? store.getPacked(key) : store.get(key)
+}
+
+interface PackedPage {
+  readonly entries: PackedEntry[]
+  readonly next: string | undefined
+}
+
+/** Like `store.list`, but with the values, which may still be packed. @throws KvError ERR_KV_KEY */
+export function listPacked(
+  store: KeyValueStore,
+  prefix: string,
+  after: string | undefined,
+  most: number,
+): PackedPage {
+  checkPrefix(prefix)
+  const keys = store instanceof NativeStore ? store.driver.replica.state.keys : undefined
+  if (keys !== undefined) return keys.page({ prefix, after, most }, (key) => getPacked(store, key))
+  const { entries, next } = store.list({ prefix, after, limit: most })
+  return { entries: entries.flatMap(({ key }) => store.get(key) ?? []), next }
 }
 
 /**

@@ -1,4 +1,5 @@
-import { type KeyValueStore, openGoExampleStore, openNativeStore, openStorage } from '@hearsay/kv'
+import { type KeyValueStore, openGoExampleStore, openNativeStore } from '@hearsay/kv'
+import { openStorageWithProgress } from '@hearsay/kv/internal'
 import { Inspector } from 'hearsay/internal'
 import { SetAside } from '../backup/set-aside.ts'
 import { addressText } from '../configuration/address.ts'
@@ -7,6 +8,7 @@ import { App } from '../http/app.ts'
 import { builtPage, PageFiles } from '../http/page/page-files.ts'
 import type { ConfigJson } from '../http/schemas.ts'
 import { HttpServer } from '../http/server/server.ts'
+import { StartingApp } from '../http/starting-app.ts'
 import { Agent, type AgentParts } from './agent.ts'
 import { CoordinatorSearch } from './coordinator.ts'
 import { DataDirectory } from './data-directory.ts'
@@ -43,8 +45,14 @@ export async function withAgent(
   try {
     const data = dataDir === undefined ? undefined : await DataDirectory.open(dataDir)
     closes.push(() => data?.release())
+    const starting = new StartingApp(configuration.token, configuration.corsOrigin)
+    // Loading a large store from disk can take longer than a liveness probe waits.
+    const early = data && (await openHttp(starting, configuration, log))
+    closes.push(() => early?.[Symbol.asyncDispose]())
     // The store comes first: if it refuses a newer format, the keyring must stay as it is.
-    const store = await openStore(configuration, data)
+    const store = await openStore(configuration, data, (share) => {
+      starting.loaded = share
+    })
     closes.push(() => store[Symbol.asyncDispose]())
     store.on('dropped', new SetAside(data?.path, log).save)
     const keys = openKeys(configuration, data?.keyringPath, log)
@@ -88,10 +96,14 @@ export async function withAgent(
         () => undefined,
       )
     }
-    const server = await openHttp(agent, configuration, report)
+    const { corsOrigin: corsOrigins, token } = configuration
+    const page = new PageFiles(builtPage())
+    const app = new App({ agent, corsOrigins, hasStore: kv !== 'none', page, report, token })
+    const server = early ?? (await openHttp(starting, configuration, log))
     closes.push(() => server[Symbol.asyncDispose]())
     interrupted.throwIfAborted()
     agent.announceReady(gossip, addressText(server.bound.host, server.bound.port))
+    starting.handOver(app.answer)
     await run(agent, toJoin, server)
   } finally {
     while (closes.length > 0) await closes.pop()?.()
@@ -105,9 +117,10 @@ export async function withAgent(
 async function openStore(
   { kv: wire, kvMaxBytes: maxBytes }: AgentConfiguration,
   data: DataDirectory | undefined,
+  onProgress: (share: number) => void,
 ): Promise<KeyValueStore> {
   if (wire === 'none') return await openNativeStore({ maxBytes })
-  const storage = data && (await openStorage(data.storePath(wire)))
+  const storage = data && (await openStorageWithProgress(data.storePath(wire), onProgress))
   const options = { maxBytes, ...(storage !== undefined && { storage }) }
   try {
     return wire === 'native' ? await openNativeStore(options) : await openGoExampleStore(options)
@@ -118,20 +131,16 @@ async function openStore(
 }
 
 async function openHttp(
-  agent: Agent,
-  { corsOrigin: corsOrigins, http, kv, token }: AgentConfiguration,
-  report: StartOptions['report'],
+  app: StartingApp,
+  { http }: AgentConfiguration,
+  log: StartOptions['log'],
 ): Promise<HttpServer> {
-  const page = new PageFiles(builtPage())
-  const app = new App({ agent, corsOrigins, hasStore: kv !== 'none', page, report, token })
   const { thing: server, insteadOf } = await place(http.port, defaultHttpPort, (port) =>
     HttpServer.listen({ host: http.host, port }, app.answer),
   )
   if (insteadOf !== undefined) {
     const taken = addressText(server.bound.host, server.bound.port)
-    agent.log.info(
-      `Port ${insteadOf} is taken, so the HTTP API is at ${taken}. Give --http to choose.`,
-    )
+    log.info(`Port ${insteadOf} is taken, so the HTTP API is at ${taken}. Give --http to choose.`)
   }
   return server
 }

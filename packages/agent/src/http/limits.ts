@@ -28,6 +28,16 @@ export const httpLimits = {
   allBehindBytes: 64 * MiB,
   /** For how long after its start an agent holds requests for keys that it has not copied yet. */
   firstCopyMs: 10_000,
+  /** Requests that wait while an agent loads its store from disk. Further ones are refused. */
+  heldAtStart: 1_024,
+  /** Keys in one call of an export or import: some milliseconds of work. */
+  batchKeys: 1_000,
+  /** Such a call takes no further key once it has this size. */
+  batchBytes: 512 * KiB,
+  /** Larger values are exported and imported by a call of their own. */
+  batchValueBytes: 64 * KiB,
+  /** The body of one call of an import. */
+  importBytes: MiB,
   /** How often a stream on which nothing happens shows that it is alive. */
   heartbeatMs: 5_000,
   /** How much may wait for a reader. Then it is disconnected, and can go on by its last id. */

@@ -177,12 +177,16 @@ export const configSchema = object('Config', {
   settings: z.array(z.strictObject({ name: text, value: z.unknown(), source: text, label: text })),
 })
 export type ConfigJson = z.infer<typeof configSchema>
-export const healthSchema = object('Health', { status: text })
+export const healthSchema = object('Health', {
+  status: text,
+  loadedPercent: count.optional().describe('Only while the agent loads its keys from disk'),
+})
 
 const reasonSchema = z.strictObject({
   code: z
     .enum([
       'leaving',
+      'loading',
       'joining',
       'name-conflict',
       'cut-off',
