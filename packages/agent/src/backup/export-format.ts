@@ -17,6 +17,7 @@ const FORMAT = 'hearsay-kv'
 const VERSION = 1
 /** A line has room for the largest value in base64, and the longest key in escapes. */
 const MAX_LINE_LENGTH = Math.ceil(kvLimits.valueBytes / 3) * 4 + 8 * kvLimits.keyBytes
+const CHUNK_LENGTH = 65_536
 
 export interface ExportEntry {
   readonly key: string
@@ -36,14 +37,18 @@ const lineSchema = z.union([
   z.object({ keys: z.int() }),
 ])
 
+/** Yields many lines at a time, because each write to a file or pipe has a cost of its own. */
 export async function* encodeExport(entries: AsyncIterable<ExportEntry>): AsyncGenerator<string> {
-  yield headerLine()
+  let lines = headerLine()
   let keys = 0
   for await (const entry of entries) {
-    yield entryLine(entry)
+    lines += entryLine(entry)
     keys++
+    if (lines.length < CHUNK_LENGTH) continue
+    yield lines
+    lines = ''
   }
-  yield lastLine(keys)
+  yield lines + lastLine(keys)
 }
 
 export function headerLine(): string {

@@ -32,7 +32,7 @@ export const kvExport = clientCommand({
       async function* entries(): AsyncGenerator<ExportEntry> {
         for await (const entry of readEntries(client, values.prefix)) {
           add(totals, entry)
-          progress.update(`Exported ${totalsText(totals)}`)
+          progress.update(() => `Exported ${totalsText(totals)}`)
           yield entry
         }
       }
@@ -70,13 +70,18 @@ export const kvImport = clientCommand({
       await writeEntries(client, read(), (entry, isWritten) => {
         if (isWritten) add(totals, entry)
         else totals.expired++
-        progress.update(`Imported ${totalsText(totals)}${ofAll}`)
+        progress.update(() => `Imported ${totalsText(totals)}${ofAll}`)
       })
     }).catch((error: unknown) => {
       const outcome =
         totals.keys === 0
           ? 'Nothing was imported.'
           : `The import stopped after ${totalsText(totals)}.`
+      // A signal ends the command without a failure to print.
+      if (interrupted.aborted)
+        output.narrate(
+          `Interrupted after at least ${totalsText(totals)}. You can repeat the import.`,
+        )
       throw explained(error, file, outcome)
     })
     const skipped = totals.expired > 0 ? `, and skipped ${totals.expired} that had expired` : ''

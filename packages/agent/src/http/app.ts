@@ -12,6 +12,7 @@ import { HttpProblem, problemOf, problemReply } from './problem.ts'
 import { jsonReply, Reply, StreamReply, write } from './reply.ts'
 import { type Replied, type Route, route } from './route.ts'
 import { type Found, Router } from './router.ts'
+import { backupRoutes } from './routes/backup-routes.ts'
 import { clusterRoutes } from './routes/cluster-routes.ts'
 import { exampleRoutes } from './routes/example-routes.ts'
 import { kvRoutes, withoutStore } from './routes/kv-routes.ts'
@@ -48,7 +49,7 @@ export class App {
   constructor(parts: AppParts) {
     const { agent, corsOrigins, hasStore = true, page, report, token } = parts
     const hasToken = token !== undefined
-    const storeRoutes = [...kvRoutes(agent), ...exampleRoutes(agent)]
+    const storeRoutes = [...kvRoutes(agent), ...backupRoutes(agent), ...exampleRoutes(agent)]
     const routes = [
       ...memberRoutes(agent),
       ...clusterRoutes(agent),

@@ -18,7 +18,7 @@ export interface RouteDefinition<Query extends z.ZodType, Body extends z.ZodType
   readonly writes?: boolean
   readonly query?: Query
   /** The schema of a JSON body, or the limit for one of plain bytes. */
-  readonly body?: { readonly json: Body } | { readonly maxBytes: number }
+  readonly body?: BodyDefinition<Body>
   readonly answer: Answer
   readonly otherAnswers?: readonly Answer[]
   /** Failures by status that callers should expect, in addition to those of every call. */
@@ -26,6 +26,10 @@ export interface RouteDefinition<Query extends z.ZodType, Body extends z.ZodType
   /** Returns the JSON of the answer, or a Reply. Throws an HttpProblem if it fails. */
   readonly handle: (input: RouteInput<z.output<Query>, z.output<Body>>) => unknown
 }
+
+type BodyDefinition<Body> =
+  | { readonly json: Body; readonly maxBytes?: number }
+  | { readonly maxBytes: number }
 
 export interface Answer {
   readonly status?: number | 'default'
@@ -59,7 +63,7 @@ export interface Route extends RouteDefinition<z.ZodType, z.ZodType> {
   ) => Replied | Promise<Replied>
 }
 
-/** JSON bodies only hold small things, such as addresses and keys. */
+/** Most JSON bodies only hold small things, such as addresses and keys. */
 const maxJsonBytes = 65_536
 const nothing = new Uint8Array(0)
 
@@ -88,10 +92,10 @@ export function route<Query extends z.ZodType, Body extends z.ZodType>(
 async function withBody<Body extends z.ZodType>(
   exchange: HttpExchange,
   room: Room,
-  body: { readonly json: Body } | { readonly maxBytes: number },
+  body: BodyDefinition<Body>,
   answered: (bytes: Uint8Array, json: z.output<Body>) => Replied | Promise<Replied>,
 ): Promise<Replied> {
-  const maxBytes = 'json' in body ? maxJsonBytes : body.maxBytes
+  const maxBytes = body.maxBytes ?? maxJsonBytes
   const { bytes, release } =
     readArrivedBody(exchange, maxBytes, room) ?? (await readBody(exchange, maxBytes, room))
   try {

@@ -29,7 +29,8 @@ export class ProgressLine {
 }
 
 export interface Progress {
-  update(text: string): void
+  /** A function is called only when the line is drawn, which suits frequent updates. */
+  update(text: string | (() => string)): void
 }
 
 /**
@@ -43,13 +44,16 @@ export async function withProgress<Result>(
 ): Promise<Result> {
   const line = new ProgressLine(stderr)
   const startedAt = performance.now()
-  let current = text
+  let current: string | (() => string) = text
   const draw = () => {
     const forMs = performance.now() - startedAt
-    if (forMs >= quietMs) line.show(`${current} … ${Math.floor(forMs / 1_000)} s`)
+    if (forMs < quietMs) return
+    line.show(
+      `${typeof current === 'string' ? current : current()} … ${Math.floor(forMs / 1_000)} s`,
+    )
   }
   const timer = environment['TERM'] === 'dumb' ? undefined : setInterval(draw, redrawMs)
-  const update = (next: string) => {
+  const update = (next: typeof current) => {
     current = next
   }
   return await run({ update }).finally(() => {

@@ -5,7 +5,10 @@ import { openGoExampleStore, openNativeStore } from '@hearsay/kv'
 import { expect, onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
 import { decodeExport, encodeExport } from '../../src/backup/export-format.ts'
+import { HttpServer } from '../../src/http/server/server.ts'
+import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
 import { listening } from './listening.ts'
+import { run } from './run.ts'
 
 async function agentWith(keys: string[] = [], open = openNativeStore) {
   const store = await open()
@@ -16,7 +19,7 @@ async function agentWith(keys: string[] = [], open = openNativeStore) {
 
 const contents = ({ store }) =>
   store
-    .list()
+    .list({ limit: 1_000 })
     .entries.map(({ key, expiresAt }) => [
       key,
       Buffer.from(store.get(key).value).toString('hex'),
@@ -28,25 +31,110 @@ async function exportOf(...entries) {
   return (await Readable.from(encodeExport(full)).toArray()).join('')
 }
 
-test('Export and import keep every key, byte and expiry time', async () => {
-  const keys = [
-    '.env',
-    '.',
-    '..',
-    'a/../b',
-    '/',
-    '中'.repeat(170),
-    'x'.repeat(512),
-    'a\n\0?#%2e+ ',
-    '\ufeff😀',
-  ]
-  const [from, to] = [await agentWith(keys), await agentWith(['.env'])]
-  await from.store.put('empty', Buffer.alloc(0))
-  await from.store.put('large', Buffer.alloc(300_000, 0xfe), { ttlMs: 3_600_000 })
-  await from.store.put('.', Buffer.from([0, 255]), { ttlMs: 3_600_000 })
-  expect(JSON.parse((await from.ask(['kv', 'export', from.file])).stdout).keys).toBe(11)
+/** Records the calls on their way to an agent. An older one lacks the routes for batches. */
+async function through({ answer }, { isOlder = false, onCall = () => {} } = {}) {
+  const calls = []
+  const server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, (incoming, outgoing) => {
+    calls.push(incoming.url)
+    if (isOlder) incoming.url = incoming.url.replace(/^\/v1\/(ex|im)port/, '/unknown')
+    if (onCall(calls) !== 'hold') answer(incoming, outgoing)
+  })
+  onTestFinished(() => server[Symbol.asyncDispose]())
+  const environment = { HEARSAY_HTTP: `127.0.0.1:${server.bound.port}` }
+  const ask = (words, more) => run(words, { ...fakeSurroundings({ environment }), ...more })
+  return { ask, calls }
+}
+
+const numbered = (count) => Array.from({ length: count }, (_, n) => `k${n}`)
+
+test.each([
+  ['this release', false],
+  ['an earlier release', true],
+])(
+  'Export and import keep every key, byte and expiry time with agents of %s',
+  async (_, isOlder) => {
+    const keys = [
+      '.env',
+      '.',
+      '..',
+      'a/../b',
+      '/',
+      '中'.repeat(170),
+      'x'.repeat(512),
+      'a\n\0?#%2e+ ',
+      '\ufeff😀',
+    ]
+    const [from, to] = [await agentWith(keys), await agentWith(['.env'])]
+    await from.store.put('empty', Buffer.alloc(0))
+    await from.store.put('large', Buffer.alloc(300_000, 0xfe), { ttlMs: 3_600_000 })
+    await from.store.put('.', Buffer.from([0, 255]), { ttlMs: 3_600_000 })
+    expect(
+      JSON.parse((await (await through(from, { isOlder })).ask(['kv', 'export', from.file])).stdout)
+        .keys,
+    ).toBe(11)
+    expect(
+      (await (await through(to, { isOlder })).ask(['kv', 'import', from.file])).failure,
+    ).toBeUndefined()
+    expect(contents(to)).toEqual(contents(from))
+  },
+)
+
+test('Thousands of keys take a few calls, and a prefix holds across pages', async () => {
+  const [from, to] = [await agentWith([...numbered(2_500), 'other']), await agentWith()]
+  const [source, target] = [await through(from), await through(to)]
+  await source.ask(['kv', 'export', from.file, '--prefix', 'k'])
+  await target.ask(['kv', 'import', from.file])
+  expect([to.store.stats().keys, to.store.get('other')]).toEqual([2_500, undefined])
+  expect(source.calls.length + target.calls.length).toBeLessThan(15)
+})
+
+test('Batches stay within the limits of the API with the largest values and longest keys', async () => {
+  const from = await agentWith(numbered(600).map((key) => key.padEnd(512, '\x01')))
+  const to = await agentWith()
+  for (const key of numbered(20)) await from.store.put(key, Buffer.alloc(65_536, key))
+  expect((await (await from.call('GET', '/v1/export')).text()).length).toBeLessThan(2 ** 21)
+  await from.ask(['kv', 'export', from.file])
   expect((await to.ask(['kv', 'import', from.file])).failure).toBeUndefined()
   expect(contents(to)).toEqual(contents(from))
+})
+
+test('Of two lines with one key the later wins, whichever has the large value', async () => {
+  const { ask, file, store } = await agentWith()
+  const value = Buffer.alloc(70_000)
+  writeFileSync(
+    file,
+    await exportOf({ key: 'a', value }, { key: 'a' }, { key: 'b' }, { key: 'b', value }),
+  )
+  await ask(['kv', 'import', file])
+  expect(store.list().entries.map(({ bytes }) => bytes)).toEqual([5, 70_000])
+})
+
+test('An import into a store that fills up says how many keys it wrote', async () => {
+  const { ask, file, store } = await agentWith([], () => openNativeStore({ maxBytes: 150_000 }))
+  writeFileSync(file, await exportOf(...numbered(2_500).map((key) => ({ key }))))
+  const { failure } = await ask(['kv', 'import', file])
+  expect(store.stats().keys).toBeGreaterThan(1_000)
+  expect([failure.code, failure.message]).toEqual([
+    'ERR_KV_FULL',
+    expect.stringContaining(`stopped after ${store.stats().keys} keys`),
+  ])
+})
+
+test('An import that is interrupted says how far it came, and can be repeated', async () => {
+  const agent = await agentWith()
+  writeFileSync(agent.file, await exportOf(...numbered(2_500).map((key) => ({ key }))))
+  const signal = new AbortController()
+  const onCall = () => {
+    if (agent.store.stats().keys === 0) return undefined
+    signal.abort()
+    return 'hold'
+  }
+  const { stderr } = fakeSurroundings()
+  const { ask } = await through(agent, { onCall })
+  await ask(['kv', 'import', agent.file], { interrupted: signal.signal, stderr }).catch(() => {})
+  expect(stderr.text).toContain(`Interrupted after at least ${agent.store.stats().keys} keys`)
+  await agent.ask(['kv', 'import', agent.file])
+  expect(agent.store.stats().keys).toBe(2_500)
 })
 
 test('Export and import work through a pipe, and with the empty key of the Go example', async () => {

@@ -158,6 +158,17 @@ const samples: Readonly<Record<string, readonly Sample[]>> = {
   'get /v1/stats': [{ path: '/v1/stats', status: 200 }],
   'get /v1/config': [{ path: '/v1/config', status: 200 }],
   'get /metrics': [{ path: '/metrics', status: 200 }],
+  'get /v1/export': [{ path: '/v1/export', status: 200, before: written }],
+  'post /v1/import': [
+    { path: '/v1/import', body: '{"entries":[{"key":"a","base64":"aGk="}]}', status: 200 },
+    {
+      path: '/v1/import',
+      body: '{"entries":[{"key":"a","base64":"aGk="}]}',
+      status: 200,
+      before: refusing('ERR_KV_FULL'),
+    },
+    { path: '/v1/import', body: '{"entries":[{"key":"a","base64":"?"}]}', status: 400 },
+  ],
   'get /healthz': [{ path: '/healthz', status: 200 }],
   'get /readyz': [
     { path: '/readyz', status: 200 },

@@ -35,7 +35,7 @@ export function afterFirstCopy(copy: FirstCopy, routes: readonly Route[]): Route
 
 /** A write without a condition has the same effect before the copy as after it. */
 function readsStore({ method, path }: Route, head: RequestHead): boolean {
-  return method === 'PUT' ? isConditional(head) : path !== '/add'
+  return method === 'PUT' ? isConditional(head) : path !== '/add' && path !== '/v1/import'
 }
 
 export function isConditional(head: Pick<RequestHead, 'header'>): boolean {

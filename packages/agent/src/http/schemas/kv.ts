@@ -2,6 +2,7 @@ import { kvLimits } from '@hearsay/kv'
 import { z } from 'zod'
 import { readDuration } from '../../configuration/duration.ts'
 import { wholeNumber } from '../../configuration/flag.ts'
+import { httpLimits } from '../limits.ts'
 import { bytesSchema, count, flagText, instant, named, object, presence, text } from './basics.ts'
 
 const key = text.describe('1 to 512 bytes of UTF-8')
@@ -36,6 +37,34 @@ export const kvWrittenSchema = object('KvWritten', {
     .describe('Members that are known to hold the write by now, this one aside'),
 })
 export type KvWrittenJson = z.infer<typeof kvWrittenSchema>
+
+export const kvExportSchema = object('KvExport', {
+  entries: z.array(
+    kvEntrySchema.pick({ key: true, bytes: true, expiresAt: true }).extend({
+      base64: text
+        .optional()
+        .describe(
+          `The value. Left out when it is over ${httpLimits.batchValueBytes} bytes: read the key`,
+        ),
+    }),
+  ),
+  next: kvListSchema.shape.next,
+})
+export type KvExportJson = z.infer<typeof kvExportSchema>
+
+export const kvImportSchema = object('KvImport', {
+  entries: z
+    .array(z.strictObject({ key, base64: z.base64(), expiresAt: instant.optional() }))
+    .max(httpLimits.batchKeys),
+})
+export type KvImportJson = z.infer<typeof kvImportSchema>
+
+export const kvImportedSchema = object('KvImported', {
+  failures: z
+    .array(z.strictObject({ index: count, code: text, detail: text, hint: text }))
+    .describe('The entries that were not written, by their place in the request'),
+})
+export type KvImportedJson = z.infer<typeof kvImportedSchema>
 
 /** The stream of changes leaves out larger values. Read the key to get them. */
 export const maxWatchedValueBytes = 65_536
@@ -96,6 +125,8 @@ export const kvListQuery = z.strictObject({
   watch: presence.describe('Changes of these keys as server-sent events'),
   since,
 })
+
+export const kvExportQuery = kvListQuery.pick({ prefix: true, after: true })
 
 const writeQuery = {
   key: keyParameter,
