@@ -23,9 +23,12 @@ const STORED_AFTER_MS = 500
 const RECOVERY_MS = 2_000
 
 export const EXCUSES = {
-  'own clock': 'a member whose own clock is ahead lets a value expire early',
+  'own clock':
+    'a member whose own clock is ahead lets a value expire early, and forgets its version',
   'new history': 'a member whose clock was wrong has forgotten a deletion',
   'deletion first': 'a doubted key is kept, after a member had its deletion without its value',
+  'no witness':
+    'a doubted key is kept, when all members that had its deletion have lost their data',
   'false report':
     'beside the last release, a doubted key is kept or a member that missed writes drops one',
   'evicted early': 'a full member has forgotten the deletion of a value that is under a day old',
@@ -63,7 +66,7 @@ interface Sighting {
   goneAt?: number | undefined
   /** Whether the member's clock has been wrong since it had the write. */
   isDoubted?: boolean
-  /** Whether the member has restarted since it saw the write go. */
+  /** Whether the member has restarted since it got the write. */
   hasRestarted?: boolean
 }
 
@@ -123,7 +126,9 @@ export class Checker {
     member.log(`writes ${name}${ttlMs === undefined ? '' : ` for ${ttlMs / 1_000} s`}`)
     const version = versionOf(write)
     if (before !== undefined && version <= versionOf(before)) {
-      this.report('order', `${member.name} wrote ${name} with an older version than it had`)
+      const hasEndedEarly = !before.hasValue && before.expiresAt > this.world.trueTime
+      if (hasEndedEarly) this.excuse(member, 'own clock')
+      else this.report('order', `${member.name} wrote ${name} with an older version than it had`)
     }
     const written = {
       name,
@@ -194,7 +199,7 @@ export class Checker {
       for (const [written, sighting] of sightings) {
         if (sighting.at > storedUntil) sightings.delete(written)
         else if ((sighting.goneAt ?? 0) > storedUntil) sighting.goneAt = undefined
-        sighting.hasRestarted = sighting.goneAt !== undefined
+        sighting.hasRestarted = true
       }
     }
     account.sum = Number.NaN
@@ -346,8 +351,8 @@ export class Checker {
     else if (sighting?.hasRestarted === true && this.mayBeEvicted(written))
       this.excuse(member, 'evicted early')
     else if (isRewritten && this.isMixed) this.excuse(member, 'false report')
-    else if (isRewritten && (written.isOvertaken === true || this.isConcurrent(written)))
-      this.excuse(member, 'deletion first')
+    else if (isRewritten && this.isAnyOvertaken(written)) this.excuse(member, 'deletion first')
+    else if (isRewritten && !this.hasWitness(written)) this.excuse(member, 'no witness')
     else this.reportAt(member, 'returned', `has ${written.name} again, which it saw go`)
   }
 
@@ -372,6 +377,20 @@ export class Checker {
 
   private get isMixed(): boolean {
     return this.world.plan.versions === 'mixed'
+  }
+
+  /** One value whose deletion came first casts doubt on all that its member holds. */
+  private isAnyOvertaken(returned: Written): boolean {
+    const held = this.keys.flatMap((key) => this.readings(key))
+    return [returned, ...held.flatMap((value) => this.byValue.get(value ?? '') ?? [])].some(
+      (written) => written.isOvertaken === true || this.isConcurrent(written),
+    )
+  }
+
+  private hasWitness({ key, version }: Written): boolean {
+    return this.members.some((member) =>
+      [...this.accountOf(member).of(key).keys()].some((later) => later.version > version),
+    )
   }
 
   /** Whether a later write of the key had been made before this one. */

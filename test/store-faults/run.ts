@@ -72,6 +72,8 @@ async function play(cluster: Cluster, step: Step): Promise<void> {
     case 'calm':
       return calm(cluster)
     case 'skip':
+      // A disk operation that is under way does not take days.
+      await cluster.run(40)
       scheduler.skip(step.ms)
       break
     case 'back up':
