@@ -7,7 +7,7 @@ import { systemClock } from '@hearsay/memberlist/internal'
 import { localWatchers } from '../database/fence.ts'
 import type { Session } from '../database/libraries.ts'
 import type { Database, Statement } from './database.ts'
-import { fencesSql, IS_OVER } from './idle-fences.ts'
+import { fencesSql } from './idle-fences.ts'
 
 export const watchers = /* @__PURE__ */ localWatchers<Heartbeats>('postgres')
 
@@ -15,9 +15,9 @@ export const watchers = /* @__PURE__ */ localWatchers<Heartbeats>('postgres')
 const HEARTBEAT = '/* hearsay: the holder of this fence is alive */'
 
 const openSql = (schema: string): string => `
-  SELECT backend_xid AS id, bool_or(${IS_OVER}) AS is_over, min(NULLIF(state, 'disabled')) AS state,
+  SELECT backend_xid AS id, bool_or(is_over) AS is_over, min(NULLIF(state, 'disabled')) AS state,
     min(1000 * extract(epoch FROM now() - state_change)) AS idle_ms, min(query) AS query
-  FROM ${fencesSql(schema)} GROUP BY 1`
+  FROM ${fencesSql(schema, 'name = ANY ($2)')} GROUP BY 1`
 type Column = 'id' | 'is_over' | 'idle_ms'
 type Activity = Record<Column, string> & Partial<Record<'state' | 'query', string | null>>
 

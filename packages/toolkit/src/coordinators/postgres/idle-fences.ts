@@ -41,13 +41,21 @@ export const mayEndSql = (role: string, sessionRole: string): string => `EXISTS 
       OR pg_has_role(ender.oid, 'pg_signal_backend', 'USAGE')
         AND pg_has_role(ender.oid, 'pg_read_all_stats', 'USAGE')))`
 
-/** The open fences of the application $1 under the leases $2, or under all if that is NULL. */
-export const fencesSql = (schema: string): string => `${schema}.hearsay_leases AS lease
-  JOIN (VALUES (0), (1)) AS seeds (seed) ON app = $1 AND ($2::text[] IS NULL OR name = ANY ($2))
-  JOIN pg_locks ON locktype = 'advisory' AND objsubid = 1 AND mode = 'ShareLock'
-    AND (classid::bigint << 32 | objid::bigint) = ${keySql('seed')}
-  JOIN pg_stat_activity AS activity ON activity.pid = pg_locks.pid AND datname = current_database()`
-export const IS_OVER = '(holder IS NULL OR expires_at <= now())'
+const IS_OVER = '(holder IS NULL OR expires_at <= now())'
+const MARKS = "pg_locks WHERE locktype = 'advisory' AND objsubid = 1 AND mode = 'ShareLock'"
+
+/**
+ * The sessions with a fence under those leases of the application $1 that meet the condition.
+ * The planner expects one lock, and would compare each with every lease. It cannot do so in a FULL JOIN.
+ */
+export const fencesSql = (schema: string, condition: string): string => `(
+  SELECT pid, seed, bool_or(${IS_OVER}) AS is_over, min(expires_at) AS expires_at
+  FROM (SELECT holder, expires_at, seed, ${keySql('seed')} AS key
+    FROM ${schema}.hearsay_leases AS lease, (VALUES (0), (1)) AS seeds (seed)
+    WHERE app = $1 AND ${condition} AND EXISTS (SELECT FROM ${MARKS})) AS leases
+  FULL JOIN (SELECT pid, classid::bigint << 32 | objid::bigint AS key FROM ${MARKS}) AS marks USING (key)
+  GROUP BY pid, seed HAVING count(seed) > 0) AS fences
+  JOIN pg_stat_activity AS activity ON activity.pid = fences.pid AND datname = current_database()`
 
 // One statement finds and ends them, so that the session has no time to begin other work in between.
 // A session that waits for its client to read or send data is `active`, and no timeout applies to it.
@@ -59,12 +67,11 @@ const endSql = (schema: string): string => `
       AND state_change <= now() - idle_ms * interval '1 ms'
     THEN pg_terminate_backend(activity.pid) ELSE false END AS is_ended,
     expires_at < now() - 2 * $3::bigint * interval '1 ms' AS is_overdue
-  FROM ${fencesSql(schema)},
+  FROM ${fencesSql(schema, `($2::text[] IS NULL OR name = ANY ($2)) AND ${IS_OVER}`)},
   LATERAL (SELECT ${mayEndSql('current_user', 'usename')} AS may_end,
     CASE seed WHEN 0 THEN $3::bigint ELSE (SELECT max(objid::bigint) FROM pg_locks AS chosen
       WHERE (chosen.pid, chosen.locktype, chosen.classid, chosen.objsubid)
-        = (activity.pid, 'advisory', ${TIMEOUT_CLASS}, 2)) END AS idle_ms) AS terms
-  WHERE ${IS_OVER}`
+        = (activity.pid, 'advisory', ${TIMEOUT_CLASS}, 2)) END AS idle_ms) AS terms`
 
 /**
  * Ends the fenced transactions that wait for their client although their lease is over. It reports those
