@@ -1,14 +1,16 @@
 // Every library that `fence` takes, on every SQL engine. `fence.suite.ts` runs the light ones.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fence, postgres } from 'hearsay/postgres'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { installNpm, root, run, startPostgres } from '../support/index.ts'
+import { defer, installNpm, root, run, startPostgres } from '../support/index.ts'
 import { testFrozenHolders } from './frozen-holders.ts'
 import { generatePrisma, holdingWith, testLibraries } from './libraries.ts'
-import { type Library, prismaWithOwnTransactions } from './library-clients.ts'
+import { type Library, libraries, prismaWithOwnTransactions } from './library-clients.ts'
 import { LocalMysql } from './local-mysql.ts'
 import { PASSWORD, startPgbouncer, urlAt } from './pgbouncer.ts'
-import { newDatabaseAt, sql } from './support.ts'
+import { connect, never, newDatabaseAt, openClient, sql } from './support.ts'
 
 const EVERYWHERE: Library[] = ['Prisma', 'Drizzle', 'Kysely', 'Knex', 'TypeORM', 'Sequelize']
 const WITH_HOOKS: Library[] = [
@@ -66,6 +68,35 @@ describe('on PostgreSQL', () => {
   )
   testOwnTransactions(newDatabase)
   testFrozenHolders([...WITH_HOOKS, ...ON_POSTGRES_JS], setting)
+
+  it.each([
+    ['Knex', (_, tx, work) => tx.transaction(work)],
+    ['Sequelize', (db, transaction, work) => db.transaction({ transaction }, work)],
+  ])('keeps a transaction open after the nested one that called fence: %s', async (name, nest) => {
+    const url = await newDatabase()
+    const holding = await holdingWith(libraries[name], folder, url, 2_000)
+    await sql(url, `UPDATE "Our ""jobs""?".hearsay_leases SET expires_at = 'infinity'`)
+    const work = holding.inTransaction(async (tx) => {
+      await nest(holding.pool, tx, holding.fence)
+      await sleep(4_000)
+      await holding.send(tx, 'SELECT 1')
+    })
+    await expect(work).resolves.toBeUndefined()
+  })
+
+  it('keeps a transaction open that has fenced thousands of leases', async () => {
+    const url = await newDatabase()
+    const { leases } = await connect(postgres(url, { leaseMs: 2_000 }))
+    const requests = Array.from({ length: 2_000 }, (_, n) => ({ name: `${n}`, holder: 'one' }))
+    const grants = await leases.acquire(requests, never())
+    await sql(url, "UPDATE hearsay_leases SET expires_at = 'infinity' WHERE holder = 'one'")
+    const client = await openClient(url)
+    defer(() => client.end())
+    await client.query('BEGIN')
+    for (const grant of grants) await fence(client, grant)
+    await sleep(4_000)
+    expect((await client.query('COMMIT')).command).toBe('COMMIT')
+  })
 
   describe('behind pgbouncer', () => {
     testFrozenHolders(['Knex with hooks'], async () => {

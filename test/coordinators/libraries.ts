@@ -32,10 +32,15 @@ export async function generatePrisma(cwd: string) {
 }
 
 /** @param open sets up a library that is installed in `folder` */
-export async function holdingWith(open: (given: object) => unknown, folder: string, url: string) {
+export async function holdingWith(
+  open: (given: object) => unknown,
+  folder: string,
+  url: string,
+  leaseMs = 600_000,
+) {
   const load = createRequire(join(folder, 'package.json'))
   const [pool, inTransaction, send] = await open({ load, url, defer })
-  const options = { leaseMs: 600_000, ...(isPostgres(url) && { schema: 'Our "jobs"?' }) }
+  const options = { leaseMs, ...(isPostgres(url) && { schema: 'Our "jobs"?' }) }
   const warn = vi.fn()
   const { leases } = await connect(coordinatorAt(url, options), undefined, warn)
   const acquire = async (holder: string) =>

@@ -80,6 +80,13 @@ export function sessionOf(transaction: unknown): Session {
   throw fenceNeeds(KNOWN)
 }
 
+/** The nested transactions of Knex and Sequelize refuse statements after their end, but a fence outlasts it. */
+export function outermostOf(transaction: object): object {
+  const { parentTransaction, parent } = transaction as Record<string, object | undefined>
+  const outer = 'afterCommit' in transaction ? parent : parentTransaction
+  return outer ? outermostOf(outer) : transaction
+}
+
 /**
  * Has the server compute values without spaces, and leaves out those that are NULL. Hooks and plugins
  * give results any shape, so the values come in one text with a random marker, which is searched for.

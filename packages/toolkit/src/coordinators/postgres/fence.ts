@@ -1,7 +1,13 @@
 import { checkOptionsOf } from '../../common/checks.ts'
 import type { Grant } from '../../leases/store/lease-store.ts'
 import { fenceNeeds, idleTimeoutOf, leaseLost, Resources } from '../database/fence.ts'
-import { ask, codesOf, type LibraryTransaction, sessionOf } from '../database/libraries.ts'
+import {
+  ask,
+  codesOf,
+  type LibraryTransaction,
+  outermostOf,
+  sessionOf,
+} from '../database/libraries.ts'
 import { watchers } from './heartbeats.ts'
 import { markSql, mayEndSql, maySeeSql } from './idle-fences.ts'
 import { hasOlderSql } from './older-releases.ts'
@@ -94,8 +100,9 @@ export async function fence(
     if (laterId !== id) throw fenceNeeds(OPEN_TRANSACTION)
     if (state === 'held') {
       if (!isConfined) watcher?.warn(UNCONFINED)
+      const outer = sessionOf(outermostOf(client))
       if (idleTimeoutMs !== undefined || isVisible !== 't') watcher?.forget(id)
-      else watcher?.add(id, row.name, { session, ownMs, canQueue: postgresJs === undefined })
+      else watcher?.add(id, row.name, { session: outer, ownMs, canQueue: postgresJs === undefined })
       return
     }
   } catch (error) {
