@@ -4,7 +4,7 @@ import { type Database, loadLevel, openDatabase, type StoredPair, scan } from '.
 import { ledgerKey } from './inspection.ts'
 import { encodeLine, Ledger } from './ledger.ts'
 import { linkAll, removeAll } from './snapshot.ts'
-import { dropDamagedBlocks } from './tables.ts'
+import { repairTables } from './table-repair.ts'
 
 /**
  * Makes a new database from the entries that can still be read in the damaged files, which stay.
@@ -22,7 +22,7 @@ export async function rebuild(path: string, damaged: string, sequence: number): 
     for (const attempt of [openAsItIs, repairAndOpen]) {
       await removeAll(salvaged)
       await linkAll(damaged, salvaged)
-      await dropDamagedBlocks(salvaged)
+      await repairTables(salvaged)
       if (await copyReadable(() => attempt(salvaged), target, ledger)) break
     }
   } finally {

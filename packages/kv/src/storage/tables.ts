@@ -4,11 +4,11 @@
 //     table   data blocks | other blocks | index block, with the place of each data block | footer
 //     block   content | compression u8 | checksum u32
 import { Buffer } from 'node:buffer'
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-const FOOTER_BYTES = 48
-const MAGIC = Buffer.from('57fb808b247547db', 'hex')
+export const FOOTER_BYTES = 48
+export const MAGIC = Buffer.from('57fb808b247547db', 'hex')
 const CRC32C = Int32Array.from({ length: 256 }, (_, byte) => {
   let crc = byte
   for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0x82f63b78 : 0)
@@ -16,7 +16,7 @@ const CRC32C = Int32Array.from({ length: 256 }, (_, byte) => {
 })
 
 /** `end` is where the checksum begins. */
-type Block = readonly [start: number, end: number]
+export type Block = readonly [start: number, end: number]
 
 export async function findTableDamage(directory: string): Promise<Error | undefined> {
   for await (const { name } of damagedTables(directory)) {
@@ -25,27 +25,16 @@ export async function findTableDamage(directory: string): Promise<Error | undefi
   return undefined
 }
 
-/** Empties the damaged blocks, so that LevelDB can read the rest. Links to the files keep the original. */
-export async function dropDamagedBlocks(directory: string): Promise<void> {
-  for await (const { name, table, blocks } of damagedTables(directory)) {
-    await rm(join(directory, name))
-    if (blocks === 'all') continue
-    for (const block of blocks)
-      table.fill(0, ...block).writeUInt32LE(checksum(table, block), block[1])
-    await writeFile(join(directory, name), table)
-  }
-}
-
 /** Skips what LevelDB handles by itself: files that it cannot read, and unfinished ones. */
-async function* damagedTables(
+export async function* damagedTables(
   directory: string,
-): AsyncGenerator<{ name: string; table: Buffer; blocks: Block[] | 'all' }> {
+): AsyncGenerator<{ name: string; table: Buffer; blocks: Block[] | undefined }> {
   for (const name of await readdir(directory).catch(() => [])) {
     if (!name.endsWith('.ldb')) continue
     const table = await readFile(join(directory, name)).catch(() => Buffer.alloc(0))
     if (table.length < FOOTER_BYTES || !table.subarray(-MAGIC.length).equals(MAGIC)) continue
-    const blocks = dataBlocks(table)?.filter((block) => !isIntact(table, block)) ?? 'all'
-    if (blocks.length > 0) yield { name, table, blocks }
+    const blocks = dataBlocks(table)
+    if (!blocks?.every((block) => isIntact(table, block))) yield { name, table, blocks }
   }
 }
 
@@ -81,13 +70,35 @@ function dataBlocks(table: Buffer): Block[] | undefined {
   return blocks
 }
 
+/** Without the index, a block ends where its checksum follows. This stops at the first damaged one. */
+export function searchBlocks(table: Buffer): Block[] {
+  const blocks: Block[] = []
+  for (let start = 0, end = 0, crc = -1; end + 4 < table.length; ) {
+    crc = extended(crc, table[end++])
+    if (table.readUInt32LE(end) !== masked(crc)) continue
+    blocks.push([start, end])
+    end += 4
+    start = end
+    crc = -1
+  }
+  return blocks
+}
+
 function isIntact(table: Buffer, block: Block): boolean {
   return block[1] + 4 <= table.length && table.readUInt32LE(block[1]) === checksum(table, block)
 }
 
-/** CRC-32C, rotated and offset as LevelDB stores it. */
-function checksum(table: Buffer, [start, end]: Block): number {
+export function checksum(table: Uint8Array, [start, end]: Block): number {
   let crc = -1
-  for (let at = start; at < end; at++) crc = CRC32C[(crc ^ table[at]) & 255] ^ (crc >>> 8)
+  for (let at = start; at < end; at++) crc = extended(crc, table[at])
+  return masked(crc)
+}
+
+function extended(crc: number, byte: number): number {
+  return CRC32C[(crc ^ byte) & 255] ^ (crc >>> 8)
+}
+
+/** LevelDB stores a CRC-32C rotated and offset. */
+function masked(crc: number): number {
   return (((~crc >>> 15) | (~crc << 17)) + 0xa282ead8) >>> 0
 }

@@ -90,7 +90,7 @@ describe('a store that was damaged', () => {
     ['an empty log', () => files().log, empty, 50],
     ['a log that is gone', () => files().log, remove, 50],
     ['a table cut in half', () => files().table, half, 50],
-    ['a table with a flipped bit', () => files().table, flipMiddle, 50],
+    ['a table with a flipped bit', () => files().table, flipMiddle, 99],
     ['a table of garbage', () => files().table, garbage, 50],
     ['a table that is gone', () => files().table, remove, 50],
     ['a manifest cut in half', () => files().manifest, half, 100],
@@ -112,7 +112,6 @@ describe('a store that was damaged', () => {
     )
     expect(damage.text).toContain(damage.movedTo)
     expect(damage.kept).toBe(Object.keys(found).length)
-    // A flipped bit takes its block along, not more than the file's half of the entries.
     expect(damage.kept).toBeGreaterThanOrEqual(kept)
     if (path.includes('entries')) {
       const moved = path.replace('entries', damage.movedTo.slice(directory.length + 1))
@@ -148,6 +147,32 @@ describe('a store that was damaged', () => {
       expect(readFileSync(join(damage.movedTo, name))).toEqual(broken)
     },
   )
+
+  test.each([
+    ['its index', 70],
+    ['the checksum of its index', 50],
+    ['its footer', 48],
+  ])('by a flipped bit in a table keeps all entries if the bit is in %s', async (_, fromEnd) => {
+    const directory = copyOfOriginal()
+    const path = join(directory, files().table)
+    flip(path, statSync(path).size - fromEnd)
+    expect((await openTwice(directory)).damage.kept).toBe(keys.length)
+  })
+
+  test('by a flipped bit beside a deletion does not bring the deleted entry back', async () => {
+    const directory = temporaryDirectory()
+    // Each opening makes a table of the batch before it.
+    for (const entries of [{ gone: 'old' }, { gone: undefined, other: 'flipped' }, {}]) {
+      const storage = await openStorage(directory)
+      await storage.write(batchOf(entries))
+      await storage.close()
+    }
+    const tables = readdirSync(join(directory, 'entries')).filter((name) => name.endsWith('.ldb'))
+    const newest = join(directory, 'entries', tables.sort().at(-1))
+    flip(newest, readFileSync(newest).indexOf('flipped'))
+    const { damage, found } = await openTwice(directory)
+    expect([damage.kept, found]).toEqual([0, {}])
+  })
 
   test('by the loss of its manifest keeps a long log, of which LevelDB makes a compressed table', async () => {
     const directory = temporaryDirectory()
