@@ -225,6 +225,20 @@ describe('A condition', () => {
       expect(await response.text()).toBe('')
     }
   })
+
+  test('applies to the keys of a store that has filled up during its first copy', async () => {
+    const api = apiOf()
+    await put(api, 'held', 'value')
+    api.store.counters = { peers: 1, peersAhead: 1, full: true }
+    api.agent.readiness.firstCopy.begin(0)
+    const absent = { 'if-none-match': '*' }
+    const answers = [
+      await put(api, 'held', 'default', absent),
+      await put(api, 'not-copied', 'default', absent),
+      await api.call('DELETE', '/v1/kv/held', { headers: { 'if-match': '*' } }),
+    ]
+    expect(answers.map(({ status }) => status)).toEqual([412, 503, 200])
+  })
 })
 
 describe('A list', () => {

@@ -158,7 +158,7 @@ type Options = { -readonly [Name in keyof WriteOptions]: WriteOptions[Name] }
 /** Assigns the options one by one, because several spreads in one object are slow in Node 20. */
 function writeOptions(agent: Agent, key: string, input: WriteInput): Options {
   checkStays(agent)
-  if (isConditional(input.client)) checkCopied(agent)
+  if (isConditional(input.client) && !keepsWhileFull(agent, key)) checkCopied(agent)
   const { acks, timeout, trace } = input.query
   const options: Options = writeConditions(agent.store, key, input.client)
   if (acks !== undefined) {
@@ -169,6 +169,11 @@ function writeOptions(agent: Agent, key: string, input: WriteInput): Options {
   if (timeout !== undefined) options.timeoutMs = timeout
   if (trace) options.trace = trace
   return options
+}
+
+/** A full store cannot catch up, so its own version of the key is the only one that it will have. */
+function keepsWhileFull({ readiness, store }: Agent, key: string): boolean {
+  return !readiness.firstCopy.isSettled && store.stats().full && store.get(key) !== undefined
 }
 
 function written(key: string, { version, existed, holders }: WriteResult): Reply {
