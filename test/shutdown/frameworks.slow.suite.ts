@@ -100,7 +100,7 @@ describe.each(variants([12, 12], [11, 6]))('NestJS %i', (major, schedule) => {
       import { ThrottlerModule } from '@nestjs/throttler'
       import { WebSocketGateway, WebSocketServer } from '@nestjs/websockets'
       import { CLUSTER_TOKEN, HearsayIoAdapter } from 'hearsay/nestjs'
-      import { interval } from 'rxjs'
+      import { from, interval, map } from 'rxjs'
       const throttlers = [{ ttl: 60_000, limit: 100 }]
       ${blockOf('adapters/nestjs.md', "@Cron('0 3 * * *')")
         .replace('0 3 * * *', '* * * * * *')
@@ -117,6 +117,18 @@ describe.each(variants([12, 12], [11, 6]))('NestJS %i', (major, schedule) => {
       @Controller()
       class Routes {
         @Sse('events') events() { return interval(100) }
+        @Get('produce') async produce() {
+          const released = new Promise((resolve) => process.once('SIGWINCH', resolve))
+          await app.get(CLUSTER_TOKEN).streams('answers').start('a', async function* () {
+            yield 'first'
+            await released
+            yield await sleep(1_000, 'last')
+          })
+        }
+        @Sse('relay') async relay() {
+          const chunks = await app.get(CLUSTER_TOKEN).streams('answers').read('a')
+          return from(chunks).pipe(map(({ data }) => ({ data })))
+        }
         @Get('slow') async slow() {
           console.log('requested')
           while (app.get(CLUSTER_TOKEN).health().ready) await sleep(20)
@@ -148,8 +160,14 @@ describe.each(variants([12, 12], [11, 6]))('NestJS %i', (major, schedule) => {
     const events = ending(await fetch(`http://127.0.0.1:${old.port}/events`))
     const slow = fetch(`http://127.0.0.1:${old.port}/slow`).then(ending)
     await old.child.printed('requested')
-    expect(await old.child.stop()).toBe(code)
-    expect([await slow, await events]).toEqual(['finished', 'broken off'])
+    await fetch(`http://127.0.0.1:${stays.port}/produce`)
+    const relayed = ending(await fetch(`http://127.0.0.1:${old.port}/relay`))
+    const stopped = old.child.stop()
+    // The answer outlasts every ordinary request, so only its reader holds the process.
+    expect(await slow).toBe('finished')
+    stays.child.signal('SIGWINCH')
+    expect([await stopped, await events]).toEqual([code, 'broken off'])
+    expect(await relayed).toMatch(/data: first.*data: last/s)
     const count = (text: string) => old.child.lines.filter((line) => line === text).length
     expect(count('ended')).toBe(count('began'))
     await more(heard)

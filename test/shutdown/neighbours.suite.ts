@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers'
 import { io } from 'socket.io-client'
 import { describe, expect, it } from 'vitest'
 import { defer, Process, until } from '../support/index.ts'
+import { slowIt } from '../support/variants.ts'
 import { program, start } from './neighbours.ts'
 import { blockOf, projectOf, startReplica } from './pages.ts'
 
@@ -39,7 +40,7 @@ describe('another listener for the signal', () => {
     expect(child.output).not.toContain('listener')
   })
 
-  it('does not keep a process for ever', async () => {
+  slowIt('does not keep a process for ever', async () => {
     const { child } = await start({ listener: 'logs', lingers: true })
     expect(await child.stop()).toBe(0)
     expect(child.output).toContain('another listener for SIGTERM may still be at work')
@@ -47,17 +48,17 @@ describe('another listener for the signal', () => {
 })
 
 describe('the shutdown waits for', () => {
-  const clients = {
-    'HTTP/1': ({ url }) => get(url),
-    'HTTP/2': ({ http2 }) => connectHttp2(`http://127.0.0.1:${http2}`).request().session,
-  }
-  it.each(Object.keys(clients))('a handler whose %s client has gone', async (version) => {
-    const server = await start()
-    const { child, release, steps } = server
-    const client = clients[version](server).on('error', () => undefined)
+  async function abandon({ child }, client) {
+    client.on('error', () => undefined)
     await child.event({ step: 'began' })
     client.destroy()
     await child.event({ step: 'closed' })
+  }
+
+  slowIt('a handler whose HTTP/2 client has gone', async () => {
+    const server = await start()
+    const { child, http2, release, steps } = server
+    await abandon(server, connectHttp2(`http://127.0.0.1:${http2}`).request().session)
     child.signal('SIGTERM')
     await child.printed('waits for running requests: "GET /" (its client has gone)')
     release()
@@ -65,25 +66,24 @@ describe('the shutdown waits for', () => {
     expect(steps().slice(-2)).toEqual(['finished', 'afterLeave'])
   })
 
-  it('an upload that a listener for checkContinue has taken', async () => {
-    const { child, url } = await start()
+  // Each wait takes 2 s until it is logged, so one process has all of them.
+  it('a handler without a client, an upload at checkContinue, and a relayed stream', async () => {
+    const producer = await start({ app: 'relay' })
+    const relay = await start({ app: 'relay' })
+    const { child, url } = relay
+    await fetch(`${producer.url}/produce`)
+    const relayed = await fetch(`${url}/relay`)
+    await abandon(relay, get(url))
     const upload = request(url, { method: 'PUT', headers: { expect: '100-continue' } })
     await once(upload, 'continue')
     child.signal('SIGTERM')
-    await child.printed('waits for running requests: "PUT /"')
+    await child.printed('requests: "PUT /", "GET /" (its client has gone), "GET /relay"')
+    relay.release()
     const [response] = await once(upload.end('all of it'), 'response')
-    expect([await text(response), await child.ended]).toEqual(['all of it', 0])
-  })
-
-  it("an event stream that passes on another process's stream", async () => {
-    const producer = await start({ app: 'relay' })
-    const relay = await start({ app: 'relay' })
-    await fetch(`${producer.url}/produce`)
-    const response = await fetch(`${relay.url}/relay`)
-    relay.child.signal('SIGTERM')
-    await relay.child.printed('waits for running requests: "GET /relay"')
+    expect(await text(response)).toBe('all of it')
+    await child.event({ step: 'finished' })
     producer.release()
-    expect([await response.text(), await relay.child.ended]).toEqual(['firstlast', 0])
+    expect([await relayed.text(), await child.ended]).toEqual(['firstlast', 0])
   })
 
   it("Fastify's onClose hooks", async () => {
@@ -130,7 +130,7 @@ describe('delayMs', () => {
     expect(terminal.output).toContain('afterLeave')
   })
 
-  it('is skipped when node --watch ends the process', async () => {
+  slowIt('is skipped when node --watch ends the process', async () => {
     const watcher = new Process([process.execPath, '--watch', program], { env })
     await watcher.printed('"port"')
     watcher.signal('SIGTERM')

@@ -19,10 +19,12 @@ export { sourcesOf } from './discovery/sources.ts'
 export { SINGLETON } from './leases/singletons/singleton.ts'
 export { prefixOf } from './map/map-index.ts'
 export { decodeStored } from './map/stored-value.ts'
+export { beginDelay } from './node/lifecycle/delay.ts'
 export { HANDLES } from './node/members/view.ts'
 export type { ClusterNode } from './node/node.ts'
 export { isHurried } from './runtime/hurry.ts'
 export { AddressJoiner } from './runtime/member/address-joiner.ts'
+export { Servers } from './runtime/servers/servers.ts'
 
 export interface ConnectOptions {
   /** TCP port for links. Default: gossip port + 1000, else a free one. */

@@ -1,4 +1,6 @@
+import { PassThrough } from 'node:stream'
 import { describe, expect, it } from 'vitest'
+import { sleep } from '../src/common/timing.ts'
 import { Shutdown } from '../src/node/lifecycle/shutdown.ts'
 import { Topics } from '../src/topics/topics.ts'
 import { anHour, deploy, deployWithCoordinator } from './leases/support.ts'
@@ -24,6 +26,49 @@ it('runs each phase once, and the handover twice, whoever else asks to leave', a
   expect(calls.join(' ')).toBe(
     'vacate drain handOver disconnect beforeLeave drain handOver completeWork stop afterLeave',
   )
+})
+
+it('disconnects clients at leave() only after a lock that was taken since the signal', async () => {
+  const { world, all } = await deploy(2, options)
+  const [{ cluster, node }] = all
+  const steps = []
+  node.add({ disconnect: async () => steps.push('disconnect') > 0 })
+  await world.during(node.drain(1_000))
+  void cluster.lock('order', () => sleep(node.clock, 5_000).then(() => steps.push('finished')))
+  await world.advance(1_000)
+  await world.during(cluster.leave())
+  expect(steps).toEqual(['finished', 'disconnect'])
+})
+
+describe('an event stream beside an endless reader', () => {
+  async function withReader() {
+    const { world, all } = await deploy(1, options)
+    const [{ node, warnings }] = all
+    node.leaving.isRelaying = () => true
+    const shutdown = node.use(Shutdown)
+    const socket = new PassThrough()
+    const head = { headersSent: true, getHeader: () => 'text/event-stream', writeHead: () => head }
+    const request = { socket, method: 'GET', url: '/events', headers: {} }
+    shutdown.servers.connections.addRequest(request, Object.assign(new PassThrough(), head))
+    return { world, shutdown, socket, warnings }
+  }
+
+  it('is named when it is cut for a framework', async () => {
+    const { world, shutdown, socket, warnings } = await withReader()
+    shutdown.keepCuttingSubscriptions()
+    await world.advance(19_000)
+    expect(socket.writableEnded).toBe(false)
+    await world.advance(2_000)
+    expect(socket.writableEnded).toBe(true)
+    expect(warnings).toEqual([expect.stringContaining('still running: "GET /events"')])
+  })
+
+  it('does not hold up Ctrl-C', async () => {
+    const { shutdown } = await withReader()
+    expect(shutdown.isServing).toBe(true)
+    shutdown.signalled(true, false)
+    expect(shutdown.isServing).toBe(false)
+  })
 })
 
 describe('during the delay, objects', () => {
@@ -57,6 +102,24 @@ describe('during the delay, objects', () => {
     for (const id of 'uvwxyz') await world.during(counters[1].locate(id))
     expect(new Set(opened)).toEqual(new Set([all[1].name]))
     expect(all[0].node.phase).toBe('ready')
+  })
+
+  it('keep their lease for a call that needs drainTimeoutMs after the delay', async () => {
+    const { world, all } = await deploy(2, { drainTimeoutMs: 5_000 })
+    const [old, stays] = all
+    const steps = []
+    const define = ({ cluster, node }) =>
+      cluster.objects('job', {
+        concurrent: true,
+        open: () => ({ run: () => sleep(node.clock, 13_500).then(() => steps.push('finished')) }),
+        close: () => steps.push('closed'),
+      })
+    const call = define(old).get('a').run()
+    await world.advance(100)
+    define(stays)
+    await world.advance(100)
+    await world.during(Promise.all([call, signal(old, { delayMs: 10_000 })]))
+    expect([steps, old.warnings]).toEqual([['finished', 'closed'], []])
   })
 
   it('stay open in the only process', async () => {

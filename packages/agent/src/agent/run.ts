@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { isHurried } from 'hearsay/internal'
 import { addressText } from '../configuration/address.ts'
 import { CommandFailure, exitCodes } from '../failure.ts'
@@ -56,8 +55,7 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
       (interrupted.reason as Error | undefined)?.message === 'SIGINT' ? 'SIGINT' : 'SIGTERM'
     if (configuration.shutdownDelay > 0 && !isHurried(signal)) {
       agent.readiness.isAboutToLeave = true
-      const delay = sleep(configuration.shutdownDelay)
-      await server.sendClientsAway(Promise.race([delay, aborted(asked.signal)]))
+      await server.serveDuringDelay(configuration.shutdownDelay, aborted(asked.signal))
     }
     // A client may have asked for it during the delay.
     await (agent.isLeaving ? aborted(asked.signal) : agent.leave(leaveTimeoutMs, false))

@@ -9,11 +9,15 @@ export interface Feature {
   start?(): void | Promise<void>
   /** What is wrong at the moment, for `health()`. */
   reasons?(): readonly HealthReason[]
-  /** At a signal, while the servers still listen. What clients are routed to moves elsewhere. */
-  vacate?(deadline: number): Promise<unknown>
   /**
-   * This hook and the next two run at most twice, as `lifecycle/phases.ts` shows. The feature winds down the application's work, while the
-   * process still owns its keys. The node waits for that only during the grace period.
+   * At a signal, while the servers still listen. What clients are routed to moves elsewhere.
+   * @param startsAt the end of the delay, from which running work has its time
+   */
+  vacate?(startsAt: number, deadline: number): Promise<unknown>
+  /**
+   * The feature winds down the application's work, while the process still owns its keys. The node
+   * waits for that only during the grace period. This hook and the next two run again if there may
+   * be new work or state, as `lifecycle/phases.ts` shows.
    */
   drain?(deadline: number): Promise<unknown>
   /** Before the hand-over. If no other process is present, this is the last chance to find one. */

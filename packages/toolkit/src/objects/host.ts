@@ -20,6 +20,7 @@ import {
 const CALLERS_MS = 5_000
 /** The part of the drain time for which a concurrent object waits for calls. `close` gets the rest. */
 const CALLS_SHARE = 0.8
+const cutTime = (from: number, deadline: number): number => from + CALLS_SHARE * (deadline - from)
 /** What hearsay keeps for an open object, beside the object itself. */
 const INSTANCE_BYTES = 8_192
 
@@ -77,9 +78,9 @@ export class ObjectHost implements Feature {
    * Moves the objects that another process can take. The rest stay, since the servers still bring
    * requests for them.
    */
-  vacate(deadline: number): Promise<unknown> {
+  vacate(startsAt: number, deadline: number): Promise<unknown> {
     const { node } = this
-    const cutAt = this.cutAt(deadline)
+    const cutAt = cutTime(startsAt, deadline)
     const update = (): void => {
       if (node.phase === 'leaving') return
       for (const name of this.definitions.keys()) this.place(name, cutAt)
@@ -93,7 +94,7 @@ export class ObjectHost implements Feature {
 
   /** The remaining objects close here, while `close` can still use the other features. */
   drain(deadline: number): Promise<unknown> {
-    const cutAt = this.cutAt(deadline)
+    const cutAt = cutTime(this.node.clock.now(), deadline)
     const { tasks } = this.parts
     tasks.isTracking = true
     // Otherwise a call that hangs would let the last process open objects until it has to drop them.
@@ -133,11 +134,6 @@ export class ObjectHost implements Feature {
   stop(): void {
     this.isPastDeadline = true
     for (const instance of this.instances.values()) instance.abandon('this process leaves')
-  }
-
-  private cutAt(deadline: number): number {
-    const now = this.node.clock.now()
-    return now + CALLS_SHARE * (deadline - now)
   }
 
   private isAway(name: string): boolean {

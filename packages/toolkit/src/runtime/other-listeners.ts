@@ -1,13 +1,14 @@
 import { constants } from 'node:os'
 
 interface Reporter {
+  readonly leftMs: number
   describeRequests(): string
   warn(text: string): void
 }
 
 /** How long the process outlives our shutdown for the other listeners, normally and in a hurry. */
 const WAIT_MS = 5_000
-const HURRIED_MS = 1_000
+const HURRIED_MS = 250
 const ADVICE =
   'Remove that listener, or turn off the signal handling of the library that added it, and do its ' +
   'work in `beforeLeave` or `afterLeave` of shutDownOnSignal.'
@@ -59,7 +60,7 @@ export class OtherListeners {
         )
         resolve()
       }
-      setTimeout(giveUp, this.waitMs).unref()
+      setTimeout(giveUp, Math.max(0, Math.min(this.waitMs, this.reporter.leftMs))).unref()
     })
   }
 

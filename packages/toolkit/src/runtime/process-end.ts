@@ -22,6 +22,7 @@ interface Shutdown {
   readonly isPlanned: boolean
   readonly planned: { add(listener: () => void): unknown }
   readonly hasFailed: boolean
+  readonly leftMs: number
   signalled(isHurried: boolean, isDelayed: boolean): void
   run(cause: 'planned' | 'unhandled', graceMs?: number): Promise<void>
   keepCuttingSubscriptions(): unknown

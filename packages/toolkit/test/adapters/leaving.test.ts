@@ -81,7 +81,10 @@ describe('Socket.IO', () => {
     expect(server.sockets.size).toBe(0)
   })
 
-  it('warns of broadcasts that a new server has missed only if it has clients', async () => {
+  it.each([
+    ['a client', (servers, server) => servers.connect(server)],
+    ['a listener for serverSideEmit', (_, server) => server.on('invalidate', () => undefined)],
+  ])('warns of broadcasts that a new server has missed only if it has %s', async (_, add) => {
     const warnings: string[] = []
     const logger = { info: () => undefined, warn: (text) => warnings.push(text) }
     const cluster = await joinCluster({ ...alone, logger })
@@ -95,9 +98,10 @@ describe('Socket.IO', () => {
         .missed({ from: 'old', reason: 'missed' })
       await nextTurn(internalsOf(cluster).node.clock)
     }
+    server.removeAllListeners('flush')
     await miss()
     expect(warnings).toEqual([])
-    await servers.connect(server)
+    await add(servers, server)
     await miss()
     expect(warnings).toEqual([expect.stringContaining('may have been lost')])
   })

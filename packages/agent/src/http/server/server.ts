@@ -1,6 +1,7 @@
 import { createServer, type RequestListener, type Server } from 'node:http'
 import type { Endpoint } from '@hearsay/memberlist'
-import { listen } from '@hearsay/memberlist/internal'
+import { listen, systemClock } from '@hearsay/memberlist/internal'
+import { beginDelay, Servers } from 'hearsay/internal'
 import { httpLimits } from '../limits.ts'
 import { Connections } from './connections.ts'
 import { answerUnreadable } from './unreadable.ts'
@@ -54,15 +55,13 @@ export class HttpServer implements AsyncDisposable {
     return new HttpServer(server, { host: at.host, port })
   }
 
-  /**
-   * Keeps serving until `delay` resolves, but ends keep-alive. A load balancer chooses a server only
-   * for a new connection, so a client that kept its own would stay until it is refused.
-   */
-  async sendClientsAway(delay: Promise<unknown>): Promise<void> {
-    this.server.prependListener('request', (_, outgoing) =>
-      outgoing.setHeader('connection', 'close'),
-    )
-    await delay
+  /** Goes through the same delay as an application, unless `cutShort` resolves first. */
+  async serveDuringDelay(delayMs: number, cutShort: Promise<unknown>): Promise<void> {
+    // Requests are tracked only from here on, since that costs time.
+    const servers = new Servers()
+    servers.add(this.server)
+    await Promise.race([beginDelay(servers, systemClock, delayMs), cutShort])
+    servers.stopWatching()
     this.server.closeIdleConnections()
   }
 

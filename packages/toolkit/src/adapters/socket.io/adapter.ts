@@ -48,6 +48,7 @@ interface Namespace {
       readonly connectionStateRecovery?: false | { readonly maxDisconnectionDuration: number }
     }
   }
+  eventNames(): (string | symbol)[]
 }
 
 /** Clients can open dynamic namespaces, and each takes two of a process's 65,536 subscriptions. */
@@ -64,6 +65,8 @@ const NEVER = { heartbeatInterval: 2 ** 31 - 1, heartbeatTimeout: Number.POSITIV
 const ANSWER_MS = 15_000
 /** The time in which a new server has its links to all the others. */
 const NEW_SERVER_MS = 10_000
+/** What a namespace emits by itself. */
+const OWN_EVENTS = new Set<string | symbol>(['connect', 'connection', 'new_namespace'])
 const heartbeats: ReadonlySet<MessageType> = new Set([
   MessageType.INITIAL_HEARTBEAT,
   MessageType.HEARTBEAT,
@@ -229,6 +232,12 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
     return Promise.resolve()
   }
 
+  /** Whether there is a client, or a listener for the events of `serverSideEmit`. */
+  private get hasAudience(): boolean {
+    const isCustom = (event: string | symbol): boolean => !OWN_EVENTS.has(event)
+    return this.sids.size > 0 || this.namespace.eventNames().some(isCustom)
+  }
+
   /** Never throws, because a client can cause it by opening a namespace. */
   private connect(name: string): void {
     const { cluster, recovery } = this
@@ -241,7 +250,7 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
       isRepaired: false,
       // A new server cannot always tell whether a broadcast came just before or after it subscribed.
       isHarmless: ({ reason }) =>
-        reason === 'missed' && this.sids.size === 0 && clock.now() < newUntil,
+        reason === 'missed' && clock.now() < newUntil && !this.hasAudience,
     }
     try {
       const servers = internalsOf(cluster).presence(name, { graceMs: 0 })

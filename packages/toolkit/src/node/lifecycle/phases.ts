@@ -1,8 +1,9 @@
-import { nextTurn, sleep } from '../../common/timing.ts'
+import { nextTurn } from '../../common/timing.ts'
 import type { Logger } from '../../config/settings.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 import type { Servers } from '../../runtime/servers/servers.ts'
 import type { Clients, Feature } from '../feature.ts'
+import { beginDelay } from './delay.ts'
 import type { Leaving } from './leaving.ts'
 
 /** What the phases need of the node. */
@@ -26,6 +27,7 @@ interface Application {
   readonly servers: Servers
   readonly isServing: boolean
   describeRequests(): string
+  warnOfCut(requests: string): void
   callHooks(hook: 'beforeLeave' | 'afterLeave'): Promise<void>
 }
 
@@ -46,6 +48,7 @@ export interface Run {
   /** When the delay is over. `totalMs` counts from then. */
   readonly startsAt: number
   readonly totalMs: number
+  delay?: Promise<void> | undefined
   /** When the present handover has to end. */
   deadline: number
   /** This run has handed the state over, and nothing has happened since that would change it. */
@@ -89,6 +92,7 @@ export const phases: readonly (readonly [Step, readonly Cause[]])[] = [
   [findSuccessor, ANY],
   [handOver, ANY],
   [waitForLongRequests, EXITS],
+  [finishLateWork, ENDS],
   [disconnectAdapters, ENDS],
   [closeConnections, EXITS],
   [beforeLeave, ['planned']],
@@ -104,22 +108,22 @@ function announceLeave({ node }: Run): undefined {
   node.stopping.emit()
 }
 
-function turnUnready({ node, shutdown }: Run): undefined {
+function turnUnready(run: Run): undefined {
+  const { node, shutdown, startsAt } = run
   node.leaving.isAnnounced = true
   node.updateHealth()
-  shutdown.servers.connections.endKeepAlive()
+  run.delay = beginDelay(shutdown.servers, node.clock, startsAt - node.clock.now())
 }
 
 /** Clients are sent to the process that has an object, so objects go before the port closes. */
-function moveObjects({ node, totalMs }: Run): Promise<void> {
-  const deadline = node.clock.now() + totalMs
+function moveObjects({ node, startsAt, totalMs }: Run): Promise<void> {
   return node.callAll(Math.min(MOVE_MS, HANDOVER_SHARE * totalMs), (each) =>
-    each.vacate?.(deadline),
+    each.vacate?.(startsAt, startsAt + totalMs),
   )
 }
 
-function serveDuringDelay({ node: { clock }, startsAt }: Run): Promise<void> | undefined {
-  return clock.now() < startsAt ? sleep(clock, startsAt - clock.now()) : undefined
+function serveDuringDelay({ delay }: Run): Promise<void> | undefined {
+  return delay
 }
 
 async function stopListening(run: Run): Promise<void> {
@@ -165,6 +169,11 @@ function waitForLongRequests(run: Run): Promise<boolean> {
   return untilIdle(run, REQUESTS_SHARE)
 }
 
+/** After a signal that the application handled, it may have begun work that its clients wait for. */
+function finishLateWork(run: Run): Promise<void> {
+  return handOverChanges(run)
+}
+
 async function disconnectAdapters(run: Run): Promise<void> {
   if (await run.node.disconnectClients('all')) run.isHandedOver = false
 }
@@ -175,11 +184,7 @@ async function closeConnections(run: Run): Promise<void> {
   if (servers.size === 0 && servers.connections.size === 0) return
   run.isHandedOver = false
   // A connection that was idle may have brought another request meanwhile.
-  if (!(await untilIdle(run, REQUESTS_SHARE))) {
-    node.leaving.warn(
-      `The shutdown cuts off requests that are still running: ${shutdown.describeRequests()}. Raise \`drainTimeoutMs\` if they need longer.`,
-    )
-  }
+  if (!(await untilIdle(run, REQUESTS_SHARE))) shutdown.warnOfCut(shutdown.describeRequests())
   servers.endConnections()
   await untilDisconnected(run, CLOSE_MS)
   servers.connections.destroy()

@@ -58,6 +58,7 @@ export class Shutdown {
   private readonly plans: ShutdownOptions[] = []
   private readonly begun = new Map<Step, Promise<unknown> | undefined>()
   private isDelayed = false
+  private isHurried = false
 
   constructor(node: Node) {
     this.node = node
@@ -72,8 +73,18 @@ export class Shutdown {
 
   /** Whether a request is running that will end by itself. */
   get isServing(): boolean {
+    return this.servers.connections.isBusy || this.isRelaying
+  }
+
+  /** The time that is left of `drainTimeoutMs`. */
+  get leftMs(): number {
+    return this.node.leaving.endsBy - this.node.clock.now()
+  }
+
+  /** Whether an event stream may be passing on a stream. That is a guess, so no developer waits. */
+  private get isRelaying(): boolean {
     const { connections } = this.servers
-    return connections.isBusy || (this.node.leaving.isRelaying() && connections.hasEventStreams)
+    return !this.isHurried && this.node.leaving.isRelaying() && connections.hasEventStreams
   }
 
   /** @throws HearsayError ERR_CONFIG, ERR_CLOSED */
@@ -107,6 +118,7 @@ export class Shutdown {
   /** A signal has come. A developer who sent it wants neither a delay nor advice for production. */
   signalled(isHurried: boolean, isDelayed: boolean): void {
     this.isDelayed = isDelayed
+    this.isHurried = isHurried
     this.node.leaving.isDeploy = !isHurried
     if (isHurried) this.servers.connections.abandoned.hurry()
   }
@@ -141,15 +153,27 @@ export class Shutdown {
 
   /** For a framework that closes its server itself, and would wait forever for an event stream. */
   keepCuttingSubscriptions(): CancelTimer {
-    const { clock, leaving, drainTimeoutMs } = this.node
+    const { clock, drainTimeoutMs } = this.node
+    const { connections } = this.servers
     const cutAt = clock.now() + REQUESTS_SHARE * drainTimeoutMs
     return every(clock, SWEEP_MS, () => {
-      if (!leaving.isRelaying() || clock.now() >= cutAt) this.servers.connections.cutSubscriptions()
+      if (this.isRelaying) {
+        if (clock.now() < cutAt) return
+        this.warnOfCut(listNames(connections.eventStreams))
+      }
+      connections.cutSubscriptions()
     })
   }
 
   describeRequests(): string {
-    return listNames(this.servers.connections.describeRunning(this.node.leaving.isRelaying()))
+    const { connections } = this.servers
+    return listNames([...connections.running, ...(this.isRelaying ? connections.eventStreams : [])])
+  }
+
+  warnOfCut(requests: string): void {
+    this.warn(
+      `The shutdown cuts off requests that are still running: ${requests}. Raise \`drainTimeoutMs\` if they need longer.`,
+    )
   }
 
   warn(text: string): void {
@@ -165,8 +189,7 @@ export class Shutdown {
         return true
       }
       try {
-        const leftMs = Math.max(SHORTEST_HOOK_MS, leaving.endsBy - clock.now())
-        if (await within(clock, leftMs, run(), true)) continue
+        if (await within(clock, Math.max(SHORTEST_HOOK_MS, this.leftMs), run(), true)) continue
         leaving.warn(`The shutdown no longer waits for ${hook}, which outlasts \`drainTimeoutMs\`.`)
       } catch (error) {
         this.node.failed(`The shutdown's ${hook}`, error)

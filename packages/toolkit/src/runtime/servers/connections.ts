@@ -43,11 +43,15 @@ export class Connections {
     return this.exchanges.some(isEventStream)
   }
 
-  describeRunning(withEventStreams: boolean): string[] {
-    const counts = (each: Exchange): boolean =>
-      !isSubscription(each) || (withEventStreams && isEventStream(each))
+  /** The names of the open event streams. */
+  get eventStreams(): string[] {
+    return this.exchanges.filter(isEventStream).map(nameOf)
+  }
+
+  /** The names of the requests that will end by themselves. */
+  get running(): string[] {
     const abandoned = this.abandoned.names.map((name) => `${name} (its client has gone)`)
-    return [...this.exchanges.filter(counts).map(nameOf), ...abandoned]
+    return [...this.exchanges.filter((each) => !isSubscription(each)).map(nameOf), ...abandoned]
   }
 
   addSocket(socket: Socket, isCarrier = false): void {
