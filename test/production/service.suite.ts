@@ -109,9 +109,12 @@ it(`loses nothing while every replica is replaced (rolling deploys: ${DEPLOYS})`
   expect(traffic.incompleteLists()).toEqual([])
   await expect.poll(() => skippedRuns(service, traffic, endedAt), { timeout: 20_000 }).toEqual([])
   await expectSoundData(service, traffic)
-  const lines = service.processes.flatMap(({ output }) => output.split('\n'))
-  const alarm = /may have been lost|firewall|could not be decided/
-  expect(lines.filter((line) => alarm.test(line))).toEqual([])
+  // hearsay and Node warn on stderr, and the application in its own log, from pino's level 40.
+  const warnings = service.processes.flatMap(({ stderr, events }) => [
+    ...stderr.split('\n').filter((line) => line !== ''),
+    ...events.filter(({ level }) => level >= 40),
+  ])
+  expect(warnings).toEqual([])
 })
 
 slowIt('loses only what was under way at a replica that is killed', async () => {
