@@ -54,6 +54,10 @@ export class Process {
     })
   }
 
+  get pid() {
+    return this.#child.pid
+  }
+
   call(op, given = {}) {
     this.#child.stdin.write(`${JSON.stringify({ op, ...given })}\n`)
     return this.#answer(op)
