@@ -21,7 +21,7 @@ describe('When DNS is out of date', () => {
     await afterReplacement(deployment, { coordinator })
     deployment.dns.failure = failure
     const processes = [deployment.start({ coordinator }), deployment.start({ coordinator })]
-    await deployment.advance(1_500)
+    await deployment.advance(6_500)
     expect(processes.map(({ cluster }) => cluster.health().ready)).toEqual([true, true])
     await deployment.advance(15_000)
     expect(processes.flatMap(({ warnings }) => warnings).join()).not.toContain('firewall')
@@ -44,6 +44,19 @@ describe("A coordinator's list is not enough", () => {
     const { cluster } = deployment.start({ coordinator: deployment.coordinator() })
     await deployment.advance(12_000)
     expect(cluster.health().ready).toBe(false)
+  })
+
+  test('while slow DNS may lead to the only copy of the maps', async () => {
+    await using deployment = new Deployment(1)
+    const coordinator = deployment.coordinator()
+    const unlisted = await deployment.join({ coordinator, join: [] })
+    await afterReplacement(deployment, { coordinator })
+    await unlisted.cluster.map('m').set('k', 'real')
+    await deployment.advance(2_000)
+    deployment.dns.delayMs = 5_000
+    const { cluster } = await deployment.join({ coordinator })
+    while (!cluster.health().ready) await deployment.advance(10)
+    expect(cluster.map('m').get('k')).toBe('real')
   })
 
   test('while one of its own addresses is silent', async () => {

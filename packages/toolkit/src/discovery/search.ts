@@ -39,8 +39,13 @@ export interface SearchHost {
 const JOINING_INTERVAL_MS = 1_000
 const INTERVAL_MS = 5_000
 const LOOKUP_TIMEOUT_MS = 10_000
-/** How long addresses get to answer at which no process is expected. Usually they are dead. */
+/** How long a round waits for suggested addresses. Usually they are dead, and delay the start. */
 const SUGGESTED_MS = 1_000
+/**
+ * How long the other sources count beside a complete one. They may lead to an agent with the only
+ * copy of the maps, and a resolver repeats a lost query after 5 s.
+ */
+const REDUNDANT_MS = 6_000
 /** Jobs run once through an outage of under 5 s. The rest allows for clocks that run fast. */
 const OUTAGE_MS = 5_500
 /** The survivors of a cluster look for its seed twice a second. */
@@ -98,7 +103,7 @@ export class Search {
 
   /** Whether there is evidence that no process runs other than those that this one has met. */
   get isExhaustive(): boolean {
-    const isEarly = this.host.clock.now() < this.startedAt + SUGGESTED_MS
+    const isEarly = this.host.clock.now() < this.startedAt + REDUNDANT_MS
     const counts = ({ source, round }: Poll): boolean =>
       isEarly || !this.isRedundant(source) || (round !== undefined && isConclusive(round))
     const rounds = this.polls.filter(counts).map(({ round }) => round)
