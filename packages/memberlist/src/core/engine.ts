@@ -68,6 +68,7 @@ export class Engine {
     this.core.now = now
     const { settings } = this.core
     this.alive.admission.start(self.incarnation)
+    this.alive.ownName.mayMove = self.isAddressGiven !== true
     startSelf(this.core, self)
     this.gossip.start()
     const { probeIntervalMs } = settings

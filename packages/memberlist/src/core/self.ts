@@ -13,6 +13,8 @@ export interface SelfDescription {
   readonly address: Uint8Array
   readonly host: string
   readonly port: number
+  /** The user has chosen that address, so the member never takes another one that the others list. */
+  readonly isAddressGiven?: boolean
   readonly meta: Uint8Array | undefined
   /** Higher than that of any earlier instance; see `initialIncarnation`. */
   readonly incarnation: number

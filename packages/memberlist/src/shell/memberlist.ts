@@ -110,6 +110,7 @@ export class Memberlist implements AsyncDisposable {
           transport,
           advertise,
           isAddressAutomatic,
+          isAddressGiven: (options.advertise?.host ?? options.advertise?.port) !== undefined,
           meta,
           delegate,
           logger,

@@ -41,6 +41,7 @@ export interface NodeOptions {
   readonly advertise: Endpoint
   /** Whether the member may advertise another address of this machine instead. */
   readonly isAddressAutomatic: boolean
+  readonly isAddressGiven: boolean
   readonly meta: Uint8Array
   readonly delegate: Delegate
   readonly logger: Logger | undefined
@@ -248,7 +249,7 @@ export class MemberlistNode implements Effects, Parts {
     this.events.close()
   }
 
-  private start(prepared: Prepared, { advertise, meta }: NodeOptions): void {
+  private start(prepared: Prepared, { advertise, isAddressGiven, meta }: NodeOptions): void {
     const address = bytesFromHost(advertise.host)
     if (address === undefined) throw new Error(`${advertise.host} is no IP address`)
     this.engine.start(this.clock.now(), {
@@ -256,6 +257,7 @@ export class MemberlistNode implements Effects, Parts {
       address,
       host: advertise.host,
       port: advertise.port,
+      isAddressGiven,
       meta: meta.length > 0 ? meta : undefined,
       incarnation: initialIncarnation(this.clock.wallNow()),
     })

@@ -39,6 +39,21 @@ describe('a member that the others know at another address of its machine', () =
     expect([a.member('b').host, b.local.host]).toEqual([expected.host, expected.host])
     expect(b.nameTakenBy).toBeUndefined()
   })
+
+  it('never advertises that address in place of `advertise`', async () => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a', options)
+    const before = await cluster.start('b', { ...options, at: first })
+    await cluster.join(before, a)
+    await cluster.until(() => a.members.length === 2)
+    await before.shutdown()
+
+    listenOnBoth(cluster.network)
+    const b = await cluster.start('b', { ...options, at: second, advertise: second })
+    await expect(cluster.join(b, a)).rejects.toMatchObject({ code: 'ERR_NAME_TAKEN' })
+    await cluster.elapse(8_000)
+    expect(b.local.host).toBe(second.host)
+  })
 })
 
 it('joins a member that pinged it before it had chosen its address', async () => {
@@ -46,7 +61,8 @@ it('joins a member that pinged it before it had chosen its address', async () =>
   const { network } = cluster
   const secretKey = new Uint8Array(32)
   const a = await cluster.start('a', { secretKey })
-  const b = await cluster.start('b', { secretKey, at: second, advertise: first })
+  const b = await cluster.start('b', { secretKey, at: second })
+  b.node.engine.move(performance.now(), Uint8Array.of(10, 0, 8, 1), first.host)
   listenOnBoth(network)
   network.partition([first], [a.local])
   // The toolkit pings an address that has refused TCP. The answer carries gossip.

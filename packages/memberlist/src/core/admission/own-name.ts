@@ -23,6 +23,8 @@ const MOVE_TIMEOUTS = 10
  * advertise. The ping then comes back to us, and the name is ours.
  */
 export class OwnName {
+  /** If not, our other address counts as another process's: the others drop it only once it is silent. */
+  mayMove = true
   private readonly core: Core
   private check: LivenessCheck | undefined
   private nextLookAt = Number.NEGATIVE_INFINITY
@@ -68,6 +70,7 @@ export class OwnName {
     if (this.isChecking) return
     this.incarnation = incarnation
     this.check = new LivenessCheck(this.core, record, (isAlive) => this.checked(record, isAlive))
+    if (!this.mayMove) return
     this.core.namePing = { sequence: this.check.sequence, cameBack: () => this.foundSelf(record) }
   }
 
