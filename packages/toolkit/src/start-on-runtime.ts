@@ -52,7 +52,7 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
   }
   // The other sources list every process, so a new one finds those that are about to leave.
   if (discovery.by === 'addresses' || discovery.by === 'function') {
-    node.add(new SuccessorSearch(node))
+    node.add(new SuccessorSearch(node, discovery.by === 'addresses' ? discovery.addresses : []))
   }
   const sources = sourcesOf(settings)
   let registry: Discovery | undefined

@@ -59,6 +59,32 @@ describe('With only the first of two processes in `join`', () => {
     expect([newSeed.cluster.map('m').get('k'), await claim(newSeed)]).toEqual(['real', false])
   })
 
+  test('the last one hands over to a seed that has restarted on another port', async () => {
+    await using deployment = new Deployment(1)
+    const seed = await ready(deployment, 0, [HOSTS[0]])
+    const other = await ready(deployment, 1, [HOSTS[0]])
+    await other.cluster.map('m').set('k', 'real')
+    await deployment.advance(3_000)
+    await seed.stop()
+    await deployment.advance(300)
+    const newSeed = await ready(deployment, 0, [], { bind: { port: 7947 } })
+    expect(newSeed.cluster.map('m').get('k')).toBeUndefined()
+    await other.stop()
+    expect(newSeed.cluster.map('m').get('k')).toBe('real')
+  })
+
+  test('the seed hands over to a former member that is 250 ms away and knows no address', async () => {
+    await using deployment = new Deployment(1, 125)
+    const seed = await ready(deployment, 0)
+    const other = await ready(deployment, 1, [SEED], { name: 'second' })
+    await seed.cluster.map('m').set('k', 'real')
+    await other.stop()
+    await deployment.advance(1_000)
+    const heir = await ready(deployment, 1, [], { name: 'second' })
+    await seed.stop()
+    expect(heir.cluster.map('m').get('k')).toBe('real')
+  })
+
   test('the very first start of the seed takes less than a second', async () => {
     await using deployment = new Deployment(1)
     await ready(deployment, 0)

@@ -18,7 +18,10 @@ import { CommandFailure, reasonOf, usageFailure } from '../failure.ts'
 import { type DirectoryLock, lockDirectory } from './directory-lock.ts'
 import { readIfThere, systemCode, writePrivately } from './private-file.ts'
 
-const membersSchema = z.object({ members: z.array(z.string()).max(1_048_576) })
+const membersSchema = z.object({
+  name: z.string().optional(),
+  members: z.array(z.string().transform(readJoinAddress)).max(1_048_576),
+})
 
 /** Members that are tried at the next start; further ones are not kept. */
 const maxKnownMembers = 256
@@ -107,10 +110,19 @@ export class DataDirectory {
 
   /** Addresses to join, `NAME/HOST:PORT`. A file that cannot be read counts as empty. */
   knownMembers(): string[] {
+    return this.read()?.members ?? []
+  }
+
+  /** The name by which those members knew this one. Releases up to 0.6 did not save it. */
+  knownAs(): string | undefined {
+    return this.read()?.name
+  }
+
+  private read(): z.infer<typeof membersSchema> | undefined {
     try {
-      return membersSchema.parse(readJsonFile(this.membersPath)).members.map(readJoinAddress)
+      return membersSchema.parse(readJsonFile(this.membersPath))
     } catch {
-      return []
+      return undefined
     }
   }
 
@@ -120,7 +132,7 @@ export class DataDirectory {
       .slice(0, maxKnownMembers)
       .map(joinText)
     // An agent that ends up alone keeps the last members it knew.
-    if (known.length > 0) this.write(known)
+    if (known.length > 0) this.write(known, members.find(({ local }) => local)?.name)
   }
 
   /** After an intended leave, so that the next start does not rejoin by itself. */
@@ -128,8 +140,8 @@ export class DataDirectory {
     this.write([])
   }
 
-  private write(members: readonly string[]): void {
-    const text = `${JSON.stringify({ members }, null, 2)}\n`
+  private write(members: readonly string[], name?: string): void {
+    const text = `${JSON.stringify({ name, members }, null, 2)}\n`
     if (text === this.saved) return
     writePrivately(this.membersPath, text)
     this.saved = text

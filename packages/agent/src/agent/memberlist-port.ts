@@ -15,6 +15,7 @@ export type AgentMemberlist = Pick<
   | 'members'
   | 'nameTakenBy'
   | 'ping'
+  | 'reconnect'
   | 'search'
   | 'send'
   | 'sendReliable'

@@ -85,7 +85,9 @@ export async function withAgent(
     closes.push(() => search?.close())
     const listed = (await search?.newAddresses(list)) ?? []
     void search?.follow(list)
-    const toJoin = [...new Set([...configuration.join, ...listed, ...(data?.knownMembers() ?? [])])]
+    const saved = data?.knownMembers().filter((each) => !configuration.join.includes(each)) ?? []
+    list.restore(saved, data?.knownAs() !== list.local.name)
+    const toJoin = [...new Set([...configuration.join, ...listed, ...saved])]
     agent.readiness.readyWhenCutOff = configuration.readyWhenCutOff
     agent.readiness.isJoining = toJoin.length > 0
     if (kv !== 'none') agent.readiness.firstCopy.begin(seedGraceMs)

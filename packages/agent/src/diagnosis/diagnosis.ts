@@ -1,7 +1,6 @@
 import type { Overview } from 'hearsay'
 import { anything, type Inspector, isVisitor } from 'hearsay/internal'
 import type { Peers } from '../agent/links.ts'
-import { addressText } from '../configuration/address.ts'
 import type { MemberJson } from '../http/schemas.ts'
 import { reportedChangesSchema } from './change-log.ts'
 import { PortProbe, type Reachability } from './port-probe.ts'
@@ -77,12 +76,7 @@ export class Diagnosis implements Disposable {
   constructor(parts: DiagnosisParts) {
     this.parts = parts
     // The handshake is a join, which also brings back a member whose network was cut.
-    this.portProbe = new PortProbe(async ({ name, host, port }) => {
-      const address = addressText(host, port)
-      const where = name.includes('/') ? address : `${name}/${address}`
-      await parts.list.join([where], { timeoutMs: handshakeMs, retry: false })
-      return true
-    })
+    this.portProbe = new PortProbe((target) => parts.list.reconnect(target, handshakeMs))
     this.reporter = new Reporter(parts)
     parts.peers.answer(requests.report, anything, () => {
       void this.reporter.nameConflicts.probe()

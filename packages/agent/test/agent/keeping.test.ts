@@ -141,6 +141,14 @@ describe('A data directory', () => {
     expect(data.knownMembers()).toEqual([])
   })
 
+  test('remembers its own name, which the file of an older release lacks', () => {
+    const data = new DataDirectory(directory)
+    writeFileSync(join(directory, 'members.json'), '{"members": ["b/10.0.0.2:7946"]}')
+    expect([data.knownAs(), data.knownMembers()]).toEqual([undefined, ['b/10.0.0.2:7946']])
+    data.saveMembers([memberOf('b'), memberOf('self', { local: true })])
+    expect(data.knownAs()).toBe('self')
+  })
+
   test('with what cannot be understood counts as empty', () => {
     const data = new DataDirectory(directory)
     for (const text of ['', '{}', '{"members": [":"]}', '{"members": [1]}']) {

@@ -99,6 +99,10 @@ export class FakeMemberlist implements AgentMemberlist {
     throw new MemberlistError('ERR_JOIN', 'None was reached.', { data: { outcomes } })
   }
 
+  async reconnect(): Promise<boolean> {
+    return true
+  }
+
   async search(): Promise<void> {}
 
   broadcast(bytes: Uint8Array, options: { readonly name?: string } = {}) {

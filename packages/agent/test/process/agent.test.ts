@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -164,6 +164,19 @@ describe('hearsay agent', patience, () => {
     expect(await after.event('joined')).toMatchObject({
       addresses: [`first/${gossip}`],
       reached: 1,
+    })
+  })
+
+  test('does not come back to a stranger at the address of whom it knew', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))
+    onTestFinished(() => rmSync(directory, { recursive: true }))
+    const { gossip } = await agent('--name', 'stranger').event('ready')
+    const saved = { name: 'second', members: [`first/${gossip}`] }
+    writeFileSync(join(directory, 'members.json'), JSON.stringify(saved))
+    const after = agent('--name', 'second', '--data-dir', directory)
+    expect(await after.event('joined')).toMatchObject({
+      reached: 0,
+      errors: [{ code: 'ERR_ADDRESS' }],
     })
   })
 

@@ -22,6 +22,7 @@ import {
   type JoinResult,
   type Reading,
 } from './join/join.ts'
+import type { FormerMember } from './join/join-rule.ts'
 import { Joiner } from './join/joiner.ts'
 import { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
@@ -207,6 +208,30 @@ export class Memberlist implements AsyncDisposable {
     return await this.joiner.join(addresses, options)
   }
 
+  /** @internal One attempt to `join` an address that discovery lists, unless another cluster has it now. */
+  async joinListed(addresses: readonly string[]): Promise<JoinResult> {
+    this.checkPresent()
+    return await this.joiner.join(addresses, { retry: false }, false)
+  }
+
+  /**
+   * @internal Says that these addresses, `NAME/HOST:PORT`, were saved before a restart. Whoever
+   * answers there is checked before it is joined, also by `join`.
+   * @param isRenamed whether those members may have known this one by another name
+   */
+  restore(addresses: readonly string[], isRenamed: boolean): void {
+    this.joiner.seeds.restore(addresses, isRenamed)
+  }
+
+  /**
+   * @internal Joins a failed member if it is still, or again, at its address. Resolves with whether it was.
+   * @throws MemberlistError if nobody answers there
+   */
+  async reconnect(member: FormerMember, timeoutMs: number): Promise<boolean> {
+    this.checkPresent()
+    return await this.joiner.reconnect(member, timeoutMs)
+  }
+
   /** @internal The first step of `join`: finds the endpoints of the addresses. Never rejects. */
   resolve(addresses: readonly string[]): Promise<readonly JoinOutcome[]> {
     return this.joiner.resolve(addresses)
@@ -222,12 +247,13 @@ export class Memberlist implements AsyncDisposable {
 
   /**
    * @internal Looks for members that run but know nobody, as a restarted seed does until somebody
-   * joins it again. It tries the join addresses and those of members that departed recently, ends
-   * within a second, and never rejects.
+   * joins it again. It tries the join addresses and those of members that departed recently, and
+   * never rejects.
    * @param doubted members that seem present, but may have been restarted unnoticed
+   * @param answerMs how long they get to answer. Default: a second
    */
-  search(doubted: readonly Member[] = []): Promise<void> {
-    return this.joiner.search(doubted)
+  search(doubted: readonly Member[] = [], answerMs?: number): Promise<void> {
+    return this.joiner.search(doubted, answerMs)
   }
 
   /**

@@ -100,6 +100,16 @@ describe('a search', () => {
     expect(names(heir)).toEqual(expected)
   })
 
+  it('joins a renamed member at an address that was joined without retries', async () => {
+    await using cluster = new VirtualCluster()
+    const [seed, a] = await cluster.startAll(['seed', 'a'], passive)
+    const at = placeOf(seed)
+    await cluster.finish(seed[Symbol.asyncDispose]())
+    await cluster.start('x', { ...passive, at })
+    await cluster.finish(a.search())
+    expect(names(a)).toEqual(['a', 'x'])
+  })
+
   it('ends after a second if an address is silent', async () => {
     await using cluster = new VirtualCluster()
     const { a, heir } = await replaced(cluster, ['b'])
@@ -108,4 +118,29 @@ describe('a search', () => {
     await cluster.finish(a.search())
     expect(performance.now() - startedAt).toBeCloseTo(1_000, -2)
   })
+})
+
+describe('reconnecting to a former member', () => {
+  it.each([
+    [['b'], true],
+    [['x'], false],
+    [['x', 'y'], false],
+  ])('finds %j, and joins: %s', async (heirs, isJoined) => {
+    await using cluster = new VirtualCluster()
+    const { a, heir } = await replaced(cluster, heirs)
+    expect(await cluster.finish(a.reconnect({ name: 'b', ...placeOf(heir) }, 1_000))).toBe(isJoined)
+    expect(names(a)).toEqual(isJoined ? ['a', 'b'] : ['a'])
+  })
+})
+
+it('does not merge two clusters through an address that discovery still lists', async () => {
+  await using cluster = new VirtualCluster()
+  const [seed, a] = await cluster.startAll(['seed', 'a', 'b'], passive)
+  a.addSeeds(await a.resolve([addressOf(seed)]), 60_000)
+  const at = placeOf(seed)
+  await cluster.finish(seed[Symbol.asyncDispose]())
+  const heir = await cluster.start('x', { ...passive, at })
+  await cluster.join(await cluster.start('y', passive), heir)
+  await expect(cluster.finish(a.joinListed([addressOf(heir)]))).rejects.toThrow('shares no member')
+  expect(names(a)).toEqual(['a', 'b'])
 })

@@ -4,7 +4,10 @@ import { endpointText } from '../../transport/address.ts'
 import type { Endpoint } from '../../transport/transport.ts'
 import type { Member } from '../member.ts'
 import type { MemberlistNode } from '../node.ts'
+import type { Target } from './join.ts'
 import type { Seeds } from './seeds.ts'
+
+export type FormerMember = Pick<Member, 'name' | 'host' | 'port'>
 
 /**
  * Whom a member may join without being told to. A join merges two clusters and their data for good,
@@ -18,6 +21,10 @@ import type { Seeds } from './seeds.ts'
  *   a member's address   Nobody says so. We join only if all who are there are members that we have
  *                        known, under the same names and at the same addresses. A label is not
  *                        enough, since two deployments of one application share it.
+ *   a saved address      As a member's, but the cluster may have grown while we were down, so one
+ *                        member that we have known is enough. A restart may also have changed all
+ *                        addresses or names. Unless a join address leads to the cluster, a known name
+ *                        is therefore enough, and so is having a new name ourselves.
  */
 export class JoinRule {
   private readonly node: MemberlistNode
@@ -28,34 +35,42 @@ export class JoinRule {
     this.seeds = seeds
   }
 
-  /** A member that is alone joins as it did at its start. With a label, only that label answers. */
-  get trustsJoinAddresses(): boolean {
-    return !this.node.engine.hasCompany || this.node.prepared.security.label.length > 0
+  /** Whether `allows` would refuse only a member that is leaving, so that its exchange can be saved. */
+  trusts(target: Target): boolean {
+    if (this.seeds.isOnlySaved(target)) return false
+    return this.trustsJoinAddresses || this.seeds.at(target.resolved)?.former === undefined
   }
 
-  /** @throws MemberlistError ERR_ADDRESS if another cluster is there, and as `Exchanges.pushPull` */
-  async allowsJoinAddress(to: Endpoint, signal: AbortSignal): Promise<boolean> {
+  /**
+   * For a join address or a saved one.
+   * @param joinsEnded resolves when the join addresses have had their chance
+   * @throws MemberlistError ERR_ADDRESS if another cluster is there, and as `Exchanges.pushPull`
+   */
+  async allows(target: Target, signal: AbortSignal, joinsEnded?: () => unknown): Promise<boolean> {
     const { seeds } = this
+    const to = target.resolved
     const former = seeds.at(to)?.former
-    if (former === undefined) return true
-    const { formerState, present, isShared } = await this.read(to, former, signal)
+    const isSaved = seeds.isOnlySaved(target)
+    if (former === undefined && !isSaved) return true
+    const { entries, formerState, present, isShared } = await this.read(to, former, signal)
     // It has left, and is not shut down yet.
     if (formerState === LEFT) return false
-    if (isShared || this.trustsJoinAddresses || formerState !== undefined) return true
+    if (isShared || formerState !== undefined) return true
+    if (isSaved) {
+      const saved = entries.map(({ record }) => seeds.savedAt(record.name.text, record))
+      if (saved.includes('same address')) return true
+      await joinsEnded?.()
+      const mayHaveChanged = seeds.isRenamed || saved.includes('other address')
+      if (!mayHaveChanged || seeds.hasListedMember) throw this.refuse(to, former ?? target.name)
+    }
     // Seeds that were re-created under new names know only each other.
-    if (present.length <= 1 || present.every(({ record }) => seeds.at(record))) return true
-    seeds.giveUp(to)
-    const address = endpointText(to.host, to.port)
-    const text =
-      `The join address ${address} was ${former}'s, and now belongs to a cluster that shares no ` +
-      'member with this one. It was not joined. If the two should be one, join it explicitly, and ' +
-      'give all members the same label.'
-    this.node.warnings.warn('exchange-failed', text, to.host, to.port)
-    throw new MemberlistError('ERR_ADDRESS', text, { data: { address } })
+    const areSeeds = present.length <= 1 || present.every(({ record }) => seeds.at(record))
+    if (former === undefined || this.trustsJoinAddresses || areSeeds) return true
+    throw this.refuse(to, former)
   }
 
   /** @throws MemberlistError as `Exchanges.pushPull` */
-  async allowsAddressOf(member: Member, signal: AbortSignal): Promise<boolean> {
+  async allowsAddressOf(member: FormerMember, signal: AbortSignal): Promise<boolean> {
     const { formerState, present, isShared } = await this.read(member, member.name, signal)
     if (formerState === LEFT) return false
     const wasOurs = (entry: PeerEntry): boolean =>
@@ -63,10 +78,27 @@ export class JoinRule {
     return isShared || (formerState !== undefined && present.every(wasOurs))
   }
 
-  private async read(to: Endpoint, former: string, signal: AbortSignal) {
+  /** A member that is alone joins as it did at its start. With a label, only that label answers. */
+  private get trustsJoinAddresses(): boolean {
+    return !this.node.engine.hasCompany || this.node.prepared.security.label.length > 0
+  }
+
+  private refuse(to: Endpoint, former: string | undefined): MemberlistError {
+    this.seeds.giveUp(to)
+    const address = endpointText(to.host, to.port)
+    const text =
+      `The address ${address} was ${former}'s, and now belongs to a cluster that shares no ` +
+      'member with this one. It was not joined. If the two should be one, join it explicitly, and ' +
+      'give all members the same label.'
+    this.node.warnings.warn('exchange-failed', text, to.host, to.port)
+    return new MemberlistError('ERR_ADDRESS', text, { data: { address } })
+  }
+
+  private async read(to: Endpoint, former: string | undefined, signal: AbortSignal) {
     const entries = await this.node.exchanges.membersAt(to, signal)
     const isFormer = ({ record }: PeerEntry): boolean => record.name.text === former
     return {
+      entries,
       formerState: entries.find(isFormer)?.state,
       present: entries.filter(({ state }) => !isGone(state)),
       // After a split, each side lists the other as failed.

@@ -41,6 +41,9 @@ export interface JoinResult {
   readonly errors: readonly JoinOutcome[]
 }
 
+/** An endpoint, and the address that has resolved to it. */
+export type Target = JoinOutcome & { readonly resolved: Endpoint }
+
 /** How addresses are read. */
 export interface Reading {
   readonly resolver: Resolver | undefined
@@ -54,7 +57,7 @@ interface Joining {
   /** Aborts the attempts. */
   readonly signal: AbortSignal
   /** Resolves with false if there is nobody else to join, as at this member's own address. */
-  readonly reach: (endpoint: Endpoint) => Promise<boolean>
+  readonly reach: (target: Target) => Promise<boolean>
   /**
    * How long the result waits for the rest after the last member that was reached. Attempts that
    * are still running then count as timed out, and go on.
@@ -119,9 +122,10 @@ function keyOf({ address, resolved }: JoinOutcome): string {
 }
 
 async function joinOne(target: JoinOutcome, reach: Joining['reach']): Promise<JoinOutcome> {
-  if (target.resolved === undefined) return target
+  const { resolved } = target
+  if (resolved === undefined) return target
   try {
-    return { ...target, local: !(await reach(target.resolved)) }
+    return { ...target, local: !(await reach({ ...target, resolved })) }
   } catch (error) {
     return { ...target, error: asMemberlistError(error) }
   }

@@ -6,7 +6,6 @@ import { follow } from '../../signals.ts'
 import { endpointText } from '../../transport/address.ts'
 import { abortedError } from '../../transport/errors.ts'
 import type { Endpoint } from '../../transport/transport.ts'
-import type { Member } from '../member.ts'
 import type { MemberlistNode, RejoinRequest } from '../node.ts'
 import {
   type JoinOptions,
@@ -17,8 +16,9 @@ import {
   type Reading,
   resolveAll,
   summaryOf,
+  type Target,
 } from './join.ts'
-import { JoinRule } from './join-rule.ts'
+import { type FormerMember, JoinRule } from './join-rule.ts'
 import { Seeds } from './seeds.ts'
 import { shared } from './shared.ts'
 import { mapWidening, STALL_MS, widening } from './widening.ts'
@@ -27,8 +27,10 @@ import { mapWidening, STALL_MS, widening } from './widening.ts'
 const PATIENCE_MS = 2_000
 /** About how many members of the cluster try a seed that has gone, in each interval. */
 const WATCHERS = 3
-/** How long addresses get to answer a search. One at which nobody listens usually refuses at once. */
-const SEARCH_MS = 1_000
+/** How long addresses get to answer. One at which nobody listens usually refuses at once. */
+const ANSWER_MS = 1_000
+/** How long a search waits for the join that follows an answer. */
+const MERGE_MS = 2_000
 
 const FOR_GOOD = Number.POSITIVE_INFINITY
 
@@ -38,7 +40,7 @@ interface Attempt {
   readonly signals?: readonly (AbortSignal | undefined)[]
   readonly lookUp: (signal: AbortSignal) => Promise<JoinOutcome[]>[]
   /** Resolves with false if there is nobody to join. */
-  readonly reach: (to: Endpoint, signal: AbortSignal) => Promise<boolean>
+  readonly reach: (target: Target, signal: AbortSignal) => Promise<boolean>
 }
 
 /**
@@ -49,6 +51,7 @@ interface Attempt {
  * lookups and exchanges that are still running, and so a slow address is never asked twice at a time.
  */
 export class Joiner {
+  readonly seeds: Seeds
   private readonly node: MemberlistNode
   private readonly reading: Reading
   private readonly closing = new AbortController()
@@ -59,7 +62,6 @@ export class Joiner {
   private readonly reaching = new Map<string, Promise<boolean>>()
   /** One for each attempt under way. */
   private readonly listeners = new Map<object, (reached: JoinOutcome) => void>()
-  private readonly seeds: Seeds
   private readonly rule: JoinRule
   private cancelPlan: CancelTimer | undefined
   private cancelWatch: CancelTimer | undefined
@@ -76,20 +78,32 @@ export class Joiner {
     node.rejoin = (request) => void this.rejoin(request)
   }
 
-  async join(addresses: readonly string[], options: JoinOptions): Promise<JoinResult> {
+  /** @param isAsked false if discovery has listed the addresses */
+  async join(
+    addresses: readonly string[],
+    options: JoinOptions,
+    isAsked = true,
+  ): Promise<JoinResult> {
+    const { node, rule, seeds } = this
     const { signal, timeoutMs } = options
     if (signal?.aborted) throw abortedError(signal, 'Joining')
     const isRetried = options.retry ?? this.node.prepared.settings.reconnectIntervalMs > 0
     if (isRetried) this.node.engine.remember(addresses)
     const timeout = timeoutMs === undefined ? undefined : timeoutSignal(this.node.clock, timeoutMs)
+    if (isAsked) for (const address of addresses) seeds.list(address, FOR_GOOD)
+    const unchecked: Promise<boolean>[] = []
+    const joinsEnded = () => within(node.clock, ANSWER_MS, Promise.allSettled(unchecked), true)
     const attempt = this.attempt(addresses, {
       listedUntil: isRetried ? FOR_GOOD : undefined,
       signals: [signal, timeout],
       lookUp: (signal) => [this.resolve(addresses, signal)],
-      reach: (to, signal) => {
-        const exchange = this.node.exchanges.pushPull(to, 'join', signal)
-        void shared(this.reaching, keyOf(to), () => exchange).catch(() => undefined)
-        return exchange
+      reach: async (target, signal) => {
+        const isTrusted = isAsked ? !seeds.isOnlySaved(target) : rule.trusts(target)
+        if (!isTrusted && !(await rule.allows(target, signal, joinsEnded))) throw leaving(target)
+        const exchange = node.exchanges.pushPull(target.resolved, 'join', signal)
+        if (isTrusted) unchecked.push(exchange)
+        void shared(this.reaching, keyOf(target.resolved), () => exchange).catch(() => undefined)
+        return await exchange
       },
     })
     if (isRetried) this.planRetry(attempt)
@@ -124,32 +138,47 @@ export class Joiner {
   }
 
   /** See `Memberlist.search`. It shares no running attempt, which may have begun before a restart. */
-  async search(doubted: readonly Member[]): Promise<void> {
+  async search(doubted: readonly FormerMember[], answerMs = ANSWER_MS): Promise<void> {
     const { node, rule, seeds } = this
     const ending = new AbortController()
     const { signal } = ending
     setMaxListeners(0, signal)
     const unfollow = follow(ending, [this.closing.signal])
-    const join = (to: Endpoint): Promise<boolean> => node.exchanges.pushPull(to, 'join', signal)
+    const merges: Promise<boolean>[] = []
+    const merge = (to: Endpoint): Promise<boolean> => {
+      const exchange = node.exchanges.pushPull(to, 'join', signal)
+      merges.push(exchange)
+      return exchange
+    }
     const addresses = seeds.joinAddresses()
     const attempts = Promise.all([
       this.attempt(addresses, {
         listedUntil: undefined,
         signals: [signal],
         lookUp: () => addresses.map((address) => this.resolve([address], signal)),
-        reach: async (to) =>
-          (rule.trustsJoinAddresses || (await rule.allowsJoinAddress(to, signal))) && join(to),
+        reach: async (target) =>
+          rule.trusts(target)
+            ? await node.exchanges.pushPull(target.resolved, 'join', signal)
+            : (await rule.allows(target, signal)) && (await merge(target.resolved)),
       }),
       mapWidening(node.clock, [...doubted, ...seeds.departed()], (member) =>
         rule
           .allowsAddressOf(member, signal)
-          .then((isOurs) => isOurs && join(member))
+          .then((isOurs) => isOurs && merge(member))
           .catch(() => false),
       ),
     ])
-    await within(node.clock, SEARCH_MS, attempts, true)
+    await within(node.clock, answerMs, attempts, true)
+    await within(node.clock, MERGE_MS, Promise.allSettled(merges), true)
     ending.abort()
     unfollow()
+  }
+
+  /** See `Memberlist.reconnect`. */
+  async reconnect(member: FormerMember, timeoutMs: number): Promise<boolean> {
+    const { clock, exchanges } = this.node
+    const isOurs = await this.rule.allowsAddressOf(member, timeoutSignal(clock, timeoutMs))
+    return isOurs && (await exchanges.pushPull(member, 'join', timeoutSignal(clock, timeoutMs)))
   }
 
   /** Gives running attempts this time: who may know us already should hear that we leave. */
@@ -188,11 +217,9 @@ export class Joiner {
       clock,
       signal,
       patienceMs: Math.max(PATIENCE_MS, prepared.settings.tcpTimeoutMs / 5),
-      reach: async (to) => {
-        // Lists of seeds often contain the member itself.
-        const { host, port } = engine.self.record
-        return (host !== to.host || port !== to.port) && (await reach(to, signal))
-      },
+      // Lists of seeds often contain the member itself.
+      reach: async (target) =>
+        keyOf(target.resolved) !== keyOf(engine.self.record) && (await reach(target, signal)),
       reached: (outcome) => {
         for (const listener of this.listeners.values()) listener(outcome)
       },
@@ -222,16 +249,18 @@ export class Joiner {
   ): Promise<JoinResult> {
     const { signal } = this.closing
     const run = widening(this.node.clock)
-    const join = async (to: Endpoint): Promise<boolean> =>
-      (await this.rule.allowsJoinAddress(to, signal)) &&
-      (await this.node.exchanges.pushPull(to, 'join', signal))
+    const join = async (target: Target): Promise<boolean> =>
+      (await this.rule.allows(target, signal)) &&
+      (await this.node.exchanges.pushPull(target.resolved, 'join', signal))
     return this.attempt(addresses, {
       listedUntil,
       lookUp: () =>
         addresses.map((address) =>
           shared(this.resolving, address, () => run(() => this.resolve([address]))),
         ),
-      reach: async (to) => isWanted(to) && (await shared(this.reaching, keyOf(to), () => join(to))),
+      reach: async (target) =>
+        isWanted(target.resolved) &&
+        (await shared(this.reaching, keyOf(target.resolved), () => join(target))),
     })
   }
 
@@ -289,6 +318,10 @@ export class Joiner {
     if (told !== this.lastTold) this.node.events.emit({ type: 'joined', result })
     this.lastTold = told
   }
+}
+
+function leaving({ address }: Target): MemberlistError {
+  return new MemberlistError('ERR_UNREACHABLE', `The member at ${address} is leaving.`)
 }
 
 function keyOf({ host, port }: Endpoint): string {

@@ -1,9 +1,11 @@
+import { isGone } from '../../core/index.ts'
 import { limits } from '../../limits.ts'
 import { endpointText } from '../../transport/address.ts'
+import { parseJoinAddress } from '../../transport/join-address.ts'
 import type { Endpoint } from '../../transport/transport.ts'
 import type { Member } from '../member.ts'
 import type { MemberlistNode } from '../node.ts'
-import type { JoinOutcome } from './join.ts'
+import type { JoinOutcome, Target } from './join.ts'
 
 /** For this long after its member has gone, a process is expected to restart at its address. */
 const AWAITED_MS = 600_000
@@ -27,6 +29,8 @@ interface Seed {
   vacatedAt: number
   /** After this time it is no longer a join address. */
   listedUntil: number
+  /** Whether an address other than a saved one has resolved to it. */
+  isListed?: boolean
 }
 
 /**
@@ -37,12 +41,16 @@ interface Seed {
  * Bound: `limits.reconnectTargets` addresses and seeds, and `MAX_DEPARTED`. The oldest go first.
  */
 export class Seeds {
+  /** Whether the saved members may have known us by another name. */
+  isRenamed = false
   private readonly node: MemberlistNode
   private readonly vacated: () => void
   /** Until when each address is a join address, whether it resolves or not. */
   private readonly listedUntil = new Map<string, number>()
   private readonly byEndpoint = new Map<string, Seed>()
   private readonly departures = new Map<string, { member: Member; at: number }>()
+  /** The members from before our restart: their addresses as given, and their endpoints by name. */
+  private readonly saved = { addresses: new Set<string>(), byName: new Map<string, string>() }
 
   /** @param vacated called when a seed has lost its member */
   constructor(node: MemberlistNode, vacated: () => void) {
@@ -53,15 +61,49 @@ export class Seeds {
     emitter.on('join', this.came).on('update', this.came)
   }
 
+  /** See `Memberlist.restore`. An address without a name cannot be checked, and is a join address. */
+  restore(addresses: readonly string[], isRenamed: boolean): void {
+    this.isRenamed = isRenamed
+    for (const address of addresses) {
+      const { name, ...endpoint } = parseJoinAddress(address, this.node.snapshots.local.port)
+      if (name === undefined) continue
+      this.saved.addresses.add(address)
+      this.saved.byName.set(name, this.keyOf(endpoint))
+    }
+  }
+
+  isOnlySaved({ address, resolved }: Target): boolean {
+    return this.saved.addresses.has(address) && this.at(resolved)?.isListed !== true
+  }
+
+  /** Where a member of this name was before our restart. Undefined if we knew none. */
+  savedAt(name: string, endpoint: Endpoint): 'same address' | 'other address' | undefined {
+    const key = this.saved.byName.get(name)
+    if (key === undefined) return undefined
+    return key === this.keyOf(endpoint) ? 'same address' : 'other address'
+  }
+
+  /** Whether a join address leads to a present member, which may be this one. */
+  get hasListedMember(): boolean {
+    const members = this.node.engine.members()
+    return members.some(({ record, state }) => !isGone(state) && this.at(record)?.isListed)
+  }
+
+  /** Makes it a join address for a search. Only `add` has its endpoints watched. */
+  list(address: string, listedUntil: number): void {
+    const until = Math.max(this.listedUntil.get(address) ?? LONG_AGO, listedUntil)
+    setNewest(this.listedUntil, address, until, limits.reconnectTargets)
+  }
+
   add(found: readonly JoinOutcome[], listedUntil: number): void {
     const moved = this.movedFrom(found)
     for (const { address, resolved } of found) {
-      const until = Math.max(this.listedUntil.get(address) ?? LONG_AGO, listedUntil)
-      setNewest(this.listedUntil, address, until, limits.reconnectTargets)
+      this.list(address, listedUntil)
       if (resolved === undefined) continue
       const key = this.keyOf(resolved)
       const seed = this.byEndpoint.get(key) ?? this.seedAt(resolved, address, moved)
       seed.listedUntil = Math.max(seed.listedUntil, listedUntil)
+      seed.isListed ||= !this.saved.addresses.has(address)
       setNewest(this.byEndpoint, key, seed, limits.reconnectTargets)
     }
   }

@@ -1,8 +1,8 @@
+import { within } from '../../common/timing.ts'
+import { SEARCH_MS } from '../../runtime/member/messages.ts'
 import type { Feature } from '../feature.ts'
 import type { ClusterNode } from '../node.ts'
 
-/** How long addresses get to answer. One at which nobody listens usually refuses at once. */
-const ANSWER_MS = 600
 /** For this long after a member has departed, it may be about to restart. */
 const RECENT_MS = 600_000
 
@@ -12,10 +12,12 @@ const RECENT_MS = 600_000
  */
 export class SuccessorSearch implements Feature {
   private readonly node: ClusterNode
+  private readonly joinAddresses: readonly string[]
   private departedAt = Number.NEGATIVE_INFINITY
 
-  constructor(node: ClusterNode) {
+  constructor(node: ClusterNode, joinAddresses: readonly string[]) {
     this.node = node
+    this.joinAddresses = joinAddresses
     node.membership.absent.add(() => (this.departedAt = node.clock.now()))
   }
 
@@ -24,9 +26,10 @@ export class SuccessorSearch implements Feature {
     if (clock.now() >= this.departedAt + RECENT_MS) return
     if (this.successors.length === 0) {
       let isOver = false
-      void membership.join('search').then(() => (isOver = true))
-      const until = Math.min(deadline, clock.now() + ANSWER_MS)
-      await leaving.until(() => isOver || this.successors.length > 0, until)
+      // Only a round of discovery tries the further ports of a host, where PM2 restarts a process.
+      const round = within(clock, SEARCH_MS, membership.join(this.joinAddresses))
+      void Promise.all([round, membership.join('search')]).then(() => (isOver = true))
+      await leaving.until(() => isOver || this.successors.length > 0, deadline)
     }
     // Claims are only offered to a process whose state has arrived.
     const isKnown = (name: string): boolean => state.instanceOf(name) !== undefined

@@ -181,7 +181,7 @@ export class AddressJoiner {
     return await shared(this.joining, address, async () => {
       try {
         const target = name === undefined ? address : `${name}/${address}`
-        const { joined } = await this.list.join([target], { retry: false })
+        const { joined } = await this.list.joinListed([target])
         const outcome: AddressOutcome = { address, result: joined > 0 ? 'joined' : 'self' }
         this.reached.set(address, outcome)
         this.clock.after(REJOIN_MS, () => this.reached.delete(address))

@@ -22,7 +22,7 @@ import type {
   StoreAnnouncement,
   ToMember,
 } from './messages.ts'
-import { HERE_MS, STUCK_MS, StoreUse } from './messages.ts'
+import { HERE_MS, SEARCH_MS, STUCK_MS, StoreUse } from './messages.ts'
 import { answerNotices, sendNotice } from './notices.ts'
 
 const LEAVE_MS = 1_000
@@ -99,7 +99,7 @@ export class MemberHost {
       case 'join': {
         const { id, addresses } = message
         const report = await (addresses === 'search'
-          ? this.list?.search()
+          ? this.list?.search([], SEARCH_MS)
           : this.joiner?.join(addresses))
         this.tell({ type: 'joined', id, report: report ?? { outcomes: [] } })
         return

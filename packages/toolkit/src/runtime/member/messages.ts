@@ -6,6 +6,8 @@ import type { AddressedTail, Handshakes } from '@hearsay/memberlist/links'
 
 /** After this time without a sign of life from the application's thread, the others take over. */
 export const STUCK_MS = 2_000
+/** How long addresses get to answer a leaving process. One at which nobody listens refuses at once. */
+export const SEARCH_MS = 600
 /** How often the application's thread says that it runs. */
 export const HERE_MS = 500
 
