@@ -189,6 +189,8 @@ export class Seeds {
   }
 
   private readonly came = ({ member, previous }: Change): void => {
+    // Reading a member's host creates its text, which takes memory.
+    if (this.byEndpoint.size === 0) return
     if (previous !== undefined && this.keyOf(previous) !== this.keyOf(member)) {
       this.setFormer(previous, previous.name)
     }
