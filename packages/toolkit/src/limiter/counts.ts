@@ -44,10 +44,10 @@ export interface Counted {
   readonly existed: boolean
   readonly count: number
   readonly resetAfterMs: number
-  /** @internal The number of the key's last reset. Only a numbered take is told. */
+  /** @internal The number of the key's last reset, or 0. Releases up to 0.6 do not say. */
   readonly setAt?: number | undefined
-  /** @internal The take came before that reset, and has only read the count. */
-  readonly isDropped?: boolean
+  /** @internal Whether it came before that reset, and has only read. Undefined without a number. */
+  readonly isDropped?: boolean | undefined
 }
 
 /** The window of a key as it travels between processes, with its times relative to now. */
@@ -167,8 +167,8 @@ export class Counts {
     }
     if (isNews) onNews?.(key, isUrgentNews)
     const resetAfterMs = Math.ceil(keepsTime ? endsAt - now : windowMs)
-    const told = at === undefined ? undefined : setAt
-    return { allowed, existed, count, resetAfterMs, setAt: told, isDropped: false }
+    const isDropped = at === undefined ? undefined : false
+    return { allowed, existed, count, resetAfterMs, setAt, isDropped }
   }
 
   standingOf(key: string): Standing | undefined {
@@ -179,19 +179,22 @@ export class Counts {
     return { count, resetAfterMs: endsAt - now, isBlocked: false, isUsedUp: count >= limit, setAt }
   }
 
-  restore({ key, count, resetAfterMs: windowMs, isUsedUp, stamp, setAt: at }: Tally): void {
+  restore(tally: Tally): void {
+    const { key, count, resetAfterMs: windowMs, isUsedUp, stamp, setAt: at } = tally
     const now = this.clock.now()
-    const setAt = this.setAtOf(key)
+    const ownSetAt = this.setAtOf(key)
     const own = this.entries.get(now, key)
     const hostLimit = isUsedUp ? count : UNKNOWN
-    if (at !== undefined) {
+    if (tally.isReset) {
       const operation = windowMs > 0 ? 'set' : 'delete'
       this.take({ key, operation, cost: count, limit: UNKNOWN, hostLimit, windowMs, at })
       return
     }
     const limit = Math.min(own?.limit ?? UNKNOWN, hostLimit)
     if (own !== undefined) own.limit = limit
-    if (stamp < setAt || count <= (own?.version ?? 0)) return
+    if (stamp < ownSetAt || count <= (own?.version ?? 0)) return
+    // A key that is used up keeps its number, so that an earlier reset cannot arrive late and free it.
+    const setAt = isUsedUp && at ? at : ownSetAt
     this.entries.set(now, key, { count, endsAt: now + windowMs, setAt, version: count, limit })
   }
 

@@ -77,30 +77,10 @@ export class Limiter {
    * ERR_CLOSED
    */
   take(key: string, cost = 1): Promise<Taken> {
-    const { host } = this
-    const { refusals } = host
     return new Promise((resolve) => {
       this.check(key, cost)
-      host.checkOpen()
-      const { limit, exact } = this.options
-      const take = this.takeOf(key, 'add', cost, limit)
-      const spent = exact ? undefined : host.reserves.spend(take)
-      const known = spent
-        ? takenOf(true, limit - spent.count, spent.resetAfterMs)
-        : refusals.find(take)
-      if (known !== undefined) {
-        resolve(this.withStats(known))
-        return
-      }
-      const { lifts } = refusals
-      const done: Done = ({ allowed, count, resetAfterMs }, isFromOwner) => {
-        const taken = takenOf(allowed, Math.max(0, limit - count), resetAfterMs)
-        if (isFromOwner && lifts === refusals.lifts) refusals.record(take, taken)
-        // Without the owner's answer, a refusal that was due for a check stands.
-        resolve(this.withStats(isFromOwner ? taken : (refusals.find(take) ?? taken)))
-      }
-      if (exact) host.count(take, done)
-      else host.countAndReserve(take, limit, done)
+      this.host.checkOpen()
+      this.decide(this.takeOf(key, 'add', cost, this.options.limit), resolve, true)
     })
   }
 
@@ -114,18 +94,9 @@ export class Limiter {
     this.check(key, cost)
     this.host.checkOpen()
     const take = this.takeOf(key, 'add', 0, limit)
-    return await new Promise((resolve) => {
-      this.host.count(take, (counted, isFromOwner) => {
-        const count = Math.max(0, counted.count - this.host.reserves.left(take.key))
-        const taken = takenOf(
-          count + cost <= limit,
-          Math.max(0, limit - count),
-          counted.resetAfterMs,
-        )
-        if (isFromOwner && taken.allowed) this.host.refusals.record(take, taken)
-        resolve(taken)
-      })
-    })
+    const counted = await new Promise<Counted>((resolve) => this.read(take, resolve))
+    const count = Math.max(0, counted.count - this.host.reserves.left(take.key))
+    return takenOf(count + cost <= limit, Math.max(0, limit - count), counted.resetAfterMs)
   }
 
   /**
@@ -182,6 +153,36 @@ export class Limiter {
       await host.liftElsewhere(this.name, key)
     }
     return counted
+  }
+
+  private decide(take: Take, resolve: (taken: Taken) => void, mayCheck: boolean): void {
+    const { host } = this
+    const { refusals } = host
+    const { key, limit } = take
+    const { exact } = this.options
+    const spent = exact ? undefined : host.reserves.spend(take)
+    const known = spent
+      ? takenOf(true, limit - spent.count, spent.resetAfterMs)
+      : refusals.find(take)
+    if (known === undefined) {
+      const { lifts } = refusals
+      const done: Done = (counted, isFromOwner) => {
+        const { allowed, count, resetAfterMs } = counted
+        if (isFromOwner && !allowed && lifts === refusals.lifts) refusals.add(take, counted)
+        resolve(this.withStats(takenOf(allowed, Math.max(0, limit - count), resetAfterMs)))
+      }
+      if (exact) host.count(take, done)
+      else host.countAndReserve(take, limit, done)
+    } else if (mayCheck && !known.allowed && refusals.beginCheck(key)) {
+      this.read({ ...take, cost: 0 }, () => this.decide(take, resolve, false))
+    } else resolve(this.withStats(known))
+  }
+
+  private read(take: Take, done: (counted: Counted) => void): void {
+    this.host.count(take, (counted, isFromOwner) => {
+      if (isFromOwner) this.host.refusals.checked(take.key, counted)
+      done(counted)
+    })
   }
 
   private withStats(taken: Taken): Taken {

@@ -89,6 +89,7 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     }
     this.caches = [table.tombstones, this.host.refusals.byKey, this.host.reserves]
     share.track(() => this.host.refusals.byKey.size * KEY_BYTES)
+    node.departures.add(() => this.host.refusals.doubt(clock.now()))
     node.requests.handle(LIFT, tuple(text, text), ([name, key]) => this.host.lift(name, key))
   }
 
@@ -101,6 +102,9 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     }
     const limiter = new Limiter(name, options, this.host)
     this.byName.keep(name, limiter)
+    // The others need our time before the first call, which may already meet a stall.
+    this.counts.logicalClock.next(this.node.clock.now())
+    void this.notices.informNewcomers()
     return limiter
   }
 
@@ -126,6 +130,15 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
       this.handover.check([take])
     }
     return this.seen.countAlone(take, this.peers.processes)
+  }
+
+  protected override upkeep(): void {
+    super.upkeep()
+    this.counts.logicalClock.catchUp()
+    const { refusals } = this.host
+    if (refusals.byKey.size === 0) return
+    // A `lift` gets lost if its link is missing or breaks, or if its sender goes.
+    for (const { openMs } of this.node.linkStates) refusals.doubt(this.node.clock.now() - openMs)
   }
 
   /** Earlier releases ignored unknown options, so they cannot be refused. */

@@ -36,14 +36,13 @@ export const earlierTakes = takesWith(false, false)
 export const takes = takesWith(true, false)
 export const numberedTakes = takesWith(true, true)
 
+/** Only the caller of a numbered take can read a number. */
 export const results: Codec<Counted> = {
-  write(writer, { allowed, existed, count, resetAfterMs, setAt, isDropped }) {
-    const flags = (allowed ? 1 : 0) | (existed ? 2 : 0) | (isDropped ? 4 : 0)
-    writer
-      .byte(setAt === undefined ? flags : flags | NUMBERED)
-      .double(count)
-      .double(resetAfterMs)
-    if (setAt !== undefined) writer.double(setAt)
+  write(writer, { allowed, existed, count, resetAfterMs, setAt = 0, isDropped }) {
+    const numbered = isDropped === undefined ? 0 : NUMBERED
+    const flags = (allowed ? 1 : 0) | (existed ? 2 : 0) | (isDropped ? 4 : 0) | numbered
+    writer.byte(flags).double(count).double(resetAfterMs)
+    if (numbered) writer.double(setAt)
   },
   read(reader) {
     const flags = reader.byte()
@@ -51,15 +50,9 @@ export const results: Codec<Counted> = {
     const resetAfterMs = reader.double()
     const setAt = flags & NUMBERED ? reader.double() : undefined
     if (!Number.isFinite(setAt ?? 0)) return undefined
-    const isDropped = (flags & 4) > 0
-    return {
-      allowed: (flags & 1) > 0,
-      existed: (flags & 2) > 0,
-      count,
-      resetAfterMs,
-      setAt,
-      isDropped,
-    }
+    const allowed = (flags & 1) > 0
+    const isDropped = setAt === undefined ? undefined : (flags & 4) > 0
+    return { allowed, existed: (flags & 2) > 0, count, resetAfterMs, setAt, isDropped }
   },
 }
 

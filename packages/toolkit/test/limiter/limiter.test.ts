@@ -20,15 +20,17 @@ class Processes {
   /** How often it was asked. */
   asked = 0
   readonly limiters: readonly Limiter[]
+  readonly refusals: readonly Refusals[]
 
   constructor(options: LimiterOptions) {
     const clock = { now: () => this.now, wallNow: () => this.now }
     const owner = new Counts(clock)
+    this.refusals = Array.from({ length: PROCESSES }, () => new Refusals(clock))
     this.limiters = Array.from({ length: PROCESSES }, (_, index) => {
       const seen = new LastSeen(clock, nodeParts(clock).memory.shares.limiters)
       return new Limiter('logins', options, {
         totals: { allowed: 0, refused: 0 },
-        refusals: new Refusals(clock),
+        refusals: this.refusals[index],
         checkOpen: () => undefined,
         count: (take, done) => {
           this.asked++
@@ -112,15 +114,17 @@ describe('a limiter', () => {
     ])
   })
 
-  it('asks about a refused key once a second, and refuses it if no answer comes', async () => {
+  it('asks about a refused key only while it may have missed a reset, once a second', async () => {
     const processes = new Processes({ limit: 1, windowMs: 60_000 })
     await processes.take(0, 'ann')
     const allowed = new Set()
-    for (; processes.now < 10_000; processes.now += 10) {
-      processes.answers = processes.now < 5_000
+    for (; processes.now < 50_000; processes.now += 100) {
+      if (processes.now === 10_000) processes.refusals[1].doubt(processes.now)
+      processes.answers = processes.now < 15_000 || processes.now >= 25_000
       allowed.add((await processes.take(1, 'ann')).allowed)
     }
-    expect([allowed, processes.asked]).toEqual([new Set([false]), 11])
+    // Two takes, and the checks from second 10 until the answer in second 25.
+    expect([allowed, processes.asked]).toEqual([new Set([false]), 2 + 16])
   })
 
   it('counts keys apart, and long ones too', async () => {
@@ -155,8 +159,8 @@ describe('refusals', () => {
     const clock = { now: () => 0 }
     const refusals = new Refusals(clock, 2)
     const take = { cost: 1, limit: 1, windowMs: 1_000, operation: 'add' }
-    const refused = { allowed: false, remaining: 0, retryAfterMs: 1_000, resetAfterMs: 1_000 }
-    for (const key of ['ann', 'bob', 'cat']) refusals.record({ ...take, key }, refused)
+    const refused = { allowed: false, count: 1, resetAfterMs: 1_000 }
+    for (const key of ['ann', 'bob', 'cat']) refusals.add({ ...take, key }, refused)
     const known = (now: number): string[] => {
       clock.now = () => now
       return ['ann', 'bob', 'cat'].filter((key) => refusals.find({ ...take, key }) !== undefined)
@@ -225,7 +229,7 @@ describe('takes that travel together', () => {
           count: cost,
           resetAfterMs: index,
           setAt: index % 4 === 0 ? undefined : index - 1,
-          isDropped: index % 5 === 0,
+          isDropped: index % 4 === 0 ? undefined : index % 5 === 0,
         }))
         expect(decode(wire.results, encode(wire.results, results))).toEqual(results)
       }),

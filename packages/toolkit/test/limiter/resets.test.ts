@@ -147,3 +147,89 @@ it('lets a client in as soon as `peek` says so, at a process that has missed the
   expect(await each(async (key) => (await all[2].limits.peek(key)).allowed)).toEqual([true])
   expect(await each(take)).toEqual([true])
 })
+
+it('goes on refusing a key whose count the owner has evicted, also after a link was cut', async () => {
+  const open = (cluster) => cluster.limiter('logins', { limit: 1, windowMs: HOUR_MS })
+  const { world, all, each } = await start(open)
+  const take = async (key) => (await all[2].limits.take(key)).allowed
+  await each((key) => all[1].limits.reset(key))
+  expect([await each(take), await each(take)]).toEqual([[true], [false]])
+  await world.join()
+  await world.advance(3_000)
+  for (const { node } of world.processes) node.use(Limiters).counts.entries.clear()
+  expect(await each(take)).toEqual([false])
+  await each((key) => all[2].limits.peek(key))
+  expect(await each(take)).toEqual([false])
+})
+
+it.each([
+  ['block', 'before', [], LIMIT + 1],
+  ['block', 'before', ['five requests'], LIMIT + 1],
+  ['five requests', 'after', [], LIMIT],
+])(
+  'keeps %s %s a crash when a process returns that had heard of an earlier reset, and then %j',
+  async (call, when, inStall, count) => {
+    const { world, all } = await start(flexible, [0, 0, 0, 0])
+    const [owner, b, c, away] = all
+    const { peers } = owner.node.use(Limiters)
+    const owned = Array.from({ length: 40 }, (_, index) => `client ${index}`).filter(
+      (key) => peers.otherOwner(`hearsay:rate-limit:flexible\nrlflx:${key}`) === undefined,
+    )
+    const each = (run) => world.during(Promise.all(owned.map(run)))
+    owner.block(900)
+    await each((key) => b.limits.delete(key))
+    for (const name of inStall) await each((key) => calls[name](b.limits, key))
+    const heal = world.partition([away])
+    await world.advance(3_000)
+    if (when === 'before') await each((key) => calls[call](c.limits, key))
+    await world.advance(200)
+    owner.crash()
+    await world.advance(30_000)
+    if (when === 'after') await each((key) => calls[call](c.limits, key))
+    await world.advance(30_000)
+    heal()
+    await world.advance(60_000)
+    expect(new Set(await each(countAt(c)))).toEqual(new Set([count]))
+  },
+)
+
+it('keeps the requests that were counted while the owner, which had reset the key, was cut off', async () => {
+  const { world, all, each } = await start(flexible, [0, 0, 0, 0])
+  const [away, b, c] = all
+  await each((key) => b.limits.delete(key))
+  const heal = world.partition([away])
+  await world.advance(30_000)
+  await each((key) => calls['five requests'](c.limits, key))
+  await world.advance(1_000)
+  heal()
+  await world.advance(60_000)
+  expect(await each(countAt(c))).toEqual([LIMIT])
+})
+
+it('keeps a block from a machine that was suspended during an earlier reset', async () => {
+  const { world, all, each } = await start(flexible)
+  const [owner, b, c] = all
+  await each(countAt(b))
+  c.suspend(120_000)
+  await world.advance(110_000)
+  await each((key) => b.limits.delete(key))
+  await world.advance(50_000)
+  owner.block(900)
+  await each((key) => calls.block(c.limits, key))
+  await world.advance(10_000)
+  expect(await each(countAt(b))).toEqual([LIMIT + 1])
+})
+
+it('sends no notice until a limiter is used', async () => {
+  const senders = new Set()
+  const { all } = await start(
+    () => undefined,
+    [0, 0],
+    ({ name, node }) => {
+      node.use(Limiters).peers.send = () => senders.add(name)
+    },
+  )
+  expect(senders.size).toBe(0)
+  all[0].cluster.limiter('logins', { limit: 1, windowMs: HOUR_MS })
+  expect([...senders]).toEqual([all[0].name])
+})

@@ -50,8 +50,8 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   /** What else expires, beside the table. */
   protected abstract readonly caches: readonly Cache[]
   protected readonly seen: LastSeen
+  protected readonly notices: Notices
   private readonly lateTakes: LateTakes
-  private readonly notices: Notices
   private readonly recovery: CountRecovery
   private readonly kind: Kind<Take, Result, Copy>
   private readonly own: TakeBatcher<Take, Result>
@@ -309,7 +309,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
     return results
   }
 
-  private upkeep(): void {
+  protected upkeep(): void {
     const { entries } = this.kind.table
     const now = this.node.clock.now()
     for (const each of [entries, this.seen, ...this.caches]) each.sweep(now, SWEPT_PER_UPKEEP)

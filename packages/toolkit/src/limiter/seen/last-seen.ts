@@ -12,7 +12,7 @@ import {
 } from '../counts.ts'
 import { LogicalClock } from '../logical-clock.ts'
 import type { Codec } from '../owned/wire.ts'
-import { type Standing, type Tally, tallyCodec, UNUSED } from './tally.ts'
+import { type Standing, type Tally, tallyCodec } from './tally.ts'
 
 const MAX_KEYS = 100_000
 /** An entry without a count is only kept for the takes that timed out together with its own. */
@@ -37,6 +37,7 @@ interface Seen {
   refusesUntil: number | undefined
   /** See `Tally`. */
   stamp: number
+  setAt: number | undefined
   endsAt: number
   /** The owner's window may have begun before this process saw the key, and so end earlier. */
   isEndGuessed: boolean
@@ -48,6 +49,8 @@ interface Seen {
 interface PendingReset {
   readonly take: Take
   readonly setAt: number
+  /** The instance that another process sent it to. Undefined if it was made here. */
+  readonly owner: string | undefined
   readonly endsAt: number
 }
 
@@ -108,7 +111,7 @@ export class LastSeen {
     const now = this.clock.now()
     // The notice of a pending reset precedes the takes that were counted alone after it.
     const isKnown = setAt !== undefined && setAt === this.pending.get(now, key)?.setAt
-    if ((setAt && setAt < this.lastReset(now, key)) || !this.accepts(now, key, setAt)) return
+    if ((setAt && setAt < this.lastReset(now, key)) || !this.accepts(now, key, setAt, owner)) return
     if (!isUsedUp && (isKnown || this.find(now, key) === undefined)) return
     this.store(now, key, tally, stamp, owner)
     this.onWrite?.(key)
@@ -116,8 +119,8 @@ export class LastSeen {
 
   /** @param at when the key's present owner gave this answer, or earlier */
   answered(at: number, key: string, standing: Standing, owner: string | undefined): void {
-    if (!this.accepts(at, key, standing.setAt)) return
-    this.store(at, key, standing, standing.setAt ?? this.logicalClock.next(at), owner)
+    if (!this.accepts(at, key, standing.setAt, owner)) return
+    this.store(at, key, standing, standing.setAt || this.logicalClock.next(at), owner)
   }
 
   /** Keeps what this process has counted as the key's former owner. */
@@ -210,7 +213,7 @@ export class LastSeen {
     this.logicalClock.hear(now, take.at ?? 0)
     if (this.isOutdated(now, take)) return
     const isNew = this.find(now, take.key) === undefined
-    const seen = this.windowFor(now, take)
+    const seen = this.windowFor(now, take, owner)
     if (isNew) seen.knownTo = owner
     if (seen.late + take.cost <= take.limit) seen.late = countAfter(seen.late, take)
     this.classifyFor(now, take, seen)
@@ -226,18 +229,19 @@ export class LastSeen {
   /** What this owner may lack: a pending reset, and then the count. */
   talliesFor(key: string, owner?: string): Tally[] {
     const now = this.clock.now()
-    const [reset, seen] = [this.pending.get(now, key), this.find(now, key)]
+    const [reset, seen] = [this.pendingFor(now, key, owner), this.find(now, key)]
     const all: Tally[] = []
     if (reset !== undefined) {
       const { take, setAt, endsAt } = reset
       const resetAfterMs = take.operation === 'set' ? take.windowMs - (now + RESET_MS - endsAt) : 0
       const isUsedUp = take.cost >= limitOf(take)
-      all.push({ ...UNUSED, key, count: take.cost, resetAfterMs, isUsedUp, stamp: setAt, setAt })
+      const standing = { count: take.cost, resetAfterMs, isBlocked: false, isUsedUp, setAt }
+      all.push({ ...standing, key, stamp: setAt, isReset: true })
     }
     if (seen === undefined || (owner !== undefined && seen.knownTo === owner)) return all
-    const { isBlocked, isUsedUp, endsAt, stamp } = seen
+    const { isBlocked, isUsedUp, endsAt, stamp, setAt } = seen
     const count = Math.max(seen.count, seen.late)
-    return [...all, { key, count, resetAfterMs: endsAt - now, stamp, isBlocked, isUsedUp }]
+    return [...all, { key, count, resetAfterMs: endsAt - now, stamp, setAt, isBlocked, isUsedUp }]
   }
 
   /** Whether the take would consume from a key that is known to be used up. */
@@ -280,10 +284,22 @@ export class LastSeen {
       each.sweep(now, count)
   }
 
+  /**
+   * A later owner may have lost the reset's number, and would apply it again. So it gets another
+   * process's reset only together with a count that follows it. That process hands it over itself.
+   */
+  private pendingFor(now: number, key: string, owner?: string): PendingReset | undefined {
+    const reset = this.pending.get(now, key)
+    if (reset?.owner === undefined || reset.owner === owner) return reset
+    const seen = this.find(now, key)
+    return seen === undefined || isEmpty(seen) ? undefined : reset
+  }
+
   /** Whether an owner's word holds, which it does not if the owner has yet to read a pending reset. */
-  private accepts(now: number, key: string, setAt: number | undefined): boolean {
+  private accepts(now: number, key: string, setAt?: number, owner?: string): boolean {
     if (this.hasPendingResets) {
-      if (setAt !== undefined && setAt < (this.pending.get(now, key)?.setAt ?? 0)) return false
+      const reset = this.pendingFor(now, key, owner)
+      if (setAt !== undefined && setAt < (reset?.setAt ?? 0)) return false
       this.pending.delete(key)
     }
     if (setAt && setAt !== this.find(now, key)?.stamp) {
@@ -318,6 +334,7 @@ export class LastSeen {
     seen.count = count
     seen.isBlocked = isBlocked
     seen.stamp = stamp
+    seen.setAt = standing.setAt
     seen.endsAt = at + resetAfterMs
     seen.isEndGuessed = false
     seen.knownTo = owner
@@ -339,7 +356,7 @@ export class LastSeen {
   }
 
   /** Starts a new window if the take calls for one. */
-  private windowFor(now: number, take: Take): Seen {
+  private windowFor(now: number, take: Take, owner?: string): Seen {
     const seen = this.find(now, take.key) ?? this.create(now, take.key, take.windowMs, false)
     const setsEnd = overwrites(take) || take.operation === 'extend'
     if (setsEnd) seen.isEndGuessed = false
@@ -352,9 +369,10 @@ export class LastSeen {
     const endsAt = now + take.windowMs
     if (overwrites(take)) this.pending.delete(key)
     if (overwrites(take) && at)
-      this.pending.set(now, key, { take, setAt: at, endsAt: now + RESET_MS })
+      this.pending.set(now, key, { take, setAt: at, owner, endsAt: now + RESET_MS })
     const fresh = { count: 0, late: 0, shareUsed: 0, isBlocked: false, refusesUntil: undefined }
-    return Object.assign(seen, fresh, { stamp: at ?? this.logicalClock.next(now), endsAt })
+    const stamp = at ?? this.logicalClock.next(now)
+    return Object.assign(seen, fresh, { stamp, setAt: undefined, endsAt })
   }
 
   private create(now: number, key: string, windowMs: number, isUsedUp: boolean): Seen {
@@ -366,6 +384,7 @@ export class LastSeen {
       isUsedUp,
       refusesUntil: undefined,
       stamp: 0,
+      setAt: undefined,
       endsAt: now + windowMs,
       isEndGuessed: false,
       knownTo: undefined,

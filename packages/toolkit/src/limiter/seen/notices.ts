@@ -48,7 +48,7 @@ export class Notices {
           seen.noticed(tally, peers.instanceOf(from))
           const isReset = tally.setAt !== undefined || tally.count <= 0
           if (isReset && table.size > 0 && peers.otherOwner(tally.key) !== undefined)
-            table.discard?.(tally.key, tally.stamp)
+            table.discard?.(tally.key, tally.setAt ?? tally.stamp)
         }
       },
     )
@@ -81,6 +81,8 @@ export class Notices {
   /** Tells processes that have joined since the last call our logical time, and the used-up keys. */
   async informNewcomers(): Promise<void> {
     const { node, peers, table } = this
+    // An application without limiters sends nothing.
+    if (!this.seen.logicalClock.isUsed && table.size === 0) return
     const { remembering } = peers
     const newcomers = remembering.filter((member) => !this.informed.has(peers.instanceOf(member)))
     if (newcomers.length === 0) return
@@ -131,7 +133,8 @@ export class Notices {
 
   private tallyOf(key: string, standing: Standing): Tally {
     const setAt = this.table.setAtOf?.(key)
-    return { ...standing, key, stamp: setAt ?? 0, setAt }
+    const stamp = setAt || this.seen.logicalClock.next(this.node.clock.now())
+    return { ...standing, key, stamp, setAt }
   }
 
   private tell(members: readonly string[], changes: readonly Change[]): void {

@@ -119,7 +119,7 @@ export class CountRecovery {
   }
 
   private restore(tally: Tally): void {
-    if (tally.count <= 0 && !tally.isBlocked && tally.setAt === undefined) return
+    if (tally.count <= 0 && !tally.isBlocked && !tally.isReset) return
     this.store(tally)
     // Without owners every process counts every key, so each would answer a notice with its own.
     if (tally.isUsedUp && this.peers.owners.length > 0) this.notices.add(tally.key)
