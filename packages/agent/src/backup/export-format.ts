@@ -52,16 +52,18 @@ export async function* encodeExport(entries: AsyncIterable<ExportEntry>): AsyncG
 }
 
 export function headerLine(): string {
-  return encodeLine({ format: FORMAT, version: VERSION })
+  return `${asciiJson({ format: FORMAT, version: VERSION })}\n`
 }
 
 export function entryLine(entry: ExportEntry): string {
   const { key, value, expiresAt } = entry
-  return encodeLine({ key, base64: value.toString('base64'), expiresAt, crc32: checksum(entry) })
+  // Only the key can need escapes, and looking for them in the value would double the work.
+  const expiry = expiresAt === undefined ? '' : `,"expiresAt":${asciiJson(expiresAt)}`
+  return `{"key":${asciiJson(key)},"base64":"${value.toString('base64')}"${expiry},"crc32":${checksum(entry)}}\n`
 }
 
 export function lastLine(keys: number): string {
-  return encodeLine({ keys })
+  return `${asciiJson({ keys })}\n`
 }
 
 /** Yields only entries that are intact. @throws CommandFailure at the first fault */
@@ -108,9 +110,9 @@ function checksum({ key, value, expiresAt = '' }: ExportEntry): number {
   return crc32(`${key}\n${expiresAt}`, crc32(value))
 }
 
-function encodeLine(value: object): string {
+function asciiJson(value: object | string): string {
   const escaped = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
-  return `${JSON.stringify(value).replace(/[^ -~]/g, escaped)}\n`
+  return JSON.stringify(value).replace(/[^ -~]/g, escaped)
 }
 
 function parseLine<Line>(schema: z.ZodType<Line>, text: string): Line | undefined {

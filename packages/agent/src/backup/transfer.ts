@@ -30,13 +30,16 @@ export async function* readEntries(
   prefix: string | undefined,
 ): AsyncGenerator<ExportEntry> {
   for await (const page of exportPages(client, prefix)) {
-    const group = new Group<Listed>(MAX_CALLS, kvLimits.valueBytes)
-    for (const [index, head] of page.entries()) {
-      const isFull = group.add(head, head.bytes)
-      if (!isFull && index < page.length - 1) continue
-      const entries = await Promise.all(group.take().map((each) => readEntry(client, each)))
-      yield* entries.filter((entry) => entry !== undefined)
+    const missing = new Group<Listed>(MAX_CALLS, kvLimits.valueBytes)
+    for (const head of page) {
+      const { base64, expiresAt, key } = head
+      // Earlier keys go first, so that the file is sorted.
+      if (base64 === undefined ? missing.add(head, head.bytes) : !missing.isEmpty) {
+        yield* await readEach(client, missing.take())
+      }
+      if (base64 !== undefined) yield { key, value: Buffer.from(base64, 'base64'), expiresAt }
     }
+    yield* await readEach(client, missing.take())
   }
 }
 
@@ -101,6 +104,10 @@ class Group<Item extends { readonly key: string }> {
     this.maxBytes = maxBytes
   }
 
+  get isEmpty(): boolean {
+    return this.items.length === 0
+  }
+
   /** Returns whether the group is full now. */
   add(item: Item, bytes: number): boolean {
     this.bytes += bytes
@@ -154,10 +161,13 @@ async function writeBatch(client: ApiClient, batch: ExportEntry[], done: Done): 
   )
 }
 
+async function readEach(client: ApiClient, heads: Listed[]): Promise<ExportEntry[]> {
+  const entries = await Promise.all(heads.map((head) => readEntry(client, head)))
+  return entries.filter((entry) => entry !== undefined)
+}
+
 async function readEntry(client: ApiClient, head: Listed): Promise<ExportEntry | undefined> {
-  const { base64, key } = head
-  if (base64 !== undefined)
-    return { key, value: Buffer.from(base64, 'base64'), expiresAt: head.expiresAt }
+  const { key } = head
   try {
     // The first release also finds no route for a path with a line break.
     if (!fitsPath(key) || /[\n\r\u2028\u2029]/.test(key)) {

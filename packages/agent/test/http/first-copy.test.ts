@@ -88,6 +88,7 @@ describe('A starting agent', () => {
   const calls = [
     ['GET', '/v1/kv/a', {}, 404, 200],
     ['GET', '/v1/kv', {}, 200, 200],
+    ['GET', '/v1/export', {}, 200, 200],
     ['GET', '/v1/kv?watch&since=0', {}, 200, 200],
     ['GET', '/get?key=a', {}, 200, 200],
     ['GET', '/del?key=a', {}, 200, 200],
@@ -117,7 +118,7 @@ describe('A starting agent', () => {
     await answer.body?.cancel()
   })
 
-  test.each(calls.slice(4))(
+  test.each(calls.slice(5))(
     'refuses %s %s after the wait, while it still copies',
     async (method, path, init, _, status) => {
       const { call, firstCopy, store } = starting()
