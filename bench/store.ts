@@ -1,10 +1,11 @@
 // The key/value store over HTTP, beside the Go example, etcd and a bare handler of node:http.
 //   npm run bench -- store
-//   npm run bench -- store --turns 3 --keys 1000
+//   npm run bench -- store --turns 3 --keys 1000 --backup 100000
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { install, missing } from '../scripts/debian.mjs'
+import { backupTable } from './store/backup.ts'
 import { CONNECTIONS, calls, hasValue, keyOf, send, sendAll, VALUE } from './store/calls.ts'
 import { answersPer, type Load, runTurn, type Turn } from './store/load.ts'
 import { type Store, startBare, startEtcd, startGoExample, startHearsay } from './store/servers.ts'
@@ -21,6 +22,7 @@ const flags = readFlags(TITLE, {
   warmup: [10, 'seconds for which each row warms up'],
   turns: [8, 'turns of one second for each row'],
   keys: [5_000, 'keys at first; then ten times as many'],
+  backup: [1_000_000, 'keys to back up, restore and restart with; first a tenth as many'],
 })
 
 type Measured = (load: Load) => Turn[]
@@ -50,9 +52,9 @@ const ms = (value: number): string => (Number.isFinite(value) ? value.toFixed(2)
 const latency = (turns: readonly Turn[], name: 'medianMs' | 'p99Ms'): string =>
   ms(median(turns.map((turn) => turn[name])))
 
-const installed = await install('wrk', 'etcd')
+const installed = await install('wrk', 'etcd', 'etcdctl')
 if (installed !== undefined) console.log(installed)
-const lacking = missing('wrk') || missing('etcd')
+const lacking = missing('wrk') || missing('etcd') || missing('etcdctl')
 if (lacking !== false) throw new Error(lacking)
 // The temporary folder may be in memory, where a sync costs nothing.
 const cache = fileURLToPath(new URL('../.cache/bench', import.meta.url))
@@ -67,6 +69,7 @@ const report = new Report(TITLE, flags, {
   rates: `means of ${flags.turns} turns of 1 s, after ${flags.warmup} s to warm up each row; the CPU time is that of all members`,
   latency: `medians over those turns, and over ${LONE_TURNS} turns with one connection`,
   spread: `${LONE_WRITES} writes, one at a time; after each answer, the other members are read until they have the value`,
+  backup: `one run on one member with a data directory. The CPU time is that of the server and the command together. A restore ends with a running server, and a restart follows a kill. The peak is the resident memory, including mapped files. The newcomer has no data directory`,
 })
 
 const [memory, disk] = [await startHearsay(), await startHearsay(folder)]
@@ -156,4 +159,5 @@ report.plainTable(
 )
 
 for (const server of [memory, disk, etcd, bare]) await server.stop()
+report.plainTable(...(await backupTable(folder, [Math.ceil(flags.backup / 10), flags.backup])))
 report.finish()

@@ -14,6 +14,7 @@ const PACKAGES = {
   docker: 'docker.io',
   dockerd: 'docker.io',
   etcd: 'etcd-server',
+  etcdctl: 'etcd-client',
   'host-local': 'containernetworking-plugins',
   ip: 'iproute2',
   iptables: 'iptables',

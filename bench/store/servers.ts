@@ -25,7 +25,7 @@ export interface Store extends Server {
 
 const MEMBERS = 3
 const START_MS = 60_000
-const at = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url))
+export const at = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url))
 
 /** @param folder for data directories; without it, the agents keep their keys in memory */
 export async function startHearsay(folder?: string): Promise<Store> {
@@ -97,7 +97,7 @@ async function leaderFirst(ports: readonly number[]): Promise<number[]> {
   throw new Error('etcd has elected no leader.')
 }
 
-function start(program: string, flags: readonly string[]): ChildProcess {
+export function start(program: string, flags: readonly string[]): ChildProcess {
   const child = spawn(program, flags, { stdio: ['ignore', 'pipe', 'ignore'] })
   process.once('exit', () => child.kill('SIGKILL'))
   return child

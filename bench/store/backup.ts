@@ -1,0 +1,196 @@
+// Backup, restore and restart of one member with many keys, beside etcd's.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { cpuSeconds, freePort } from '../support/peers.mjs'
+import { progress, whole } from '../support/report.mjs'
+import { type Call, calls, hasValue, keyOf, send, VALUE } from './calls.ts'
+import { at, start } from './servers.ts'
+
+interface Member {
+  readonly child: ChildProcess
+  readonly port: number
+}
+
+interface Contender {
+  readonly read: Call
+  /** Succeeds once the member has loaded its keys. */
+  readonly ready: Call
+  fill(keys: readonly string[]): Call
+  start(directory: string, port: number): ChildProcess
+  backUp(member: Member, file: string): Promise<void>
+  /** Returns the CPU seconds of the server that count towards the restore. */
+  restore(file: string, directory: string): Promise<number>
+}
+
+const BATCH_KEYS = 1_000
+const START_MS = 600_000
+const url = (port: number): string => `http://127.0.0.1:${port}`
+const cli = at('packages/agent/bin/hearsay.js')
+const base64 = btoa(VALUE)
+
+const hearsay: Contender = {
+  read: calls.kvGet,
+  ready: { method: 'GET', path: '/readyz' },
+  fill: (keys) => post('/v1/import', { entries: keys.map((key) => ({ key, base64 })) }),
+  start: (directory, port) => startAgent(port, '--data-dir', directory),
+  backUp: ({ port }, file) => run(process.execPath, cli, 'kv', 'export', file, '--http', url(port)),
+  restore: async (file, directory) => {
+    const member = await started(hearsay, directory)
+    await run(process.execPath, cli, 'kv', 'import', file, '--http', url(member.port))
+    return await stop(member)
+  },
+}
+
+const peer = url(await freePort())
+const cluster = ['--initial-advertise-peer-urls', peer, '--initial-cluster', `default=${peer}`]
+const etcd: Contender = {
+  read: calls.etcdGet,
+  ready: post('/v3/kv/range', { key: keyOf('k', 0) }),
+  fill: (keys) =>
+    post('/v3/kv/txn', { success: keys.map((key) => ({ requestPut: { key, value: base64 } })) }),
+  start: (directory, port) =>
+    start('etcd', [
+      ...['--data-dir', directory, '--max-txn-ops', `${BATCH_KEYS}`, '--listen-peer-urls', peer],
+      ...['--listen-client-urls', url(port), '--advertise-client-urls', url(port), ...cluster],
+    ]),
+  backUp: ({ port }, file) => run('etcdctl', '--endpoints', url(port), 'snapshot', 'save', file),
+  restore: async (file, directory) => {
+    await run('etcdctl', 'snapshot', 'restore', file, '--data-dir', directory, ...cluster)
+    // Like an import, it ends with a server that has the keys.
+    return await stop(await started(etcd, directory))
+  },
+}
+
+/** Returns the head and the rows of a table. */
+export async function backupTable(
+  folder: string,
+  sizes: readonly number[],
+): Promise<[string[], string[][]]> {
+  const head = ['One member']
+  const rows = [
+    ['Back up, CPU s'],
+    ['Restore, CPU s'],
+    ['Restart, CPU s'],
+    ['Restart, peak MiB'],
+    ["A newcomer's first copy, CPU s"],
+    ["A newcomer's first copy, peak MiB"],
+  ]
+  for (const keys of sizes) {
+    for (const [name, contender] of Object.entries({ hearsay, etcd })) {
+      const title = `${whole(keys)} keys, ${name}`
+      progress(`backup and restart of ${title}`)
+      const own = mkdtempSync(join(folder, 'backup-'))
+      const cells = await measure(contender, own, keys)
+      rmSync(own, { recursive: true })
+      head.push(title)
+      for (const [place, row] of rows.entries()) row.push(cells.at(place) ?? '')
+    }
+  }
+  return [head, rows]
+}
+
+async function measure(contender: Contender, folder: string, keys: number): Promise<string[]> {
+  const [original, file, restored] = ['original', 'backup', 'restored'].map((name) =>
+    join(folder, name),
+  )
+  const source = await started(contender, original)
+  for (let from = 0; from < keys; from += BATCH_KEYS) {
+    const length = Math.min(BATCH_KEYS, keys - from)
+    await send(
+      source.port,
+      contender.fill(Array.from({ length }, (_, place) => keyOf('k', from + place))),
+    )
+  }
+  const before = cpuOf(source) + commandsCpu
+  await contender.backUp(source, file)
+  const backup = (await stop(source)) + commandsCpu - before
+  const beforeRestore = commandsCpu
+  const restore = (await contender.restore(file, restored)) + commandsCpu - beforeRestore
+  const again = await started(contender, restored)
+  const cells = [backup.toFixed(1), restore.toFixed(1), ...(await costsOf(again, contender, keys))]
+  if (contender === hearsay) {
+    const { gossip } = JSON.parse(
+      await send(again.port, { method: 'GET', path: '/v1/config' }),
+    ) as { gossip: string }
+    const newcomer = await started(
+      { ...hearsay, start: (_, port) => startAgent(port, '--join', gossip) },
+      '',
+    )
+    cells.push(...(await costsOf(newcomer, hearsay, keys)))
+    await stop(newcomer)
+  }
+  await stop(again)
+  return cells
+}
+
+/** CPU seconds and peak memory of a member so far. It must have the last key. */
+async function costsOf(member: Member, { read }: Contender, keys: number): Promise<string[]> {
+  if (!hasValue(await send(member.port, read, keyOf('k', keys - 1))))
+    throw new Error('A member lacks the last key.')
+  const status = readFileSync(`/proc/${member.child.pid}/status`, 'latin1')
+  return [cpuOf(member).toFixed(1), whole(Number(/VmHWM:\s*(\d+)/.exec(status)?.[1]) / 1_024)]
+}
+
+function startAgent(port: number, ...flags: string[]): ChildProcess {
+  const child = start(process.execPath, [
+    cli,
+    'agent',
+    '--bind',
+    '127.0.0.1:0',
+    '--http',
+    `127.0.0.1:${port}`,
+    '--name',
+    `agent-${port}`,
+    ...flags,
+  ])
+  child.stdout?.resume()
+  return child
+}
+
+async function started(contender: Contender, directory: string): Promise<Member> {
+  const port = await freePort()
+  const child = contender.start(directory, port)
+  const until = performance.now() + START_MS
+  while ((await send(port, contender.ready).catch(() => undefined)) === undefined) {
+    if (child.exitCode !== null || performance.now() > until)
+      throw new Error(`${child.spawnfile} did not start.`)
+    await sleep(200)
+  }
+  return { child, port }
+}
+
+/** Kills a member, and returns the CPU seconds that it has used. */
+async function stop(member: Member): Promise<number> {
+  const cpu = cpuOf(member)
+  member.child.kill('SIGKILL')
+  await once(member.child, 'exit')
+  return cpu
+}
+
+function cpuOf({ child }: Member): number {
+  return cpuSeconds(child.pid ?? 0)
+}
+
+/** The CPU seconds of all commands that have run. */
+let commandsCpu = 0
+
+async function run(program: string, ...words: string[]): Promise<void> {
+  const before = endedChildrenCpu()
+  const [code] = (await once(spawn(program, words, { stdio: 'ignore' }), 'exit')) as unknown[]
+  if (code !== 0) throw new Error(`${program} ${words.join(' ')} failed.`)
+  commandsCpu += endedChildrenCpu() - before
+}
+
+/** The kernel adds a child's time to its parent's when the child ends, in hundredths of a second. */
+function endedChildrenCpu(): number {
+  const stat = readFileSync('/proc/self/stat', 'latin1')
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  return (Number(fields[13]) + Number(fields[14])) / 100
+}
+
+function post(path: string, json: object): Call {
+  return { method: 'POST', path, body: JSON.stringify(json) }
+}
