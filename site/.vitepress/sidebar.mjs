@@ -102,7 +102,11 @@ const menu = [
       ['docs/reference/requests.md', 'Requests in detail', '请求的细节'],
       ['docs/reference/presence.md', 'Presence in detail', '在线状态的细节'],
       ['docs/reference/inside.md', 'Inspecting a cluster in detail', '查看内部状态的细节'],
-      ['docs/reference/from-redis.md', 'Keys and locks, compared with Redis', '键和锁：与 Redis 的对比'],
+      [
+        'docs/reference/from-redis.md',
+        'Keys and locks, compared with Redis',
+        '键和锁：与 Redis 的对比',
+      ],
       ['docs/reference/go-programs.md', 'Go programs in detail', 'Go 程序的细节'],
       ['docs/reference/toolchains.md', 'Signals, threads and copies', '信号、线程与多份副本'],
       ['docs/reference/tracing.md', 'Tracing in detail', '链路追踪的细节'],
