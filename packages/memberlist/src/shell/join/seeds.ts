@@ -56,9 +56,7 @@ export class Seeds {
   constructor(node: MemberlistNode, vacated: () => void) {
     this.node = node
     this.vacated = vacated
-    const { emitter } = node.events
-    emitter.on('leave', this.went).on('fail', this.went)
-    emitter.on('join', this.came).on('update', this.came)
+    node.events.emitter.on('leave', this.went).on('fail', this.went)
   }
 
   /** See `Memberlist.restore`. An address without a name cannot be checked, and is a join address. */
@@ -100,6 +98,10 @@ export class Seeds {
     for (const { address, resolved } of found) {
       this.list(address, listedUntil)
       if (resolved === undefined) continue
+      // Not before the first seed, since a listener makes every member's snapshot take memory.
+      if (this.byEndpoint.size === 0) {
+        this.node.events.emitter.on('join', this.came).on('update', this.came)
+      }
       const key = this.keyOf(resolved)
       const seed = this.byEndpoint.get(key) ?? this.seedAt(resolved, address, moved)
       seed.listedUntil = Math.max(seed.listedUntil, listedUntil)
@@ -189,8 +191,6 @@ export class Seeds {
   }
 
   private readonly came = ({ member, previous }: Change): void => {
-    // Reading a member's host creates its text, which takes memory.
-    if (this.byEndpoint.size === 0) return
     if (previous !== undefined && this.keyOf(previous) !== this.keyOf(member)) {
       this.setFormer(previous, previous.name)
     }
