@@ -8,7 +8,7 @@ afterEach(() => {
 })
 
 it.each([
-  ['forget the counts that they saw', 'answered', /let "used up at.*in again/],
+  ['forget the counts that they saw', 'store', /let "used up at.*in again/],
   ['ignore what others count alone', 'addLate', /adapter let "burst at.*in \d+ times/],
 ])("the limiter's checker fails when processes %s", async (_name, method, violation) => {
   const plan = {
