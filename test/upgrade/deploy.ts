@@ -17,7 +17,8 @@ import {
 import { buildRelease, RELEASES } from './release.ts'
 import type { Replica } from './replica.ts'
 
-type Version = keyof typeof RELEASES | 'head'
+/** A key of `RELEASES`, or 'head'. */
+type Version = string
 type Create = (slot: string, label: string, ...rest: [Event[], string, string[]]) => Replica
 
 interface Rollout {
