@@ -68,7 +68,7 @@ export class VirtualLevel {
     }
   }
 
-  iterator({ gte, lt }: { gte?: Buffer; lt?: Buffer }): object {
+  iterator({ gte, lt }: { gte?: Buffer; lt?: Buffer } = {}): object {
     const { files, location, process } = this
     const [from, to] = [gte?.toString('latin1') ?? '', lt?.toString('latin1') ?? '\u0100']
     const pairs = merged(files).flatMap(([key, value]): Pair[] =>
@@ -84,6 +84,11 @@ export class VirtualLevel {
       nextv: () => process.operate(`scan ${location}`, next),
       close: () => Promise.resolve(),
     }
+  }
+
+  /** These tables have no bytes that `scanTables` could read, so the storage asks the iterator. */
+  getProperty(): never {
+    throw new Error('The model has no table files.')
   }
 
   close(): Promise<void> {

@@ -18,14 +18,20 @@ interface Part {
  * loaded, so they need no memory beyond what the replica is about to take.
  */
 export class CheckedEntries {
-  /** How many records the ledger announces. */
-  expected = 0
+  private expected = 0
   private count = 0
   private readonly parts: Part[] = []
   private readonly onProgress: OnProgress | undefined
 
   constructor(onProgress?: OnProgress) {
     this.onProgress = onProgress
+  }
+
+  /** Forgets an earlier reading. @param expected how many records the ledger announces */
+  begin(expected: number): void {
+    for (const { memory } of this.parts.splice(0)) memory.resize(0)
+    this.count = 0
+    this.expected = expected
   }
 
   add(pairs: readonly StoredPair[]): void {

@@ -1,8 +1,10 @@
 import { Buffer } from 'node:buffer'
+import { join } from 'node:path'
 import type { ClassicLevel } from 'classic-level'
 import { KvError } from '../errors.ts'
 import { reasonOf } from './disk.ts'
-import { findTableDamage } from './tables.ts'
+import { linkAll, removeAll, snapshotPath } from './snapshot.ts'
+import { damagedTables } from './tables.ts'
 
 export type Database = ClassicLevel<Buffer, Buffer>
 export type StoredPair = readonly [key: Buffer, value: Buffer]
@@ -14,9 +16,9 @@ export type Operation =
 const CHAINED_VALUE_BYTES = 1_024
 
 /** How much a scan reads at a time: some milliseconds of work. */
-const SCAN_BYTES = 1_048_576
+export const SCAN_BYTES = 1_048_576
 /** With more, a part's buffers outlive two minor garbage collections, and stay until a major one. */
-const SCAN_RECORDS = 1_000
+export const SCAN_RECORDS = 1_000
 
 /**
  * Opens the LevelDB at this path, and creates it if necessary. Its lock belongs to an open file, so
@@ -55,6 +57,30 @@ export async function openDatabase(
     if (damage !== undefined && code !== 'LEVEL_IO_ERROR') throw damage
     if (code === 'LEVEL_CORRUPTION' || missesFile(text) || !createIfMissing) throw error
     throw unusable(path, text, error)
+  }
+}
+
+/** A power failure during a compaction can leave a torn table that is no part of the database. */
+async function findTableDamage(path: string): Promise<Error | undefined> {
+  const names: string[] = []
+  for await (const { name } of damagedTables(path)) names.push(name)
+  if (names.length === 0 || (await opensWithout(path, names))) return undefined
+  return new Error(`a block of ${names[0]} has a wrong checksum`)
+}
+
+/** LevelDB refuses to open if a table is missing. It is asked about links, so nothing changes. */
+async function opensWithout(path: string, tables: readonly string[]): Promise<boolean> {
+  const links = `${snapshotPath(path)}-trial`
+  try {
+    await removeAll(links)
+    await linkAll(path, links)
+    for (const name of tables) await removeAll(join(links, name))
+    await (await openDatabase(links, { createIfMissing: false })).close()
+    return true
+  } catch {
+    return false
+  } finally {
+    await removeAll(links).catch(() => undefined)
   }
 }
 

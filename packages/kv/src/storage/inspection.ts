@@ -6,6 +6,7 @@ import { type Database, type StoredPair, scan, unusable } from './database.ts'
 import { reasonOf } from './disk.ts'
 import { decodeLine, Ledger } from './ledger.ts'
 import type { StoredEntry } from './storage.ts'
+import { scanTables } from './table-scan.ts'
 
 export const ledgerKey = storedKey(spaces.ledger, Buffer.alloc(0))
 
@@ -27,6 +28,17 @@ export async function inspect(
   confirmed: number | undefined,
   entries?: CheckedEntries,
 ): Promise<Inspection> {
+  const quick = await inspectBy(scanTables, database, confirmed, entries)
+  // Only LevelDB's own reading can show that something is wrong.
+  return quick.fault === undefined ? quick : await inspectBy(scan, database, confirmed, entries)
+}
+
+async function inspectBy(
+  read: (database: Database) => AsyncIterable<StoredPair[]>,
+  database: Database,
+  confirmed: number | undefined,
+  entries: CheckedEntries | undefined,
+): Promise<Inspection> {
   const ledger = new Ledger()
   const meta = new Map<string, Uint8Array>()
   let line = decodeLine(Buffer.alloc(0))
@@ -35,17 +47,16 @@ export async function inspect(
   try {
     // The ledger comes first, so that the progress can be told.
     for await (const [[key, value]] of scan(database, spaces.ledger)) {
-      const announced = decodeLine(recordOf(key, value) ?? Buffer.alloc(0))
-      if (entries !== undefined && typeof announced === 'object') entries.expected = announced.count
+      line = decodeLine(recordOf(key, value) ?? Buffer.alloc(0))
     }
-    for await (const pairs of scan(database)) {
+    entries?.begin(typeof line === 'object' ? line.count : 0)
+    for await (const pairs of read(database)) {
       const intact: StoredPair[] = []
       for (const pair of pairs) {
         const { 0: key, 1: value } = pair
         const record = recordOf(key, value)
         if (record === undefined) broken++
-        else if (key[0] === spaces.ledger) line = decodeLine(record)
-        else {
+        else if (key[0] !== spaces.ledger) {
           ledger.setNew(key, checksumOf(value))
           if (key[0] === spaces.entry) intact.push(pair)
           if (key[0] === spaces.meta) meta.set(key.toString('utf8', 1), Uint8Array.from(record))

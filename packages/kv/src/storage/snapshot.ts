@@ -10,10 +10,14 @@ const MARK = '.opening-'
  * changes an existing file, so hard links keep everything and take no space.
  */
 export async function takeSnapshot(original: string): Promise<string> {
-  const path = `${original}${MARK}${process.pid}`
+  const path = snapshotPath(original)
   await removeAll(path)
   await linkAll(original, path)
   return path
+}
+
+export function snapshotPath(original: string): string {
+  return `${original}${MARK}${process.pid}`
 }
 
 /** Also removes what processes left that were killed while opening. Needs the lock. */

@@ -18,13 +18,6 @@ const CRC32C = Int32Array.from({ length: 256 }, (_, byte) => {
 /** `end` is where the checksum begins. */
 export type Block = readonly [start: number, end: number]
 
-export async function findTableDamage(directory: string): Promise<Error | undefined> {
-  for await (const { name } of damagedTables(directory)) {
-    return new Error(`a block of ${name} has a wrong checksum`)
-  }
-  return undefined
-}
-
 /** Skips what LevelDB handles by itself: files that it cannot read, and unfinished ones. */
 export async function* damagedTables(
   directory: string,
@@ -32,14 +25,18 @@ export async function* damagedTables(
   for (const name of await readdir(directory).catch(() => [])) {
     if (!name.endsWith('.ldb')) continue
     const table = await readFile(join(directory, name)).catch(() => Buffer.alloc(0))
-    if (table.length < FOOTER_BYTES || !table.subarray(-MAGIC.length).equals(MAGIC)) continue
+    if (!hasFooter(table)) continue
     const blocks = dataBlocks(table)
     if (!blocks?.every((block) => isIntact(table, block))) yield { name, table, blocks }
   }
 }
 
+export function hasFooter(table: Buffer): boolean {
+  return table.length >= FOOTER_BYTES && table.subarray(-MAGIC.length).equals(MAGIC)
+}
+
 /** Undefined if the footer or the index is damaged. */
-function dataBlocks(table: Buffer): Block[] | undefined {
+export function dataBlocks(table: Buffer): Block[] | undefined {
   let at = table.length - FOOTER_BYTES
   const readVarint = (): number => {
     let value = 0

@@ -200,6 +200,15 @@ describe('a store that was damaged', () => {
     expect([damage, Object.keys(found).length]).toEqual([undefined, keys.length])
   })
 
+  test('by a power failure that tore a hole into a new table is in order', async () => {
+    const directory = copyOfOriginal()
+    const torn = readFileSync(join(directory, files().table)).fill(0, 512, 1_024)
+    writeFileSync(join(directory, 'entries', '000099.ldb'), torn)
+    const { damage, found } = await openTwice(directory)
+    expect([damage, Object.keys(found).length]).toEqual([undefined, 100])
+    expect(readdirSync(directory).sort()).toEqual(['confirmed', 'entries', 'format'])
+  })
+
   test('by the loss of all its files is told, and empty', async () => {
     const directory = copyOfOriginal()
     rmSync(join(directory, 'entries'), { recursive: true })
