@@ -71,8 +71,7 @@ export class Write implements WriteFields, Stamp {
     mix(stamp.ms | 0)
     mix(Math.floor(stamp.ms / 2 ** 32))
     mix(stamp.counter)
-    mix(Number.parseInt(origin.id.slice(0, 8), 16))
-    mix(Number.parseInt(origin.id.slice(8), 16))
+    mixOrigin(origin.id)
     this.digest = (hash[1] & 0xffff) * 2 ** 32 + (hash[0] >>> 0)
   }
 
@@ -183,6 +182,21 @@ function mix(part: number): void {
   const high = Math.imul(hash[1] ^ part, 0x85ebca6b)
   hash[0] = low ^ (low >>> 15)
   hash[1] = high ^ (high >>> 13)
+}
+
+/** Most writes have the origin of the one before, so its digits are parsed once. */
+let parsed = { id: '', high: 0, low: 0 }
+
+function mixOrigin(id: string): void {
+  if (id !== parsed.id) {
+    parsed = {
+      id,
+      high: Number.parseInt(id.slice(0, 8), 16),
+      low: Number.parseInt(id.slice(8), 16),
+    }
+  }
+  mix(parsed.high)
+  mix(parsed.low)
 }
 
 export function leafOf(key: string): number {

@@ -41,6 +41,33 @@ export class OriginTable {
   }
 }
 
+type Origins = Pick<OriginTable, 'write' | 'decode'>
+
+/** A record is like a message with one origin. Most have that of the record before, so it is kept. */
+class RecordOrigins implements Origins {
+  private last: { readonly origin: Origin; readonly bytes: Uint8Array } | undefined
+
+  write(writer: ByteWriter, origin: Origin): void {
+    writer.raw(origin === this.last?.origin ? this.last.bytes : this.keep(origin))
+  }
+
+  decode(reader: ByteReader): Origin {
+    if (this.last !== undefined && reader.skip(this.last.bytes)) return this.last.origin
+    const origin = new OriginTable().decode(reader)
+    if (!reader.failed) this.keep(origin)
+    return origin
+  }
+
+  private keep(origin: Origin): Uint8Array {
+    const writer = new ByteWriter()
+    new OriginTable().write(writer, origin)
+    this.last = { origin, bytes: writer.take() }
+    return this.last.bytes
+  }
+}
+
+const recordOrigins = new RecordOrigins()
+
 export const originId: Field<string> = {
   write: (writer, id) => writer.raw(Buffer.from(id, 'hex')),
   read: (reader) => {
@@ -53,7 +80,7 @@ export const originId: Field<string> = {
  *     write   flags u8 (1 delete, 2 expires, 4 has a value) | key text | origin | number uint
  *             | ms uint | counter uint | expires uint, if flagged | value bytes, if flagged
  */
-function writeWrite(writer: ByteWriter, origins: OriginTable, write: Write): void {
+function writeWrite(writer: ByteWriter, origins: Origins, write: Write): void {
   const { value, expiresAt, stamp } = write
   writer.byte(
     (write.isDelete ? DELETE : 0) |
@@ -72,7 +99,7 @@ function writeWrite(writer: ByteWriter, origins: OriginTable, write: Write): voi
 /** Undefined if the reader has failed. The value is a view. */
 export function readWrite(
   reader: ByteReader,
-  origins: OriginTable,
+  origins: Origins,
   flags = reader.byte(),
 ): Write | undefined {
   const isDelete = (flags & DELETE) !== 0
@@ -138,13 +165,13 @@ export function encodeRecord(
   writer = new ByteWriter(64 + write.key.length + write.valueBytes),
 ): Uint8Array {
   writer.byte(RECORD_VERSION)
-  writeWrite(writer, new OriginTable(), write)
+  writeWrite(writer, recordOrigins, write)
   return writer.take()
 }
 
 export function decodeRecord(bytes: Uint8Array): Write | undefined {
   const reader = new ByteReader(bytes)
   if (reader.byte() !== RECORD_VERSION) return undefined
-  const write = readWrite(reader, new OriginTable())
+  const write = readWrite(reader, recordOrigins)
   return reader.left > 0 ? undefined : write
 }

@@ -210,6 +210,15 @@ export class ByteReader {
     return this.buffer.subarray(this.position - length, this.position)
   }
 
+  /** Passes over these bytes if they come next, and says whether they did. */
+  skip(bytes: Uint8Array): boolean {
+    const { buffer, position } = this
+    if (bytes.length > this.left) return false
+    for (let at = 0; at < bytes.length; at++) if (buffer[position + at] !== bytes[at]) return false
+    this.position += bytes.length
+    return true
+  }
+
   /** A view of bytes that have their length before them. */
   bytes(most: number): Uint8Array {
     return this.raw(this.uint(most))
