@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { crc32 } from 'node:zlib'
 import { cpuSeconds, freePort } from '../support/peers.mjs'
 import { progress, whole } from '../support/report.mjs'
 import { type Call, calls, hasValue, keyOf, send, VALUE } from './calls.ts'
@@ -34,7 +35,10 @@ const base64 = btoa(VALUE)
 const hearsay: Contender = {
   read: calls.kvGet,
   ready: { method: 'GET', path: '/readyz' },
-  fill: (keys) => post('/v1/import', { entries: keys.map((key) => ({ key, base64 })) }),
+  fill: (keys) =>
+    post('/v1/import', {
+      entries: keys.map((key) => ({ key, base64, crc32: crc32(`${key}\n`, crc32(VALUE)) })),
+    }),
   start: (directory, port) => startAgent(port, '--data-dir', directory),
   backUp: ({ port }, file) => run(process.execPath, cli, 'kv', 'export', file, '--http', url(port)),
   restore: async (file, directory) => {

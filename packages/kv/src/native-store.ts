@@ -11,8 +11,9 @@ import { KvError } from './errors.ts'
 import { kvLimits } from './limits.ts'
 import { Listeners } from './listeners.ts'
 import type { ReplicaEvent } from './replica/effects.ts'
+import type { KeyIndex } from './replica/key-index.ts'
 import type { Replica } from './replica/replica.ts'
-import { versionText } from './replica/write.ts'
+import { versionText, type Write } from './replica/write.ts'
 import { ReplicaDriver } from './replica-driver.ts'
 import { checkSettings, type KvSettings } from './settings.ts'
 import { closingOnFailure } from './storage/closing-on-failure.ts'
@@ -64,7 +65,7 @@ export function getPacked(store: KeyValueStore, key: string): PackedEntry | unde
 }
 
 interface PackedPage {
-  readonly entries: PackedEntry[]
+  readonly entries: Pick<PackedEntry, 'key' | 'value' | 'expiresAt'>[]
   readonly next: string | undefined
 }
 
@@ -76,8 +77,7 @@ export function listPacked(
   most: number,
 ): PackedPage {
   checkPrefix(prefix)
-  const keys = store instanceof NativeStore ? store.driver.replica.state.keys : undefined
-  if (keys !== undefined) return keys.page({ prefix, after, most }, (key) => getPacked(store, key))
+  if (store instanceof NativeStore) return store.packedPage(prefix, after, most)
   const { entries, next } = store.list({ prefix, after, limit: most })
   return { entries: entries.flatMap(({ key }) => store.get(key) ?? []), next }
 }
@@ -129,7 +129,8 @@ export class NativeStore extends BaseStore implements KeyValueStore {
 
   get(key: string): Entry | undefined {
     checkKey(key)
-    return this.entryOf(key)
+    const write = this.replica.state.live(key, this.time)
+    return write && entryOf(write)
   }
 
   getPacked(key: string): PackedEntry | undefined {
@@ -138,6 +139,12 @@ export class NativeStore extends BaseStore implements KeyValueStore {
     if (write?.hasValue !== true) return undefined
     // Only a key that can expire needs the clocks.
     return write.expiresAt > 0 && write.isOver(this.time) ? undefined : packedEntryOf(write)
+  }
+
+  packedPage(prefix: string, after: string | undefined, most: number): PackedPage {
+    return this.pageOf({ prefix, after, most }, ({ key, packedValue: value = '', expiresAt }) =>
+      expiresAt > 0 ? { key, value, expiresAt } : { key, value },
+    )
   }
 
   spread(version: string): Spread | undefined {
@@ -187,14 +194,20 @@ export class NativeStore extends BaseStore implements KeyValueStore {
   }
 
   protected page(prefix: string, after: string | undefined, most: number): EntryPage {
-    const { keys } = this.replica.state
+    return this.pageOf({ prefix, after, most }, entryOf)
+  }
+
+  private pageOf<Item>(
+    range: Parameters<KeyIndex['page']>[0],
+    itemOf: (write: Write) => Item,
+  ): { entries: Item[]; next: string | undefined } {
+    const { state } = this.replica
     const { time } = this
-    return (
-      keys?.page({ prefix, after, most }, (key) => this.entryOf(key, time)) ?? {
-        entries: [],
-        next: undefined,
-      }
-    )
+    const page = state.keys?.page(range, (key) => {
+      const write = state.live(key, time)
+      return write && itemOf(write)
+    })
+    return page ?? { entries: [], next: undefined }
   }
 
   protected async write(
@@ -256,11 +269,6 @@ export class NativeStore extends BaseStore implements KeyValueStore {
 
   private get time(): number {
     return this.replica.clock.time(this.driver.instant())
-  }
-
-  private entryOf(key: string, time = this.time): Entry | undefined {
-    const write = this.replica.state.live(key, time)
-    return write && entryOf(write)
   }
 
   private happened(event: ReplicaEvent): void {

@@ -17,7 +17,6 @@ const FORMAT = 'hearsay-kv'
 const VERSION = 1
 /** A line has room for the largest value in base64, and the longest key in escapes. */
 const MAX_LINE_LENGTH = Math.ceil(kvLimits.valueBytes / 3) * 4 + 8 * kvLimits.keyBytes
-const CHUNK_LENGTH = 65_536
 
 export interface ExportEntry {
   readonly key: string
@@ -27,28 +26,24 @@ export interface ExportEntry {
 }
 
 const headerSchema = z.object({ format: z.literal(FORMAT), version: z.int().positive() })
-const lineSchema = z.union([
-  z.object({
-    key: z.string(),
-    base64: z.string(),
-    expiresAt: z.iso.datetime().optional(),
-    crc32: z.int(),
-  }),
-  z.object({ keys: z.int() }),
-])
+const entrySchema = z.object({
+  key: z.string(),
+  base64: z.string(),
+  expiresAt: z.iso.datetime().optional(),
+  crc32: z.int(),
+})
+const lineSchema = z.union([entrySchema, z.object({ keys: z.int() })])
 
-/** Yields many lines at a time, because each write to a file or pipe has a cost of its own. */
-export async function* encodeExport(entries: AsyncIterable<ExportEntry>): AsyncGenerator<string> {
-  let lines = headerLine()
-  let keys = 0
-  for await (const entry of entries) {
-    lines += entryLine(entry)
-    keys++
-    if (lines.length < CHUNK_LENGTH) continue
-    yield lines
-    lines = ''
-  }
-  yield lines + lastLine(keys)
+/** The lines of many entries, with their number and the length of their values. */
+export interface ExportPart {
+  readonly lines: string | Buffer
+  readonly keys: number
+  readonly bytes: number
+}
+
+export function partOf(entries: readonly ExportEntry[]): ExportPart {
+  const bytes = entries.reduce((sum, { value }) => sum + value.length, 0)
+  return { lines: entries.map(entryLine).join(''), keys: entries.length, bytes }
 }
 
 export function headerLine(): string {
@@ -66,38 +61,56 @@ export function lastLine(keys: number): string {
   return `${asciiJson({ keys })}\n`
 }
 
-/** Yields only entries that are intact. @throws CommandFailure at the first fault */
-export async function* decodeExport(
+/**
+ * Yields the lines of the entries, many at a time.
+ * @param isChecked an earlier reading has found them intact. Whoever writes them checks them again
+ * @throws CommandFailure at the first fault
+ */
+export async function* entryLines(
   chunks: AsyncIterable<Uint8Array>,
-): AsyncGenerator<ExportEntry> {
+  isChecked = false,
+): AsyncGenerator<string[]> {
   let hasHeader = false
   let hasEnded = false
   let keys = 0
-  for await (const text of linesOf(chunks)) {
-    if (text.trim() === '') continue
+  const isEntry = (text: string): boolean => {
+    if (text.trim() === '') return false
     if (hasEnded) throw invalid('goes on after the end of the export')
     if (!hasHeader) {
       checkHeader(text)
       hasHeader = true
-      continue
+      return false
     }
-    const line = parseLine(lineSchema, text)
-    if (line === undefined) throw invalid(`is truncated or damaged after ${keys} keys`)
-    if ('keys' in line) {
-      if (line.keys !== keys) throw invalid(`has ${keys} keys, but ${line.keys} were exported`)
-      hasEnded = true
-      continue
+    if (!(isChecked && text.startsWith('{"key":'))) {
+      const line = parseLine(lineSchema, text)
+      if (line === undefined) throw invalid(`is truncated or damaged after ${keys} keys`)
+      if ('keys' in line) {
+        if (line.keys !== keys) throw invalid(`has ${keys} keys, but ${line.keys} were exported`)
+        hasEnded = true
+        return false
+      }
+      if (intactEntry(line) === undefined) throw invalid(`is damaged after ${keys} keys`)
     }
-    const entry = {
-      key: line.key,
-      value: Buffer.from(line.base64, 'base64'),
-      expiresAt: line.expiresAt,
-    }
-    if (checksum(entry) !== line.crc32) throw invalid(`is damaged after ${keys} keys`)
     keys++
-    yield entry
+    return true
   }
+  for await (const lines of linesOf(chunks)) yield lines.filter(isEntry)
   if (!hasEnded) throw invalid(`is truncated after ${keys} keys`)
+}
+
+/** @throws CommandFailure */
+export function decodeEntry(text: string): ExportEntry {
+  const line = parseLine(entrySchema, text)
+  const entry = line && intactEntry(line)
+  if (entry === undefined) throw invalid('has changed since it was checked')
+  return entry
+}
+
+/** Undefined if the checksum is wrong. */
+export function intactEntry(line: z.infer<typeof entrySchema>): ExportEntry | undefined {
+  const { key, base64, expiresAt } = line
+  const entry = { key, value: Buffer.from(base64, 'base64'), expiresAt }
+  return checksum(entry) === line.crc32 ? entry : undefined
 }
 
 function checkHeader(text: string): void {
@@ -111,8 +124,11 @@ function checksum({ key, value, expiresAt = '' }: ExportEntry): number {
 }
 
 function asciiJson(value: object | string): string {
-  const escaped = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
   return JSON.stringify(value).replace(/[^ -~]/g, escaped)
+}
+
+function escaped(unit: string): string {
+  return `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
 }
 
 function parseLine<Line>(schema: z.ZodType<Line>, text: string): Line | undefined {
@@ -123,7 +139,7 @@ function parseLine<Line>(schema: z.ZodType<Line>, text: string): Line | undefine
   }
 }
 
-async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string[]> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
   let rest = ''
   for await (const chunk of chunks) {
@@ -133,9 +149,9 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<strin
     lines[0] = rest + (lines[0] ?? '')
     rest = lines.pop() ?? ''
     if (rest.length > MAX_LINE_LENGTH) throw invalid('has a longer line than any export can have')
-    yield* lines
+    yield lines
   }
-  yield rest
+  yield [rest]
 }
 
 function invalid(what: string): CommandFailure {

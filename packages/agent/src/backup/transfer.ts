@@ -7,121 +7,106 @@ import { keyPath, queryText } from '../commands/kv-key.ts'
 import { pages } from '../commands/kv-read.ts'
 import { CommandFailure, exitCodes } from '../failure.ts'
 import { httpLimits } from '../http/limits.ts'
-import { kvExportSchema, kvImportedSchema } from '../http/schemas/kv.ts'
+import { type KvEntryJson, kvImportedSchema, kvPageEndSchema } from '../http/schemas/kv.ts'
 import { printable } from '../output/printable.ts'
-import type { ExportEntry } from './export-format.ts'
+import { decodeEntry, type ExportEntry, type ExportPart, partOf } from './export-format.ts'
 
 const MAX_CALLS = 32
 
 // Later agents may add fields.
-const listedSchema = z.object(kvExportSchema.shape.entries.element.shape)
-const pageSchema = z.object({ ...kvExportSchema.shape, entries: z.array(listedSchema) })
 const importedSchema = z.object({
-  failures: z.array(z.object(kvImportedSchema.shape.failures.element.shape)),
+  ...kvImportedSchema.shape,
+  failure: z.object(kvImportedSchema.shape.failure.unwrap().shape).optional(),
 })
 
-type Listed = z.infer<typeof listedSchema>
-/** An entry that has expired since the export is not written. */
-type Done = (entry: ExportEntry, isWritten: boolean) => void
+type Listed = Pick<KvEntryJson, 'key' | 'bytes' | 'expiresAt'>
+
+export interface ImportTotals {
+  keys: number
+  bytes: number
+  /** Entries that have expired since the export, and are not written. */
+  expired: number
+}
 
 /** Yields every key that exists from the start of the export to its end. It is not a snapshot. */
 export async function* readEntries(
   client: ApiClient,
   prefix: string | undefined,
-): AsyncGenerator<ExportEntry> {
-  for await (const page of exportPages(client, prefix)) {
-    const missing = new Group<Listed>(MAX_CALLS, kvLimits.valueBytes)
-    for (const head of page) {
-      const { base64, expiresAt, key } = head
-      // Earlier keys go first, so that the file is sorted.
-      if (base64 === undefined ? missing.add(head, head.bytes) : !missing.isEmpty) {
-        yield* await readEach(client, missing.take())
-      }
-      if (base64 !== undefined) yield { key, value: Buffer.from(base64, 'base64'), expiresAt }
-    }
-    yield* await readEach(client, missing.take())
-  }
-}
-
-async function* exportPages(
-  client: ApiClient,
-  prefix: string | undefined,
-): AsyncGenerator<readonly Listed[]> {
+): AsyncGenerator<ExportPart> {
   let after: string | undefined
   try {
     do {
       const path = `/v1/export${queryText({ prefix, after })}`
-      const { entries, next } = await client.call({ path, keepAlive: true }, pageSchema)
-      yield entries
+      const page = await client.read(await client.open({ path, keepAlive: true }))
+      const endAt = page.lastIndexOf('\n', -2) + 1
+      const { keys, bytes, large, next } = client.parse(page.subarray(endAt), kvPageEndSchema)
+      yield { lines: page.subarray(0, endAt), keys, bytes }
+      if (large !== undefined) yield* readEach(client, [large])
       after = next
     } while (after !== undefined)
   } catch (error) {
     if (!hasCode(error, 'ERR_NOT_FOUND')) throw error
-    yield* pages(client, { prefix, limit: undefined, after })
+    for await (const page of pages(client, { prefix, limit: undefined, after })) {
+      yield* readEach(client, page)
+    }
   }
 }
 
-/** Calls `done` for each entry, also for those that succeed beside one that fails. */
+async function* readEach(client: ApiClient, page: readonly Listed[]): AsyncGenerator<ExportPart> {
+  for await (const heads of groups([page], MAX_CALLS, kvLimits.valueBytes, ({ bytes }) => bytes)) {
+    const entries = await Promise.all(heads.map((head) => readEntry(client, head)))
+    yield partOf(entries.filter((entry) => entry !== undefined))
+  }
+}
+
+/** Writes the entries of these lines. Counts also those that succeed beside one that fails. */
 export async function writeEntries(
   client: ApiClient,
-  entries: AsyncIterable<ExportEntry>,
-  done: Done,
+  parts: AsyncIterable<string[]>,
+  totals: ImportTotals,
 ): Promise<void> {
-  const batch = new Group<ExportEntry>(httpLimits.batchKeys, httpLimits.batchBytes)
-  const singles = new Group<ExportEntry>(MAX_CALLS, kvLimits.valueBytes)
-  let takesBatches: boolean | undefined
-  const flush = async (): Promise<void> => {
-    await writeBatch(client, batch.take(), done)
-    const writes = singles.take().map(async (entry) => done(entry, await writeEntry(client, entry)))
+  const { batchKeys, batchBytes } = httpLimits
+  const takesBatches = await hasImportRoute(client)
+  const [maxLines, maxBytes] = takesBatches
+    ? [batchKeys, batchBytes]
+    : [MAX_CALLS, kvLimits.valueBytes]
+  for await (const lines of groups(parts, maxLines, maxBytes, (line) => Buffer.byteLength(line))) {
+    // A large line ends its group.
+    const singlesAt = Buffer.byteLength(lines.at(-1) ?? '') < batchBytes ? lines.length : -1
+    const singles = lines.splice(takesBatches ? singlesAt : 0)
+    await writeBatch(client, lines, totals)
+    const writes = singles.map(async (line) => {
+      const entry = decodeEntry(line)
+      if (await writeEntry(client, entry)) {
+        totals.keys++
+        totals.bytes += entry.value.length
+      } else totals.expired++
+    })
     // After a failure the count is only right once the other writes have ended.
     await Promise.allSettled(writes)
     await Promise.all(writes)
   }
-  for await (const entry of entries) {
-    takesBatches ??= await hasImportRoute(client)
-    const { key, value } = entry
-    const isSingle = !takesBatches || key === '' || value.length > httpLimits.batchValueBytes
-    // If a key is in the file twice, the later line must win.
-    if (!isSingle && singles.has(key)) await flush()
-    // In JSON, a character of the key can take six bytes.
-    const isFull = isSingle
-      ? singles.add(entry, value.length)
-      : batch.add(entry, 6 * key.length + (value.length * 4) / 3)
-    if (isFull) await flush()
-  }
-  await flush()
 }
 
-/** Collects items that are sent together, with a bound on their number and their memory. */
-class Group<Item extends { readonly key: string }> {
-  private items: Item[] = []
-  private bytes = 0
-  private readonly maxItems: number
-  private readonly maxBytes: number
-
-  constructor(maxItems: number, maxBytes: number) {
-    this.maxItems = maxItems
-    this.maxBytes = maxBytes
+/** Groups the items that are sent together, with a bound on their number and their memory. */
+async function* groups<Item>(
+  parts: AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>,
+  maxItems: number,
+  maxBytes: number,
+  bytesOf: (item: Item) => number,
+): AsyncGenerator<Item[]> {
+  let group: Item[] = []
+  let bytes = 0
+  for await (const items of parts) {
+    for (const item of items) {
+      bytes += bytesOf(item)
+      if (group.push(item) < maxItems && bytes < maxBytes) continue
+      yield group
+      group = []
+      bytes = 0
+    }
   }
-
-  get isEmpty(): boolean {
-    return this.items.length === 0
-  }
-
-  /** Returns whether the group is full now. */
-  add(item: Item, bytes: number): boolean {
-    this.bytes += bytes
-    return this.items.push(item) >= this.maxItems || this.bytes >= this.maxBytes
-  }
-
-  has(key: string): boolean {
-    return this.items.some((item) => item.key === key)
-  }
-
-  take(): Item[] {
-    this.bytes = 0
-    return this.items.splice(0)
-  }
+  yield group
 }
 
 /** Asks with no entries, because an older agent may cut off a large body that it has no use for. */
@@ -135,35 +120,22 @@ async function hasImportRoute(client: ApiClient): Promise<boolean> {
   }
 }
 
-async function writeBatch(client: ApiClient, batch: ExportEntry[], done: Done): Promise<void> {
-  const live: ExportEntry[] = []
-  for (const entry of batch) {
-    if (entry.expiresAt === undefined || Date.parse(entry.expiresAt) > Date.now()) live.push(entry)
-    else done(entry, false)
+async function writeBatch(client: ApiClient, lines: string[], totals: ImportTotals): Promise<void> {
+  if (lines.length === 0) return
+  const call: Call = {
+    method: 'POST',
+    path: '/v1/import',
+    bytes: Buffer.from(`{"entries":[${lines.join()}]}`),
+    headers: { 'content-type': 'application/json' },
+    keepAlive: true,
   }
-  if (live.length === 0) return
-  const entries = live.map(({ key, value, expiresAt }) => ({
-    key,
-    base64: value.toString('base64'),
-    expiresAt,
-  }))
-  const call = { method: 'POST', path: '/v1/import', json: { entries }, keepAlive: true } as const
-  const { failures } = await client.call(call, importedSchema)
-  const failed = new Set(failures.map(({ index }) => index))
-  for (const [index, entry] of live.entries()) if (!failed.has(index)) done(entry, true)
-  const first = failures.at(0)
-  if (first === undefined) return
-  throw new CommandFailure(
-    exitCodes.failed,
-    first.code,
-    printable(first.detail),
-    printable(first.hint),
-  )
-}
-
-async function readEach(client: ApiClient, heads: Listed[]): Promise<ExportEntry[]> {
-  const entries = await Promise.all(heads.map((head) => readEntry(client, head)))
-  return entries.filter((entry) => entry !== undefined)
+  const { keys, bytes, expired, failure } = await client.call(call, importedSchema)
+  totals.keys += keys
+  totals.bytes += bytes
+  totals.expired += expired
+  if (failure === undefined) return
+  const { code, detail, hint } = failure
+  throw new CommandFailure(exitCodes.failed, code, printable(detail), printable(hint))
 }
 
 async function readEntry(client: ApiClient, head: Listed): Promise<ExportEntry | undefined> {

@@ -51,9 +51,13 @@ export class ApiClient {
    * @throws CommandFailure
    */
   async call<Shape extends z.ZodType>(call: Call, shape: Shape): Promise<z.output<Shape>> {
-    const text = (await this.read(await this.open(call))).toString('utf8')
+    return this.parse(await this.read(await this.open(call)), shape)
+  }
+
+  /** @throws CommandFailure */
+  parse<Shape extends z.ZodType>(answer: Buffer, shape: Shape): z.output<Shape> {
     try {
-      return shape.parse(JSON.parse(text))
+      return shape.parse(JSON.parse(answer.toString('utf8')))
     } catch {
       throw this.stranger()
     }

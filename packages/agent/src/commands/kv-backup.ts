@@ -2,7 +2,7 @@ import { createReadStream, createWriteStream, statSync } from 'node:fs'
 import { realpath, rename, rm } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { decodeExport, type ExportEntry, encodeExport } from '../backup/export-format.ts'
+import { entryLines, headerLine, lastLine } from '../backup/export-format.ts'
 import { readEntries, writeEntries } from '../backup/transfer.ts'
 import { byteSizeText } from '../configuration/byte-size.ts'
 import { single } from '../configuration/flag.ts'
@@ -17,6 +17,8 @@ interface Totals {
   bytes: number
 }
 
+type Lines = AsyncIterable<string | Buffer>
+
 export const kvExport = clientCommand({
   description:
     'Saves every key with its value and expiry time, also from agents of earlier releases. Writes that happen during the export may be missing from it. A file is replaced only when the export is complete.',
@@ -29,15 +31,19 @@ export const kvExport = clientCommand({
   run: async ({ client, operands: [file = '-'], output, surroundings, values }) => {
     const totals = { keys: 0, bytes: 0 }
     await withProgress(surroundings, 'Exporting', (progress) => {
-      async function* entries(): AsyncGenerator<ExportEntry> {
-        for await (const entry of readEntries(client, values.prefix)) {
-          add(totals, entry)
-          progress.update(() => `Exported ${totalsText(totals)}`)
-          yield entry
+      async function* lines(): Lines {
+        // The header waits for the agent's first answer, so that a failure prints nothing.
+        let header = headerLine()
+        for await (const part of readEntries(client, values.prefix)) {
+          totals.keys += part.keys
+          totals.bytes += part.bytes
+          progress.update(`Exported ${totalsText(totals)}`)
+          yield* [header, part.lines].filter(({ length }) => length > 0)
+          header = ''
         }
+        yield header + lastLine(totals.keys)
       }
-      const lines = encodeExport(entries())
-      return file === '-' ? writeTo(surroundings.stdout, lines) : replaceFile(file, lines)
+      return file === '-' ? writeTo(surroundings.stdout, lines()) : replaceFile(file, lines())
     }).catch((error: unknown) => {
       throw explained(error, file, 'The export is not complete.')
     })
@@ -60,18 +66,21 @@ export const kvImport = clientCommand({
     if (file === '-' && stdin.isTTY === true) {
       throw usageFailure('There is nothing to import. Give a file that `hearsay kv export` wrote.')
     }
-    const read = (): AsyncGenerator<ExportEntry> =>
-      decodeExport(addAbortSignal(interrupted, file === '-' ? stdin : createReadStream(file)))
+    const read = (isChecked: boolean): AsyncGenerator<string[]> =>
+      entryLines(
+        addAbortSignal(
+          interrupted,
+          file === '-' ? stdin : createReadStream(file, { highWaterMark: 2 ** 19 }),
+        ),
+        isChecked,
+      )
     const totals = { keys: 0, bytes: 0, expired: 0 }
     await withProgress(surroundings, 'Checking the file', async (progress) => {
-      const all = { keys: 0, bytes: 0 }
-      if (file !== '-' && statSync(file).isFile()) for await (const entry of read()) add(all, entry)
-      const ofAll = all.keys > 0 ? ` of ${totalsText(all)}` : ''
-      await writeEntries(client, read(), (entry, isWritten) => {
-        if (isWritten) add(totals, entry)
-        else totals.expired++
-        progress.update(() => `Imported ${totalsText(totals)}${ofAll}`)
-      })
+      const isFile = file !== '-' && statSync(file).isFile()
+      let all = 0
+      if (isFile) for await (const lines of read(false)) all += lines.length
+      progress.update(() => `Imported ${totalsText(totals)}${isFile ? ` of ${all}` : ''}`)
+      await writeEntries(client, read(isFile), totals)
     }).catch((error: unknown) => {
       const outcome =
         totals.keys === 0
@@ -89,16 +98,11 @@ export const kvImport = clientCommand({
   },
 })
 
-function add(totals: Totals, { value }: ExportEntry): void {
-  totals.keys++
-  totals.bytes += value.length
-}
-
 function totalsText({ keys, bytes }: Totals): string {
   return `${keys} ${keys === 1 ? 'key' : 'keys'} (${byteSizeText(bytes)})`
 }
 
-async function writeTo(sink: Sink, lines: AsyncIterable<string>): Promise<void> {
+async function writeTo(sink: Sink, lines: Lines): Promise<void> {
   for await (const line of lines) {
     await new Promise<void>((resolve, reject) => {
       sink.write(line, (error) => (error ? reject(error) : resolve()))
@@ -107,7 +111,7 @@ async function writeTo(sink: Sink, lines: AsyncIterable<string>): Promise<void> 
 }
 
 /** A failed export must not destroy the previous one, so the file gets its name at the end. */
-async function replaceFile(file: string, lines: AsyncIterable<string>): Promise<void> {
+async function replaceFile(file: string, lines: Lines): Promise<void> {
   const existing = statSync(file, { throwIfNoEntry: false })
   // A pipe or a device is written to, not replaced.
   if (existing?.isFile() === false) return pipeline(lines, createWriteStream(file))

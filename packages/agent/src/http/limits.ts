@@ -32,12 +32,10 @@ export const httpLimits = {
   heldAtStart: 1_024,
   /** Keys in one call of an export or import: some milliseconds of work. */
   batchKeys: 1_000,
-  /** Such a call takes no further key once it has this size. */
+  /** Such a call takes no further key once it has this size. A larger entry has a call of its own. */
   batchBytes: 512 * KiB,
-  /** Larger values are exported and imported by a call of their own. */
-  batchValueBytes: 64 * KiB,
   /** The body of one call of an import. */
-  importBytes: MiB,
+  importBytes: 2 * MiB,
   /** How often a stream on which nothing happens shows that it is alive. */
   heartbeatMs: 5_000,
   /** How much may wait for a reader. Then it is disconnected, and can go on by its last id. */

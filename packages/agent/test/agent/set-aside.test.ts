@@ -2,7 +2,7 @@ import { createReadStream, mkdtempSync, rmSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { decodeExport } from '../../src/backup/export-format.ts'
+import { decodeEntry, entryLines } from '../../src/backup/export-format.ts'
 import { SetAside } from '../../src/backup/set-aside.ts'
 
 vi.mock('node:fs', async (original) => {
@@ -21,8 +21,10 @@ function setAside() {
   const path = () => logged.at(-1).split('hearsay kv import ')[1]
   const read = async (file = path()) => {
     const found = []
-    for await (const { key, value, expiresAt } of decodeExport(createReadStream(file))) {
-      found.push([key, value.toString(), expiresAt])
+    for await (const lines of entryLines(createReadStream(file))) {
+      for (const { key, value, expiresAt } of lines.map(decodeEntry)) {
+        found.push([key, value.toString(), expiresAt])
+      }
     }
     return found
   }

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream'
 import { openGoExampleStore, openNativeStore } from '@hearsay/kv'
 import { expect, onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
-import { decodeExport, encodeExport } from '../../src/backup/export-format.ts'
+import { entryLines, headerLine, lastLine, partOf } from '../../src/backup/export-format.ts'
 import { HttpServer } from '../../src/http/server/server.ts'
 import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
 import { listening } from './listening.ts'
@@ -26,9 +26,9 @@ const contents = ({ store }) =>
       expiresAt,
     ])
 
-async function exportOf(...entries) {
+function exportOf(...entries) {
   const full = entries.map((entry) => ({ value: Buffer.from('value'), ...entry }))
-  return (await Readable.from(encodeExport(full)).toArray()).join('')
+  return headerLine() + partOf(full).lines + lastLine(full.length)
 }
 
 /** Records the calls on their way to an agent. An older one lacks the routes for batches. */
@@ -66,7 +66,7 @@ test.each([
     ]
     const [from, to] = [await agentWith(keys), await agentWith(['.env'])]
     await from.store.put('empty', Buffer.alloc(0))
-    await from.store.put('large', Buffer.alloc(300_000, 0xfe), { ttlMs: 3_600_000 })
+    await from.store.put('large', Buffer.alloc(600_000, 0xfe), { ttlMs: 3_600_000 })
     await from.store.put('.', Buffer.from([0, 255]), { ttlMs: 3_600_000 })
     expect(
       JSON.parse((await (await through(from, { isOlder })).ask(['kv', 'export', from.file])).stdout)
@@ -91,7 +91,9 @@ test('Thousands of keys take a few calls, and a prefix holds across pages', asyn
 test('Batches stay within the limits of the API with the largest values and longest keys', async () => {
   const from = await agentWith(numbered(600).map((key) => key.padEnd(512, '\x01')))
   const to = await agentWith()
-  for (const key of numbered(20)) await from.store.put(key, Buffer.alloc(65_536, key))
+  for (const key of numbered(20)) {
+    await from.store.put(key, Buffer.alloc(380_000 + 8_000 * key.slice(1), key))
+  }
   expect((await (await from.call('GET', '/v1/export')).text()).length).toBeLessThan(2 ** 21)
   await from.ask(['kv', 'export', from.file])
   expect((await to.ask(['kv', 'import', from.file])).failure).toBeUndefined()
@@ -100,18 +102,18 @@ test('Batches stay within the limits of the API with the largest values and long
 
 test('Of two lines with one key the later wins, whichever has the large value', async () => {
   const { ask, file, store } = await agentWith()
-  const value = Buffer.alloc(70_000)
+  const value = Buffer.alloc(700_000)
   writeFileSync(
     file,
-    await exportOf({ key: 'a', value }, { key: 'a' }, { key: 'b' }, { key: 'b', value }),
+    exportOf({ key: 'a', value }, { key: 'a' }, { key: 'b' }, { key: 'b', value }),
   )
   await ask(['kv', 'import', file])
-  expect(store.list().entries.map(({ bytes }) => bytes)).toEqual([5, 70_000])
+  expect(store.list().entries.map(({ bytes }) => bytes)).toEqual([5, 700_000])
 })
 
 test('An import into a store that fills up says how many keys it wrote', async () => {
   const { ask, file, store } = await agentWith([], () => openNativeStore({ maxBytes: 150_000 }))
-  writeFileSync(file, await exportOf(...numbered(2_500).map((key) => ({ key }))))
+  writeFileSync(file, exportOf(...numbered(2_500).map((key) => ({ key }))))
   const { failure } = await ask(['kv', 'import', file])
   expect(store.stats().keys).toBeGreaterThan(1_000)
   expect([failure.code, failure.message]).toEqual([
@@ -122,7 +124,7 @@ test('An import into a store that fills up says how many keys it wrote', async (
 
 test('An import that is interrupted says how far it came, and can be repeated', async () => {
   const agent = await agentWith()
-  writeFileSync(agent.file, await exportOf(...numbered(2_500).map((key) => ({ key }))))
+  writeFileSync(agent.file, exportOf(...numbered(2_500).map((key) => ({ key }))))
   const signal = new AbortController()
   const onCall = () => {
     if (agent.store.stats().keys === 0) return undefined
@@ -145,9 +147,9 @@ test('Export and import work through a pipe, and with the empty key of the Go ex
 })
 
 test('An export that is cut off at any byte is reported as truncated', async () => {
-  const bytes = Buffer.from(await exportOf({ key: 'a' }, { key: 'b' }))
+  const bytes = Buffer.from(exportOf({ key: 'a' }, { key: 'b' }))
   for (let length = 0; length < bytes.length - 1; length++) {
-    const read = Readable.from(decodeExport([bytes.subarray(0, length)])).toArray()
+    const read = Readable.from(entryLines([bytes.subarray(0, length)])).toArray()
     await expect(read).rejects.toThrow('truncated')
   }
 })
@@ -160,18 +162,32 @@ test.each([
   ['was written by a later version of hearsay', (text) => text.replace(':1}', ':2}')],
 ])('Import writes nothing of a file that %s', async (what, spoil) => {
   const { ask, file, store } = await agentWith()
-  writeFileSync(
-    file,
-    spoil(await exportOf(...Array.from({ length: 40 }, (_, n) => ({ key: `k${n}` })))),
-  )
+  writeFileSync(file, spoil(exportOf(...Array.from({ length: 40 }, (_, n) => ({ key: `k${n}` })))))
   const { exitCode, failure } = await ask(['kv', 'import', file])
   expect([exitCode, failure.message]).toEqual([1, `The file ${what}. Nothing was imported.`])
   expect(store.stats().keys).toBe(0)
 })
 
+test.each([false, true])(
+  'A line that changes after the check is not written (an older agent: %s)',
+  async (isOlder) => {
+    const agent = await agentWith()
+    // Long enough that its end is read after the first call.
+    const text = exportOf(...numbered(60).map((key) => ({ key, value: Buffer.alloc(50_000) })))
+    writeFileSync(agent.file, text)
+    const onCall = ({ length }) => {
+      if (length === 1) writeFileSync(agent.file, text.replace('"k59"', '"k95"'), { flag: 'r+' })
+    }
+    const { ask } = await through(agent, { isOlder, onCall })
+    const { failure } = await ask(['kv', 'import', agent.file])
+    expect(failure.message).toContain(`stopped after ${agent.store.stats().keys} keys`)
+    expect(agent.store.get('k95')).toBeUndefined()
+  },
+)
+
 test('Import reads what PowerShell saved, and an expired key overwrites nothing', async () => {
   const { ask, file, store } = await agentWith(['old'])
-  const text = await exportOf({ key: '中' }, { key: 'old', expiresAt: '2020-01-01T00:00:00.000Z' })
+  const text = exportOf({ key: '中' }, { key: 'old', expiresAt: '2020-01-01T00:00:00.000Z' })
   writeFileSync(file, `\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')
   expect(JSON.parse((await ask(['kv', 'import', file])).stdout)).toEqual({
     keys: 1,
@@ -184,7 +200,7 @@ test('Import reads what PowerShell saved, and an expired key overwrites nothing'
 test('A failed export leaves the previous file as it was', async () => {
   const { ask, file, store } = await agentWith(['a'])
   writeFileSync(file, 'previous')
-  store.getPacked = () => {
+  store.packedPage = () => {
     throw new Error('broken')
   }
   expect((await ask(['kv', 'export', file])).failure.message).toContain('not complete')

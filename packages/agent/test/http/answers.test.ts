@@ -160,14 +160,22 @@ const samples: Readonly<Record<string, readonly Sample[]>> = {
   'get /metrics': [{ path: '/metrics', status: 200 }],
   'get /v1/export': [{ path: '/v1/export', status: 200, before: written }],
   'post /v1/import': [
-    { path: '/v1/import', body: '{"entries":[{"key":"a","base64":"aGk="}]}', status: 200 },
     {
       path: '/v1/import',
-      body: '{"entries":[{"key":"a","base64":"aGk="}]}',
+      body: '{"entries":[{"key":"a","base64":"aGk=","crc32":82002855}]}',
+      status: 200,
+    },
+    {
+      path: '/v1/import',
+      body: '{"entries":[{"key":"a","base64":"aGk=","crc32":82002855}]}',
       status: 200,
       before: refusing('ERR_KV_FULL'),
     },
-    { path: '/v1/import', body: '{"entries":[{"key":"a","base64":"?"}]}', status: 400 },
+    {
+      path: '/v1/import',
+      body: '{"entries":[{"key":"a","base64":"aGo=","crc32":82002855}]}',
+      status: 400,
+    },
   ],
   'get /healthz': [{ path: '/healthz', status: 200 }],
   'get /readyz': [
@@ -238,7 +246,7 @@ function checkOf(schema: object): z.ZodType {
 async function bodyOf(response: Response, type: string): Promise<unknown> {
   if (type === 'text/event-stream') return undefined
   const text = await response.text()
-  return /json$/.test(type) ? JSON.parse(text) : text
+  return /[/+]json$/.test(type) ? JSON.parse(text) : text
 }
 
 describe('The description of the API is kept by', () => {

@@ -1,20 +1,23 @@
 import { listPacked } from '@hearsay/kv/internal'
 import type { Agent } from '../../agent/agent.ts'
+import { entryLine, intactEntry } from '../../backup/export-format.ts'
 import { httpLimits } from '../limits.ts'
-import { problemOf } from '../problem.ts'
+import { HttpProblem, problemOf } from '../problem.ts'
+import { Reply } from '../reply.ts'
 import { type Route, route } from '../route.ts'
 import {
-  type KvExportJson,
   type KvImportedJson,
   type KvImportJson,
+  type KvPageEndJson,
   kvExportQuery,
-  kvExportSchema,
   kvImportedSchema,
   kvImportSchema,
 } from '../schemas/kv.ts'
 import { afterFirstCopy } from './first-copy-gate.ts'
 import { checkStays } from './kv-routes.ts'
 import { checkMapWrite } from './map-guard.ts'
+
+const contentType = 'application/x-ndjson'
 
 /**
  * Many keys in one call, for `hearsay kv export` and `import`. A backup is a series of such calls and
@@ -26,58 +29,73 @@ export function backupRoutes(agent: Agent): Route[] {
       call: 'GET /v1/export',
       summary: 'A page of keys on this member, with their values',
       query: kvExportQuery,
-      answer: { description: 'The page', json: kvExportSchema },
+      answer: {
+        description:
+          'A line for each key, as `hearsay kv export` writes it. A last line has their number (`keys`) and the `bytes` of their values. If there are more keys, give its `next` as `after`. If it has `large`, the value of that `key` did not fit: read the key',
+        contentType,
+      },
       handle: ({ query }) => exportPage(agent, query.prefix ?? '', query.after),
     }),
     route({
       call: 'POST /v1/import',
       summary: 'Write many keys, each as PUT /v1/kv/{key} would; some may fail while others do not',
       body: { json: kvImportSchema, maxBytes: httpLimits.importBytes },
-      answer: { description: 'All keys but the failures are written', json: kvImportedSchema },
+      answer: { description: 'How many were written', json: kvImportedSchema },
       handle: ({ json }) => importKeys(agent, json),
     }),
   ])
 }
 
-function exportPage({ store }: Agent, prefix: string, after: string | undefined): KvExportJson {
-  const page = listPacked(store, prefix, after, httpLimits.batchKeys)
-  const entries: KvExportJson['entries'] = []
-  let bytes = 0
-  for (const { key, value, expiresAt } of page.entries) {
-    if (bytes >= httpLimits.batchBytes) return { entries, next: entries.at(-1)?.key }
-    const base64 = value.length > httpLimits.batchValueBytes ? undefined : base64Of(value)
-    const expiry = expiresAt === undefined ? undefined : new Date(expiresAt).toISOString()
-    entries.push({ key, bytes: value.length, base64, expiresAt: expiry })
-    bytes += key.length + (base64?.length ?? 0)
+function exportPage({ store }: Agent, prefix: string, after: string | undefined): Reply {
+  const { batchKeys, batchBytes } = httpLimits
+  const page = listPacked(store, prefix, after, batchKeys)
+  const end: KvPageEndJson = { keys: 0, bytes: 0, next: page.next }
+  let lines = ''
+  for (const { key, value, expiresAt: expiry } of page.entries) {
+    const expiresAt = expiry === undefined ? undefined : new Date(expiry).toISOString()
+    if (value.length > batchBytes) end.large = { key, bytes: value.length, expiresAt }
+    else {
+      const bytes = typeof value === 'string' ? Buffer.from(value, 'latin1') : Buffer.from(value)
+      lines += entryLine({ key, value: bytes, expiresAt })
+      end.keys++
+      end.bytes += value.length
+    }
+    if (end.large === undefined && lines.length < batchBytes) continue
+    end.next = key
+    break
   }
-  return { entries, next: page.next }
+  return new Reply(`${lines}${JSON.stringify(end)}\n`, {
+    'content-type': contentType,
+    'cache-control': 'no-store',
+  })
 }
 
-function base64Of(value: Uint8Array | string): string {
-  return (typeof value === 'string' ? Buffer.from(value, 'latin1') : Buffer.from(value)).toString(
-    'base64',
-  )
-}
-
-async function importKeys(agent: Agent, { entries }: KvImportJson): Promise<KvImportedJson> {
+async function importKeys(agent: Agent, json: KvImportJson): Promise<KvImportedJson> {
   checkStays(agent)
-  const failures: KvImportedJson['failures'] = []
-  const writes = entries.map(async ({ key, base64, expiresAt }, index) => {
+  const entries = json.entries.map((line, index) => intactEntry(line) ?? refuseDamaged(index))
+  const result: KvImportedJson = { keys: 0, bytes: 0, expired: 0 }
+  const writes = entries.map(async ({ key, value, expiresAt: expiry }) => {
+    const expiresAt = expiry === undefined ? undefined : Date.parse(expiry)
+    if (expiresAt !== undefined && expiresAt <= Date.now()) {
+      result.expired++
+      return
+    }
     try {
-      const value = Buffer.from(base64, 'base64')
       const checking = checkMapWrite(agent, key, value)
       if (checking !== undefined) await checking.then(() => checkStays(agent))
-      await agent.store.put(
-        key,
-        value,
-        expiresAt === undefined ? {} : { expiresAt: Date.parse(expiresAt) },
-      )
+      await agent.store.put(key, value, expiresAt === undefined ? {} : { expiresAt })
+      result.keys++
+      result.bytes += value.length
     } catch (error) {
       const { code, hint, message } = problemOf(error)
       if (code === 'ERR_INTERNAL') throw error
-      failures.push({ index, code, detail: message, hint })
+      result.failure ??= { code, detail: message, hint }
     }
   })
   await Promise.all(writes)
-  return { failures }
+  return result
+}
+
+function refuseDamaged(index: number): never {
+  throw new HttpProblem('ERR_BODY', `Entry ${index} has a wrong checksum. Nothing was changed.`)
 }

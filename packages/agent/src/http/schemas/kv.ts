@@ -38,31 +38,38 @@ export const kvWrittenSchema = object('KvWritten', {
 })
 export type KvWrittenJson = z.infer<typeof kvWrittenSchema>
 
-export const kvExportSchema = object('KvExport', {
-  entries: z.array(
-    kvEntrySchema.pick({ key: true, bytes: true, expiresAt: true }).extend({
-      base64: text
-        .optional()
-        .describe(
-          `The value. Left out when it is over ${httpLimits.batchValueBytes} bytes: read the key`,
-        ),
-    }),
-  ),
-  next: kvListSchema.shape.next,
+/** The last line of a page of an export. */
+export const kvPageEndSchema = z.object({
+  keys: count,
+  bytes: count,
+  large: z.object(kvEntrySchema.pick({ key: true, bytes: true, expiresAt: true }).shape).optional(),
+  next: text.optional(),
 })
-export type KvExportJson = z.infer<typeof kvExportSchema>
+export type KvPageEndJson = z.infer<typeof kvPageEndSchema>
 
 export const kvImportSchema = object('KvImport', {
   entries: z
-    .array(z.strictObject({ key, base64: z.base64(), expiresAt: instant.optional() }))
-    .max(httpLimits.batchKeys),
+    .array(
+      z.object({
+        key,
+        base64: text.describe('The value'),
+        expiresAt: instant.optional(),
+        crc32: z.int().describe('Of the value, the key, a line feed and `expiresAt`, in turn'),
+      }),
+    )
+    .max(httpLimits.batchKeys)
+    .describe('Lines of a file that `hearsay kv export` wrote'),
 })
 export type KvImportJson = z.infer<typeof kvImportSchema>
 
 export const kvImportedSchema = object('KvImported', {
-  failures: z
-    .array(z.strictObject({ index: count, code: text, detail: text, hint: text }))
-    .describe('The entries that were not written, by their place in the request'),
+  keys: count.describe('Entries that were written'),
+  bytes: count.describe('The length of their values'),
+  expired: count.describe('Entries that were skipped, because they have expired'),
+  failure: z
+    .strictObject({ code: text, detail: text, hint: text })
+    .optional()
+    .describe('Why one of the other entries was not written'),
 })
 export type KvImportedJson = z.infer<typeof kvImportedSchema>
 
