@@ -67,6 +67,9 @@ spec:
               value: "true"
             - name: HEARSAY_KV_MAX_BYTES
               value: 64MiB
+            # Under this memory limit, Node would collect garbage after every MiB that it allocates.
+            - name: NODE_OPTIONS
+              value: --max-semi-space-size=16
             - name: HEARSAY_KEY
               valueFrom:
                 secretKeyRef:
