@@ -125,6 +125,24 @@ describe('Pipelined requests take effect in order', () => {
     expect(statusesIn(await send(answer, writes(numbers(3))))).toEqual([200, 200, 200, 200])
   })
 
+  test.each([
+    ['POST /v1/ask/stock?any', 'cluster', 'ask'],
+    ['POST /v1/members/self/ping', 'list', 'ping'],
+    ['POST /v1/broadcast?wait', 'list', 'broadcast'],
+    ['GET /del?key=old', 'store', 'delete'],
+  ])('without waiting for the end of %s', async (call, part, method) => {
+    const api = apiOf()
+    await api.store.put('old', Buffer.from('a'))
+    const never = new Promise(() => undefined)
+    const slow = vi.spyOn(api[part], method)
+    slow.mockReturnValue(method === 'broadcast' ? { finished: never } : never)
+    const socket = await connectTo(api.answer)
+    const request = `${call} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n`
+    socket.write(request + request + writes(['b']))
+    await vi.waitUntil(() => api.store.get('k'), { interval: 1, timeout: 4_000 })
+    expect(slow).toHaveBeenCalledTimes(2)
+  })
+
   test('and are not read without limit while the first one waits', async () => {
     const { agent, answer, store } = apiOf()
     store.counters = { peers: 1, peersAhead: 1 }

@@ -55,9 +55,10 @@ export function clusterRoutes(agent: Agent): Route[] {
       // The largest packet that any setting allows.
       body: { maxBytes: 65_507 },
       answer: { status: 202, description: 'Queued, or what became of it', json: broadcastSchema },
-      handle: async ({ query, bytes }) => {
+      handle: async ({ client, query, bytes }) => {
         const options = query.name === undefined ? {} : { name: query.name }
         const { finished } = agent.list.broadcast(bytes, options)
+        client.tookEffect()
         const outcome = query.wait ? await finished : 'queued'
         return { bytes: bytes.length, outcome }
       },

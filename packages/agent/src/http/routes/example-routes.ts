@@ -51,10 +51,12 @@ export function exampleRoutes(agent: Agent): Route[] {
       writes: true,
       query: exampleReadQuery,
       answer: nothing,
-      handle: async ({ query: { key = '' } }) => {
+      handle: async ({ client, query: { key = '' } }) => {
         checkStays(agent)
-        if (entryOf(store, key) === undefined) checkCopied(agent)
-        else await store.delete(key)
+        const deleting = entryOf(store, key) && store.delete(key)
+        if (deleting === undefined) checkCopied(agent)
+        client.tookEffect()
+        await deleting
         return empty
       },
     }),

@@ -72,6 +72,7 @@ export function memberRoutes(agent: Agent): Route[] {
       answer: { description: 'The round trip, and what came with the ack', json: pingSchema },
       handle: async ({ parameters, client }) => {
         const member = known(agent, parameters['name'])
+        client.tookEffect()
         const { roundTripMs, payload } = await list.ping(member, { signal: client.gone })
         return { name: member.name, roundTripMs, payload: bytesJson(payload) }
       },

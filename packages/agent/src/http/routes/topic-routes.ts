@@ -78,7 +78,7 @@ export function topicRoutes({ census, cluster, leaving }: Agent): Route[] {
         const { any, member, owner = '', timeout: timeoutMs } = query
         const to = any ? ({ any } as const) : (member ?? { owner })
         const data = readData(client, bytes)
-        const result = await whileHere([client.gone, leaving], (signal) =>
+        const asking = whileHere([client.gone, leaving], (signal) =>
           requireLinks(cluster).ask(
             to,
             name,
@@ -86,6 +86,8 @@ export function topicRoutes({ census, cluster, leaving }: Agent): Route[] {
             timeoutMs === undefined ? { signal } : { signal, timeoutMs },
           ),
         )
+        client.tookEffect()
+        const result = await asking
         const headers = (type: string) => ({ 'content-type': type, 'cache-control': 'no-store' })
         return result instanceof Uint8Array
           ? new Reply(result, headers('application/octet-stream'))
