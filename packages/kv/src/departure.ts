@@ -66,6 +66,7 @@ export class Departure {
 
   private async sendWithin(timeoutMs: number): Promise<void> {
     if (this.sender.peers().length === 0) return
+    const startedAt = performance.now()
     let timer: NodeJS.Timeout | undefined
     const deadline = { isOver: false }
     const timedOut = new Promise<void>((resolve) => {
@@ -82,9 +83,10 @@ export class Departure {
     clearTimeout(timer)
     if (lacking.length === 0) return
     const more = lacking.length > NAMED_MEMBERS ? ` and ${lacking.length - NAMED_MEMBERS} more` : ''
+    const waitedMs = deadline.isOver ? timeoutMs : performance.now() - startedAt
     this.store.warn(
       `Some writes may not have reached ${lacking.slice(0, NAMED_MEMBERS).join(', ')}${more} ` +
-        `within ${Math.round(timeoutMs)} ms. Check the network, or give leave() a longer timeoutMs.`,
+        `within ${Math.round(waitedMs)} ms. Check the network, or give leave() a longer timeoutMs.`,
     )
   }
 

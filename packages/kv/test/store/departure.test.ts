@@ -86,7 +86,7 @@ describe('A store whose only peer is still copying', () => {
     const { goes } = await copying()
     cut.add('stays').add('goes')
     await cluster.finish(handOverKeys(goes.store, 3_600_000))
-    expect(goes.warnings).toEqual([expect.stringContaining('may not have reached stays')])
+    expect(goes.warnings).toEqual([expect.stringMatching(/not have reached stays within \d{4} ms/)])
   })
 })
 
