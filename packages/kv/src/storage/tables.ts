@@ -9,9 +9,11 @@ import { join } from 'node:path'
 
 export const FOOTER_BYTES = 48
 export const MAGIC = Buffer.from('57fb808b247547db', 'hex')
-const CRC32C = Int32Array.from({ length: 256 }, (_, byte) => {
-  let crc = byte
-  for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0x82f63b78 : 0)
+/** Eight tables, so that eight bytes take one step. Table n is for a byte that n more bytes follow. */
+const CRC32C = Int32Array.from({ length: 8 * 256 }, (_, index) => {
+  let crc = index & 255
+  for (let bit = 8 + 8 * (index >> 8); bit > 0; bit--)
+    crc = (crc >>> 1) ^ (crc & 1 ? 0x82f63b78 : 0)
   return crc
 })
 
@@ -86,9 +88,23 @@ function isIntact(table: Buffer, block: Block): boolean {
 }
 
 export function checksum(table: Uint8Array, [start, end]: Block): number {
+  const words = new DataView(table.buffer, table.byteOffset, table.length)
   let crc = -1
-  for (let at = start; at < end; at++) crc = extended(crc, table[at])
+  let at = start
+  for (; at + 8 <= end; at += 8) {
+    crc = ofWord(crc ^ words.getInt32(at, true), 4 * 256) ^ ofWord(words.getInt32(at + 4, true), 0)
+  }
+  for (; at < end; at++) crc = extended(crc, table[at])
   return masked(crc)
+}
+
+function ofWord(word: number, tablesAt: number): number {
+  return (
+    CRC32C[tablesAt + 768 + (word & 255)] ^
+    CRC32C[tablesAt + 512 + ((word >>> 8) & 255)] ^
+    CRC32C[tablesAt + 256 + ((word >>> 16) & 255)] ^
+    CRC32C[tablesAt + (word >>> 24)]
+  )
 }
 
 function extended(crc: number, byte: number): number {
