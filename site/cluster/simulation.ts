@@ -74,7 +74,6 @@ export class Simulation {
     this.world = new World({ scenario, seed, capacity: members, lengthMs: 1_000, observe })
     startAll(this.world)
     this.world.checkers.push({
-      name: 'agreement',
       told: (observer, event, subject) => {
         if (subject === undefined || observer === subject) return
         const { type } = event

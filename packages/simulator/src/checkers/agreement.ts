@@ -1,4 +1,5 @@
 import { ALIVE, type NodeRecord } from '@hearsay/memberlist/engine'
+import { equalBytes } from '@hearsay/memberlist/wire'
 import type { SimulatedMember } from '../world/member.ts'
 import { stateText } from '../world/state-text.ts'
 import { type Checked, type Checker, memberFor, stayed } from './checker.ts'
@@ -10,7 +11,6 @@ import { type Checked, type Checker, memberFor, stayed } from './checker.ts'
  */
 export function agreement(world: Checked): Checker {
   return {
-    name: 'agreement',
     finish() {
       const live = stayed(world)
       for (const observer of live) {
@@ -45,11 +45,7 @@ export function sameRecord(one: NodeRecord, other: NodeRecord): boolean {
   return (
     one.host === other.host &&
     one.port === other.port &&
-    sameBytes(one.metaBytes, other.metaBytes) &&
-    sameBytes(one.versions, other.versions)
+    equalBytes(one.metaBytes, other.metaBytes) &&
+    equalBytes(one.versions, other.versions)
   )
-}
-
-function sameBytes(one: Uint8Array, other: Uint8Array): boolean {
-  return one.length === other.length && one.every((byte, at) => byte === other[at])
 }

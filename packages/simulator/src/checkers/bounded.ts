@@ -7,7 +7,6 @@ const TIMERS_FOR_EACH_MEMBER = 8
 /** Bounded memory: every queue and table stays within its documented limit. */
 export function bounded(world: Checked): Checker {
   return {
-    name: 'bounded',
     look() {
       for (const member of world.members) {
         if (!member.isLive) continue

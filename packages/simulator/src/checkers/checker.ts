@@ -8,7 +8,6 @@ import type { TopicWorld } from '../world/topic-member.ts'
  * time.
  */
 export interface Checker {
-  readonly name: CheckerName
   /** An engine emitted an event, perhaps about a member. Called during the engine's call. */
   told?(observer: SimulatedMember, event: CoreEvent, subject: SimulatedMember | undefined): void
   /** A message of the topic arrived. */

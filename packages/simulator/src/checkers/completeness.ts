@@ -7,7 +7,6 @@ import { type Checked, type Checker, memberFor, stayed } from './checker.ts'
  */
 export function completeness(world: Checked): Checker {
   return {
-    name: 'completeness',
     finish() {
       const live = stayed(world)
       for (const observer of live) {

@@ -39,7 +39,6 @@ export function incarnationsOnlyGrow(world: Checked): Checker {
   }
 
   return {
-    name: 'incarnations-only-grow',
     lifeChanged(member) {
       highest.delete(member)
       checkedVersions.delete(member)

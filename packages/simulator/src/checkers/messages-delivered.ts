@@ -10,7 +10,6 @@ export function messagesDelivered(
   world: Checked & { readonly userMessages: readonly UserMessage[] },
 ): Checker {
   return {
-    name: 'messages-delivered',
     finish() {
       const members = stayed(world)
       for (const { id, audience, reachedAt, from } of world.userMessages) {

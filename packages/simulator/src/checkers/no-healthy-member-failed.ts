@@ -7,7 +7,6 @@ import { type Checked, type Checker, memberFor, stayed } from './checker.ts'
  */
 export function noHealthyMemberFailed(world: Checked): Checker {
   return {
-    name: 'no-healthy-member-failed',
     finish() {
       const live = stayed(world)
       for (const observer of live) {

@@ -17,7 +17,6 @@ export function noResurrection(world: Checked): Checker {
   /** Since when all members agree that it is gone. Bound: the members. */
   const gone = new Map<SimulatedMember, number>()
   return {
-    name: 'no-resurrection',
     lifeChanged(member) {
       if (member.isLive) gone.delete(member)
     },

@@ -8,7 +8,6 @@ import { type Checked, type Checker, stayed } from './checker.ts'
  */
 export function replicasConverge(world: Checked): Checker {
   return {
-    name: 'replicas-converge',
     finish() {
       const [first, ...others] = stayed(world)
       if (first === undefined) return

@@ -17,7 +17,6 @@ export function topicsDelivered(
       world.violated('topics-delivered', member, `${member.name} ${problem}`)
   }
   return {
-    name: 'topics-delivered',
     delivered(to, from, number) {
       report(world.members[to.index], problemWith(to.record, from, number))
     },

@@ -17,7 +17,6 @@ export const performForge: Perform<'forge'> = (director, step) => {
   director.tell(members, `send forged messages, one each ${step.everyMs} ms`)
   for (const member of members) {
     const liar = new Liar(director, member)
-    member.isHostile = true
     member.isDisturbed = true
     director.during(step.forMs, () => liar.stop())
     liar.goOn(step.everyMs)

@@ -1,5 +1,5 @@
 import type { Step } from '../scenario.ts'
-import type { Director } from './director.ts'
+import type { Director, Perform } from './director.ts'
 import { performForge } from './forge.ts'
 import { crash, restart, SEEDS } from './lives.ts'
 import {
@@ -24,64 +24,33 @@ import {
 } from './perform-network.ts'
 import { performClockJump, performPause, performStutter } from './perform-process.ts'
 
+const performers: { readonly [Kind in Step['do']]: Perform<Kind> } = {
+  crash: performCrash,
+  'restart-all': performRestartAll,
+  pause: performPause,
+  stutter: performStutter,
+  slow: performSlow,
+  partition: performPartition,
+  lossy: performLossy,
+  'lossy-link': performLossyLink,
+  network: performNetwork,
+  'clock-jump': performClockJump,
+  forge: performForge,
+  broadcast: performBroadcast,
+  send: performSend,
+  publish: performPublish,
+  'update-meta': performUpdateMeta,
+  join: performJoin,
+  leave: performLeave,
+  'rolling-upgrade': performUpgrade,
+}
+
 /** Carries out the step now. */
-export function perform(director: Director, step: Step): void {
-  switch (step.do) {
-    case 'crash':
-      performCrash(director, step)
-      return
-    case 'restart-all':
-      performRestartAll(director, step)
-      return
-    case 'pause':
-      performPause(director, step)
-      return
-    case 'stutter':
-      performStutter(director, step)
-      return
-    case 'slow':
-      performSlow(director, step)
-      return
-    case 'partition':
-      performPartition(director, step)
-      return
-    case 'lossy':
-      performLossy(director, step)
-      return
-    case 'lossy-link':
-      performLossyLink(director, step)
-      return
-    case 'network':
-      performNetwork(director, step)
-      return
-    case 'clock-jump':
-      performClockJump(director, step)
-      return
-    case 'forge':
-      performForge(director, step)
-      return
-    case 'broadcast':
-      performBroadcast(director, step)
-      return
-    case 'send':
-      performSend(director, step)
-      return
-    case 'publish':
-      performPublish(director, step)
-      return
-    case 'update-meta':
-      performUpdateMeta(director, step)
-      return
-    case 'join':
-      performJoin(director, step)
-      return
-    case 'leave':
-      performLeave(director, step)
-      return
-    case 'rolling-upgrade':
-      performUpgrade(director, step)
-      return
-  }
+export function perform<Kind extends Step['do']>(
+  director: Director,
+  step: Extract<Step, { do: Kind }> & { do: Kind },
+): void {
+  performers[step.do](director, step)
 }
 
 /** Ends all faults: connections work again, paused members continue, and stopped members start. */

@@ -128,35 +128,22 @@ function ask(
   return new Promise((resolve, reject) => {
     let patience: NodeJS.Timeout | undefined
     const onAbort = () => {
-      patience = setTimeout(() => {
-        settle(() => {
-          resolve(undefined)
-        })
-      }, PATIENCE_MS)
+      patience = setTimeout(() => settle(undefined), PATIENCE_MS)
     }
-    const settle = (act: () => void) => {
+    const settle = (outcome: FromWorker | Error | undefined) => {
       clearTimeout(patience)
       signal?.removeEventListener('abort', onAbort)
       worker.off('message', onMessage)
       worker.off('error', onError)
-      act()
+      if (outcome instanceof Error) reject(outcome)
+      else resolve(outcome)
     }
     const onMessage = (answer: FromWorker) => {
       if (answer.type === 'progress') onShare(answer.share)
-      else if (answer.type === 'error') {
-        settle(() => {
-          reject(new Error(answer.text))
-        })
-      } else {
-        settle(() => {
-          resolve(answer)
-        })
-      }
+      else settle(answer.type === 'error' ? new Error(answer.text) : answer)
     }
     const onError = (error: unknown) => {
-      settle(() => {
-        reject(error instanceof Error ? error : new Error(String(error)))
-      })
+      settle(error instanceof Error ? error : new Error(String(error)))
     }
     worker.on('message', onMessage)
     worker.on('error', onError)

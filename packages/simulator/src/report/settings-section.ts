@@ -1,16 +1,15 @@
 import { type Settings, settingDefinitions } from '@hearsay/memberlist'
 import { ourRules } from '@hearsay/memberlist/engine'
-import { resolveSettings } from '@hearsay/memberlist/internal'
 import type { Outcome } from '../comparison/candidate.ts'
 import type { Scenario } from '../scenario.ts'
-import { profiles } from '../scenario-file/read.ts'
+import { settingsOf } from '../world/world.ts'
 import { markup } from './chart/svg.ts'
 
 /**
  * All settings of the runs. Those that differ from the profile or between candidates are marked.
  */
 export function settingsSection(outcomes: readonly Outcome[]): string {
-  const all = outcomes.map(({ scenario }) => effectiveSettings(scenario))
+  const all = outcomes.map(({ scenario }) => settingsOf(scenario))
   const names = Object.keys(settingDefinitions) as (keyof Settings)[]
   const rows = names.map((name) => {
     const own = outcomes.some(({ scenario }) => scenario.settings[name] !== undefined)
@@ -24,10 +23,6 @@ export function settingsSection(outcomes: readonly Outcome[]): string {
   return `<section><h2>Settings</h2><p>${changed}</p>
 <details><summary>All settings</summary><p>● set for this run, the others are those of the profile.</p><div class="scroll" tabindex="0" role="region" aria-label="Settings"><table><thead><tr><th scope="col">SETTING</th>${heads}</tr></thead><tbody>${rows.join('')}</tbody></table></div></details>
 <details><summary>The scenario as a file</summary><pre tabindex="0">${markup(outcomes.map(({ scenario }) => scenarioText(scenario)).join('\n'))}</pre></details></section>`
-}
-
-function effectiveSettings({ profile, settings }: Scenario): Settings {
-  return resolveSettings({ ...profiles[profile](), ...settings })
 }
 
 /** The scenario as a file for `--scenario`. */

@@ -13,19 +13,6 @@ export interface Spreading {
   readonly userMessages: readonly UserMessage[]
 }
 
-/**
- * What runs on top of a member. It is called after the engine has returned, except for `received`.
- */
-export interface Application {
-  /** A user message has arrived, during a call of the engine. Only take note of it. */
-  received(bytes: Uint8Array): void
-  /** Handles what was noted. */
-  act(): void
-  /** The ids of all its messages. */
-  localState(): Uint8Array
-  mergeRemoteState(bytes: Uint8Array): void
-}
-
 const EMPTY = new Uint8Array(0)
 /** Kind, id, length. */
 const HEADER_BYTES = 7
@@ -51,7 +38,7 @@ export interface UserMessage {
  *
  * Bound: the messages of the scenario.
  */
-export class MessageApplication implements Application {
+export class MessageApplication {
   private readonly world: Spreading
   private readonly member: Base
   /** By id, in order of arrival. */

@@ -1,8 +1,11 @@
-import { type Application, MessageApplication, type Spreading } from './application.ts'
+import { MessageApplication, type Spreading } from './application.ts'
 import { type Directory, Disk, KeyValueReplica, type StoreBase } from './key-value.ts'
 
-/** All that runs on top of one instance of a member: its messages, and a store where there is one. */
-export class MemberApplication implements Application {
+/**
+ * All that runs on top of one instance of a member: its messages, and a store where there is one. It
+ * is called after the engine has returned, except for `received`.
+ */
+export class MemberApplication {
   readonly messages: MessageApplication
   readonly keyValue: KeyValueReplica | undefined = undefined
   /** Whether there may be something to do; mostly there is not. */
@@ -17,6 +20,7 @@ export class MemberApplication implements Application {
     member.after(0, () => keyValue.start())
   }
 
+  /** A user message has arrived, during a call of the engine. Only take note of it. */
   received(bytes: Uint8Array): void {
     this.isNoted = true
     this.messages.received(bytes)
@@ -27,6 +31,7 @@ export class MemberApplication implements Application {
     this.keyValue?.memberChanged(name, isUp)
   }
 
+  /** Handles what was noted. */
   act(): void {
     if (!this.isNoted) return
     this.isNoted = false
@@ -34,6 +39,7 @@ export class MemberApplication implements Application {
     this.keyValue?.act()
   }
 
+  /** The ids of all its messages. */
   localState(): Uint8Array {
     return this.messages.localState()
   }

@@ -103,8 +103,6 @@ export class SimulatedMember implements Effects {
   watches: SimulatedWatches | undefined
   /** A fault has hit this member during the run: a pause, slowness, loss or a partition. */
   isDisturbed = false
-  /** It forges messages, so false beliefs of others about it are no violation. */
-  isHostile = false
   /** Others have forged messages about it. */
   isForgedAbout = false
   /** When this process started. */

@@ -96,8 +96,8 @@ export class World implements Checked, MemberWorld, TopicWorld {
   }
 
   /** Adds a member, which does not run yet. */
-  addMember(settings: Settings = this.settings): SimulatedMember {
-    const member = new SimulatedMember(this, this.members.length, settings)
+  addMember(): SimulatedMember {
+    const member = new SimulatedMember(this, this.members.length, this.settings)
     this.members.push(member)
     this.byHost.set(member.host, member)
     this.byName.set(member.name, member)
