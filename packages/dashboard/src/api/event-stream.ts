@@ -2,14 +2,10 @@ import { createParser, type EventSourceParser } from 'eventsource-parser'
 import { backoffMs } from '../logic/backoff.ts'
 import { type ApiProblem, problemOfError } from './problem.ts'
 
-export interface SseMessage {
-  /** The `event` field. Default: `message`. */
-  readonly type: string
-  readonly data: string
-}
-
 /** The agent's events are shorter, so a stream with a longer one is broken. */
 const MAX_EVENT_LENGTH = 32_000_000
+/** The stream counts as lost after this long without data: the agent sends a sign of life more often. */
+const SILENCE_MS = 35_000
 
 export type StreamState =
   | { readonly phase: 'connecting'; readonly attempt: number }
@@ -32,17 +28,10 @@ export interface StreamClock {
 export interface EventStreamOptions {
   /** Opens the stream. Rejects with an ApiProblem. */
   readonly open: (headers: Record<string, string>, signal: AbortSignal) => Promise<Response>
-  readonly onMessage: (message: SseMessage) => void
+  readonly onMessage: (data: string) => void
   readonly onState: (state: StreamState) => void
   readonly clock: StreamClock
   readonly random: () => number
-  /**
-   * The stream counts as lost after this long without data: the agent sends a sign of life more
-   * often.
-   */
-  readonly silenceMs?: number
-  /** How long to wait before the first retry, unless the agent says otherwise. */
-  readonly retryMs?: number
 }
 
 /**
@@ -51,8 +40,8 @@ export interface EventStreamOptions {
  */
 export class EventStream {
   private readonly options: EventStreamOptions
-  private readonly silenceMs: number
-  private retryMs: number
+  /** How long to wait before the first retry, unless the agent says otherwise. */
+  private retryMs = 1_000
   private lastId: string | undefined
   private attempt = 0
   private connection: AbortController | undefined
@@ -60,8 +49,6 @@ export class EventStream {
 
   constructor(options: EventStreamOptions) {
     this.options = options
-    this.silenceMs = options.silenceMs ?? 35_000
-    this.retryMs = options.retryMs ?? 1_000
   }
 
   /** Connects now, without waiting for the next attempt. */
@@ -128,9 +115,9 @@ export class EventStream {
   private newParser(): EventSourceParser {
     return createParser({
       maxBufferSize: MAX_EVENT_LENGTH,
-      onEvent: ({ id, event = 'message', data }) => {
+      onEvent: ({ id, data }) => {
         this.lastId = id ?? this.lastId
-        this.options.onMessage({ type: event, data })
+        this.options.onMessage(data)
       },
       onRetry: (retryMs) => {
         this.retryMs = retryMs
@@ -143,7 +130,7 @@ export class EventStream {
 
   private watchSilence(): void {
     this.cancelTimer()
-    this.cancelTimer = this.options.clock.after(this.silenceMs, () => {
+    this.cancelTimer = this.options.clock.after(SILENCE_MS, () => {
       this.lost(problemOfError(new DOMException('The stream fell silent.', 'TimeoutError')))
     })
   }

@@ -58,11 +58,8 @@ export class KeyApi {
     return version
   }
 
-  async delete(key: string, ifVersion?: string): Promise<void> {
-    await this.client.call(address('/', { key }), {
-      method: 'DELETE',
-      headers: conditions(ifVersion),
-    })
+  async delete(key: string): Promise<void> {
+    await this.client.call(address('/', { key }), { method: 'DELETE' })
   }
 
   watch(prefix: string, options: CallOptions): Promise<Response> {

@@ -7,26 +7,18 @@ export class ApiProblem extends Error {
   readonly status: number
   readonly code: string
   readonly hint: string | undefined
-  /** Further fields of the answer. */
-  readonly extra: Readonly<Record<string, unknown>>
 
-  constructor(status: number, code: string, detail: string, more: ProblemDetails = {}) {
+  constructor(status: number, code: string, detail: string, hint?: string) {
     super(detail)
     this.status = status
     this.code = code
-    this.hint = more.hint
-    this.extra = more.extra ?? {}
+    this.hint = hint
   }
 
   /** The agent did not answer in time. It may still have done what we asked. */
   get isUnreachable(): boolean {
     return this.status === 0
   }
-}
-
-interface ProblemDetails {
-  readonly hint?: string | undefined
-  readonly extra?: Readonly<Record<string, unknown>>
 }
 
 /** The problem in a response. It may also come from a proxy. */
@@ -43,7 +35,7 @@ export async function problemOfResponse(response: Response): Promise<ApiProblem>
     status,
     field('code') ?? `HTTP_${status}`,
     field('detail') ?? (plain || `HTTP ${status}`),
-    { hint: field('hint'), extra: json },
+    field('hint'),
   )
 }
 

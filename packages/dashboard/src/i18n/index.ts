@@ -42,6 +42,13 @@ export function textIfKnown(key: string): string | undefined {
   return forms?.[languages.indexOf(language.value)]
 }
 
+/** The first names of a list. If there are more, we give their number. */
+export function namesText(names: readonly string[], maxNames = 3): string {
+  const first = names.slice(0, maxNames).join(', ')
+  const count = names.length - maxNames
+  return count > 0 ? t('namesAndMore', { names: first, count }) : first
+}
+
 /** The name of a kind of event. If this page does not know it, the agent's own word. */
 export function eventText(kind: string): string {
   return textIfKnown(`event_${kind}`) ?? kind

@@ -1,14 +1,12 @@
 import type { AgentEvent, Member } from '../api/types.ts'
-import { shownBytes } from './bytes.ts'
+import { bytesOfBase64, shownBytes } from './bytes.ts'
 
-/** An event in the page's list. Its text is made once. */
+/** An event in the page's list. */
 export interface ListedEvent {
   readonly id: number
   readonly event: AgentEvent
   /** The original JSON, for the download. */
   readonly json: string
-  /** Everything except time, kind and member. */
-  readonly detail: string
 }
 
 export function filterEvents(
@@ -59,8 +57,7 @@ const maxShown = 200
 
 function messageText(base64: string): string {
   try {
-    const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0))
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytesOfBase64(base64))
     return text.slice(0, maxShown)
   } catch {
     return base64.slice(0, maxShown)

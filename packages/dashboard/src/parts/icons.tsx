@@ -61,8 +61,6 @@ export function Logo() {
 const signs = {
   warning: 'M8 1.5 15 14H1ZM8 6v4m0 1.8v.4',
   offline: 'M2 2l12 12M4.5 6.2a6 6 0 0 1 3-1.1m3 .5a6 6 0 0 1 2 1.4M6.2 9a3 3 0 0 1 3.4.3M8 12v.2',
-  info: 'M8 1.5a6.5 6.5 0 1 1 0 13 6.5 6.5 0 0 1 0-13ZM8 7v4.5M8 4.5v.3',
-  done: 'M2.5 8.5 6 12l7.5-8',
   search: 'M7 2a5 5 0 1 1 0 10A5 5 0 0 1 7 2Zm3.6 8.6L14.5 14.5',
   close: 'M3 3l10 10M13 3 3 13',
   settings:

@@ -33,7 +33,7 @@ export function LoadingView({ title, what }: { readonly title: string; readonly 
 }
 
 interface BannerProps {
-  readonly kind: 'error' | 'warning' | 'info'
+  readonly kind: 'error' | 'warning'
   readonly sign: SignName
   readonly children: ComponentChildren
 }

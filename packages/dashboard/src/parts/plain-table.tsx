@@ -1,9 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { t } from '../i18n/index.ts'
 
-/** Names in a cell. If there are more, we give their number. */
-const maxNames = 3
-
 interface PlainTableProps {
   readonly title: string
   readonly none: string
@@ -54,10 +51,4 @@ export function PlainTable({ headings, maxRows = 50, none, note, rows, title }: 
       {note !== undefined && <p class="hint">{note}</p>}
     </section>
   )
-}
-
-export function namesText(names: readonly string[]): string {
-  const first = names.slice(0, maxNames).join(', ')
-  const count = names.length - maxNames
-  return count > 0 ? t('namesAndMore', { names: first, count }) : first
 }

@@ -31,7 +31,7 @@ const events = new EventStream({
   random: Math.random,
   // The first time, ask for all events that the agent keeps.
   open: (headers, signal) => client.call('v1/events?after=0', { headers, signal }),
-  onMessage: ({ data }) => {
+  onMessage: (data) => {
     const event = listed(data)
     if (event === undefined) return
     waitingEvents.push(event)

@@ -1,12 +1,7 @@
 import { computed, signal } from '@preact/signals'
 import type { AgentEvent } from '../api/types.ts'
 import { appendBounded } from '../logic/bounded-list.ts'
-import {
-  eventDetail,
-  filterEvents,
-  type ListedEvent,
-  withoutRepeats,
-} from '../logic/event-filter.ts'
+import { filterEvents, type ListedEvent, withoutRepeats } from '../logic/event-filter.ts'
 import { objectOf } from '../logic/json.ts'
 
 /** More than the agent keeps. */
@@ -24,7 +19,7 @@ let last = 0
 export function listed(json: string): ListedEvent | undefined {
   const event = objectOf(json) as AgentEvent | undefined
   if (typeof event?.event !== 'string' || typeof event.time !== 'string') return undefined
-  return { id: ++last, event, json, detail: eventDetail(event) }
+  return { id: ++last, event, json }
 }
 
 export function addEvents(more: readonly ListedEvent[]): void {

@@ -86,7 +86,7 @@ export function watchKeys(): () => void {
       if (state.phase === 'open') void listKeys()
       if (state.phase === 'refused') listProblem.value = state.problem
     },
-    onMessage: ({ data }) => {
+    onMessage: (data) => {
       const told = objectOf(data) as KeyChange | undefined
       if (told?.type !== undefined) change(told)
     },

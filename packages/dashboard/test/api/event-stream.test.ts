@@ -45,7 +45,7 @@ function setUp() {
       const body = new ReadableStream<Uint8Array>({ start: (each) => void connections.push(each) })
       return new Response(body)
     },
-    onMessage: (message) => data.push(message.data),
+    onMessage: (message) => data.push(message),
     onState: (each) => states.push(each),
   })
   const send = async (text: string) => {

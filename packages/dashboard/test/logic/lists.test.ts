@@ -111,7 +111,7 @@ describe('a write that spreads', () => {
 describe('events', () => {
   const listed = (event: object, id: number) => {
     const whole = { time: now, event: 'x', ...event }
-    return { id, event: whole, json: JSON.stringify(whole), detail: eventDetail(whole) }
+    return { id, event: whole, json: JSON.stringify(whole) }
   }
   const events = [
     listed({ event: 'fail', member: { name: 'db-1' }, from: 'api-1' }, 1),
@@ -127,7 +127,7 @@ describe('events', () => {
   })
 
   it('say what there is to them', () => {
-    expect(events.map(({ detail }) => detail)).toEqual([
+    expect(events.map(({ event }) => eventDetail(event))).toEqual([
       'from api-1',
       'hello',
       'label: Another label.',
@@ -140,14 +140,14 @@ describe('events', () => {
       return { host: '10.0.0.5', port, meta: { text }, protocol: { current: 2 } }
     }
     const changed = (previous: object, now: object) =>
-      listed({ event: 'update', member: now, previous }, 1).detail
+      eventDetail(listed({ event: 'update', member: now, previous }, 1).event)
     expect(changed(member(7946, 'blue'), member(7946, 'green'))).toBe('green')
     expect(changed(member(7946, 'blue'), member(7950, 'blue'))).toBe('10.0.0.5:7950')
   })
 
   it('have only the last of several changes of health that follow each other', () => {
     const listed = ['fail', 'health', 'health', 'alive', 'health'].map((event, id) => {
-      return { id, event: { event, time: now }, json: '', detail: '' }
+      return { id, event: { event, time: now }, json: '' }
     })
     expect(withoutRepeats(listed).map(({ id }) => id)).toEqual([0, 2, 3, 4])
   })

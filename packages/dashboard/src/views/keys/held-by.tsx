@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals'
 import type { Spread } from '../../api/types.ts'
-import { t } from '../../i18n/index.ts'
+import { namesText, t } from '../../i18n/index.ts'
 import { formatMs } from '../../logic/format.ts'
 import { summarizeSpread } from '../../logic/spread.ts'
 
@@ -40,7 +40,7 @@ export function HeldBy({ spread }: { readonly spread: Spread | undefined }) {
         ))}
       </ol>
       {spread.missing.length > 0 && (
-        <p class="missing">{t('heldMissing', { names: shownNames(spread.missing) })}</p>
+        <p class="missing">{t('heldMissing', { names: namesText(spread.missing, maxNames) })}</p>
       )}
       {reached > 1 && (
         <>
@@ -62,10 +62,4 @@ export function HeldBy({ spread }: { readonly spread: Spread | undefined }) {
       )}
     </>
   )
-}
-
-function shownNames(names: readonly string[]): string {
-  const first = names.slice(0, maxNames).join(', ')
-  const count = names.length - maxNames
-  return count > 0 ? t('namesAndMore', { names: first, count }) : first
 }

@@ -1,10 +1,10 @@
 import { ApiProblem } from '../../api/problem.ts'
 import type { Links, Owners } from '../../api/types.ts'
-import { t } from '../../i18n/index.ts'
+import { namesText, t } from '../../i18n/index.ts'
 import { spanText } from '../../i18n/span.ts'
 import { formatBytes, threeDigits } from '../../logic/format.ts'
 import { Empty, Loading, Problem } from '../../parts/notice.tsx'
-import { namesText, PlainTable } from '../../parts/plain-table.tsx'
+import { PlainTable } from '../../parts/plain-table.tsx'
 import { usePolling } from '../../state/polling.ts'
 import { pollTopics, type TopicsRead, topicsRead } from '../../state/topics.ts'
 
