@@ -35,36 +35,34 @@ const byEvent = {
 } as const
 
 export class MemberChangeLog {
-  private readonly now: () => number
   private readonly log: Change[] = []
 
-  constructor(list: Pick<AgentMemberlist, 'on'>, now: () => number = Date.now) {
-    this.now = now
+  constructor(list: Pick<AgentMemberlist, 'on'>) {
     list.on('event', (event) => {
       if (!(event.type in byEvent) || !('member' in event)) return
       if (event.member.local || isVisitor(event.member.name)) return
       const state = byEvent[event.type as keyof typeof byEvent]
       const by = 'from' in event && typeof event.from === 'string' ? { by: event.from } : {}
-      this.log.push({ at: this.now(), member: event.member.name, state, ...by })
+      this.log.push({ at: Date.now(), member: event.member.name, state, ...by })
       if (this.log.length > maxChanges) this.log.shift()
     })
   }
 
   /** Oldest first. */
   get kept(): readonly Change[] {
-    const first = this.now() - keptMs
+    const first = Date.now() - keptMs
     while ((this.log[0]?.at ?? first) < first) this.log.shift()
     return this.log
   }
 
   report(): z.infer<typeof reportedChangesSchema> {
-    const now = this.now()
+    const now = Date.now()
     return this.kept.map(({ at, ...change }) => ({ ageMs: Math.max(0, now - at), ...change }))
   }
 
   /** Members that are repeatedly suspected or declared failed, and always recover. */
   flapping(): Report['flapping'] {
-    const now = this.now()
+    const now = Date.now()
     const recent = this.kept.filter(({ at }) => at > now - flappingMs)
     const found: Report['flapping'] = []
     for (const name of new Set(recent.map(({ member }) => member))) {

@@ -21,18 +21,16 @@ interface Mismatch extends Omit<Report['strangers'][number], 'sinceMs'> {
 
 /** Tracks hosts that send to this member with another key or label. */
 export class KeyMismatches {
-  private readonly now: () => number
   /** By kind and host. Bound: `maxMismatches`. */
   private readonly known = new Map<string, Mismatch>()
 
-  constructor(list: Pick<AgentMemberlist, 'on'>, now: () => number = Date.now) {
-    this.now = now
+  constructor(list: Pick<AgentMemberlist, 'on'>) {
     list.on('event', (event) => this.onEvent(event))
   }
 
   /** Leaves out the hosts that have answered a probe since, because their key was corrected. */
   report(heardAt: (mismatch: Mismatch) => number): Report['strangers'] {
-    const now = this.now()
+    const now = Date.now()
     for (const [key, mismatch] of this.known) {
       const { lastAt } = mismatch
       if (heardAt(mismatch) > lastAt || now - lastAt > warningLastsMs) this.known.delete(key)
@@ -53,7 +51,7 @@ export class KeyMismatches {
     const key = `${mismatch.kind} ${mismatch.host}`
     const known = this.known.get(key)
     if (known === undefined && this.known.size >= maxMismatches) return
-    const now = this.now()
+    const now = Date.now()
     const ports = [...new Set([port, ...(known?.ports ?? [])])].slice(0, maxPorts)
     this.known.set(key, { ...mismatch, ports, since: known?.since ?? now, lastAt: now })
   }

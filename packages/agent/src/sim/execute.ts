@@ -68,12 +68,8 @@ export async function execute(
  * How many runs fit side by side.
  * @throws CommandFailure with exit code 2 where not even one does, told before it starts
  */
-export function fittingWorkers(
-  plan: Plan,
-  wanted: number | undefined,
-  isForced: boolean,
-  usable = simulator.usableBytes(),
-): number {
+export function fittingWorkers(plan: Plan, wanted: number | undefined, isForced: boolean): number {
+  const usable = simulator.usableBytes()
   const scenarios = plan.candidates.map(({ scenario }) => scenario)
   const each = Math.max(...scenarios.map(simulator.estimatedBytes))
   const fit = Math.floor(usable / each)
