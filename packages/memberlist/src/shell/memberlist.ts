@@ -294,7 +294,7 @@ export class Memberlist implements AsyncDisposable {
     bytes: Uint8Array,
     options: { readonly name?: string | undefined } = {},
   ): { readonly finished: Promise<BroadcastOutcome> } {
-    this.checkOpen()
+    this.node.checkOpen()
     checkBytes(bytes)
     if (bytes.length > this.packetBudget) {
       throw new MemberlistError(
@@ -316,7 +316,7 @@ export class Memberlist implements AsyncDisposable {
   async flush({ timeoutMs = GOODBYE_MS, signal }: TellOptions = {}): Promise<number> {
     checkTimeout(timeoutMs)
     await this.node.flush.run(timeoutMs, signal)
-    this.checkOpen()
+    this.node.checkOpen()
     if (signal?.aborted) throw abortedError(signal, 'Sending the queued broadcasts')
     return this.node.engine.broadcasts.queued
   }
@@ -332,7 +332,7 @@ export class Memberlist implements AsyncDisposable {
     bytes: Uint8Array,
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
-    this.checkOpen()
+    this.node.checkOpen()
     checkBytes(bytes)
     const endpoint = this.endpointOf(to)
     if (bytes.length > this.packetBudget) {
@@ -361,7 +361,7 @@ export class Memberlist implements AsyncDisposable {
     bytes: Uint8Array,
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
-    this.checkOpen()
+    this.node.checkOpen()
     checkBytes(bytes)
     await this.messages.send(this.endpointOf(to), bytes, options.signal)
   }
@@ -375,11 +375,11 @@ export class Memberlist implements AsyncDisposable {
     to: string | Member,
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<{ readonly roundTripMs: number; readonly payload: Uint8Array }> {
-    this.checkOpen()
+    this.node.checkOpen()
     if (options.signal?.aborted) throw abortedError(options.signal, `Pinging ${nameOf(to)}`)
     const record = this.recordOf(nameOf(to))
     const result = await this.node.ping(record, options.signal)
-    this.checkOpen()
+    this.node.checkOpen()
     if (result?.roundTripMs !== undefined) {
       return { roundTripMs: result.roundTripMs, payload: result.payload }
     }
@@ -501,12 +501,8 @@ export class Memberlist implements AsyncDisposable {
     await this.node.close()
   }
 
-  private checkOpen(): void {
-    this.node.checkOpen()
-  }
-
   private checkPresent(): void {
-    this.checkOpen()
+    this.node.checkOpen()
     if (!this.leaving.hasLeft) return
     throw new MemberlistError('ERR_CLOSED', 'This member has left. Create another one.')
   }

@@ -18,8 +18,6 @@ export class PacketOpener {
   start = 0
   end = 0
   failure: RejectionReason | undefined = undefined
-  /** Where in `bytes` the failure was found. */
-  failureOffset = 0
   /** Whether it was encrypted, with one of our keys. */
   encrypted = false
 
@@ -29,7 +27,6 @@ export class PacketOpener {
     this.start = 0
     this.end = packet.length
     this.failure = undefined
-    this.failureOffset = 0
     this.encrypted = false
     if (!this.takeOffLabel(security) || !this.decrypt(security) || !this.checkSum()) return false
     if (this.bytes[this.start] === COMPRESS && !this.expand()) return false
@@ -38,7 +35,6 @@ export class PacketOpener {
 
   private reject(reason: RejectionReason): boolean {
     this.failure = reason
-    this.failureOffset = this.start
     return false
   }
 

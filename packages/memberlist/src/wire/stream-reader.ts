@@ -61,8 +61,6 @@ export class StreamReader {
   /** What Go would send back in an err message for this failure; undefined: nothing. */
   errReply: string | undefined = undefined
   message: StreamMessage | undefined = undefined
-  /** Whether it was encrypted, with one of our keys. */
-  encrypted = false
   private readonly security: PacketSecurity
   private readonly role: StreamRole
   private readonly arrived = new StreamBuffer(MAX_BYTES)
@@ -164,7 +162,6 @@ export class StreamReader {
     const sealed = arrived.bytes.subarray(start, start + length)
     const text = decrypt(keyring, sealed, streamAdditional(length, this.security.label))
     if (typeof text === 'string') throw new Refused(text, refusals.sealed(text, sealed))
-    this.encrypted = true
     this.sealedLength = 0
     this.budget -= length
     return this.enter(text)

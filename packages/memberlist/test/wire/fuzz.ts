@@ -112,7 +112,6 @@ export function checkPacket(security: PacketSecurity, packet: Uint8Array): strin
   const opener = new PacketOpener()
   if (!opener.open(packet, security)) {
     checkReason(opener.failure)
-    check(opener.failureOffset <= opener.bytes.length, 'the failure is beyond the end')
     return `refused: ${opener.failure}`
   }
   const { bytes, start, end } = opener

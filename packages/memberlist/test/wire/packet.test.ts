@@ -331,7 +331,6 @@ describe('a packet is refused', () => {
     const opener = new PacketOpener()
     expect(opener.open(packet, security(settings))).toBe(false)
     expect(opener.failure).toBe(reason)
-    expect(opener.failureOffset).toBeLessThanOrEqual(opener.bytes.length)
   })
 
   it('wherever it is cut off or a bit of it is turned, when it is encrypted', () => {

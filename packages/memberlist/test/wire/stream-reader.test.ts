@@ -232,8 +232,8 @@ describe('a stream reader', () => {
   it('takes plain streams where incoming encryption is not demanded, and encrypted ones too', () => {
     const security = securityOf({ keyring: oneKey(), verifyIncoming: false })
     expect(read(ping, security).message?.type).toBe(0)
-    const sealed = read(seal(ping, security), security)
-    expect([sealed.message?.type, sealed.encrypted]).toEqual([0, true])
+    const sealed = seal(ping, security)
+    expect([sealed[0], read(sealed, security).message?.type]).toEqual([10, 0])
   })
 
   it('implies the label where somebody in front of it takes labels off', () => {
