@@ -32,12 +32,6 @@ export class Queue<Item> {
     }
   }
 
-  toArray(): Item[] {
-    const items: Item[] = []
-    for (let place = this.head; place !== undefined; place = place.next) items.push(place.item)
-    return items
-  }
-
   push(item: Item): Place<Item> {
     const place = { item, previous: this.tail, next: undefined, isQueued: true }
     if (this.tail === undefined) this.head = place

@@ -66,12 +66,12 @@ export class Condition {
   }
 
   /** Checks the predicate at each `notify`. Returns whether it came to hold in time. */
-  async until(holds: () => boolean, timeoutMs: number, signal?: AbortSignal): Promise<boolean> {
+  async until(holds: () => boolean, timeoutMs: number): Promise<boolean> {
     const deadline = this.clock.now() + timeoutMs
     while (!holds()) {
       const leftMs = deadline - this.clock.now()
-      if (leftMs <= 0 || signal?.aborted) return false
-      await this.wait(Math.ceil(leftMs), signal)
+      if (leftMs <= 0) return false
+      await this.wait(Math.ceil(leftMs))
     }
     return true
   }
