@@ -12,16 +12,16 @@ async function afterReplacement(deployment, options) {
 
 describe('When DNS is out of date', () => {
   test.each([
-    ['lists a dead address', undefined],
-    ['does not know the name', 'ENOTFOUND'],
-    ['does not answer', 'ETIMEOUT'],
-  ])("and %s, the coordinator's list is enough", async (_, failure) => {
+    ['lists a dead address', undefined, 10_500],
+    ['does not know the name', 'ENOTFOUND', 6_500],
+    ['does not answer', 'ETIMEOUT', 10_500],
+  ])("and %s, the coordinator's list is enough", async (_, failure, readyMs) => {
     await using deployment = new Deployment(1)
     const coordinator = deployment.coordinator()
     await afterReplacement(deployment, { coordinator })
     deployment.dns.failure = failure
     const processes = [deployment.start({ coordinator }), deployment.start({ coordinator })]
-    await deployment.advance(6_500)
+    await deployment.advance(readyMs)
     expect(processes.map(({ cluster }) => cluster.health().ready)).toEqual([true, true])
     await deployment.advance(15_000)
     expect(processes.flatMap(({ warnings }) => warnings).join()).not.toContain('firewall')
@@ -46,14 +46,14 @@ describe("A coordinator's list is not enough", () => {
     expect(cluster.health().ready).toBe(false)
   })
 
-  test('while slow DNS may lead to the only copy of the maps', async () => {
+  test.each([5_000, 15_000])('while DNS of %i ms may lead to the only maps', async (delayMs) => {
     await using deployment = new Deployment(1)
     const coordinator = deployment.coordinator()
     const unlisted = await deployment.join({ coordinator, join: [] })
     await afterReplacement(deployment, { coordinator })
     await unlisted.cluster.map('m').set('k', 'real')
     await deployment.advance(2_000)
-    deployment.dns.delayMs = 5_000
+    deployment.dns.delayMs = delayMs
     const { cluster } = await deployment.join({ coordinator })
     while (!cluster.health().ready) await deployment.advance(10)
     expect(cluster.map('m').get('k')).toBe('real')

@@ -42,8 +42,8 @@ const LOOKUP_TIMEOUT_MS = 10_000
 /** How long a round waits for suggested addresses. Usually they are dead, and delay the start. */
 const SUGGESTED_MS = 1_000
 /**
- * How long the other sources count beside a complete one. They may lead to an agent with the only
- * copy of the maps, and a resolver repeats a lost query after 5 s.
+ * How long the other sources count beside a complete one, or longer until their first round ends. They
+ * may lead to an agent with the only copy of the maps, and a resolver repeats a lost query after 5 s.
  */
 const REDUNDANT_MS = 6_000
 /** Jobs run once through an outage of under 5 s. The rest allows for clocks that run fast. */
@@ -105,7 +105,7 @@ export class Search {
   get isExhaustive(): boolean {
     const isEarly = this.host.clock.now() < this.startedAt + REDUNDANT_MS
     const counts = ({ source, round }: Poll): boolean =>
-      isEarly || !this.isRedundant(source) || (round !== undefined && isConclusive(round))
+      isEarly || !this.isRedundant(source) || round === undefined || isConclusive(round)
     const rounds = this.polls.filter(counts).map(({ round }) => round)
     if (!rounds.every((round) => round !== undefined)) return false
     // A member with a wrong advertised address answers at the listed one, and then seems to fail.
