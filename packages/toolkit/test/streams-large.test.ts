@@ -56,6 +56,44 @@ describe('a large stream', () => {
     await answers(all[0]).start('other', () => ['x'])
   })
 
+  it('shares half of the memory with other large ones, and leaves the rest to small ones', async () => {
+    const { all } = await join(256)
+    const chunks = Array(3).fill(new Uint8Array(5 * MIB))
+    await answers(all[0]).start('first', () => chunks)
+    await answers(all[0]).start('chat', () => chunks)
+    expect(await lengths(all[0])).toEqual([5 * MIB, 'ERR_OVERLOAD'])
+    await answers(all[0]).start('chat', () => [new Uint8Array(7 * MIB)])
+    expect(await lengths(all[0])).toEqual([7 * MIB])
+  })
+
+  it.each([
+    [2, 4],
+    [7, 1],
+  ])('lets readers hold only the chunks of %i MiB that fit: %i', async (mib, count) => {
+    const { all } = await join(128)
+    await answers(all[0]).start('chat', () => [new Uint8Array(mib * MIB), 'x'])
+    const stream = await answers(all[0]).read('chat')
+    const readers = Array.from({ length: 10 }, () => stream[Symbol.asyncIterator]())
+    const results = await Promise.allSettled(readers.map((each) => each.next()))
+    const codes = results.map((each) => each.status === 'rejected' && each.reason.code)
+    expect(codes.filter(Boolean)).toEqual(Array(10 - count).fill('ERR_OVERLOAD'))
+    expect(await all[0].cluster.claim('job', { ttlMs: 1_000 })).toBe(true)
+    await Promise.all(readers.map((each, index) => (index % 2 ? each.next() : each.return())))
+    expect(all[0].cluster.stats().memory.shares.calls.bytes).toBe(0)
+    expect(await lengths(all[0])).toEqual([mib * MIB, 1])
+  })
+
+  it('moves after the small ones, so that it cannot use up their time', async () => {
+    const { world, all } = await join(8_192, 8_192)
+    all[1].node.requests.handle(COPY, anything, () => new Promise(() => undefined))
+    for (let id = 0; id < 32; id++) await answers(all[0]).start(`${id}`, () => large)
+    await answers(all[0]).start('chat', () => ['x'])
+    await world.advance(100)
+    void all[0].stop()
+    await world.advance(3_000)
+    expect(all[1].cluster.stats().streams.count).toBe(1)
+  })
+
   it('moves past a process that is too small, and one of an older release', async () => {
     const { all } = await join(4_096, 4_096, 64, 4_096)
     all[3].node.requests.handle(COPY, anything, () => 0)()

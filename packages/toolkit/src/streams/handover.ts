@@ -38,7 +38,10 @@ export async function handOverStreams(
   const remaining = (): StreamLog[] =>
     [...logs.values()].filter((log) => log.end !== undefined && !log.isHandedOver)
   const moveFinished = async (timeoutMs: number): Promise<void> => {
-    const queue = remaining().values()
+    // Small streams go first, since large ones may use up the time.
+    const queue = remaining()
+      .sort((one, other) => one.bytes - other.bytes)
+      .values()
     const work = async (): Promise<void> => {
       for (const log of queue) await move(node, log)
     }

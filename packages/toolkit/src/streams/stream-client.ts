@@ -12,9 +12,12 @@ import {
   formatCursor,
   isGeneration,
   isPage,
+  LARGE_CHUNK_BYTES,
+  type Page,
   POLL_MS,
   type Pull,
   STREAM,
+  sizeOf,
   streamLimits,
 } from './protocol.ts'
 import { Pulls, SMALL_PAGE_BYTES } from './pulls.ts'
@@ -43,6 +46,11 @@ export interface Holder {
 /** A process that says it has a stream, and how many chunks that has. */
 export type Found = Holder & Cursor
 
+/** The memory that one reader has reserved. */
+interface Copy {
+  wait?: Wait | undefined
+}
+
 /** How long a call waits for a process of which nothing says that it has the stream. */
 export const PATIENCE_MS = 500
 const FIND_MS = 10_000
@@ -61,6 +69,9 @@ export class StreamClient {
   readonly waits: WaitBudget
   private readonly node: ClusterNode
   private readonly pulls: Pulls
+  /** The large chunks that readers have, since each decodes a copy of its own. */
+  private readonly copies: WaitBudget
+  private readonly dropped = new FinalizationRegistry<Wait>((wait) => wait.end())
   private readers = 0
   private readAt = Number.NEGATIVE_INFINITY
 
@@ -68,6 +79,7 @@ export class StreamClient {
     this.node = node
     this.waits = new WaitBudget(node)
     this.pulls = new Pulls(node)
+    this.copies = new WaitBudget(node)
   }
 
   /** Whether the application is reading a stream, so that a shutdown lets its responses end. */
@@ -175,11 +187,13 @@ export class StreamClient {
     let { member } = first
     // A reader that has caught up waits for long and gets little, so it reserves less memory.
     let size: Pick<Pull, 'maxBytes'> = {}
+    const copy: Copy = {}
     this.readers++
     try {
       for (let failures = 0; failures < MOST_FAILED_PULLS; ) {
         this.check(wanted)
         let page = await this.pull(wanted, member, { key, generation, from, ...size })
+        if (isPage(page) && !this.reserve(copy, key, page)) page = tooManyCalls(label)
         if (isPage(page)) {
           failures = 0
           size = page.isCurrent === true ? { maxBytes: SMALL_PAGE_BYTES } : {}
@@ -212,10 +226,27 @@ export class StreamClient {
         member = found.member
       }
     } finally {
+      copy.wait?.end()
       this.readers--
       this.readAt = this.node.clock.now()
     }
     throw failure({ code: 'ERR_TIMEOUT', message: `${member} does not send its chunks in time.` })
+  }
+
+  /** A reader keeps its last chunk until it gets the next. A large one is alone on its page. */
+  private reserve(copy: Copy, key: string, { chunks }: Page): boolean {
+    if (chunks.length === 0) return true
+    copy.wait?.end()
+    const bytes = sizeOf(chunks[0])
+    if (bytes <= LARGE_CHUNK_BYTES) return true
+    // A chunk leaves half of the room to other calls. One reader at a time can have any chunk.
+    const { calls } = this.node.memory.shares
+    const mostBytes = Math.floor(calls.room / 2)
+    if (bytes > mostBytes && this.copies.size > 0) return calls.refuse()
+    copy.wait = this.copies.begin(key, Math.min(bytes, mostBytes))
+    // A reader that is dropped without being closed never gets to its `finally`.
+    if (copy.wait !== undefined) this.dropped.register(copy, copy.wait)
+    return copy.wait !== undefined
   }
 
   /**

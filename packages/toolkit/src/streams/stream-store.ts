@@ -102,7 +102,8 @@ export class StreamStore implements Feature {
   append(log: StreamLog, chunk: Chunk): void {
     const { smallStreamBytes, chunkOverheadBytes } = streamLimits
     const chunkBytes = Math.min(streamLimits.chunkBytes, this.node.pubsub.messageBytes)
-    const streamBytes = Math.min(streamLimits.streamBytes, Math.floor(this.share.maxBytes / 2))
+    const halfBytes = Math.floor(this.share.maxBytes / 2)
+    const streamBytes = Math.min(streamLimits.streamBytes, halfBytes)
     const size = sizeOf(chunk)
     const memoryBytes = memoryOf(chunk)
     if (size > chunkBytes) {
@@ -113,8 +114,10 @@ export class StreamStore implements Feature {
       const most = Math.max(smallStreamBytes, streamBytes)
       throw new HearsayError('ERR_TOO_LARGE', `A stream may have ${most} bytes.`)
     }
-    if (!this.share.reserve(memoryBytes)) {
-      const message = `The streams of a process may have ${this.share.maxBytes} bytes. Lower \`keepMs\`.`
+    // Large streams leave half of the share to small ones.
+    const isCrowding = !isSmall && this.share.bytes + memoryBytes > halfBytes
+    if (isCrowding || !this.share.reserve(memoryBytes)) {
+      const message = `The streams of a process may have ${this.share.maxBytes} bytes, and large ones half of that. Lower \`keepMs\`.`
       throw new HearsayError('ERR_OVERLOAD', message)
     }
     log.append(chunk)
