@@ -284,6 +284,17 @@ it('finds a lease by its key, although the table was tiny when the plan was made
   await expect.poll(() => sql(url, statistics)).toEqual([{ written: 500, cheap: true }])
 })
 
+it('lists the processes while the table of leases is locked', async () => {
+  const url = urlAt(ports.directly, await newDatabase())
+  const { leases, discovery } = await connect(postgres(url))
+  await leases.claim(job, never())
+  const client = await openClient(url)
+  onTestFinished(() => client.end())
+  await client.query('BEGIN; LOCK TABLE hearsay_leases')
+  const self = { name: 'web', host: '127.0.0.1', port: 1, signal: never() }
+  for (let left = 5; left > 0; left--) expect(await discovery.lookup(self)).toEqual(['127.0.0.1:1'])
+})
+
 it('gives up a blocked statement when the caller does, and renews meanwhile', async () => {
   const { leases, lease, client } = await holding(server.url)
   await client.query('BEGIN; LOCK TABLE hearsay_claims')

@@ -24,6 +24,8 @@ export interface MemberTable {
    * instance's first row was committed, or two new processes could each seem alone.
    */
   register(instance: string, address: string, signal: AbortSignal): Promise<Listed[]>
+  /** Ends the fences of leases that have run out. It follows a lookup, which must not wait for it. */
+  endFences?(signal: AbortSignal): Promise<void>
   /** The addresses of the `MAX_EXPIRED` rows that have expired last, the latest first. */
   expired(signal: AbortSignal): Promise<string[]>
   /** If the driver can, it sends the statement before it returns, as an exit needs it. */
@@ -44,6 +46,7 @@ export class DatabaseDiscovery implements Discovery {
   private hasWarned = false
   private expired: Promise<string[]> | undefined
   private firstListedAt: number | undefined
+  private ending: Promise<unknown> | undefined
 
   constructor(description: string, table: MemberTable, context: CoordinatorContext) {
     this.description = description
@@ -98,6 +101,10 @@ export class DatabaseDiscovery implements Discovery {
     this.watchTwin(own, twins.length > 0 ? Math.max(...twins) : Number.NaN)
     const listed = new Set([own, ...rows.map(({ address }) => address)])
     const expired = new Set(await this.readExpired())
+    // One at a time, or a locked table of leases would fill the pool. The next lookup tries again.
+    this.ending ??= Promise.allSettled([this.table.endFences?.(signal)]).then(
+      () => (this.ending = undefined),
+    )
     this.firstListedAt ??= systemClock.now()
     if (systemClock.now() < this.firstListedAt + LISTED_MS) {
       suggest?.([...expired].filter((address) => !listed.has(address)))

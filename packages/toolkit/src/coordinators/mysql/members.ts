@@ -15,14 +15,14 @@ export function membersOf(
         INSERT INTO hearsay_members SET id = ${keyOf(instance)}, app = ${bytes(app)}, ${terms}
         ON DUPLICATE KEY UPDATE ${terms};
         SELECT address, ${microsecondsOf('expires_at')} AS expiry FROM hearsay_members
-        WHERE app = ${bytes(app)} AND id <> ${keyOf(instance)} AND expires_at > ${NOW};
-        SELECT '' AS address FROM hearsay_leases
-        WHERE part = 'lease' AND app = ${bytes(app)} AND holder IS NOT NULL AND expires_at <= ${NOW} LIMIT 1`
-      const found = await database.query<'address' | 'expiry'>(() => statement, signal)
-      const rows = found.filter(({ address }) => address !== '')
-      // The next lookup tries again.
-      if (rows.length < found.length) endFences().catch(() => undefined)
+        WHERE app = ${bytes(app)} AND id <> ${keyOf(instance)} AND expires_at > ${NOW}`
+      const rows = await database.query<'address' | 'expiry'>(() => statement, signal)
       return rows.map(({ address, expiry }) => ({ address, expiry: Number(expiry) }))
+    },
+    endFences: async (signal) => {
+      const statement = `SELECT 1 FROM hearsay_leases
+        WHERE part = 'lease' AND app = ${bytes(app)} AND holder IS NOT NULL AND expires_at <= ${NOW} LIMIT 1`
+      if ((await database.query(() => statement, signal)).length > 0) await endFences()
     },
     expired: async (signal) => {
       const statement = `SELECT address FROM hearsay_members

@@ -2,28 +2,24 @@ import { LISTED_MS, type Listed, MAX_EXPIRED, type MemberTable } from '../databa
 import type { Database, Statement } from './database.ts'
 import { ENDS_FENCES, noteOlderSql } from './older-releases.ts'
 
-// A row without an instance says that a lease has run out, which saves an idle process a further query.
-// The rows that are no leases have the tokens 0 and 1.
 const lookupSql = (schema: string): string => `
   WITH registered AS (
     INSERT INTO ${schema}.hearsay_members (app, instance, address, expires_at)
     VALUES ($1, $2, $3, now() + interval '${LISTED_MS} ms')
     ON CONFLICT (app, instance) DO UPDATE SET address = $3, expires_at = excluded.expires_at)
   SELECT instance, address, extract(epoch FROM expires_at) AS expiry FROM ${schema}.hearsay_members
-  WHERE app = $1 AND instance <> $2 AND expires_at > now()
-  UNION ALL (SELECT '', '', 0 FROM ${schema}.hearsay_leases
-    WHERE app = $1 AND holder IS NOT NULL AND expires_at <= now() AND token > 1 LIMIT 1)`
+  WHERE app = $1 AND instance <> $2 AND expires_at > now()`
 
 export class PostgresMembers implements MemberTable {
   private readonly database: Database
   private readonly app: string
-  private readonly endFences: () => Promise<void>
+  private readonly endAllFences: () => Promise<void>
   private isRegistered = false
 
-  constructor(database: Database, app: string, endFences: () => Promise<void>) {
+  constructor(database: Database, app: string, endAllFences: () => Promise<void>) {
     this.database = database
     this.app = app
-    this.endFences = endFences
+    this.endAllFences = endAllFences
   }
 
   async register(instance: string, own: string, signal: AbortSignal): Promise<Listed[]> {
@@ -32,15 +28,22 @@ export class PostgresMembers implements MemberTable {
     // One statement reads before it commits.
     if (!this.isRegistered) await this.database.query(statement, signal)
     this.isRegistered = true
-    const found = await this.database.query<'instance' | 'address' | 'expiry'>(statement, signal)
-    const rows = found.filter((row) => row.instance !== '')
-    // The next lookup tries again.
-    if (rows.length < found.length) this.endFences().catch(() => undefined)
+    const rows = await this.database.query<'instance' | 'address' | 'expiry'>(statement, signal)
     if (rows.some((row) => !row.instance.endsWith(ENDS_FENCES))) {
       const note: Statement = (schema) => ({ text: noteOlderSql(schema), values: [this.app] })
       await this.database.query(note, signal)
     }
     return rows.map(({ address, expiry }) => ({ address, expiry: Number(expiry) }))
+  }
+
+  async endFences(signal: AbortSignal): Promise<void> {
+    // The rows that are no leases have the tokens 0 and 1.
+    const statement: Statement = (schema) => ({
+      text: `SELECT 1 FROM ${schema}.hearsay_leases
+        WHERE app = $1 AND holder IS NOT NULL AND expires_at <= now() AND token > 1 LIMIT 1`,
+      values: [this.app],
+    })
+    if ((await this.database.query(statement, signal)).length > 0) await this.endAllFences()
   }
 
   async expired(signal: AbortSignal): Promise<string[]> {
