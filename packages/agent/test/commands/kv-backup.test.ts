@@ -28,7 +28,7 @@ const contents = ({ store }) =>
 
 function exportOf(...entries) {
   const full = entries.map((entry) => ({ value: Buffer.from('value'), ...entry }))
-  return headerLine() + partOf(full).lines + lastLine(full.length)
+  return [headerLine(), partOf(full).lines, lastLine(full.length)].join('')
 }
 
 /** Records the calls on their way to an agent. An older one lacks the routes for batches. */
