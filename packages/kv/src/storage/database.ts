@@ -23,15 +23,17 @@ export const SCAN_RECORDS = 1_000
 /**
  * Opens the LevelDB at this path, and creates it if necessary. Its lock belongs to an open file, so
  * the kernel releases it however the process ends.
+ * @param checksTables false if the tables that the database names are known to be intact
  * @throws KvError if another process uses it, or if the system refuses; any other error if the
  * files are damaged
  */
 export async function openDatabase(
   path: string,
-  { createIfMissing = true } = {},
+  { createIfMissing = true, checksTables = true } = {},
 ): Promise<Database> {
   const Level = await loadLevel()
-  const damage = await findTableDamage(path)
+  const damaged: string[] = []
+  if (checksTables) for await (const { name } of damagedTables(path)) damaged.push(name)
   const database: Database = new Level(path, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
@@ -42,7 +44,7 @@ export async function openDatabase(
   try {
     // LevelDB must not read a damaged table. With `failing` it only tries the lock, and then gives up.
     const failing = { createIfMissing: false, errorIfExists: true }
-    await database.open(damage === undefined ? { createIfMissing } : failing)
+    await database.open(damaged.length === 0 ? { createIfMissing } : failing)
     return database
   } catch (error) {
     const { code, text } = reasonOf(error)
@@ -54,21 +56,22 @@ export async function openDatabase(
         error,
       )
     }
-    if (damage !== undefined && code !== 'LEVEL_IO_ERROR') throw damage
+    if (damaged.length > 0 && code !== 'LEVEL_IO_ERROR') {
+      // A power failure during a compaction can leave a torn table that is no part of the database.
+      if (await opensWithout(path, damaged)) {
+        return await openDatabase(path, { createIfMissing, checksTables: false })
+      }
+      throw wrongChecksum(damaged[0])
+    }
     if (code === 'LEVEL_CORRUPTION' || missesFile(text) || !createIfMissing) throw error
     throw unusable(path, text, error)
   }
 }
 
-/** A power failure during a compaction can leave a torn table that is no part of the database. */
-async function findTableDamage(path: string): Promise<Error | undefined> {
-  const names: string[] = []
-  for await (const { name } of damagedTables(path)) names.push(name)
-  if (names.length === 0 || (await opensWithout(path, names))) return undefined
-  return new Error(`a block of ${names[0]} has a wrong checksum`)
-}
-
-/** LevelDB refuses to open if a table is missing. It is asked about links, so nothing changes. */
+/**
+ * LevelDB refuses to open if a table is missing. It is asked about links, so the database stays as it
+ * is. But it may overwrite an unfinished table, so no other process may have the database open.
+ */
 async function opensWithout(path: string, tables: readonly string[]): Promise<boolean> {
   const links = `${snapshotPath(path)}-trial`
   try {
@@ -91,6 +94,10 @@ export function unusable(path: string, why: string, cause: unknown): KvError {
     { reason: 'unusable', path },
     cause,
   )
+}
+
+function wrongChecksum(table: string): Error {
+  return new Error(`a block of ${table} has a wrong checksum`)
 }
 
 function missesFile(text: string): boolean {

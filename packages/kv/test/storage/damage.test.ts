@@ -209,6 +209,21 @@ describe('a store that was damaged', () => {
     expect(readdirSync(directory).sort()).toEqual(['confirmed', 'entries', 'format'])
   })
 
+  test('and is open elsewhere keeps the tables that are being written there', async () => {
+    const directory = copyOfOriginal()
+    const first = await openStorage(directory)
+    await first.write(batchOf({ inLog: 'value' }))
+    const torn = readFileSync(join(original, files().table)).fill(0, 512, 1_024)
+    writeFileSync(join(directory, 'entries', '000099.ldb'), torn)
+    const unfinished = Array.from({ length: 20 }, (_, n) => `${n + 1}.ldb`.padStart(10, '0'))
+      .map((name) => join(directory, 'entries', name))
+      .filter((path) => !existsSync(path))
+    for (const path of unfinished) writeFileSync(path, 'half')
+    await expect(openStorage(directory)).rejects.toThrow('in use by another process')
+    expect(unfinished.filter((path) => readFileSync(path, 'utf8') !== 'half')).toEqual([])
+    await first.close()
+  })
+
   test('by the loss of all its files is told, and empty', async () => {
     const directory = copyOfOriginal()
     rmSync(join(directory, 'entries'), { recursive: true })
