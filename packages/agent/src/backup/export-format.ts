@@ -64,7 +64,7 @@ export function lastLine(keys: number): string {
 /**
  * Yields the lines of the entries, many at a time.
  * @param isChecked an earlier reading has found them intact. Whoever writes them checks them again
- * @throws CommandFailure at the first fault
+ * @throws CommandFailure at the first fault, after it has yielded the lines before it
  */
 export async function* entryLines(
   chunks: AsyncIterable<Uint8Array>,
@@ -94,7 +94,14 @@ export async function* entryLines(
     keys++
     return true
   }
-  for await (const lines of linesOf(chunks)) yield lines.filter(isEntry)
+  for await (const lines of linesOf(chunks)) {
+    const intact: string[] = []
+    try {
+      for (const line of lines) if (isEntry(line)) intact.push(line)
+    } finally {
+      yield intact
+    }
+  }
   if (!hasEnded) throw invalid(`is truncated after ${keys} keys`)
 }
 

@@ -97,14 +97,20 @@ async function* groups<Item>(
 ): AsyncGenerator<Item[]> {
   let group: Item[] = []
   let bytes = 0
-  for await (const items of parts) {
-    for (const item of items) {
-      bytes += bytesOf(item)
-      if (group.push(item) < maxItems && bytes < maxBytes) continue
-      yield group
-      group = []
-      bytes = 0
+  try {
+    for await (const items of parts) {
+      for (const item of items) {
+        bytes += bytesOf(item)
+        if (group.push(item) < maxItems && bytes < maxBytes) continue
+        yield group
+        group = []
+        bytes = 0
+      }
     }
+  } catch (error) {
+    // A pipe is the only way to restore what is left of a damaged backup.
+    yield group
+    throw error
   }
   yield group
 }

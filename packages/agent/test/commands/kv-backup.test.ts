@@ -168,6 +168,28 @@ test.each([
   expect(store.stats().keys).toBe(0)
 })
 
+test.each([
+  ['is cut off', (text) => text.slice(0, text.indexOf('"k39"'))],
+  ['has a bad line', (text) => text.replace('"k39"', '"k93"')],
+])('A pipe that %s restores the keys before that point', async (_, spoil) => {
+  const { ask, store } = await agentWith()
+  const text = spoil(exportOf(...numbered(50).map((key) => ({ key }))))
+  const { failure } = await ask(['kv', 'import'], text)
+  expect(failure.message).toContain('The import stopped after 39 keys')
+  expect(store.stats().keys).toBe(39)
+})
+
+test('A batch asks the application once whether it uses a map, and erases none of it', async () => {
+  const { ask, inspector, store } = await agentWith()
+  const keys = numbered(100).map((key) => `users/${key}`)
+  await Promise.all(keys.map((key) => store.put(key, Buffer.from('1'))))
+  // A busy process answers only some questions in time.
+  let asked = 0
+  inspector.maps.isUsed = async () => ++asked <= 32
+  const { failure } = await ask(['kv', 'import'], exportOf(...keys.map((key) => ({ key }))))
+  expect([asked, failure.message]).toEqual([1, expect.stringContaining('Nothing was imported.')])
+})
+
 test.each([false, true])(
   'A line that changes after the check is not written (an older agent: %s)',
   async (isOlder) => {

@@ -74,6 +74,7 @@ async function importKeys(agent: Agent, json: KvImportJson): Promise<KvImportedJ
   checkStays(agent)
   const entries = json.entries.map((line, index) => intactEntry(line) ?? refuseDamaged(index))
   const result: KvImportedJson = { keys: 0, bytes: 0, expired: 0 }
+  const usedMaps = new Map<string, Promise<boolean>>()
   const writes = entries.map(async ({ key, value, expiresAt: expiry }) => {
     const expiresAt = expiry === undefined ? undefined : Date.parse(expiry)
     if (expiresAt !== undefined && expiresAt <= Date.now()) {
@@ -81,7 +82,7 @@ async function importKeys(agent: Agent, json: KvImportJson): Promise<KvImportedJ
       return
     }
     try {
-      const checking = checkMapWrite(agent, key, value)
+      const checking = checkMapWrite(agent, key, value, usedMaps)
       if (checking !== undefined) await checking.then(() => checkStays(agent))
       await agent.store.put(key, value, expiresAt === undefined ? {} : { expiresAt })
       result.keys++

@@ -9,6 +9,7 @@ const askMs = 1_000
  * This refuses the two writes that go wrong there: one that misses the map because its name is not
  * encoded, and one that erases a value because the new one is not JSON. Other keys are not its concern.
  *
+ * @param answers is shared by the writes of a batch. Too many questions would go unanswered
  * @returns undefined if the write is harmless, so that such writes neither wait nor change their order
  * @throws HttpProblem 409, by the promise
  */
@@ -16,11 +17,14 @@ export function checkMapWrite(
   { inspector, store }: Agent,
   key: string,
   value: Uint8Array,
+  answers?: Map<string, Promise<boolean>>,
 ): Promise<void> | undefined {
   const name = key.slice(0, Math.max(0, key.indexOf('/')))
   if (name === '' || inspector?.maps.hasProcesses !== true) return undefined
   const refuseIfUsed = async (map: string, why: string): Promise<void> => {
-    if (!(await inspector.maps.isUsed(map, askMs))) return
+    const isUsed = answers?.get(map) ?? inspector.maps.isUsed(map, askMs)
+    answers?.set(map, isUsed)
+    if (!(await isUsed)) return
     const text = `The application uses the map ${JSON.stringify(map)}, ${why}. Nothing was changed.`
     const hint = 'Use PUT /v1/maps/{map}/{key} (hearsay map set), with JSON as the value.'
     throw new HttpProblem('ERR_DATA', text, { status: 409, hint })
