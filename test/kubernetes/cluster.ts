@@ -19,6 +19,12 @@ export interface Cluster extends ControlPlane {
   readonly logs: PodLogs
   /** The pods to which kube-proxy sends the suite's requests at this moment. */
   addressesInService(): Promise<string[]>
+  /**
+   * Makes the kernel forget the suite's connections through Services to this pod. It keeps one that
+   * got no answer for two minutes, and kube-proxy removes only those of UDP. A new connection that
+   * happens to get the same source port would go to the same pod, whatever the rules say by then.
+   */
+  forgetConnectionsTo(address: string): Promise<void>
 }
 
 /** It stops when the test, or the file, ends. */
@@ -39,13 +45,21 @@ export async function startCluster(): Promise<Cluster> {
   // This one lets the suite's clients reach Services. It only borrows the name of a node.
   startProxy(plane, NODES[0].name, [])
   await addVolumes(plane)
-  return { ...plane, logs, addressesInService }
+  return { ...plane, logs, addressesInService, forgetConnectionsTo }
 }
 
 async function addressesInService(): Promise<string[]> {
   const { stdout } = await promisify(execFile)('iptables-save', ['--table', 'nat'])
   // Only the rules of a Service name a pod in this way. A pod's own chain can outlast them.
   return Array.from(stdout.matchAll(/^-A KUBE-SVC-.* -> ([\d.]+):/gm), ([, address]) => address)
+}
+
+async function forgetConnectionsTo(address: string): Promise<void> {
+  const flags = ['--delete', '--dst-nat', `--reply-src=${address}`]
+  await promisify(execFile)('conntrack', flags).catch((error: unknown) => {
+    // It also fails when it finds nothing to delete.
+    if (!String(error).includes(' 0 flow entries')) throw error
+  })
 }
 
 function startProxy({ programs, kubeconfig }: ControlPlane, node: string, prefix: string[]): void {

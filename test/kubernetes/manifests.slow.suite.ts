@@ -174,6 +174,7 @@ it('keeps serving and runs nothing twice when the node with two of three agents 
         const addresses = await cluster.addressesInService()
         return victims.every(({ address }) => !addresses.includes(address))
       })
+      for (const { address } of victims) await cluster.forgetConnectionsTo(address)
       noticedAt = Date.now()
       await sleep(OUTAGE_MS)
       for (const pods of await onAll((each) => each.pods())) {
