@@ -9,6 +9,9 @@ metadata:
     app.kubernetes.io/name: chat
 spec:
   maxUnavailable: 1
+  # While two or more replicas are unready, a drain waits, even if they keep crashing. With
+  # `unhealthyPodEvictionPolicy: AlwaysAllow` it would evict them, but also replicas that are only
+  # overloaded and may have the last copy of a map.
   selector:
     matchLabels:
       app.kubernetes.io/name: chat
