@@ -5,7 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { SocketPipe, watchTurns } from '../../src/links/sockets/socket-pipe.ts'
 
 /** Whether a write goes out at once, after turns that took these times. */
-async function isWrittenAtOnce(turnsMs) {
+async function isWrittenAtOnce(turnsMs, { isOlder = false } = {}) {
   let active = 0
   const usage = vi.spyOn(performance, 'eventLoopUtilization')
   usage.mockImplementation(() => ({ active, idle: 0, utilization: 1 }))
@@ -16,8 +16,9 @@ async function isWrittenAtOnce(turnsMs) {
     for (let count = 0; count < 3; count++) await turn()
     usage.mockRestore()
   })
-  const pipe = new SocketPipe(socket, '')
+  const older = new SocketPipe(socket, '')
   watchTurns()
+  const pipe = isOlder ? older : new SocketPipe(socket, '')
   for (const ms of turnsMs) {
     active += ms
     await turn()
@@ -28,6 +29,10 @@ async function isWrittenAtOnce(turnsMs) {
 
 it('a process whose every turn was long during the handshake writes at once', async () => {
   expect(await isWrittenAtOnce([2_000, 2_000, 2_000])).toBe(true)
+})
+
+it("an older connection still reads before it writes, whatever another's handshake saw", async () => {
+  expect(await isWrittenAtOnce([2_000, 2_000, 2_000], { isOlder: true })).toBe(false)
 })
 
 it('a process that was blocked once reads the socket before it writes', async () => {

@@ -16,6 +16,7 @@ export class SocketPipe implements LinkPipe {
   private readonly reader: FrameReader
   /** How long the thread had been busy in all at the last write. */
   private busyMs = busyMs()
+  private readonly openedIn = longTurns
   private sentBytes = 0
   private receivedBytes = 0
   private tail: { readonly offset: number; readonly bytes: Buffer } | undefined
@@ -115,7 +116,7 @@ export class SocketPipe implements LinkPipe {
    * messages of a peer that exited while this thread was busy, so then the socket is read first.
    */
   private flushUnlessStale(): void {
-    if (!this.wasBusy() || isAlwaysBusy) this.flush()
+    if (!this.wasBusy() || !this.awaitsShortTurn) this.flush()
     // Only from the end of this turn on is the event loop sure to poll before the next deferred task.
     else systemClock.defer(() => this.flushAfterPoll(MOST_POLLS))
   }
@@ -124,9 +125,14 @@ export class SocketPipe implements LinkPipe {
     systemClock.defer(() => {
       const wasBusy = this.wasBusy()
       if (wasBusy && pollsLeft === 1 && !isAlwaysBusy) stayBusyUntilShortTurn()
-      if (wasBusy && !isAlwaysBusy) this.flushAfterPoll(pollsLeft - 1)
+      if (wasBusy && this.awaitsShortTurn) this.flushAfterPoll(pollsLeft - 1)
       else this.flush()
     })
+  }
+
+  private get awaitsShortTurn(): boolean {
+    const turns = this.openedIn === longTurns ? longTurns?.count : undefined
+    return !isAlwaysBusy && (turns ?? 0) < MOST_POLLS - 1
   }
 
   /** Whether the thread has been busy for long since the last call. */
@@ -218,16 +224,25 @@ function joinAdjacent(frames: Uint8Array[]): Uint8Array[] {
  */
 let isAlwaysBusy = false
 
+/** The long turns in a row since a connection began. Undefined from the first short turn on. */
+let longTurns: { count: number } | undefined
+
 /**
- * Finds out whether every turn takes long. Done during a connection's handshake, it spares the first
- * write the same wait, which would cost a busy process three more of its steps.
+ * Counts long turns during a connection's handshake. That spares its first write the same wait, which
+ * would cost a busy process three more of its steps. Older connections still read before they write.
  */
-export function watchTurns(turnsLeft = MOST_POLLS - 1): void {
+export function watchTurns(): void {
+  if (longTurns === undefined) countLongTurn({ count: 0 })
+}
+
+function countLongTurn(turns: { count: number }): void {
   const before = busyMs()
+  longTurns = turns
   systemClock.defer(() => {
-    if (isAlwaysBusy || busyMs() - before < STALE_MS) return
-    if (turnsLeft > 1) watchTurns(turnsLeft - 1)
-    else stayBusyUntilShortTurn()
+    longTurns = undefined
+    if (busyMs() - before < STALE_MS) return
+    turns.count++
+    countLongTurn(turns)
   })
 }
 
