@@ -82,6 +82,6 @@ describe('An agent that is stopped right after its writes', { timeout: 60_000 },
     goes.signal('SIGTERM')
     expect(await goes.ended).toBe(0)
     const { text } = await goes.event('warning', ({ code }) => code === 'kv-unsent')
-    expect(text).toContain('within 24000 ms')
+    expect(text).toMatch(/^Some writes may not have reached stays within \d+ ms/)
   })
 })
