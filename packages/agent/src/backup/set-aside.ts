@@ -14,6 +14,9 @@ import type { Log } from '../agent/log.ts'
 import { reasonOf } from '../failure.ts'
 import { entryLine, headerLine, lastLine } from './export-format.ts'
 
+/** The lines of a part are one string, and each part costs a sync. */
+const PART_BYTES = 4 * 2 ** 20
+
 interface ExportFile {
   readonly path: string
   /** Where the last line begins, which further keys overwrite. */
@@ -37,6 +40,19 @@ export class SetAside {
   }
 
   readonly save = ({ entries, member }: KvEventMap['dropped']): void => {
+    let part: Entry[] = []
+    let bytes = 0
+    for (const entry of entries) {
+      part.push(entry)
+      bytes += entry.value.length
+      if (bytes < PART_BYTES && entry !== entries.at(-1)) continue
+      this.savePart(part, member)
+      part = []
+      bytes = 0
+    }
+  }
+
+  private savePart(entries: readonly Entry[], member: string): void {
     const dropped = `Keys were dropped because ${member} says that they were deleted long ago`
     try {
       if (this.file !== undefined && this.tryToExtend(this.file, entries)) return

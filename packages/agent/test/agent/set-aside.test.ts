@@ -28,7 +28,7 @@ function setAside() {
     }
     return found
   }
-  return { drop, folder, logged, path, read }
+  return { drop, folder, logged, path, read, save }
 }
 
 describe('Dropped keys', () => {
@@ -39,6 +39,15 @@ describe('Dropped keys', () => {
     drop('b', 1_000)
     expect((await read())[1]).toEqual(['b', 'of b', '1970-01-01T00:00:01.000Z'])
     expect(logged).toHaveLength(1)
+  })
+
+  test('with large values are written in parts, since a string has a limit', async () => {
+    const { read, save } = setAside()
+    const value = Buffer.alloc(2 ** 21, 'v')
+    vi.mocked(writeSync).mockClear()
+    save({ member: 'b', entries: ['a', 'b', 'c'].map((key) => ({ key, value })) })
+    expect(writeSync).toHaveBeenCalledTimes(2)
+    expect((await read()).map(([key]) => key)).toEqual(['a', 'b', 'c'])
   })
 
   test('go to a new file if the first was removed', async () => {

@@ -82,6 +82,7 @@ describe('An agent that is stopped right after its writes', { timeout: 60_000 },
     goes.signal('SIGTERM')
     expect(await goes.ended).toBe(0)
     const { text } = await goes.event('warning', ({ code }) => code === 'kv-unsent')
-    expect(text).toMatch(/^Some writes may not have reached stays within \d+ ms/)
+    // The 3 s of an ordinary leave are not its limit.
+    expect(Number(/reached stays within (\d+) ms/.exec(text)[1])).toBeGreaterThan(3_000)
   })
 })

@@ -1,4 +1,3 @@
-import { kvLimits } from '../limits.ts'
 import type { MessageOf } from '../wire/message.ts'
 import type { ReplicaCore } from './core.ts'
 import type { OriginHistory } from './history.ts'
@@ -11,8 +10,6 @@ const USUAL_DROPS = 100
 const USUAL_DROPS_PART = 0.1
 /** More keys would block the event loop. The next comparison finds the rest. */
 const KEYS_AT_ONCE = 50_000
-/** The host saves the values of one drop in one piece. The largest value must fit. */
-const BYTES_AT_ONCE = kvLimits.valueBytes
 /** How long other members have to prove a deletion, before we write a doubted key again. */
 const PATIENCE_MS = 20_000
 
@@ -74,13 +71,7 @@ export class LongAbsence {
     // A doubt lasts, or the last few of the lost keys would pass for deleted ones.
     if (absent.length > this.countMissed(history)) peer.doubtedSince ??= at.now
     if (peer.doubtedSince === undefined) {
-      let bytes = 0
-      const old = absent
-        .filter((write) => state.isOld(write, time))
-        .filter(({ valueBytes }, index) => {
-          bytes += valueBytes
-          return index < KEYS_AT_ONCE && bytes <= BYTES_AT_ONCE
-        })
+      const old = absent.filter((write) => state.isOld(write, time)).slice(0, KEYS_AT_ONCE)
       if (old.length > 0) this.drop(peer, old)
       for (const write of absent) if (write.isHeld) this.explained.add(write)
       return old.length === absent.length

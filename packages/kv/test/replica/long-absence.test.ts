@@ -12,7 +12,7 @@ const value = Buffer.from('v')
 
 /** Members whose keys are older than a tombstone lives. */
 function cluster(count, ttlMs = 0, bytes = value) {
-  const world = new World(5, { tombstoneLifeMs: LIFE_MS, maxBytes: 2 ** 25 })
+  const world = new World(5, { tombstoneLifeMs: LIFE_MS })
   const nodes = world.cluster(count)
   world.run(1_000)
   for (let key = 0; key < KEYS; key++) nodes[0].write(`k${key}`, bytes, ttlMs)
@@ -51,8 +51,8 @@ const dropped = ({ events }) =>
 const warnings = ({ events }) => events.flatMap((each) => each.warning?.code ?? [])
 
 describe.each(['this release', 'an older release'])('Beside a peer of %s,', (release) => {
-  function pair(bytes = value) {
-    const { world, nodes } = cluster(2, 0, bytes)
+  function pair() {
+    const { world, nodes } = cluster(2)
     if (release !== 'this release') answerAsOlderRelease(nodes[1])
     return { world, nodes, member: nodes[0], peer: nodes[1] }
   }
@@ -77,16 +77,6 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
     expect(counts(nodes)).toEqual([100, 100])
     expect(dropped(member).filter(({ hasValue }) => hasValue)).toHaveLength(200)
     expect(warnings(member)).toEqual(['deleted'])
-  })
-
-  it('a member drops large values in parts, which its host can save', () => {
-    const { world, nodes, member, peer } = pair(Buffer.alloc(90_000))
-    deleteWithout(world, [member], peer, 200)
-    member.restart()
-    world.run(30_000)
-    expect(counts(nodes)).toEqual([100, 100])
-    const drops = member.events.filter(({ type }) => type === 'dropped')
-    expect(drops.map(({ writes }) => writes.length)).toEqual([186, 14])
   })
 
   it('a member drops nothing if the peer lacks more keys than it has missed writes', () => {
