@@ -103,5 +103,8 @@ it.each(['Bun', 'Deno'] as const)('sends a large response to a slow reader on %s
   const [response] = await once(get(`${url}/large`), 'response')
   child.signal('SIGTERM')
   await child.printed('waits for running requests: "GET /large"')
+  // Further downloads would keep the process for as long as they overlap.
+  const further = once(get(`${url}/large`, { agent: false }), 'response')
+  await expect(further).rejects.toMatchObject({ code: expect.stringMatching(/^ECONN|^EPIPE/) })
   expect([(await buffer(response)).length, await child.ended]).toEqual([32 << 20, 0])
 })

@@ -86,7 +86,10 @@ export class Connections {
     this.responses.set(exchange, response)
     if (!this.keepsAlive) closeAfter(response)
     response.on('close', () => {
-      if (this.sockets.get(socket) === exchange) this.sockets.set(socket, undefined)
+      if (this.sockets.get(socket) !== exchange) return
+      this.sockets.set(socket, undefined)
+      // Its headers promised keep-alive, and a framework's `close` would wait for the idle connection.
+      if (!this.keepsAlive && isEventStream(exchange)) endSocket(socket)
     })
   }
 

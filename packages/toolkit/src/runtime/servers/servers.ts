@@ -6,8 +6,9 @@ import { Connections } from './connections.ts'
 
 export type { Server }
 
+const isBun = 'bun' in process.versions
 /** Bun and Deno have HTTP servers of their own, which need their own `close`. */
-const isNodejs = !('bun' in process.versions || 'deno' in process.versions)
+const isNodejs = !(isBun || 'deno' in process.versions)
 
 const SENDING_POLL_MS = 10
 const REQUESTS = 'http.server.request.start'
@@ -58,9 +59,11 @@ export class Servers {
     this.stopRequests ??= watchRequests(connections, (each) => this.all.has(each as Server))
     const isTls = 'setSecureContext' in server
     const isHttp2 = 'updateSettings' in server
-    server.prependListener('connection', (socket: Socket) =>
-      connections.addSocket(socket, isTls || isHttp2),
-    )
+    server.prependListener('connection', (socket: Socket) => {
+      // Bun keeps listening while it sends a response, and new downloads would prolong that.
+      if (isBun && this.isClosed) socket.destroy()
+      else connections.addSocket(socket, isTls || isHttp2)
+    })
     server.prependListener('secureConnection', (socket: Socket & { alpnProtocol?: unknown }) =>
       connections.addSocket(socket, socket.alpnProtocol === 'h2'),
     )
@@ -83,7 +86,7 @@ export class Servers {
   stopListening(): void {
     this.isClosed = true
     // Bun's `close` cuts off a response that has ended but is still being sent.
-    if (!isNodejs && this.connections.isSending) {
+    if (isBun && this.connections.isSending) {
       setTimeout(() => this.stopListening(), SENDING_POLL_MS).unref()
       return
     }
