@@ -1,14 +1,21 @@
-import { createReadStream, mkdtempSync, rmSync, writeSync } from 'node:fs'
+import fs, { createReadStream, mkdtempSync, rmSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { decodeEntry, entryLines } from '../../src/backup/export-format.ts'
 import { SetAside } from '../../src/backup/set-aside.ts'
 
-vi.mock('node:fs', async (original) => {
-  const real = await original()
-  return { ...real, writeSync: vi.fn(real.writeSync) }
-})
+/** `vi.mock` would miss a module that an earlier file has loaded. */
+function spyOnWrites() {
+  const spy = vi.spyOn(fs, 'writeSync')
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    spy.mockRestore()
+    syncBuiltinESMExports()
+  })
+  return spy
+}
 
 function setAside() {
   const folder = mkdtempSync(join(tmpdir(), 'set-aside'))
@@ -44,7 +51,7 @@ describe('Dropped keys', () => {
   test('with large values are written in parts, since a string has a limit', async () => {
     const { read, save } = setAside()
     const value = Buffer.alloc(2 ** 21, 'v')
-    vi.mocked(writeSync).mockClear()
+    const writeSync = spyOnWrites()
     save({ member: 'b', entries: ['a', 'b', 'c'].map((key) => ({ key, value })) })
     expect(writeSync).toHaveBeenCalledTimes(2)
     expect((await read()).map(([key]) => key)).toEqual(['a', 'b', 'c'])
@@ -62,8 +69,8 @@ describe('Dropped keys', () => {
     const { drop, path, read } = setAside()
     drop('a')
     const first = path()
-    vi.mocked(writeSync).mockImplementationOnce((descriptor, text, position) =>
-      writeSync(descriptor, text.slice(0, 20), position),
+    spyOnWrites().mockImplementationOnce((descriptor, text, position) =>
+      fs.writeSync(descriptor, text.slice(0, 20), position),
     )
     drop('b')
     expect(await read(first)).toEqual([['a', 'of a', undefined]])
