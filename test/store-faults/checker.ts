@@ -29,6 +29,8 @@ export const EXCUSES = {
   'deletion first': 'a doubted key is kept, after a member had its deletion without its value',
   'no witness':
     'a doubted key is kept, when all members that had its deletion have lost their data',
+  'earlier value':
+    'a deleted value beats an earlier one, from a member that never saw it or started with a slow clock',
   'false report':
     'beside the last release, a doubted key is kept or a member that missed writes drops one',
   'evicted early': 'a full member has forgotten the deletion of a value that is under a day old',
@@ -53,6 +55,10 @@ interface Written {
   /** Sorts as the writes of a key do. */
   readonly version: string
   readonly writer: MemberProcess
+  /** The latest version of the key that its member had ever had. */
+  readonly after: string
+  /** Whether its member's clock was over a day behind, and had been since the process started. */
+  readonly isFromSlowStart: boolean
   /** Whether it was acknowledged, or has reached another process. Until then it may be undone. */
   isInEffect: boolean
   isRefused: boolean
@@ -79,6 +85,7 @@ class Account {
   /** What it learned from this time on may not be on its disk, unless the disk has recovered. */
   unstoredFrom = Infinity
   failingAt = -Infinity
+  clockChangedIn: MemberProcess | undefined
 
   of(key: string): Map<Written, Sighting> {
     const sightings = this.sightings.get(key) ?? new Map<Written, Sighting>()
@@ -138,6 +145,12 @@ export class Checker {
       stampMs: write.ms,
       expiresAt: write.expiresAt,
       writer: process,
+      after: [...this.accountOf(member).of(key).keys()].reduce(
+        (latest, each) => (each.version > latest ? each.version : latest),
+        '',
+      ),
+      isFromSlowStart:
+        member.clockAheadMs < -DAY_MS && this.accountOf(member).clockChangedIn !== process,
       isInEffect: false,
       isRefused: false,
     }
@@ -207,6 +220,7 @@ export class Checker {
   }
 
   clockChanged(member: Member): void {
+    this.accountOf(member).clockChangedIn = member.process
     for (const sightings of this.accountOf(member).sightings.values()) {
       for (const sighting of sightings.values()) sighting.isDoubted = true
     }
@@ -306,7 +320,8 @@ export class Checker {
     const version = write === undefined ? '' : versionOf(write)
     const hasValue = write?.hasValue === true
     const state = hasValue ? `${version}+` : version
-    if (account.held.get(key) === state) return
+    const before = account.held.get(key)
+    if (before === state) return
     account.held.set(key, state)
     // A member may write a doubted value again. For its clients, that is still the same write.
     const held = hasValue
@@ -327,7 +342,9 @@ export class Checker {
       held.isInEffect ||= held.writer !== member.process
       if (!held.isInEffect) return
       if (hasValue && sightings.get(held)?.goneAt !== undefined && !this.isExpired(held)) {
-        this.judgeReturn(member, held, version !== held.version)
+        const replaced =
+          before?.endsWith('+') === true ? this.byVersion.get(key + before.slice(0, -1)) : undefined
+        this.judgeReturn(member, held, version !== held.version, replaced)
         sightings.delete(held)
       }
       if (hasValue || held.value === undefined || this.isExpired(held))
@@ -344,12 +361,19 @@ export class Checker {
     }
   }
 
-  private judgeReturn(member: Member, written: Written, isRewritten: boolean): void {
+  private judgeReturn(
+    member: Member,
+    written: Written,
+    isRewritten: boolean,
+    replaced: Written | undefined,
+  ): void {
     const sighting = this.accountOf(member).of(written.key).get(written)
     if (sighting?.isDoubted === true || member.clockAheadMs !== 0)
       this.excuse(member, 'new history')
     else if (sighting?.hasRestarted === true && this.mayBeEvicted(written))
       this.excuse(member, 'evicted early')
+    else if (replaced !== undefined && this.hidesDeletion(replaced, written))
+      this.excuse(member, 'earlier value')
     else if (isRewritten && this.isMixed) this.excuse(member, 'false report')
     else if (isRewritten && this.isAnyOvertaken(written)) this.excuse(member, 'deletion first')
     else if (isRewritten && !this.hasWitness(written)) this.excuse(member, 'no witness')
@@ -373,6 +397,14 @@ export class Checker {
   /** Whether only a full store could have forgotten what replaced this value. */
   private mayBeEvicted({ stampMs }: Written): boolean {
     return this.world.plan.faults.includes('eviction') && this.world.trueTime < stampMs + DAY_MS
+  }
+
+  /** Whether the first value is one that the manual lets lose against the second, deleted one. */
+  private hidesDeletion(earlier: Written, deleted: Written): boolean {
+    const isForgotten =
+      this.world.trueTime >= deleted.stampMs + DAY_MS || this.mayBeEvicted(deleted)
+    const isUnaware = earlier.after < deleted.version || earlier.isFromSlowStart
+    return isForgotten && isUnaware && earlier.version < deleted.version
   }
 
   private get isMixed(): boolean {

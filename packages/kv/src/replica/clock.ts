@@ -17,6 +17,8 @@ export class Clock {
   private highest = Number.POSITIVE_INFINITY
   private others: readonly number[] = []
   private lead: number | undefined
+  /** The lead of our time when the other members' clocks last agreed with ours. */
+  private agreedLead = Number.NEGATIVE_INFINITY
   private jumpedAt = Number.NEGATIVE_INFINITY
 
   constructor(maxSkewMs: number) {
@@ -44,6 +46,18 @@ export class Clock {
     const jumpMs = lead - (this.lead ?? lead)
     if (Math.abs(jumpMs) > this.maxSkewMs) this.jumpedAt = at.now
     this.lead = lead
+    if (this.others.length > 0 && this.errorMs(at) === 0) this.agreedLead = lead
+  }
+
+  /**
+   * The time for a new stamp. If our clock was set far back, a write with its time would lose against
+   * a value whose tombstone we have forgotten. So we keep the time that the only other member still has.
+   */
+  stampTime(at: Instant, youngMs: number): number {
+    const { agreedLead, others } = this
+    const time = this.time(at)
+    const isKept = others.length === 1 && Math.abs(others[0] - agreedLead) <= this.maxSkewMs
+    return isKept && at.now + agreedLead > time + youngMs ? at.now + agreedLead : time
   }
 
   /** Whether our time has not jumped for so long. After a jump it may soon be corrected. */

@@ -165,7 +165,8 @@ export class Replica {
     const end = ttlMs > 0 ? time + ttlMs : (options.expiresAt ?? 0)
     const expiresAt = value === undefined ? 0 : Math.ceil(end)
     if (this.isSteady) this.state.endDue(time, ENDS_PER_WRITE)
-    const write = this.state.write(key, value, expiresAt, time)
+    const stampTime = this.clock.stampTime(at, this.absence.youngMs)
+    const write = this.state.write(key, value, expiresAt, time, stampTime)
     if (acks > 0 || isTraced) this.confirmations.add(write, acks, isTraced)
     this.armDeadline(LEAST_DEADLINE_MS)
     return write

@@ -19,7 +19,7 @@ export type TakeOutcome =
   | 'value-missing'
   /** We once had it, and its key is gone. */
   | 'deleted'
-  /** It loses against a write of ours that may still be undone, so it has to be offered again. */
+  /** It came without its value, and loses against a write of ours that may still be undone. */
   | 'unsettled'
   /** Its stamp is more than ten years ahead. */
   | 'clock'
@@ -76,6 +76,8 @@ export class ReplicaState {
   private readonly retention: Retention
   /** Most writes have few origins; sharing them saves memory. Bound: `limits.origins`. */
   private readonly origins = new Map<string, Origin>()
+  /** By key, the latest write that lost against an unstored one of ours. Bound: one for each. */
+  private readonly runnersUp = new Map<string, Write>()
   private readonly listener: StateListener
   private missingRoom = 0
   private missingIn: MemoryLimit['reserve']
@@ -108,15 +110,22 @@ export class ReplicaState {
 
   /**
    * A write of our own. An undefined `value` deletes the key.
+   * @param stampTime see `Clock.stampTime`
    * @throws KvError ERR_KV_FULL
    */
-  write(key: string, value: Uint8Array | undefined, expiresAt: number, time: number): Write {
+  write(
+    key: string,
+    value: Uint8Array | undefined,
+    expiresAt: number,
+    time: number,
+    stampTime = time,
+  ): Write {
     const current = this.entries.get(key)
     // No other member took what is stamped too far ahead, so it need not be outdone.
     const floor = current !== undefined && !isTooFarAhead(current, time) ? current : undefined
     const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key) + (value?.length ?? 0)
     if (!this.makeRoom(key, bytes, current, time)) throw fullError(this.settings.maxBytes)
-    const stamp = stampAfter(floor, time)
+    const stamp = stampAfter(floor, stampTime > time + FURTHEST_AHEAD_MS ? time : stampTime)
     return this.commit({ key, stamp, isDelete: value === undefined, expiresAt, value }, time)
   }
 
@@ -124,7 +133,7 @@ export class ReplicaState {
     const current = this.entries.get(write.key)
     const isNews =
       current === undefined || isTooFarAhead(current, time) || write.isLaterThan(current)
-    if (!isNews) return current.isProvisional ? 'unsettled' : this.note(write)
+    if (!isNews) return current.isProvisional ? this.keepRunnerUp(write, time) : this.note(write)
     if (isTooFarAhead(write, time)) return 'clock'
     const isOver = write.isOver(time)
     if (isOver) this.endValue(write)
@@ -210,6 +219,8 @@ export class ReplicaState {
     for (const { write, before } of written) {
       write.isProvisional = false
       before?.dropValue()
+      const runnerUp = this.runnersUp.size > 0 ? this.runnersUp.get(write.key) : undefined
+      if (runnerUp !== undefined && write.isLaterThan(runnerUp)) this.runnersUp.delete(write.key)
     }
   }
 
@@ -223,6 +234,8 @@ export class ReplicaState {
         if (write.hasValue) this.listener.changed('delete', write)
       }
     }
+    for (const write of this.runnersUp.values()) this.reinstate(write, time)
+    this.runnersUp.clear()
   }
 
   markUnsaved(): void {
@@ -261,7 +274,7 @@ export class ReplicaState {
     const write = new Write({ key, stamp, origin: this.self, number, isDelete, expiresAt, value })
     const before = this.entries.get(key)
     write.keepValue()
-    write.isProvisional = before?.hasValue !== true || before.isProvisional
+    write.isProvisional = true
     this.written.push({ write, before })
     this.replace(before, write, time)
     return write
@@ -274,6 +287,27 @@ export class ReplicaState {
     const known = this.origins.get(origin.id)
     if (known?.name === origin.name) write.origin = known
     else if (this.origins.size < kvLimits.origins) this.origins.set(origin.id, origin)
+  }
+
+  /** Our write may still be undone, and then the key belongs to the latest one that lost against it. */
+  private keepRunnerUp(write: Write, time: number): TakeOutcome {
+    if (this.history.has(write.origin.id, write.number)) return 'known'
+    const best = this.runnersUp.get(write.key)
+    if (best !== undefined && !write.isLaterThan(best)) return this.note(write)
+    if (!write.hasValue && !write.isOver(time)) return 'unsettled'
+    write.keepValue()
+    this.runnersUp.set(write.key, write)
+    return this.note(write)
+  }
+
+  /** Our history has this write, so we could refuse it later. It is held even if there is no room. */
+  private reinstate(write: Write, time: number): void {
+    const current = this.entries.get(write.key)
+    if (current !== undefined && !write.isLaterThan(current)) return
+    if (write.isOver(time)) this.endValue(write)
+    this.own(write)
+    this.replace(current, write, time)
+    current?.dropValue()
   }
 
   private note(write: Write): 'known' {

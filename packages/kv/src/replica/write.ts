@@ -96,7 +96,7 @@ export class Write implements WriteFields, Stamp {
     this.bits = isHeld ? this.bits | IS_HELD : this.bits & ~IS_HELD
   }
 
-  /** Whether this is our own write, is not stored yet, and would leave no value if it were undone. */
+  /** Whether this is our own write and is not stored yet, so that it may still be undone. */
   get isProvisional(): boolean {
     return (this.bits & IS_PROVISIONAL) !== 0
   }

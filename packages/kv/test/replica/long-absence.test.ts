@@ -136,6 +136,67 @@ it('keeps a key deleted if a member returns with an earlier tombstone of it', ()
   expect(nodes.map((node) => node.read('k0'))).toEqual([undefined, undefined, undefined])
 })
 
+describe('A member whose clock is set back by a year', () => {
+  const YEAR_MS = 365 * 86_400_000
+  const key = `k${KEYS - 1}`
+  function restart(node) {
+    node.crash()
+    node.restart()
+  }
+
+  it.each([2, 3])('beats a value whose deletion is forgotten (%i members)', (size) => {
+    const { world, nodes } = cluster(size)
+    const [writer, away] = nodes
+    deleteWithout(world, [away], writer, 1)
+    world.run(20_000)
+    writer.clockOffsetMs = -YEAR_MS
+    writer.write(key, Buffer.from('new'))
+    world.run(1_000)
+    away.restart()
+    world.run(70_000)
+    expect(nodes.map((node) => node.read(key))).toEqual(nodes.map(() => 'new'))
+  })
+
+  it.each([1, 2, 3])('stamps by it again if it was ahead before (%i members)', (size) => {
+    const { world, nodes } = cluster(size)
+    for (const node of nodes) node.clockOffsetMs = YEAR_MS
+    world.run(20_000)
+    nodes[0].write('ahead', value)
+    world.run(1_000)
+    for (const node of nodes) node.clockOffsetMs = 0
+    restart(nodes[0])
+    expect(nodes[0].write('first', value).ms).toBe(Math.floor(world.wallMs))
+    world.run(20_000)
+    for (const node of nodes) {
+      expect(node.write(node.name, value).ms).toBe(Math.floor(world.wallMs))
+    }
+  })
+
+  it('stamps by it at once if it alone was ahead', () => {
+    const { world, nodes } = cluster(2)
+    nodes[0].clockOffsetMs = YEAR_MS
+    world.run(20_000)
+    nodes[1].crash()
+    nodes[0].write('ahead', value)
+    world.run(2_000)
+    nodes[0].clockOffsetMs = 0
+    expect(nodes[0].write('new', value).ms).toBe(Math.floor(world.wallMs))
+  })
+})
+
+it('keeps a value if the peer has fallen back to an earlier one, and keeps its history', () => {
+  const { world, nodes } = cluster(2)
+  const [member, peer] = nodes
+  const { entries } = peer.disk.copy()
+  member.write('k0', Buffer.from('later'))
+  world.run(LIFE_MS + 5_000)
+  peer.crash()
+  for (const [name, record] of entries) peer.disk.entries.set(name, record)
+  peer.restart()
+  world.run(70_000)
+  expect([nodes.map((node) => node.read('k0')), dropped(member)]).toEqual([['later', 'later'], []])
+})
+
 it('keeps keys deleted while clients write all the time', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
@@ -219,6 +280,49 @@ describe('No key is even in doubt after', () => {
     newcomer.isFull = false
     world.run(15_000)
     expectNoDoubt(nodes)
+  })
+})
+
+describe('A write that loses against an unstored one', () => {
+  function race(isRefused, ttlMs = 0, unstored = 1) {
+    const { world, nodes } = cluster(2)
+    const [member, peer] = nodes
+    const writes = [peer.write('k0', Buffer.from('theirs'), ttlMs)]
+    world.partition((index) => index)
+    world.run(50)
+    member.isFull = isRefused
+    for (let count = 0; count < unstored; count++) member.write('k0', Buffer.from('ours'))
+    member.receive(peer.name, encodeMessage({ type: 'push', toConfirm: [], writes }))
+    world.run(100)
+    member.isFull = false
+    return { world, nodes, member }
+  }
+
+  it.each([1, 3])('takes the key at once when the disk refuses %i of ours', (unstored) => {
+    const { world, member } = race(true, 0, unstored)
+    expect(member.read('k0')).toBe('theirs')
+    world.run(2_000)
+    member.crash()
+    member.restart()
+    expect(member.read('k0')).toBe('theirs')
+  })
+
+  it('does not leave the value from before it behind, when it has expired', () => {
+    const { world, nodes } = race(true, 2_000)
+    world.run(LIFE_MS + 10_000)
+    world.heal()
+    world.run(70_000)
+    expect(nodes.map((node) => node.read('k0'))).toEqual([undefined, undefined])
+  })
+
+  it('is forgotten when ours is stored', () => {
+    const { world, member } = race(false)
+    member.write('k0', undefined)
+    world.run(LIFE_MS + 5_000)
+    member.isFull = true
+    member.write('other', value)
+    world.run(100)
+    expect(member.read('k0')).toBeUndefined()
   })
 })
 
