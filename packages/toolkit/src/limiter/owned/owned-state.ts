@@ -94,6 +94,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
       const counting = isForUs
         ? this.fetchAndCount(takes, peers.view, caller)
         : this.forwardFor(caller, takes)
+      this.recovery.holdUntil(counting, caller.from, takes)
       return counting.then(encoded)
     })
   }

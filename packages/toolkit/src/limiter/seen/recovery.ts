@@ -23,6 +23,8 @@ export class CountRecovery {
   /** The view in which every owner has been told. */
   private doneView: string | undefined
   private isRunning = false
+  /** By caller and key, the takes that have arrived and are not counted yet. */
+  private readonly uncounted = new Map<string, Promise<unknown>>()
   private listedOwners: readonly string[] | undefined
   private listedView = ''
 
@@ -41,8 +43,12 @@ export class CountRecovery {
     peers.listen(
       peers.handlers.restore,
       (data) => decode(seen.codec, data),
-      (all) => {
-        for (const tally of all) this.restore(tally)
+      (all, from) => {
+        for (const tally of all) {
+          const counting = this.uncounted.get(`${from}\n${tally.key}`)
+          if (counting === undefined) this.restore(tally)
+          else void counting.then(() => this.restore(tally))
+        }
       },
     )
     // A process that restarts under its name leaves the owners as they were.
@@ -55,6 +61,20 @@ export class CountRecovery {
     const all = this.seen.talliesFor(key)
     if (all.length > 0) this.seen.delete(key)
     for (const tally of all) this.restore(tally)
+  }
+
+  /**
+   * A caller that gives up counts its takes alone, and may send us that count. It has to wait until
+   * these takes are counted here, or they would be added to it a second time.
+   */
+  holdUntil(counting: Promise<unknown>, caller: string, takes: readonly Keyed[]): void {
+    const { uncounted } = this
+    const names = takes.map(({ key }) => `${caller}\n${key}`)
+    const release = (): void => {
+      for (const name of names) if (uncounted.get(name) === counted) uncounted.delete(name)
+    }
+    const counted = counting.then(release, release)
+    for (const name of names) uncounted.set(name, counted)
   }
 
   /** Sends what the owner lacks ahead of these takes, which must not wait for `run` to reach them. */
