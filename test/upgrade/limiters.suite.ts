@@ -11,24 +11,39 @@ async function prepare(cluster, checkout) {
   await storage.onModuleInit()
   const store = new (require('hearsay/rate-limit').ExpressStore)('api', { cluster })
   store.init({ windowMs: 600_000, limit: 2 })
-  const keys = Array.from({ length: 24 }, (_, index) => `key ${index}`)
-  const distinct = async (count) => [...new Set(await Promise.all(keys.map(count)))]
-  const hit = (key, limit) => storage.increment(key, 600_000, limit, 600_000, `limit ${limit}`)
-  globalThis.take = () => distinct((key) => store.increment(key).then(() => 0))
-  globalThis.taken = () => distinct(async (key) => (await store.get(key)).totalHits)
-  globalThis.hit = async () => {
-    let wasSlow = false
-    const timed = async (key, limit) => {
-      const startedAt = performance.now()
-      const result = await hit(key, limit)
-      // The throttler of 0.3 waits 250 ms for the owner, and later ones 500.
-      wasSlow ||= performance.now() - startedAt >= 245
-      return result
-    }
-    const hits = await distinct(async (key) => (await timed(key, 100)).totalHits)
-    const blocked = await distinct(async (key) => (await timed(key, 1)).isBlocked)
-    return { hits, blocked, wasSlow }
+  const distinct = async (round, count) => {
+    const keys = Array.from({ length: 24 }, (_, index) => `key ${round} ${index}`)
+    return [...new Set(await Promise.all(keys.map(count)))]
   }
+  const timed = (slowMs, work) => async (round) => {
+    const startedAt = performance.now()
+    const result = await work(round)
+    return { ...result, wasSlow: performance.now() - startedAt >= slowMs }
+  }
+  const hit = (key, limit) => storage.increment(key, 600_000, limit, 600_000, `limit ${limit}`)
+  globalThis.taken = (round) => distinct(round, async (key) => (await store.get(key)).totalHits)
+  // A take waits 50 ms for the owner. The throttler of 0.3 waits 250 ms, and later ones 500.
+  globalThis.take = timed(45, async (round) => {
+    await distinct(round, (key) => store.increment(key))
+  })
+  globalThis.hit = timed(245, async (round) => ({
+    hits: await distinct(round, async (key) => (await hit(key, 100)).totalHits),
+    blocked: await distinct(round, async (key) => (await hit(key, 1)).isBlocked),
+  }))
+}
+
+/**
+ * Counts each key once more. On a busy machine the caller may count alone, and while a key moves,
+ * that call can be lost, or be counted twice by 0.6 and earlier. So a slow call starts with new keys.
+ */
+function countInTime(member, call: 'take' | 'hit', keys: { round: number; count: number }) {
+  return eventually(`a ${call} in time`, async () => {
+    const seen = await member.run((_, name, round) => globalThis[name](round), call, keys.round)
+    if (seen.wasSlow) Object.assign(keys, { round: keys.round + 1, count: 0 })
+    else keys.count++
+    expect(seen.wasSlow).toBe(false)
+    return seen
+  })
 }
 
 it.each(variants('0.6', '0.5', '0.3'))(
@@ -41,25 +56,18 @@ it.each(variants('0.6', '0.5', '0.3'))(
       return member
     }
     const all = [await start(old), await start(old)]
-    let count = 0
-    let hits = 0
+    const takes = { round: 0, count: 0 }
+    const hits = { round: 0, count: 0 }
     const countEverywhere = async () => {
       for (const member of all) {
         // On a busy machine, a read that waits for 50 ms is answered by the caller.
         await eventually('the counts', async () => {
-          expect(await member.run(() => globalThis.taken())).toEqual([count])
+          const taken = await member.run((_, round) => globalThis.taken(round), takes.round)
+          expect(taken).toEqual([takes.count])
         })
-        await member.run(() => globalThis.take())
-        count++
-        // So is a slow hit, which its owner still counts. A wrong answer in time fails at once.
-        const check = (seen) => expect(seen).toMatchObject({ hits: [hits], blocked: [hits > 1] })
-        let seen: { wasSlow: boolean } | undefined
-        await eventually('the hits', async () => {
-          hits++
-          seen = await member.run(() => globalThis.hit())
-          if (seen?.wasSlow) check(seen)
-        })
-        check(seen)
+        await countInTime(member, 'take', takes)
+        const seen = await countInTime(member, 'hit', hits)
+        expect(seen).toMatchObject({ hits: [hits.count], blocked: [hits.count > 1] })
       }
     }
     await countEverywhere()
