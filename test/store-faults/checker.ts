@@ -85,6 +85,8 @@ class Account {
   /** What it learned from this time on may not be on its disk, unless the disk has recovered. */
   unstoredFrom = Infinity
   failingAt = -Infinity
+  /** The values that its clock has let expire early, and that it has not got again. */
+  readonly endedEarly = new Set<Written>()
   clockChangedIn: MemberProcess | undefined
 
   of(key: string): Map<Written, Sighting> {
@@ -339,6 +341,8 @@ export class Checker {
     }
     const sightings = account.of(key)
     if (held !== undefined) {
+      if (hasValue) account.endedEarly.delete(held)
+      else if (this.isExpired(held, member.clockAheadMs)) account.endedEarly.add(held)
       held.isInEffect ||= held.writer !== member.process
       if (!held.isInEffect) return
       if (hasValue && sightings.get(held)?.goneAt !== undefined && !this.isExpired(held)) {
@@ -388,7 +392,9 @@ export class Checker {
     const hasMissed = [...this.byVersion.values()].some(
       (each) => each !== written && isMissed(each),
     )
-    if (this.isExpired(written, member.clockAheadMs)) this.excuse(member, 'own clock')
+    // The acknowledgement of a write can come after its early end, when the clock is right again.
+    if (account.endedEarly.has(written) || this.isExpired(written, member.clockAheadMs))
+      this.excuse(member, 'own clock')
     else if (this.isMixed && hasMissed) this.excuse(member, 'false report')
     else
       this.reportAt(member, 'lost', `has lost ${written.name}, which nobody overwrote or deleted`)

@@ -50,14 +50,16 @@ export class Clock {
   }
 
   /**
-   * The time for a new stamp. If our clock was set far back, a write with its time would lose against
-   * a value whose tombstone we have forgotten. So we keep the time that the only other member still has.
+   * The time for a new stamp. If our clock was set back, a write with its time could lose against one
+   * whose tombstone we have forgotten. So we keep the time that the only other member still has.
    */
-  stampTime(at: Instant, youngMs: number): number {
+  stampTime(at: Instant): number {
     const { agreedLead, others } = this
-    const time = this.time(at)
-    const isKept = others.length === 1 && Math.abs(others[0] - agreedLead) <= this.maxSkewMs
-    return isKept && at.now + agreedLead > time + youngMs ? at.now + agreedLead : time
+    const isKept =
+      this.errorMs(at) < 0 &&
+      others.length === 1 &&
+      Math.abs(others[0] - agreedLead) <= this.maxSkewMs
+    return isKept ? Math.max(at.wallMs, at.now + agreedLead) : this.time(at)
   }
 
   /** Whether our time has not jumped for so long. After a jump it may soon be corrected. */

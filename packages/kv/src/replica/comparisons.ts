@@ -28,9 +28,10 @@ interface Comparison {
   absent: Write[] | undefined
   /** Our writes of keys for which it has offered an earlier value. It holds those keys. */
   readonly ahead: Set<Write>
-  /** Our own origin and `inbox.oldPushes` when we began. If they change, so have leaves that we passed. */
+  /** Our origin and these two counts when we began. If they change, so have leaves that we passed. */
   readonly self: Origin
   readonly oldPushes: number
+  readonly undone: number
   taken: number
   isWhole: boolean
 }
@@ -56,6 +57,8 @@ export class Comparisons {
   private readonly inbox: IncomingWrites
   private readonly absence: LongAbsence
   private current: Comparison | undefined
+  /** The last comparison, until our writes up to that number are stored. */
+  private unmerged: { readonly comparison: Comparison; readonly number: number } | undefined
   private requests: number
   private nextAt = 0
   private nextHistoryAt = 0
@@ -82,6 +85,7 @@ export class Comparisons {
     if (this.current !== undefined || this.inbox.isOverloaded || now < peer.nextComparisonAt) return
     if (now < this.nextAt && peer.isCaughtUpWith) return
     core.counters.comparisons++
+    this.unmerged = undefined
     const wantsHistory = this.wantsHistory || !peer.isCaughtUpWith || peer.reported.size > 0
     const question: MessageOf<'compare'> = {
       type: 'compare',
@@ -103,6 +107,7 @@ export class Comparisons {
       ahead: new Set(),
       self: core.state.self,
       oldPushes: this.inbox.oldPushes,
+      undone: core.state.undone,
       taken: 0,
       isWhole: true,
     }
@@ -181,6 +186,19 @@ export class Comparisons {
     this.askOrEnd(current, 64 + 2 * answer.doneLeaves)
   }
 
+  /** Waits for our unstored writes: undoing one could restore a value that the peer has seen go. */
+  mergeHistory(): void {
+    const { state } = this.core
+    if (this.unmerged === undefined || state.settledNumber < this.unmerged.number) return
+    const { history, oldPushes, self, undone } = this.unmerged.comparison
+    this.unmerged = undefined
+    if (self !== state.self || undone !== state.undone || oldPushes !== this.inbox.oldPushes) return
+    const { sum } = state.history
+    state.history.merge(history?.list() ?? [])
+    // Our answers wait for whatever is unsaved, which in a busy process costs a whole step.
+    if (state.history.sum !== sum) state.markUnsaved()
+  }
+
   private findAbsent(
     { absent, history }: Comparison,
     leaf: number,
@@ -238,7 +256,7 @@ export class Comparisons {
 
   /** Settles what the peer has seen and does not hold, and then adds its history to ours. */
   private adoptHistory(comparison: Comparison): void {
-    const { peer, history, evidence, absent, ahead, isWhole, oldPushes } = comparison
+    const { peer, history, evidence, absent, ahead, isWhole } = comparison
     const { core, absence } = this
     const { at, state, time } = core
     if (history === undefined || comparison.self !== state.self) return
@@ -262,11 +280,8 @@ export class Comparisons {
       return
     }
     peer.reported.clear()
-    const isSettled = absence.settle(peer, { history: seen, absent: absent.filter(isAbsent) })
-    if (!isSettled || oldPushes !== this.inbox.oldPushes) return
-    const { sum } = state.history
-    state.history.merge(seen)
-    // Our answers wait for whatever is unsaved, which in a busy process costs a whole step.
-    if (state.history.sum !== sum) state.markUnsaved()
+    if (!absence.settle(peer, { history: seen, absent: absent.filter(isAbsent) })) return
+    this.unmerged = { comparison, number: state.number }
+    this.mergeHistory()
   }
 }

@@ -165,8 +165,7 @@ export class Replica {
     const end = ttlMs > 0 ? time + ttlMs : (options.expiresAt ?? 0)
     const expiresAt = value === undefined ? 0 : Math.ceil(end)
     if (this.isSteady) this.state.endDue(time, ENDS_PER_WRITE)
-    const stampTime = this.clock.stampTime(at, this.absence.youngMs)
-    const write = this.state.write(key, value, expiresAt, time, stampTime)
+    const write = this.state.write(key, value, expiresAt, time, this.clock.stampTime(at))
     if (acks > 0 || isTraced) this.confirmations.add(write, acks, isTraced)
     this.armDeadline(LEAST_DEADLINE_MS)
     return write
@@ -226,6 +225,7 @@ export class Replica {
     const writes = batch.written.map(({ write }) => write)
     this.confirmations.stored(writes)
     this.pushes.add(writes)
+    this.comparisons.mergeHistory()
   }
 
   /** The storage has refused these batches. Local writes that are not stored are undone. */

@@ -59,6 +59,9 @@ export class ReplicaState {
   readonly history = new ReplicaHistory()
   self: Origin
   number = 0
+  /** The number of our last write that can no longer be undone. */
+  settledNumber = 0
+  undone = 0
   /** The latest time for which we have let a value expire, or forgotten a key to make room. */
   letGoAt = 0
   /** Without the entries of the reserve. */
@@ -218,6 +221,7 @@ export class ReplicaState {
   confirmOwn(written: readonly OwnWrite[]): void {
     for (const { write, before } of written) {
       write.isProvisional = false
+      this.settledNumber = write.number
       before?.dropValue()
       const runnerUp = this.runnersUp.size > 0 ? this.runnersUp.get(write.key) : undefined
       if (runnerUp !== undefined && write.isLaterThan(runnerUp)) this.runnersUp.delete(write.key)
@@ -226,6 +230,8 @@ export class ReplicaState {
 
   /** These writes could not be stored, and their callers are told so. Undo them. */
   takeBack(written: readonly OwnWrite[], time: number): void {
+    this.settledNumber = this.number
+    this.undone += written.length
     for (const { write, before } of [...written].reverse()) {
       if (!write.isHeld) continue
       if (before !== undefined) this.replace(write, before, time)

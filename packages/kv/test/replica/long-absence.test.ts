@@ -197,6 +197,35 @@ it('keeps a value if the peer has fallen back to an earlier one, and keeps its h
   expect([nodes.map((node) => node.read('k0')), dropped(member)]).toEqual([['later', 'later'], []])
 })
 
+it('keeps a key deleted if a write that hid it from a comparison is undone', () => {
+  const { world, nodes } = cluster(2)
+  const [member, peer] = nodes
+  const key = `k${KEYS - 1}`
+  deleteWithout(world, [member], peer, 1)
+  member.restart()
+  member.saveSoon = () => undefined
+  member.write(key, Buffer.from('refused'))
+  const { batches, peers } = member.replica
+  world.run(10_000)
+  expect(peers.get(peer.name).isCaughtUpWith).toBe(true)
+  delete member.saveSoon
+  member.replica.refused(member.instant, [batches.take()])
+  world.run(70_000)
+  expect(nodes.map((node) => node.read(key))).toEqual([undefined, undefined])
+})
+
+it('beats an expired value if the clock of one of two members is set back a little', () => {
+  const world = new World(5, { tombstoneLifeMs: 86_400_000, maxSkewMs: 5_000 })
+  const nodes = world.cluster(2)
+  world.run(2_000)
+  nodes[0].write('key', value, 1_000)
+  world.run(2_000)
+  nodes[0].clockOffsetMs = -20_000
+  nodes[0].write('key', Buffer.from('new'))
+  world.run(30_000)
+  expect(nodes.map((node) => node.read('key'))).toEqual(['new', 'new'])
+})
+
 it('keeps keys deleted while clients write all the time', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
