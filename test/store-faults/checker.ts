@@ -25,12 +25,13 @@ const RECOVERY_MS = 2_000
 export const EXCUSES = {
   'own clock':
     'a member whose own clock is ahead lets a value expire early, and forgets its version',
+  'slow clock': 'a member that cannot know that its clock is behind forgets an expired version',
   'new history': 'a member whose clock was wrong has forgotten a deletion',
   'deletion first': 'a doubted key is kept, after a member had its deletion without its value',
   'no witness':
     'a doubted key is kept, when all members that had its deletion have lost their data',
   'earlier value':
-    'a deleted value beats an earlier one, from a member that never saw it or started with a slow clock',
+    'a deleted value beats an earlier one, from a member that never saw it or had a slow clock',
   'false report':
     'beside the last release, a doubted key is kept or a member that missed writes drops one',
   'evicted early': 'a full member has forgotten the deletion of a value that is under a day old',
@@ -57,8 +58,8 @@ interface Written {
   readonly writer: MemberProcess
   /** The latest version of the key that its member had ever had. */
   readonly after: string
-  /** Whether its member's clock was over a day behind, and had been since the process started. */
-  readonly isFromSlowStart: boolean
+  /** Whether its member's clock was over a day behind, and nobody could show that. */
+  readonly isFromSlowClock: boolean
   /** Whether it was acknowledged, or has reached another process. Until then it may be undone. */
   isInEffect: boolean
   isRefused: boolean
@@ -134,9 +135,13 @@ export class Checker {
     }
     member.log(`writes ${name}${ttlMs === undefined ? '' : ` for ${ttlMs / 1_000} s`}`)
     const version = versionOf(write)
+    const isAlone = process.driver?.replica.peers.speakers.length === 0
+    const isBehindAlone =
+      member.clockAheadMs < 0 && (isAlone || this.accountOf(member).clockChangedIn !== process)
     if (before !== undefined && version <= versionOf(before)) {
       const hasEndedEarly = !before.hasValue && before.expiresAt > this.world.trueTime
       if (hasEndedEarly) this.excuse(member, 'own clock')
+      else if (isBehindAlone && !before.hasValue) this.excuse(member, 'slow clock')
       else this.report('order', `${member.name} wrote ${name} with an older version than it had`)
     }
     const written = {
@@ -151,8 +156,7 @@ export class Checker {
         (latest, each) => (each.version > latest ? each.version : latest),
         '',
       ),
-      isFromSlowStart:
-        member.clockAheadMs < -DAY_MS && this.accountOf(member).clockChangedIn !== process,
+      isFromSlowClock: isBehindAlone && member.clockAheadMs < -DAY_MS,
       isInEffect: false,
       isRefused: false,
     }
@@ -409,7 +413,7 @@ export class Checker {
   private hidesDeletion(earlier: Written, deleted: Written): boolean {
     const isForgotten =
       this.world.trueTime >= deleted.stampMs + DAY_MS || this.mayBeEvicted(deleted)
-    const isUnaware = earlier.after < deleted.version || earlier.isFromSlowStart
+    const isUnaware = earlier.after < deleted.version || earlier.isFromSlowClock
     return isForgotten && isUnaware && earlier.version < deleted.version
   }
 

@@ -281,7 +281,7 @@ export class Comparisons {
     }
     peer.reported.clear()
     if (!absence.settle(peer, { history: seen, absent: absent.filter(isAbsent) })) return
-    this.unmerged = { comparison, number: state.number }
+    this.unmerged = { comparison, number: state.hidingNumber }
     this.mergeHistory()
   }
 }

@@ -165,7 +165,9 @@ export class Replica {
     const end = ttlMs > 0 ? time + ttlMs : (options.expiresAt ?? 0)
     const expiresAt = value === undefined ? 0 : Math.ceil(end)
     if (this.isSteady) this.state.endDue(time, ENDS_PER_WRITE)
-    const write = this.state.write(key, value, expiresAt, time, this.clock.stampTime(at))
+    // A member that has gone may have had its clock corrected since.
+    const stampTime = this.peers.speakers.length > 0 ? this.clock.stampTime(at) : time
+    const write = this.state.write(key, value, expiresAt, time, stampTime)
     if (acks > 0 || isTraced) this.confirmations.add(write, acks, isTraced)
     this.armDeadline(LEAST_DEADLINE_MS)
     return write

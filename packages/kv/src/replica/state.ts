@@ -61,6 +61,8 @@ export class ReplicaState {
   number = 0
   /** The number of our last write that can no longer be undone. */
   settledNumber = 0
+  /** The number of our last write that has replaced a value old enough for a forgotten deletion. */
+  hidingNumber = 0
   undone = 0
   /** The latest time for which we have let a value expire, or forgotten a key to make room. */
   letGoAt = 0
@@ -268,6 +270,11 @@ export class ReplicaState {
     return Math.min(this.settings.maxBytes - this.bytes, this.memory.room)
   }
 
+  /** Another member's store may be full, and then keeps a tombstone for an hour only. */
+  private mayBeDeleted(write: Write, time: number): boolean {
+    return write.ms + this.settings.tombstoneLifeMs / 24 <= time || this.isOld(write, time)
+  }
+
   private evictSurplus(time: number): boolean {
     return this.tombstones > this.memory.tombstones && this.evict(time)
   }
@@ -281,6 +288,7 @@ export class ReplicaState {
     const before = this.entries.get(key)
     write.keepValue()
     write.isProvisional = true
+    if (before?.hasValue === true && this.mayBeDeleted(before, time)) this.hidingNumber = number
     this.written.push({ write, before })
     this.replace(before, write, time)
     return write

@@ -144,7 +144,7 @@ describe('A member whose clock is set back by a year', () => {
     node.restart()
   }
 
-  it.each([2, 3])('beats a value whose deletion is forgotten (%i members)', (size) => {
+  it.each([3, 4])('beats a value whose deletion is forgotten (%i members)', (size) => {
     const { world, nodes } = cluster(size)
     const [writer, away] = nodes
     deleteWithout(world, [away], writer, 1)
@@ -170,6 +170,16 @@ describe('A member whose clock is set back by a year', () => {
     for (const node of nodes) {
       expect(node.write(node.name, value).ms).toBe(Math.floor(world.wallMs))
     }
+  })
+
+  it('stamps by it at once if both were ahead, and the other member has gone', () => {
+    const { world, nodes } = cluster(2)
+    for (const node of nodes) node.clockOffsetMs = YEAR_MS
+    world.run(20_000)
+    nodes[1].crash()
+    world.run(2_000)
+    nodes[0].clockOffsetMs = 0
+    expect(nodes[0].write('new', value).ms).toBe(Math.floor(world.wallMs))
   })
 
   it('stamps by it at once if it alone was ahead', () => {

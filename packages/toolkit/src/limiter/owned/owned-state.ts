@@ -94,7 +94,6 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
       const counting = isForUs
         ? this.fetchAndCount(takes, peers.view, caller)
         : this.forwardFor(caller, takes)
-      this.recovery.holdUntil(counting, caller.from, takes)
       return counting.then(encoded)
     })
   }
@@ -299,6 +298,7 @@ export abstract class OwnedState<Take extends Keyed, Result, Copy extends Keyed>
   ): Promise<Result[]> {
     const fetched = Promise.all([this.queue, this.handover.fetch(takes)]).then(() => undefined)
     this.queue = fetched
+    if (caller !== undefined) this.recovery.holdUntil(fetched, caller.from, takes)
     await fetched
     if (this.queue === fetched) this.queue = undefined
     if (view !== this.peers.view) return await this.forwardFor(caller, takes)

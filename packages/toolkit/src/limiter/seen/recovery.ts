@@ -66,14 +66,15 @@ export class CountRecovery {
   /**
    * A caller that gives up counts its takes alone, and may send us that count. It has to wait until
    * these takes are counted here, or they would be added to it a second time.
+   * @param fetched the takes are counted as soon as it resolves, and later ones only after that
    */
-  holdUntil(counting: Promise<unknown>, caller: string, takes: readonly Keyed[]): void {
+  holdUntil(fetched: Promise<unknown>, caller: string, takes: readonly Keyed[]): void {
     const { uncounted } = this
     const names = takes.map(({ key }) => `${caller}\n${key}`)
     const release = (): void => {
       for (const name of names) if (uncounted.get(name) === counted) uncounted.delete(name)
     }
-    const counted = counting.then(release, release)
+    const counted = fetched.then(release, release)
     for (const name of names) uncounted.set(name, counted)
   }
 
