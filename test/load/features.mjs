@@ -133,12 +133,14 @@ export const features = {
     covers: ['singleton'],
     runsAt: 'caller',
     serve: () => nothing,
-    use: (cluster, name, { work, key = name }) =>
+    use: (cluster, name, { work, key = name, onWait }) =>
       new Promise((resolve) => {
         const stop = cluster.singleton(unique(key), () => {
           resolve(stop)
           return work()
         })
+        // A singleton waits for its lease without a deadline, so whoever ends a flood has to stop it.
+        onWait?.(stop)
       }),
     refusals: ['ERR_OVERLOAD'],
     sizes: { name: longName },

@@ -11,6 +11,7 @@ const cluster = await joinCluster()
 const cell = new Int32Array(new SharedArrayBuffer(4))
 const shared = text(2_000, 'x')
 const releases = []
+const onWait = (stop) => releases.push(stop)
 const seen = { codes: new Set(), pressure: false }
 let isSlow = true
 let open
@@ -29,7 +30,7 @@ function use(name, timeoutMs) {
   const ttlMs = feature.keeps?.ttlMs ?? 1_000
   // A host keeps the data that it is given, and would take no memory for one shared string.
   const data = feature.load === undefined ? shared : text(2_000, 'x')
-  return feature.use(cluster, name, { data, work, timeoutMs, ttlMs })
+  return feature.use(cluster, name, { data, work, timeoutMs, ttlMs, onWait })
 }
 
 const refusedByBudget = () =>
@@ -50,7 +51,7 @@ export async function flood(count) {
     use('flood', 600_000).then(
       (release) => {
         if (typeof release !== 'function') return
-        // A singleton may get its lease only after the flood has ended.
+        // A call may succeed only after the flood has ended.
         if (isSlow) releases.push(release)
         else release()
       },
