@@ -213,8 +213,8 @@ describe.concurrent('an idle transaction', () => {
     const given = (time: string) =>
       begin(time, `SET LOCAL idle_in_transaction_session_timeout = '${time}'`)
     expect(await timeoutOf(await given('900ms'))).toBe('2s')
-    const client = await given('4s')
     const since = performance.now()
+    const client = await given('4s')
     expect(await once(client, 'error')).toMatchObject([{ code: '25P03' }])
     expect(performance.now() - since).toBeGreaterThan(3_500)
   })
@@ -236,12 +236,29 @@ describe.concurrent('an idle transaction', () => {
 
   it('gets no heartbeat after it has ended, or while a statement runs', async () => {
     const { begin } = await holding({ hearsay: server.url })
-    const [ended, busy, idle] = [await begin('ended'), await begin('busy'), await begin('idle')]
+    const blocker = await openClient(server.url)
+    defer(() => blocker.end())
+    await blocker.query('SELECT pg_advisory_lock(2)')
+    const ended = await begin('ended')
     await ended.query('COMMIT; BEGIN')
-    const sleeping = busy.query('SELECT pg_sleep(3)')
-    const spies = [ended, busy, idle].map((client) => vi.spyOn(client, 'query'))
-    await sleeping
-    expect(spies.map(({ mock }) => mock.calls.length > 0)).toEqual([false, false, true])
+    const busy = await begin('busy')
+    const running = busy.query('SELECT pg_advisory_xact_lock(2)')
+    // A heartbeat that waited behind the statement would hold back the later ones.
+    const spies = [ended, busy].map((client) => vi.spyOn(client, 'query').mockResolvedValue({}))
+    const waiting = 'SELECT FROM pg_locks WHERE pid = $1 AND NOT granted'
+    await vi.waitUntil(
+      async () => (await blocker.query(waiting, [busy.processID])).rowCount,
+      patiently,
+    )
+    const { mock } = vi.spyOn(await begin('idle'), 'query')
+    // Until then, a look may still have seen the other two as they were before.
+    await vi.waitUntil(() => mock.calls.length >= 2, patiently)
+    for (const spy of spies) spy.mockClear()
+    const before = mock.calls.length
+    await vi.waitUntil(() => mock.calls.length >= before + 3, patiently)
+    expect(spies.map((spy) => spy.mock.calls)).toEqual([[], []])
+    await blocker.query('SELECT pg_advisory_unlock(2)')
+    await running
   })
 
   it('has no timeout in a process that was only passed the lease, since that sends no heartbeats', async () => {
