@@ -25,6 +25,7 @@ export interface Result extends Counts {
 const root = join(import.meta.dirname, '../..')
 const LOGS = '.cache/check'
 const SHOWN_LINES = 1_500
+const SUMMARY_LINES = 30
 const PROGRESS_MS = 60_000
 const BROKEN: Counts = { passed: 0, failed: 1, skipped: 0 }
 /** Checks that only compute may wait long, and collect less garbage with a larger young generation. */
@@ -32,6 +33,10 @@ const UNTIMED = { CHECK_TIMEOUT_MINUTES: '120', NODE_OPTIONS: '--max-semi-space-
 const IS_CI = !['', '0', 'false'].includes(process.env.CI ?? '')
 
 export const logOf = (name: string): string => `${LOGS}/${name}.log`
+
+/** A check's log without the passed tests, which would push out what the failed one printed. */
+const linesOf = (name: string): string[] =>
+  readFileSync(join(root, logOf(name)), 'utf8').match(/^(?! *✓ |passed: ).+/gm) ?? []
 
 /** How long the average processor has had nothing to do. */
 const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length
@@ -90,8 +95,7 @@ export class Runner {
     const verdict = failed > 0 ? 'FAILED' : obstacles.length > 0 ? 'SKIPPED' : 'ok'
     this.print(`${verdict.padEnd(7)} ${name}, ${seconds} s (${done}/${this.total})`)
     if (failed === 0) return
-    // Hundreds of passed tests would push out what the failed one printed.
-    const lines = readFileSync(join(root, logOf(name)), 'utf8').match(/^(?! *✓ ).+/gm) ?? []
+    const lines = linesOf(name)
     if (lines.length > SHOWN_LINES) console.log(`  ${name} | (the start is in ${logOf(name)})`)
     for (const line of lines.slice(-SHOWN_LINES)) console.log(`  ${name} | ${line}`)
   }
@@ -121,7 +125,10 @@ export function summarize(results: readonly Result[]): void {
   const broken = results.filter(({ failed }) => failed > 0)
   for (const { name, failures = [], obstacles = [] } of broken) {
     console.log(`FAILED ${name}: see ${logOf(name)}`)
-    for (const failure of failures) console.log(failure.replace(/^/gm, '  '))
+    // A CI service may keep only the end of the output, and none of the logs.
+    const ending = linesOf(name).slice(-SUMMARY_LINES)
+    const reasons = failures.length > 0 ? failures : ending.map((line) => line.slice(0, 300))
+    for (const reason of reasons) console.log(reason.replace(/^/gm, '  '))
     for (const obstacle of obstacles) console.log(`  Could not run: ${obstacle}`)
   }
   if (broken.length > 0) {
