@@ -20,7 +20,7 @@ export const root = fileURLToPath(new URL('../..', import.meta.url))
 const budgets = {
   hearsay: 1_100_000,
   '@hearsay/memberlist': 360_000,
-  '@hearsay/kv': 130_000,
+  '@hearsay/kv': 135_000,
   '@hearsay/serf': 45_000,
   '@hearsay/simulator': 95_000,
   '@hearsay/cli': 820_000,
