@@ -1,45 +1,43 @@
 // Backup, restore and restart of one member with many keys, beside etcd's.
-import { type ChildProcess, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
-import { cpuSeconds, freePort } from '../support/peers.mjs'
+import { freePort } from '../support/peers.mjs'
 import { progress, whole } from '../support/report.mjs'
 import { type Call, calls, hasValue, keyOf, send, VALUE } from './calls.ts'
-import { at, start } from './servers.ts'
+import {
+  agentWith,
+  cli,
+  cpuOf,
+  type Member,
+  type Program,
+  peakMiB,
+  started,
+  stop,
+} from './member.ts'
+import { start } from './servers.ts'
 
-interface Member {
-  readonly child: ChildProcess
-  readonly port: number
-}
-
-interface Contender {
+interface Contender extends Program {
   readonly read: Call
-  /** Succeeds once the member has loaded its keys. */
-  readonly ready: Call
   fill(keys: readonly string[]): Call
-  start(directory: string, port: number): ChildProcess
   backUp(member: Member, file: string): Promise<void>
   /** Returns the CPU seconds of the server that count towards the restore. */
   restore(file: string, directory: string): Promise<number>
 }
 
 const BATCH_KEYS = 1_000
-const START_MS = 600_000
 const url = (port: number): string => `http://127.0.0.1:${port}`
-const cli = at('packages/agent/bin/hearsay.js')
 const base64 = btoa(VALUE)
 
 const hearsay: Contender = {
+  ...agentWith(),
   read: calls.kvGet,
-  ready: { method: 'GET', path: '/readyz' },
   fill: (keys) =>
     post('/v1/import', {
       entries: keys.map((key) => ({ key, base64, crc32: crc32(`${key}\n`, crc32(VALUE)) })),
     }),
-  start: (directory, port) => startAgent(port, '--data-dir', directory),
   backUp: ({ port }, file) => run(process.execPath, cli, 'kv', 'export', file, '--http', url(port)),
   restore: async (file, directory) => {
     const member = await started(hearsay, directory)
@@ -119,10 +117,7 @@ async function measure(contender: Contender, folder: string, keys: number): Prom
     const { gossip } = JSON.parse(
       await send(again.port, { method: 'GET', path: '/v1/config' }),
     ) as { gossip: string }
-    const newcomer = await started(
-      { ...hearsay, start: (_, port) => startAgent(port, '--join', gossip) },
-      '',
-    )
+    const newcomer = await started(agentWith('--join', gossip), '')
     cells.push(...(await costsOf(newcomer, hearsay, keys)))
     await stop(newcomer)
   }
@@ -134,48 +129,7 @@ async function measure(contender: Contender, folder: string, keys: number): Prom
 async function costsOf(member: Member, { read }: Contender, keys: number): Promise<string[]> {
   if (!hasValue(await send(member.port, read, keyOf('k', keys - 1))))
     throw new Error('A member lacks the last key.')
-  const status = readFileSync(`/proc/${member.child.pid}/status`, 'latin1')
-  return [cpuOf(member).toFixed(1), whole(Number(/VmHWM:\s*(\d+)/.exec(status)?.[1]) / 1_024)]
-}
-
-function startAgent(port: number, ...flags: string[]): ChildProcess {
-  const child = start(process.execPath, [
-    cli,
-    'agent',
-    '--bind',
-    '127.0.0.1:0',
-    '--http',
-    `127.0.0.1:${port}`,
-    '--name',
-    `agent-${port}`,
-    ...flags,
-  ])
-  child.stdout?.resume()
-  return child
-}
-
-async function started(contender: Contender, directory: string): Promise<Member> {
-  const port = await freePort()
-  const child = contender.start(directory, port)
-  const until = performance.now() + START_MS
-  while ((await send(port, contender.ready).catch(() => undefined)) === undefined) {
-    if (child.exitCode !== null || performance.now() > until)
-      throw new Error(`${child.spawnfile} did not start.`)
-    await sleep(200)
-  }
-  return { child, port }
-}
-
-/** Kills a member, and returns the CPU seconds that it has used. */
-async function stop(member: Member): Promise<number> {
-  const cpu = cpuOf(member)
-  member.child.kill('SIGKILL')
-  await once(member.child, 'exit')
-  return cpu
-}
-
-function cpuOf({ child }: Member): number {
-  return cpuSeconds(child.pid ?? 0)
+  return [cpuOf(member).toFixed(1), whole(peakMiB(member))]
 }
 
 /** The CPU seconds of all commands that have run. */
