@@ -116,7 +116,7 @@ export class EmbeddedStore {
     const { replica } = this.driver
     const write = replica.write(this.driver.instant(), key, value, { ttlMs, acks, isTraced: false })
     this.barrier.wrote(write)
-    const isBurst = replica.state.written.length >= BURST_WRITES
+    const isBurst = replica.state.ownWrites.written.length >= BURST_WRITES
     if (replica.pushes.isFallingBehind) this.flush()
     else if (isBurst) this.driver.saver.save()
     if (acks === 0) {

@@ -25,6 +25,9 @@ export const defaultKvSettings: Readonly<Record<keyof KvSettings, number>> = {
   compareMs: 1_000,
 }
 
+/** Even a full store keeps a tombstone for this long: an hour, by default. */
+export const leastTombstoneLifeMs = (settings: KvSettings): number => settings.tombstoneLifeMs / 24
+
 type Name = Exclude<keyof KvSettings, keyof DeprecatedSettings>
 
 const ranges: Readonly<Record<Name, readonly [number, number]>> = {

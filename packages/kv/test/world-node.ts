@@ -225,7 +225,7 @@ export class WorldNode implements ReplicaEffects {
 
   private refuse(): void {
     const batches = this.sent
-    const { written } = this.replica.state
+    const { written } = this.replica.state.ownWrites
     for (const { write } of [...batches.flatMap((batch) => batch.written), ...written]) {
       this.refused.add(write.digest)
     }

@@ -6,7 +6,7 @@ import { encodeRecord } from '../wire/write.ts'
 import type { ReplicaCore } from './core.ts'
 import type { SendToken } from './effects.ts'
 import { encodeHistory, encodeTime } from './meta.ts'
-import type { OwnWrite } from './state.ts'
+import type { OwnWrite } from './own-writes.ts'
 import type { Write } from './write.ts'
 
 /** A larger history is not stored with every batch. */
@@ -79,10 +79,11 @@ export class Batches {
 
   take(): ReplicaBatch {
     const { state, at } = this.core
-    const { unsaved: entries, written, history } = state
+    const { unsaved: entries, history } = state
+    const { written } = state.ownWrites
     const bytes = bytesOf(entries)
     state.unsaved = new Map()
-    state.written = []
+    state.ownWrites.written = []
     this.hasUnsaved = false
     this.isRefused = false
     this.taken++
@@ -109,7 +110,7 @@ export class Batches {
   saved({ bytes, written }: ReplicaBatch): void {
     this.stored++
     this.waitingBytes -= bytes
-    this.core.state.confirmOwn(written)
+    this.core.state.ownWrites.confirm(written)
     const later = this.parcels.findIndex(({ afterBatch }) => afterBatch > this.stored)
     const ready = this.parcels.splice(0, later < 0 ? this.parcels.length : later)
     for (const { member, bytes: message, token } of ready) this.core.hand(member, message, token)
@@ -129,9 +130,9 @@ export class Batches {
       this.waitingBytes -= bytes
       for (const key of entries.keys()) state.unsaved.set(key, state.entries.get(key))
     }
-    const written = [...batches.flatMap((batch) => batch.written), ...state.written]
-    state.written = []
-    state.takeBack(written, time)
+    const written = [...batches.flatMap((batch) => batch.written), ...state.ownWrites.written]
+    state.ownWrites.written = []
+    state.ownWrites.takeBack(written, time)
     this.refusedBytes = bytesOf(state.unsaved)
     this.changed()
     return written

@@ -107,7 +107,7 @@ export class Comparisons {
       ahead: new Set(),
       self: core.state.self,
       oldPushes: this.inbox.oldPushes,
-      undone: core.state.undone,
+      undone: core.state.ownWrites.undone,
       taken: 0,
       isWhole: true,
     }
@@ -189,10 +189,12 @@ export class Comparisons {
   /** Waits for our unstored writes: undoing one could restore a value that the peer has seen go. */
   mergeHistory(): void {
     const { state } = this.core
-    if (this.unmerged === undefined || state.settledNumber < this.unmerged.number) return
+    const { ownWrites } = state
+    if (this.unmerged === undefined || ownWrites.settledNumber < this.unmerged.number) return
     const { history, oldPushes, self, undone } = this.unmerged.comparison
     this.unmerged = undefined
-    if (self !== state.self || undone !== state.undone || oldPushes !== this.inbox.oldPushes) return
+    if (self !== state.self || undone !== ownWrites.undone || oldPushes !== this.inbox.oldPushes)
+      return
     const { sum } = state.history
     state.history.merge(history?.list() ?? [])
     // Our answers wait for whatever is unsaved, which in a busy process costs a whole step.
@@ -281,7 +283,7 @@ export class Comparisons {
     }
     peer.reported.clear()
     if (!absence.settle(peer, { history: seen, absent: absent.filter(isAbsent) })) return
-    this.unmerged = { comparison, number: state.hidingNumber }
+    this.unmerged = { comparison, number: state.ownWrites.hidingNumber }
     this.mergeHistory()
   }
 }

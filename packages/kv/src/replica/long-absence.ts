@@ -1,3 +1,4 @@
+import { leastTombstoneLifeMs } from '../settings.ts'
 import type { MessageOf } from '../wire/message.ts'
 import type { ReplicaCore } from './core.ts'
 import type { OriginHistory } from './history.ts'
@@ -36,9 +37,8 @@ export class LongAbsence {
     this.core = core
   }
 
-  /** Even a full store keeps a tombstone for this long. */
   get youngMs(): number {
-    return this.core.settings.tombstoneLifeMs / 24
+    return leastTombstoneLifeMs(this.core.settings)
   }
 
   /** Remembers a write from which on the peer's writes are too young for a forgotten deletion. */

@@ -1,4 +1,4 @@
-import type { KvSettings } from '../settings.ts'
+import { type KvSettings, leastTombstoneLifeMs } from '../settings.ts'
 import { Deadlines } from './deadlines.ts'
 import type { Write } from './write.ts'
 
@@ -72,7 +72,7 @@ export class Retention {
    * for at least an hour, and go by whole hours, so that full replicas forget the same ones.
    */
   evictable(time: number): Write | undefined {
-    const hourMs = this.settings.tombstoneLifeMs / 24
+    const hourMs = leastTombstoneLifeMs(this.settings)
     this.forgottenUntil = Math.max(this.forgottenUntil, (Math.floor(time / hourMs) - 1) * hourMs)
     const oldest = this.expired.first
     if (oldest !== undefined && this.dispensable() === undefined) {

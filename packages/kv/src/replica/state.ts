@@ -1,10 +1,11 @@
 import { Buffer } from 'node:buffer'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
-import type { KvSettings } from '../settings.ts'
+import { type KvSettings, leastTombstoneLifeMs } from '../settings.ts'
 import { HashTree } from './hash-tree.ts'
 import { ReplicaHistory } from './history.ts'
 import { KeyIndex } from './key-index.ts'
+import { type OwnWrite, OwnWrites } from './own-writes.ts'
 import { HORIZON_KEY, isHorizon, Retention } from './retention.ts'
 import { MAX_COUNTER, type Origin, type Stamp, Write, type WriteFields } from './write.ts'
 
@@ -24,12 +25,6 @@ export type TakeOutcome =
   /** Its stamp is more than ten years ahead. */
   | 'clock'
   | 'full'
-
-/** A write of our own that may not be stored yet, and the one that it replaced. */
-export interface OwnWrite {
-  readonly write: Write
-  readonly before: Write | undefined
-}
 
 export interface StateListener {
   changed(type: 'put' | 'delete' | 'expire', write: Write, isNewKey?: boolean): void
@@ -59,11 +54,7 @@ export class ReplicaState {
   readonly history = new ReplicaHistory()
   self: Origin
   number = 0
-  /** The number of our last write that can no longer be undone. */
-  settledNumber = 0
-  /** The number of our last write that has replaced a value old enough for a forgotten deletion. */
-  hidingNumber = 0
-  undone = 0
+  readonly ownWrites: OwnWrites = new OwnWrites(this)
   /** The latest time for which we have let a value expire, or forgotten a key to make room. */
   letGoAt = 0
   /** Without the entries of the reserve. */
@@ -75,14 +66,11 @@ export class ReplicaState {
   dropped = 0
   isFull = false
   memory = NO_LIMIT
-  written: OwnWrite[] = []
   /** What is to be stored. A key with undefined is gone. */
   unsaved = new Map<string, Write | undefined>()
   private readonly retention: Retention
   /** Most writes have few origins; sharing them saves memory. Bound: `limits.origins`. */
   private readonly origins = new Map<string, Origin>()
-  /** By key, the latest write that lost against an unstored one of ours. Bound: one for each. */
-  private readonly runnersUp = new Map<string, Write>()
   private readonly listener: StateListener
   private missingRoom = 0
   private missingIn: MemoryLimit['reserve']
@@ -138,7 +126,8 @@ export class ReplicaState {
     const current = this.entries.get(write.key)
     const isNews =
       current === undefined || isTooFarAhead(current, time) || write.isLaterThan(current)
-    if (!isNews) return current.isProvisional ? this.keepRunnerUp(write, time) : this.note(write)
+    if (!isNews)
+      return current.isProvisional ? this.ownWrites.keepRunnerUp(write, time) : this.note(write)
     if (isTooFarAhead(write, time)) return 'clock'
     const isOver = write.isOver(time)
     if (isOver) this.endValue(write)
@@ -219,31 +208,28 @@ export class ReplicaState {
     this.listener.changed('delete', write)
   }
 
-  /** These writes are stored, so the ones that they replaced are not needed any more. */
-  confirmOwn(written: readonly OwnWrite[]): void {
-    for (const { write, before } of written) {
-      write.isProvisional = false
-      this.settledNumber = write.number
-      before?.dropValue()
-      const runnerUp = this.runnersUp.size > 0 ? this.runnersUp.get(write.key) : undefined
-      if (runnerUp !== undefined && write.isLaterThan(runnerUp)) this.runnersUp.delete(write.key)
+  undo({ write, before }: OwnWrite, time: number): void {
+    if (!write.isHeld) return
+    if (before !== undefined) this.replace(write, before, time)
+    else {
+      this.remove(write)
+      if (write.hasValue) this.listener.changed('delete', write)
     }
   }
 
-  /** These writes could not be stored, and their callers are told so. Undo them. */
-  takeBack(written: readonly OwnWrite[], time: number): void {
-    this.settledNumber = this.number
-    this.undone += written.length
-    for (const { write, before } of [...written].reverse()) {
-      if (!write.isHeld) continue
-      if (before !== undefined) this.replace(write, before, time)
-      else {
-        this.remove(write)
-        if (write.hasValue) this.listener.changed('delete', write)
-      }
-    }
-    for (const write of this.runnersUp.values()) this.reinstate(write, time)
-    this.runnersUp.clear()
+  /** Our history has this write, so we could refuse it later. It is held even if there is no room. */
+  reinstate(write: Write, time: number): void {
+    const current = this.entries.get(write.key)
+    if (current !== undefined && !write.isLaterThan(current)) return
+    if (write.isOver(time)) this.endValue(write)
+    this.own(write)
+    this.replace(current, write, time)
+    current?.dropValue()
+  }
+
+  note(write: Write): 'known' {
+    this.history.add(write.origin.id, write.number)
+    return 'known'
   }
 
   markUnsaved(): void {
@@ -272,7 +258,7 @@ export class ReplicaState {
 
   /** Another member's store may be full, and then keeps a tombstone for an hour only. */
   private mayBeDeleted(write: Write, time: number): boolean {
-    return write.ms + this.settings.tombstoneLifeMs / 24 <= time || this.isOld(write, time)
+    return write.ms + leastTombstoneLifeMs(this.settings) <= time || this.isOld(write, time)
   }
 
   private evictSurplus(time: number): boolean {
@@ -287,9 +273,8 @@ export class ReplicaState {
     const write = new Write({ key, stamp, origin: this.self, number, isDelete, expiresAt, value })
     const before = this.entries.get(key)
     write.keepValue()
-    write.isProvisional = true
-    if (before?.hasValue === true && this.mayBeDeleted(before, time)) this.hidingNumber = number
-    this.written.push({ write, before })
+    const isHiding = before?.hasValue === true && this.mayBeDeleted(before, time)
+    this.ownWrites.add({ write, before }, isHiding)
     this.replace(before, write, time)
     return write
   }
@@ -301,32 +286,6 @@ export class ReplicaState {
     const known = this.origins.get(origin.id)
     if (known?.name === origin.name) write.origin = known
     else if (this.origins.size < kvLimits.origins) this.origins.set(origin.id, origin)
-  }
-
-  /** Our write may still be undone, and then the key belongs to the latest one that lost against it. */
-  private keepRunnerUp(write: Write, time: number): TakeOutcome {
-    if (this.history.has(write.origin.id, write.number)) return 'known'
-    const best = this.runnersUp.get(write.key)
-    if (best !== undefined && !write.isLaterThan(best)) return this.note(write)
-    if (!write.hasValue && !write.isOver(time)) return 'unsettled'
-    write.keepValue()
-    this.runnersUp.set(write.key, write)
-    return this.note(write)
-  }
-
-  /** Our history has this write, so we could refuse it later. It is held even if there is no room. */
-  private reinstate(write: Write, time: number): void {
-    const current = this.entries.get(write.key)
-    if (current !== undefined && !write.isLaterThan(current)) return
-    if (write.isOver(time)) this.endValue(write)
-    this.own(write)
-    this.replace(current, write, time)
-    current?.dropValue()
-  }
-
-  private note(write: Write): 'known' {
-    this.history.add(write.origin.id, write.number)
-    return 'known'
   }
 
   private letGo(write: Write, time: number): void {
