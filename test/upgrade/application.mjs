@@ -80,7 +80,7 @@ function tolerate(error) {
   console.error(error.message)
 }
 
-const application = { cluster, report, nowMs, repeat, tolerate }
+const application = { cluster, report, nowMs, repeat, tolerate, isStopping: () => isStopping }
 void Promise.all([
   objects && useObjects(application),
   objects && useStreams(application),

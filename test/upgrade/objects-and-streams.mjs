@@ -28,7 +28,7 @@ export function useObjects({ cluster, report, nowMs, repeat, tolerate }) {
 }
 
 /** Each process reads the streams of all others while they run, and the first one for good. */
-export function useStreams({ cluster, report, repeat, tolerate }) {
+export function useStreams({ cluster, report, repeat, tolerate, isStopping }) {
   const { name } = cluster.self
   const streams = cluster.streams('answers', { keepMs: 3_600_000 })
   const started = cluster.topic('started')
@@ -59,6 +59,8 @@ export function useStreams({ cluster, report, repeat, tolerate }) {
   return Promise.all([
     repeat(300, async (number) => {
       await streams.start(`${name} ${number}`, produce)
+      // Only `leave()` hands over a stream that began after the signal, and nobody calls it here.
+      if (isStopping()) return
       if (number === 1) await producers.set(name, true)
       await started.publish(number)
     }).catch(tolerate),
