@@ -8,6 +8,7 @@ import { Process } from '../test/support/process.ts'
 import type { Plan, Started } from './footprint/replica.ts'
 import { KEY, tcpLinkPort } from './support/keyed-cluster.ts'
 import { cpuSeconds, installPeers, startNats, startRedis } from './support/peers.mjs'
+import { memoryMiB } from './support/process-memory.ts'
 import { median, progress, Report, ratio, readFlags } from './support/report.mjs'
 import { inTurns } from './support/turns.ts'
 
@@ -67,11 +68,6 @@ function row(id: string, name: string, values: number[]): string[] {
   const [ours, redis, nats] = values
   report.keep(id, { ours, redis })
   return [name, ...values.map((each) => each.toFixed(1)), ratio(ours / redis), ratio(ours / nats)]
-}
-
-function memoryMiB({ pid }: Replica, field: 'VmRSS' | 'RssAnon'): number {
-  const status = readFileSync(`/proc/${pid}/status`, 'utf8')
-  return Number.parseInt(status.split(`${field}:`)[1], 10) / 1_024
 }
 
 async function measure(plan: Plan): Promise<Figures> {

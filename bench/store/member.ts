@@ -1,9 +1,9 @@
 // One server in a process of its own, and what it has cost.
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cpuSeconds, freePort } from '../support/peers.mjs'
+import { memoryMiB } from '../support/process-memory.ts'
 import { type Call, send } from './calls.ts'
 import { at, start } from './servers.ts'
 
@@ -62,6 +62,5 @@ export function cpuOf({ child }: Member): number {
 }
 
 export function peakMiB({ child }: Member): number {
-  const status = readFileSync(`/proc/${child.pid}/status`, 'latin1')
-  return Number(/VmHWM:\s*(\d+)/.exec(status)?.[1]) / 1_024
+  return memoryMiB(child, 'VmHWM')
 }
