@@ -38,6 +38,12 @@ export const logOf = (name: string): string => `${LOGS}/${name}.log`
 const linesOf = (name: string): string[] =>
   readFileSync(join(root, logOf(name)), 'utf8').match(/^(?! *✓ |passed: ).+/gm) ?? []
 
+/** The summary repeats it, since a CI service may keep only the end of the output, and no log. */
+function endOfLog(name: string): string[] {
+  const lines = linesOf(name).slice(-SUMMARY_LINES)
+  return lines.map((line) => line.slice(0, 300))
+}
+
 /** How long the average processor has had nothing to do. */
 const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length
 
@@ -125,9 +131,7 @@ export function summarize(results: readonly Result[]): void {
   const broken = results.filter(({ failed }) => failed > 0)
   for (const { name, failures = [], obstacles = [] } of broken) {
     console.log(`FAILED ${name}: see ${logOf(name)}`)
-    // A CI service may keep only the end of the output, and none of the logs.
-    const ending = linesOf(name).slice(-SUMMARY_LINES)
-    const reasons = failures.length > 0 ? failures : ending.map((line) => line.slice(0, 300))
+    const reasons = failures.length > 0 ? failures : endOfLog(name)
     for (const reason of reasons) console.log(reason.replace(/^/gm, '  '))
     for (const obstacle of obstacles) console.log(`  Could not run: ${obstacle}`)
   }
