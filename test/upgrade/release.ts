@@ -11,9 +11,10 @@ export const RELEASES: Readonly<Record<string, string>> = {
   '0.4': '5167c75',
   '0.5': '6a7efe1',
   '0.6': 'cca3fab',
+  '0.7': '4e2352d',
 }
 
-export const LAST_RELEASE = '0.6'
+export const LAST_RELEASE = '0.7'
 
 /** A build that reads what a release has stored. CI builds only the last release, which reads all. */
 export function buildReader(release: string): Promise<string> {
