@@ -25,7 +25,7 @@ describe('another listener for the signal', () => {
     await child.event({ step: 'afterLeave' })
     release()
     expect(await child.ended).toBe(0)
-    expect(steps().at(-1)).toBe('flushed')
+    expect(steps().slice(-2)).toEqual(['flushed', 'out of work'])
     expect(child.output).not.toContain('listener')
   })
 
@@ -55,15 +55,22 @@ describe('the shutdown waits for', () => {
     await child.event({ step: 'closed' })
   }
 
-  slowIt('a handler whose HTTP/2 client has gone', async () => {
-    const server = await start()
+  slowIt('a handler whose HTTP/2 client has gone, also after the hooks', async () => {
+    const server = await start({ lingers: true })
     const { child, http2, release, steps } = server
     await abandon(server, connectHttp2(`http://127.0.0.1:${http2}`).request().session)
     child.signal('SIGTERM')
-    await child.printed('waits for running requests: "GET /" (its client has gone)')
+    await child.printed('not ended their responses: "GET /" (its client has gone)')
     release()
     expect(await child.ended).toBe(0)
-    expect(steps().slice(-2)).toEqual(['finished', 'afterLeave'])
+    expect(steps().slice(-2)).toEqual(['afterLeave', 'finished'])
+  })
+
+  it('a handler without a client only while Node has work left', async () => {
+    const server = await start()
+    await abandon(server, get(server.url))
+    expect(await server.child.stop()).toBe(0)
+    expect(server.steps().slice(-2)).toEqual(['afterLeave', 'out of work'])
   })
 
   // Each wait takes 2 s until it is logged, so one process has all of them.
@@ -97,7 +104,7 @@ describe('the shutdown waits for', () => {
   })
 })
 
-it("does not wait for a long poll of Socket.IO without hearsay's adapter", async () => {
+it("does not wait for an idle long poll of Socket.IO without hearsay's adapter", async () => {
   const { child, url } = await start({ socketIo: true })
   const client = io(url, { transports: ['polling'], reconnection: false })
   defer(() => client.close())
@@ -112,7 +119,7 @@ describe('delayMs', () => {
   const delayMs = 600_000
   const env = { SETUP: JSON.stringify({ delayMs }) }
 
-  it('applies after SIGINT without a terminal, as under PM2', async () => {
+  it('applies after SIGINT without a terminal, as on Fly.io', async () => {
     const { child, url, release } = await start({ delayMs })
     release()
     child.signal('SIGINT')

@@ -1,4 +1,4 @@
-import { isHurried } from 'hearsay/internal'
+import { allowedDelay, isHurried, senderOf } from 'hearsay/internal'
 import { addressText } from '../configuration/address.ts'
 import { CommandFailure, exitCodes } from '../failure.ts'
 import type { AgentEvent } from '../http/schemas.ts'
@@ -53,7 +53,8 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
     log.info('Leaving. A second signal ends this at once.')
     const signal =
       (interrupted.reason as Error | undefined)?.message === 'SIGINT' ? 'SIGINT' : 'SIGTERM'
-    if (configuration.shutdownDelay > 0 && !isHurried(signal)) {
+    const sender = senderOf(signal)
+    if (!isHurried(signal, sender) && allowedDelay(configuration.shutdownDelay, sender, log) > 0) {
       agent.readiness.isAboutToLeave = true
       await server.serveDuringDelay(configuration.shutdownDelay, aborted(asked.signal))
     }

@@ -2,14 +2,33 @@ import { execFileSync } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { isatty } from 'node:tty'
 
+const PM2_KILL_TIMEOUT_MS = 1_600
+
+/** What is known of the program that has sent a signal. */
+export interface Sender {
+  /** A file watcher, which starts the next process only when this one has ended. */
+  readonly isWatcher?: boolean
+  /** How long PM2 waits before it kills the process. No other platform says so. */
+  readonly killTimeoutMs?: number | undefined
+}
+
+export function senderOf(signal: NodeJS.Signals, env = process.env): Sender {
+  const isPm2 = env['pm_id'] !== undefined && signal === (env['PM2_KILL_SIGNAL'] ?? 'SIGINT')
+  const timeoutMs = Number(env['kill_timeout']) || Number(env['PM2_KILL_TIMEOUT'])
+  return {
+    // nodemon restarts by SIGUSR2.
+    isWatcher: signal === 'SIGUSR2' || isWatched(),
+    killTimeoutMs: isPm2 ? timeoutMs || PM2_KILL_TIMEOUT_MS : undefined,
+  }
+}
+
 /**
  * Whether a developer is waiting for the process to end: after Ctrl-C, or a saved file. The signal
  * alone does not tell, since PM2 and Fly.io stop with SIGINT, and file watchers with SIGTERM.
  */
-export function isHurried(signal: NodeJS.Signals): boolean {
-  // nodemon restarts by SIGUSR2, and SIGHUP says that the terminal has closed.
-  if (signal === 'SIGUSR2' || signal === 'SIGHUP') return true
-  return (signal === 'SIGINT' && hasTerminal()) || isWatched()
+export function isHurried(signal: NodeJS.Signals, { isWatcher }: Sender): boolean {
+  // SIGHUP says that the terminal has closed.
+  return isWatcher === true || signal === 'SIGHUP' || (signal === 'SIGINT' && hasTerminal())
 }
 
 function hasTerminal(): boolean {

@@ -18,8 +18,11 @@ export function deferExit(prepare: () => Promise<unknown>): (code: number) => vo
   }
   let isExiting = false
   process.exit = ((...code) => {
-    if (!isExiting) void prepare().finally(() => exitNow(...code))
+    if (isExiting) return
     isExiting = true
+    // Node may run out of work first.
+    process.exitCode = code[0] ?? process.exitCode
+    void prepare().finally(() => exitNow(...code))
   }) as typeof exit
   return exitNow
 }

@@ -2,7 +2,7 @@ import nodeCluster from 'node:cluster'
 import { constants } from 'node:os'
 import { HearsayError } from '../common/errors.ts'
 import { hasDenoListener, watchDenoExit, watchDenoSignals } from './deno.ts'
-import { isHurried } from './hurry.ts'
+import { isHurried, type Sender, senderOf } from './hurry.ts'
 import { deferExit, nextOwnsExit } from './next-server.ts'
 import { OtherListeners } from './other-listeners.ts'
 import { type Servers, watchRequests } from './servers/servers.ts'
@@ -23,8 +23,9 @@ interface Shutdown {
   readonly planned: { add(listener: () => void): unknown }
   readonly hasFailed: boolean
   readonly leftMs: number
-  signalled(isHurried: boolean, isDelayed: boolean): void
+  signalled(isHurried: boolean, isDelayed: boolean, sender: Sender): void
   run(cause: 'planned' | 'unhandled', graceMs?: number): Promise<void>
+  waitForAbandoned(): Promise<void>
   keepCuttingSubscriptions(): unknown
   describeRequests(): string
   warn(text: string): void
@@ -162,9 +163,10 @@ function hearSignal(signal: NodeJS.Signals): void {
     return
   }
   const shutdowns = [...signalled.values()]
-  const isInHurry = isHurried(signal)
+  const sender = senderOf(signal)
+  const isInHurry = isHurried(signal, sender)
   const isNext = isHandled && nextOwnsExit()
-  for (const each of shutdowns) each.signalled(isInHurry, isEnd && !isInHurry && !isNext)
+  for (const each of shutdowns) each.signalled(isInHurry, isEnd && !isInHurry && !isNext, sender)
   const planned = shutdowns.find((each) => each.isPlanned)
   if (isNext) endWithNext()
   else if (planned === undefined) void (isHandled ? handOver(signalled.keys()) : end(code))
@@ -185,7 +187,13 @@ async function end(code: number | undefined, others?: OtherListeners): Promise<v
   )
   const hasFailed = shutdowns.some((each) => each.hasFailed)
   if (hasFailed) process.exitCode = 1
+  // If Node runs out of work under a top-level `await`, its own code is 13.
+  process.exitCode ??= 0
+  const handlers = Promise.all(shutdowns.map((each) => each.waitForAbandoned()))
   if (others !== undefined) await others.finish()
+  // The channel to the primary or to PM2 is always open, and is no sign of work.
+  if (nodeCluster.isWorker || 'pm_id' in process.env) process.channel?.unref?.()
+  await handlers
   const until = performance.now() + GOODBYE_MS
   const exit = (): void => {
     // A goodbye cannot overtake what waits, and the others would fear that something is missing.
@@ -201,7 +209,9 @@ async function end(code: number | undefined, others?: OtherListeners): Promise<v
 /** Next.js finishes its requests and `after` callbacks with the cluster, and then its exit waits. */
 function endWithNext(): void {
   const leave = ([node, shutdown]: [Leaver, Shutdown]): Promise<unknown> =>
-    shutdown.isPlanned ? shutdown.run('planned') : node.stop()
+    shutdown.isPlanned
+      ? shutdown.run('planned').then(() => shutdown.waitForAbandoned())
+      : node.stop()
   const exit = deferExit(() => Promise.all(Array.from(signalled, leave)))
   ending = { since: performance.now(), exit }
   for (const shutdown of signalled.values()) shutdown.keepCuttingSubscriptions()

@@ -26,6 +26,7 @@ export interface StoppingNode {
 interface Application {
   readonly servers: Servers
   readonly isServing: boolean
+  readonly requestsEndAt: number
   describeRequests(): string
   warnOfCut(requests: string): void
   callHooks(hook: 'beforeLeave' | 'afterLeave'): Promise<void>
@@ -58,7 +59,7 @@ export interface Run {
 export type Step = (run: Run) => Promise<unknown> | undefined
 
 /** The parts of `drainTimeoutMs` after which the handover begins, and requests are cut off. */
-const HANDOVER_SHARE = 0.2
+export const HANDOVER_SHARE = 0.2
 export const REQUESTS_SHARE = 0.8
 /** How long the servers stay open for objects that are moving away. */
 const MOVE_MS = 1_000
@@ -136,10 +137,10 @@ async function stopListening(run: Run): Promise<void> {
 
 /** A process that hands over wins no claims, and a request may need one. */
 async function waitForShortRequests(run: Run): Promise<void> {
-  if (await untilIdle(run, HANDOVER_SHARE)) return
-  run.node.logger.info(
-    `The shutdown waits for running requests: ${run.shutdown.describeRequests()}.`,
-  )
+  const { node, shutdown, startsAt, totalMs } = run
+  const deadline = Math.min(startsAt + HANDOVER_SHARE * totalMs, shutdown.requestsEndAt)
+  if ((await untilIdle(run, deadline)) || deadline === shutdown.requestsEndAt) return
+  node.logger.info(`The shutdown waits for running requests: ${shutdown.describeRequests()}.`)
 }
 
 async function drain(run: Run): Promise<void> {
@@ -166,7 +167,7 @@ async function handOver(run: Run): Promise<void> {
 }
 
 function waitForLongRequests(run: Run): Promise<boolean> {
-  return untilIdle(run, REQUESTS_SHARE)
+  return untilIdle(run)
 }
 
 /** After a signal that the application handled, it may have begun work that its clients wait for. */
@@ -184,7 +185,7 @@ async function closeConnections(run: Run): Promise<void> {
   if (servers.size === 0 && servers.connections.size === 0) return
   run.isHandedOver = false
   // A connection that was idle may have brought another request meanwhile.
-  if (!(await untilIdle(run, REQUESTS_SHARE))) shutdown.warnOfCut(shutdown.describeRequests())
+  if (!(await untilIdle(run))) shutdown.warnOfCut(shutdown.describeRequests())
   servers.endConnections()
   await untilDisconnected(run, CLOSE_MS)
   servers.connections.destroy()
@@ -216,8 +217,8 @@ function afterLeave({ shutdown }: Run): Promise<void> {
   return shutdown.callHooks('afterLeave')
 }
 
-function untilIdle({ node, shutdown, startsAt, totalMs }: Run, share: number): Promise<boolean> {
-  return node.leaving.until(() => !shutdown.isServing, startsAt + share * totalMs)
+function untilIdle({ node, shutdown }: Run, deadline = shutdown.requestsEndAt): Promise<boolean> {
+  return node.leaving.until(() => !shutdown.isServing, deadline)
 }
 
 function untilDisconnected({ node, shutdown }: Run, limitMs: number): Promise<boolean> {

@@ -2,12 +2,15 @@ import { checkIsOptions, checkOptionsOf } from '../../common/checks.ts'
 import { checkFunction, Emitter } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { every, within } from '../../common/timing.ts'
+import type { Sender } from '../../runtime/hurry.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { isServer, type Server, Servers } from '../../runtime/servers/servers.ts'
 import { listNames } from '../health.ts'
+import { allowedDelay } from './delay.ts'
 import type { KeepAlive } from './keep-alive.ts'
 import {
   type Cause,
+  HANDOVER_SHARE,
   phases,
   REQUESTS_SHARE,
   type Run,
@@ -46,6 +49,10 @@ const SHORTEST_HOOK_MS = 1_000
 /** The time that handlers, singletons and locks get to finish. */
 const GRACE_MS = 2_000
 const SWEEP_MS = 100
+/** How long a developer waits for work that may not be running at all. */
+const HURRIED_MS = 1_000
+/** How long requests hold up a restart by a file watcher. One of them may be a long poll. */
+const WATCHED_MS = 2_000
 
 /** What the application has asked of the shutdown, and how far the table of phases has got. */
 export class Shutdown {
@@ -54,16 +61,19 @@ export class Shutdown {
   readonly planned: Emitter<[]>
   /** Whether one of the application's hooks has thrown or hung. */
   hasFailed = false
+  /** When running requests are cut off. */
+  requestsEndAt = 0
   private readonly node: Node
   private readonly plans: ShutdownOptions[] = []
   private readonly begun = new Map<Step, Promise<unknown> | undefined>()
-  private isDelayed = false
+  private signalledAt = 0
+  private sender: Sender = {}
+  private delayMs = 0
   private isHurried = false
 
   constructor(node: Node) {
     this.node = node
     this.planned = new Emitter((error) => node.failed('Listening for signals', error))
-    this.servers.connections.abandoned.limitMs = REQUESTS_SHARE * node.drainTimeoutMs
     node.closed.add(() => this.servers.stopWatching())
   }
 
@@ -71,9 +81,16 @@ export class Shutdown {
     return this.plans.length > 0
   }
 
-  /** Whether a request is running that will end by itself. */
+  /** Whether a request holds up the phases. */
   get isServing(): boolean {
-    return this.servers.connections.isBusy || this.isRelaying
+    const { connections } = this.servers
+    const { holdingAgeMs } = this
+    return (
+      connections.isBusy ||
+      this.isRelaying ||
+      connections.abandoned.names(holdingAgeMs).length > 0 ||
+      connections.mayOweAcknowledgement(holdingAgeMs)
+    )
   }
 
   /** The time that is left of `drainTimeoutMs`. */
@@ -85,6 +102,27 @@ export class Shutdown {
   private get isRelaying(): boolean {
     const { connections } = this.servers
     return !this.isHurried && this.node.leaving.isRelaying() && connections.hasEventStreams
+  }
+
+  /** How long after its last sign work may still be running whose end cannot be seen. */
+  private get maxAgeMs(): number {
+    const limitMs = REQUESTS_SHARE * this.node.drainTimeoutMs
+    return this.isHurried ? Math.min(limitMs, HURRIED_MS) : limitMs
+  }
+
+  /**
+   * The age up to which such work holds up the phases now. It gets the time of a short request, from
+   * the signal or from its last sign, whichever is later. The rest of the time belongs to the hooks.
+   */
+  private get holdingAgeMs(): number {
+    const { clock, drainTimeoutMs } = this.node
+    const { killTimeoutMs = Number.POSITIVE_INFINITY } = this.sender
+    const holdMs = Math.min(HANDOVER_SHARE * drainTimeoutMs, (killTimeoutMs - this.delayMs) / 2)
+    return clock.now() < this.signalledAt + holdMs ? this.maxAgeMs : Math.min(this.maxAgeMs, holdMs)
+  }
+
+  private get abandoned(): string[] {
+    return this.servers.connections.abandoned.names(this.maxAgeMs)
   }
 
   /** @throws HearsayError ERR_CONFIG, ERR_CLOSED */
@@ -116,18 +154,19 @@ export class Shutdown {
   }
 
   /** A signal has come. A developer who sent it wants neither a delay nor advice for production. */
-  signalled(isHurried: boolean, isDelayed: boolean): void {
-    this.isDelayed = isDelayed
+  signalled(isHurried: boolean, isDelayed: boolean, sender: Sender = {}): void {
+    const delayMs = Math.max(0, ...this.plans.map((each) => each.delayMs ?? 0))
+    this.delayMs = isDelayed ? allowedDelay(delayMs, sender, this.node.logger) : 0
+    this.signalledAt = this.node.clock.now()
+    this.sender = sender
     this.isHurried = isHurried
     this.node.leaving.isDeploy = !isHurried
-    if (isHurried) this.servers.connections.abandoned.hurry()
   }
 
   /** Goes through the phases of this cause. It never rejects. */
   async run(cause: Cause, graceMs = GRACE_MS): Promise<void> {
     const { node, begun } = this
-    const delays = cause === 'planned' && this.isDelayed ? this.plans : []
-    const startsAt = node.clock.now() + Math.max(0, ...delays.map((each) => each.delayMs ?? 0))
+    const startsAt = node.clock.now() + (cause === 'planned' ? this.delayMs : 0)
     const totalMs = Math.max(graceMs, node.drainTimeoutMs)
     const deadline = node.leaving.deadlineIn(totalMs)
     const run: Run = {
@@ -141,6 +180,10 @@ export class Shutdown {
     }
     // An application that handles the signal may take any time until it calls `leave()`.
     if (cause !== 'handled') node.leaving.endBy(startsAt + totalMs)
+    if (cause === 'planned' || cause === 'unhandled') {
+      const limitMs = this.sender.isWatcher === true ? WATCHED_MS : totalMs
+      this.requestsEndAt = startsAt + Math.min(limitMs, REQUESTS_SHARE * totalMs)
+    }
     node.keepAlive.began()
     for (const [step, causes] of phases) {
       if (!causes.includes(cause)) continue
@@ -151,12 +194,25 @@ export class Shutdown {
     node.keepAlive.finished()
   }
 
+  /** The last wait, after the phases. It keeps nothing alive, so a process without work ends. */
+  async waitForAbandoned(): Promise<void> {
+    if (this.abandoned.length === 0) return
+    const { clock, leaving } = this.node
+    const seconds = Math.max(0, Math.ceil((this.requestsEndAt - clock.now()) / 1_000))
+    this.warn(
+      `The shutdown is done, but these handlers have not ended their responses: ${listNames(this.abandoned)}. ` +
+        `The process exits when they do or Node has nothing left to do, and in ${seconds} s at the latest.`,
+    )
+    await leaving.until(() => this.abandoned.length === 0, this.requestsEndAt)
+  }
+
   /** For a framework that closes its server itself, and would wait forever for an event stream. */
   keepCuttingSubscriptions(): CancelTimer {
     const { clock, drainTimeoutMs } = this.node
     const { connections } = this.servers
     const cutAt = clock.now() + REQUESTS_SHARE * drainTimeoutMs
     return every(clock, SWEEP_MS, () => {
+      if (clock.now() < cutAt && connections.mayOweAcknowledgement(this.holdingAgeMs)) return
       if (this.isRelaying) {
         if (clock.now() < cutAt) return
         this.warnOfCut(listNames(connections.eventStreams))
@@ -167,13 +223,19 @@ export class Shutdown {
 
   describeRequests(): string {
     const { connections } = this.servers
-    return listNames([...connections.running, ...(this.isRelaying ? connections.eventStreams : [])])
+    const relays = this.isRelaying ? connections.eventStreams : []
+    const polls = connections.mayOweAcknowledgement(this.holdingAgeMs)
+      ? ['a poll of Socket.IO']
+      : []
+    return listNames([...connections.running, ...this.abandoned, ...relays, ...polls])
   }
 
   warnOfCut(requests: string): void {
-    this.warn(
-      `The shutdown cuts off requests that are still running: ${requests}. Raise \`drainTimeoutMs\` if they need longer.`,
-    )
+    const advice =
+      this.sender.isWatcher === true
+        ? `Under a file watcher they get ${WATCHED_MS / 1_000} s.`
+        : 'Raise `drainTimeoutMs` if they need longer.'
+    this.warn(`The shutdown cuts off requests that are still running: ${requests}. ${advice}`)
   }
 
   warn(text: string): void {

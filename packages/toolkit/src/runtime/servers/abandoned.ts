@@ -4,29 +4,26 @@ import type { Http2ServerResponse } from 'node:http2'
 interface Handler {
   readonly name: string
   readonly since: number
-  limitMs: number
+  readonly limitMs: number
 }
 
 /** A handler that was streaming often stops with its client, without ending the response. */
 const STREAMING_MS = 5_000
-/** The time for middleware, such as a commit, after a handler of Koa 2 has set its answer. */
-const ANSWERED_MS = 1_000
-const HURRIED_MS = 1_000
 const MAX_HANDLERS = 1_000
 
 /**
- * The handlers that go on after their clients have gone. Each counts as running until it ends its
- * response. Some never do, so each counts only for a limited time.
+ * The handlers whose clients have gone, and that have not ended their responses. Many never do, so
+ * nothing tells whether they are still running.
  */
 export class Abandoned {
-  limitMs = 0
   private readonly handlers = new Set<Handler>()
 
-  get names(): string[] {
+  /** The names of those whose clients have gone within this time. */
+  names(withinMs: number): string[] {
     const now = performance.now()
-    const isRunning = ({ since, limitMs }: Handler): boolean =>
-      now < since + Math.min(limitMs, this.limitMs)
-    return [...this.handlers].filter(isRunning).map(({ name }) => name)
+    const isRecent = ({ since, limitMs }: Handler): boolean =>
+      now < since + Math.min(limitMs, withinMs)
+    return [...this.handlers].filter(isRecent).map(({ name }) => `${name} (its client has gone)`)
   }
 
   /** @param isPending the whole request had arrived, and the response had not begun */
@@ -45,24 +42,5 @@ export class Abandoned {
         return original.apply(response, given)
       })
     }
-    // Koa 2 does not end such a response. Its last trace is the status message, which it sets with
-    // the answer. Node sets that too, in `writeHead`, for a handler that may go on for long.
-    if (!isPending || 'stream' in response) return
-    let message = response.statusMessage
-    Object.defineProperty(response, 'statusMessage', {
-      configurable: true,
-      get: () => message,
-      set: (given: string) => {
-        message = given
-        queueMicrotask(() => {
-          const answeredMs = performance.now() - handler.since + ANSWERED_MS
-          handler.limitMs = response.headersSent ? limitMs : answeredMs
-        })
-      },
-    })
-  }
-
-  hurry(): void {
-    this.limitMs = Math.min(this.limitMs, HURRIED_MS)
   }
 }

@@ -13,6 +13,9 @@ interface Exchange {
 }
 
 const EVENT_STREAM = 'text/event-stream'
+const POLLING_MARKS = [/[?&]EIO=/, /[?&]transport=polling\b/, /[?&]sid=/]
+/** Socket.IO's packets without content, such as the heartbeat of an idle client. */
+const EMPTY_PACKET_BYTES = 2
 
 /** The open connections of the application's servers, and the requests on them. */
 export class Connections {
@@ -24,6 +27,9 @@ export class Connections {
   /** The sockets under TLS or HTTP/2, which must not be ended behind that protocol's back. */
   private readonly carriers = new WeakSet<Socket>()
   private keepsAlive = true
+  private isEnded = false
+  /** When a polling client of Socket.IO has last sent an event. */
+  private eventAt = Number.NEGATIVE_INFINITY
 
   get size(): number {
     return this.sockets.size
@@ -31,7 +37,7 @@ export class Connections {
 
   /** Whether a request is running that will end by itself. */
   get isBusy(): boolean {
-    return this.exchanges.some((each) => !isSubscription(each)) || this.abandoned.names.length > 0
+    return this.exchanges.some((each) => !isSubscription(each))
   }
 
   /** Whether a response has ended, and is waiting for its client to read it. */
@@ -50,8 +56,12 @@ export class Connections {
 
   /** The names of the requests that will end by themselves. */
   get running(): string[] {
-    const abandoned = this.abandoned.names.map((name) => `${name} (its client has gone)`)
-    return [...this.exchanges.filter((each) => !isSubscription(each)).map(nameOf), ...abandoned]
+    return this.exchanges.filter((each) => !isSubscription(each)).map(nameOf)
+  }
+
+  /** Whether a long poll may be waiting for the acknowledgement of an event sent within this time. */
+  mayOweAcknowledgement(withinMs: number): boolean {
+    return performance.now() < this.eventAt + withinMs && this.exchanges.some(isLongPoll)
   }
 
   addSocket(socket: Socket, isCarrier = false): void {
@@ -84,6 +94,7 @@ export class Connections {
     const exchange = { method, url, headers, head }
     this.sockets.set(socket, exchange)
     this.responses.set(exchange, response)
+    this.noteEvent(exchange)
     if (!this.keepsAlive) closeAfter(response)
     response.on('close', () => {
       if (this.sockets.get(socket) !== exchange) return
@@ -96,7 +107,9 @@ export class Connections {
   addStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
     const [method, url] = [String(headers[':method']), String(headers[':path'])]
     const head = (): unknown => (stream.headersSent ? stream.sentHeaders : undefined)
-    this.streams.set(stream, { method, url, headers, head })
+    const exchange = { method, url, headers, head }
+    this.streams.set(stream, exchange)
+    this.noteEvent(exchange)
     stream.once('close', () => this.streams.delete(stream))
   }
 
@@ -128,6 +141,7 @@ export class Connections {
 
   /** Sends what is buffered, and asks each client to close. */
   end(): void {
+    this.isEnded = true
     this.cutSubscriptions()
     for (const socket of this.sockets.keys()) if (!this.carriers.has(socket)) endSocket(socket)
   }
@@ -140,11 +154,19 @@ export class Connections {
     return [...this.sockets.values(), ...this.streams.values()].filter((each) => each !== undefined)
   }
 
+  private noteEvent({ method, url, headers }: Exchange): void {
+    if (method !== 'POST' || !isPolling(url)) return
+    const isEmpty = Number(headers['content-length']) <= EMPTY_PACKET_BYTES
+    if (!isEmpty) this.eventAt = performance.now()
+  }
+
   private abandon(
     exchange: Exchange,
     response: ServerResponse | Http2ServerResponse,
     isReceived: boolean,
   ): void {
+    // The shutdown has cut this request off, and has reported that.
+    if (this.isEnded) return
     // A pipe stops when its client goes, and never ends the response.
     if (isSubscription(exchange) || response.listenerCount('unpipe') > 0) return
     this.abandoned.add(nameOf(exchange), response, isReceived && !response.headersSent)
@@ -162,9 +184,12 @@ function isSubscription(exchange: Exchange): boolean {
 }
 
 /** Socket.IO holds such a request until it has something to send, which can take 25 s. */
-function isLongPoll({ method, url = '', head }: Exchange): boolean {
-  const marks = [/[?&]EIO=/, /[?&]transport=polling\b/, /[?&]sid=/]
-  return method === 'GET' && head() === undefined && marks.every((mark) => mark.test(url))
+function isLongPoll({ method, url, head }: Exchange): boolean {
+  return method === 'GET' && head() === undefined && isPolling(url)
+}
+
+function isPolling(url = ''): boolean {
+  return POLLING_MARKS.every((mark) => mark.test(url))
 }
 
 /** One that answers an ordinary POST, such as a model's reply in a chat, is running work instead. */
