@@ -2,7 +2,8 @@ import { cleanEnvironment } from '@hearsay/input'
 import { Command, CommanderError, Option } from 'commander'
 import { commands, groups, loadCommands } from './commands/all.ts'
 import type { AnyCommand, NamedCommand } from './commands/command.ts'
-import { usageHint } from './commands/usage-hint.ts'
+import { withOurCommand, withOurFlags } from './commands/spellings.ts'
+import { usageHint, withoutGuessedWrite } from './commands/usage-hint.ts'
 import type { commonFlags } from './configuration/common-flags.ts'
 import { readConfigurationFile } from './configuration/file.ts'
 import { type Flag, flagName, type Values } from './configuration/flag.ts'
@@ -26,8 +27,9 @@ export async function runProgram(
   surroundings: Surroundings,
 ): Promise<ExitCode> {
   let exitCode: ExitCode = exitCodes.done
-  const line = words[0] === 'help' ? [...words.slice(1), '--help'] : [...words]
-  const asked = await loadCommands(line[0] ?? '')
+  const named = withOurCommand(words[0] === 'help' ? [...words.slice(1), '--help'] : words)
+  const asked = await loadCommands(named[0] ?? '')
+  const line = withOurFlags(named, asked)
   const given: Record<string, string[]> = {}
   const program = createProgram(asked, surroundings, given, async (specification, operands) => {
     exitCode = await runCommand(specification, given, operands, surroundings)
@@ -102,7 +104,8 @@ function plainCommand(name: string, { stdout, stderr }: Surroundings): Command {
     .configureOutput({
       writeOut: (text) => void stdout.write(text),
       writeErr: (text) => void stderr.write(text),
-      outputError: (text, write) => write(text.replace(/^error: /, 'hearsay: ')),
+      outputError: (text, write) =>
+        write(withoutGuessedWrite(text).replace(/^error: /, 'hearsay: ')),
     })
 }
 

@@ -90,8 +90,8 @@ export async function loadCommands(firstWord?: string): Promise<NamedCommand[]> 
 interface Group {
   readonly summary: string
   readonly examples: AnyCommand['examples']
-  /** The command that is probably meant if it was left out, by the number of operands from 1. */
-  readonly guesses?: readonly (string | undefined)[]
+  /** The read that is probably meant if the command was left out, by the number of operands from 1. */
+  readonly guesses?: readonly ('get' | 'list' | undefined)[]
 }
 
 export const groups: Readonly<Record<string, Group>> = {
@@ -105,7 +105,7 @@ export const groups: Readonly<Record<string, Group>> = {
   },
   map: {
     summary: "the application's maps: list, get, set, del",
-    guesses: ['list', 'get', 'set'],
+    guesses: ['list', 'get'],
     examples: [
       ['hearsay map list flags', 'the keys and values of cluster.map("flags")'],
       ['hearsay map set flags checkout false', 'change one in every process'],
@@ -113,7 +113,7 @@ export const groups: Readonly<Record<string, Group>> = {
   },
   kv: {
     summary: 'the keys that all agents share: get, put, del, list, watch, export, import',
-    guesses: ['get', 'put'],
+    guesses: ['get'],
     examples: [
       ['hearsay kv put greeting hello', 'write a key on the agent at 127.0.0.1:4001'],
       ['hearsay kv get greeting --http 127.0.0.1:4002', 'read it on another one'],

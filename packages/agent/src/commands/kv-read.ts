@@ -56,14 +56,19 @@ const listFlags = {
 }
 
 export const kvList = clientCommand({
+  operands: [{ form: '[prefix]', meaning: 'the same as --prefix' }],
   flags: listFlags,
   examples: [
     ['hearsay kv list', 'all keys on the agent at 127.0.0.1:4001'],
-    ['hearsay kv list --prefix config/ --limit 20 -o ndjson', 'some, an object a line'],
+    ['hearsay kv list config/ --limit 20 -o ndjson', 'some, an object a line'],
   ],
-  run: async ({ client, output, values }) => {
+  run: async ({ client, operands, output, resolved, values }) => {
+    if (operands.length > 0 && resolved.origins.prefix.source === 'flag') {
+      throw usageFailure('A prefix and --prefix are both given; use one of them.')
+    }
+    const [prefix = values.prefix] = operands
     const entries: KvEntryJson[] = []
-    for await (const page of pages(client, values)) {
+    for await (const page of pages(client, { ...values, prefix })) {
       // Written as they arrive, unless a table has to know the widest one first.
       if (output.format === 'ndjson') for (const entry of page) output.json(entry)
       else entries.push(...page)

@@ -65,6 +65,12 @@ export const kvPut = clientCommand({
       ),
     )
     tell(output, answer, `${byteSizeText(value.length)} written as version`)
+    // Consul and curl read a file for this form.
+    if (/^@./.test(operand ?? '')) {
+      output.narrate(
+        "The value was written as it is, with its @. For a file's content, use --file.",
+      )
+    }
   },
 })
 

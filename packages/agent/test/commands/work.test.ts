@@ -58,7 +58,7 @@ test.each([
 test.each([
   ['map flags', 'try: hearsay map list flags\n'],
   ['map flags mode -o json', 'try: hearsay map get flags mode\n'],
-  ['map flags mode -1', 'try: hearsay map set flags mode -1\n'],
+  ['map flags mode -1', '`hearsay map --help` lists its commands.\n'],
   ['limit logins 203.0.113.7', 'try: hearsay limit get logins 203.0.113.7\n'],
   ['limit logins', '`hearsay limit --help` lists its commands.\n'],
   ['locks --json', 'use -o json.\n'],

@@ -1,0 +1,87 @@
+// The spellings are those in the help of `consul` and `etcdctl`.
+import { expect, test } from 'vitest'
+import { listening } from './listening.ts'
+import { run } from './run.ts'
+
+async function withKeys() {
+  const agent = await listening()
+  const type = (line: string) => agent.ask(line.split(' '))
+  for (const key of ['fruit', 'fruit/apple', 'nut']) await type(`put ${key} ripe`)
+  const keys = async (line = 'kv list') =>
+    JSON.parse((await type(line)).stdout).map(({ key }) => key)
+  return { ...agent, type, keys }
+}
+
+test.each(['kv delete', 'kv rm', 'del'])('hearsay %s deletes one key', async (command) => {
+  const { type, keys } = await withKeys()
+  await type(`${command} fruit`)
+  expect(await keys()).toEqual(['fruit/apple', 'nut'])
+})
+
+test.each(['kv list', 'kv ls', 'kv get -keys', 'kv list --prefix'])(
+  'hearsay %s lists the keys with a prefix',
+  async (command) => {
+    const { keys } = await withKeys()
+    expect(await keys(`${command} fruit`)).toEqual(['fruit', 'fruit/apple'])
+  },
+)
+
+test.each([
+  ['version', '--version'],
+  ['member list -h', 'members -h'],
+  ['help force-leave', 'forget -h'],
+  ['snapshot save -h', 'kv export -h'],
+  ['watch -h', 'kv watch -h'],
+  ['keyring -list -h', 'keys list -h'],
+])('hearsay %s prints the same as hearsay %s', async (theirs, ours) => {
+  const { stdout } = await run(ours.split(' '))
+  expect(await run(theirs.split(' '))).toMatchObject({ exitCode: 0, stdout })
+})
+
+test.each(['-format=json -http-addr=', '-w json --endpoints '])(
+  'the flags %s choose the format and the agent',
+  async (flags) => {
+    const [named, other] = [await withKeys(), await listening()]
+    const { stdout } = await other.ask(
+      `get nut ${flags}${named.environment.HEARSAY_HTTP}`.split(' '),
+    )
+    expect(JSON.parse(stdout)).toMatchObject({ value: { text: 'ripe' } })
+  },
+)
+
+test('keys and values that look like another spelling stay as they are', async () => {
+  const { type, keys } = await withKeys()
+  await type('kv put -- -token -w')
+  expect((await type('kv get -- -token')).stdout).toBe('-w')
+  expect(await keys('kv list --prefix -token')).toEqual(['-token'])
+})
+
+test.each([
+  'kv delete -recurse fruit',
+  'del fruit --prefix',
+  'get fruit --prefix',
+  'watch fruit --prefix',
+  'kv list fruit --prefix nut',
+])('hearsay %s is refused with a hint at --prefix, and changes nothing', async (line) => {
+  const { type, keys } = await withKeys()
+  const { exitCode, failure, stderr } = await type(line)
+  expect(exitCode).toBe(2)
+  expect(failure?.message ?? stderr).toMatch(/take --prefix TEXT|--prefix are both given/)
+  expect(await keys()).toHaveLength(3)
+})
+
+test.each(['kv erase foo', 'map unset flags mode', 'limit unset logins 5', 'lease list'])(
+  'the unknown hearsay %s suggests no write',
+  async (line) => {
+    const { exitCode, stderr } = await run(line.split(' '))
+    expect(exitCode).toBe(2)
+    expect(stderr).toMatch(/^hearsay: unknown command '\w+'\n.*--help` lists \w+ commands.\n$/)
+  },
+)
+
+test('a value with a leading @ is written as it is, with a hint at --file', async () => {
+  const { type } = await withKeys()
+  expect((await type('kv put a @package.json')).stderr).toContain('--file')
+  expect((await type('kv get a')).stdout).toBe('@package.json')
+  expect((await type('kv put a ann@example.com')).stderr).toBe('')
+})
