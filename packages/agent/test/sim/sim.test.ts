@@ -31,6 +31,14 @@ const quick = [
 const least = { name: 'mine', nodes: 6, profile: 'local', safetyMs: 20_000, livenessMs: 60_000 }
 
 describe('hearsay sim', () => {
+  test("says that its members relay a broadcast, also in a user's own scenario", async () => {
+    const steps = [{ at: 0, do: 'broadcast', who: [0], bytes: 100 }]
+    for (const scenario of ['spread', file('broadcast.json', { ...least, steps })]) {
+      const line = ['sim', '--scenario', scenario, ...quick, '--runs', '1', '-o', 'table']
+      expect((await run(line)).stdout).toMatch(/^not reached, with relaying +0 %/m)
+    }
+  })
+
   test('tells the seed and the command first, and gives figures with intervals', async () => {
     const { exitCode, stderr, stdout } = await run(['sim', ...quick, '--runs', '2', '-o', 'json'])
     expect(exitCode).toBe(0)

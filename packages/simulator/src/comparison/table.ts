@@ -21,10 +21,14 @@ export function comparisonTable(
     ...outcomes.map(({ results }) => {
       const estimate = results.find(({ figure }) => figure === name)?.estimate
       if (estimate === undefined) return '–'
-      const half = (estimate.high - estimate.low) / 2
+      const { value, low, high } = estimate
       const { unit } = figures[name]
-      const spread = Number.isFinite(half) && half > 0 ? ` ±${valueText(half, unit)}` : ''
-      return `${valueText(estimate.value, unit)}${spread}`
+      const text = (each: number): string => valueText(each, unit)
+      if (!Number.isFinite(high) || high <= low) return text(value)
+      // An interval that was cut off at 0 or 100 % is not symmetric.
+      const isCutOff = low === 0 || (unit === 'share' && high === 1)
+      const interval = isCutOff ? `(${text(low)} … ${text(high)})` : `±${text(high - value)}`
+      return `${text(value)} ${interval}`
     }),
   ])
   const legend = outcomes.map(({ label }, index) => `${letterOf(index)}  ${label}`)

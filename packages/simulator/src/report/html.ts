@@ -113,7 +113,7 @@ function comparison(outcomes: readonly Outcome[]): string {
   )
   const plots = tradeOffCharts(outcomes, objectives).map((chart) => figure(chartSvg(chart)))
   return `<section><h2>Side by side</h2>
-<p>Means over the runs, with half of their 95 % interval. ★: of the Pareto set, that is, no other column is as good in latency, false positives and bytes and better in one of them.</p>
+<p>Means over the runs, with their 95 % interval. ★: of the Pareto set, that is, no other column is as good in latency, false positives and bytes and better in one of them.</p>
 <ul class="legend">${legend.map((line) => `<li>${markup(line)}</li>`).join('')}</ul>
 ${table(headings, body)}</section>
 <section><h2>The trade-off</h2><p>Lower and further left is better. Whiskers are 95 % intervals.</p><div class="charts">${plots.join('')}</div></section>`

@@ -65,7 +65,7 @@ function spreadChart(outcomes: readonly Outcome[]): Chart | undefined {
   })
   if (marks.length === 0) return undefined
   return {
-    title: 'How a broadcast spreads',
+    title: 'How a relayed broadcast spreads',
     description: 'Share of the members that have a broadcast, by the time since it was sent.',
     x: { label: 'time since it was sent', format: time, show: [0] },
     y: { label: 'share of the members', format: percent, show: [0, 1] },

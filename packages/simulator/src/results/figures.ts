@@ -44,9 +44,10 @@ export const figures = {
     meaning: 'From a broadcast until the last member that it reached has it.',
   },
   spreadMissed: {
-    label: 'not reached by a broadcast',
+    label: 'not reached, with relaying',
     unit: 'share',
-    meaning: 'Share of the members that a broadcast never reached.',
+    meaning:
+      'Share of the members that a broadcast never reached. Simulated members relay each new message, and get missed ones by push/pull. list.broadcast alone reaches only a few members.',
   },
   topicDelivered: {
     label: 'topic, messages received',

@@ -9,7 +9,7 @@ export const bootstrap = namedScenario(
 
 export const spread = namedScenario(
   'spread',
-  'Ten members each broadcast a message: how soon has it reached half of the members, 99 %, all?',
+  'Ten members each broadcast a message, and all relay it, which list.broadcast alone does not do: how soon has it reached half of the members, 99 %, all?',
   30_000,
   () => ({
     steps: Array.from({ length: 10 }, (_, index) => {

@@ -92,6 +92,17 @@ describe('Settings side by side', () => {
     expect(rows[0]).toEqual(['detection by all', '1 s', '9 s', '9.50 s'])
   })
 
+  // Student's t is 2.776 for five runs, and their standard error is 10, or 10 %.
+  test.each([
+    ['healthyFailed', [100, 100, 100, 100, 150], '110 ±27.8'],
+    ['healthyFailed', [0, 0, 0, 0, 50], '10 (0 … 37.8)'],
+    ['spreadMissed', [1, 1, 1, 1, 0.5], '90 % (62.2 % … 100 %)'],
+  ])('show the whole interval of %s for %j', (figure, values, cell) => {
+    const runs = values.map((value) => run({ [figure]: value }))
+    const one = [outcomeOf({ label: 'x', scenario: crash }, runs)]
+    expect(comparisonTable(one, objectivesOf(one)).rows[0][1]).toBe(cell)
+  })
+
   test('are three plots, one for each pair', () => {
     const titles = tradeOffCharts(outcomes, objectives).map(({ title }) => title)
     expect(titles).toEqual([
