@@ -7,6 +7,7 @@ import { type OwnersJson, ownersSchema } from '../http/schemas/topics.ts'
 import { overviewSchema } from '../http/schemas/work.ts'
 import { printable } from '../output/printable.ts'
 import { clusterCommand } from './cluster-command.ts'
+import { withClientFlags } from './suggested-commands.ts'
 
 export const doctor = clusterCommand({
   description:
@@ -17,16 +18,24 @@ export const doctor = clusterCommand({
     ['hearsay doctor', 'what the agent at 127.0.0.1:4001 finds out'],
     ['hearsay doctor -o ndjson | jq -r .text', 'the verdicts alone, one a line'],
   ],
-  run: async ({ client, output, visitor }) => {
+  run: async (invocation) => {
+    const { client, output, resolved, visitor } = invocation
     await visitor?.connected()
     const whole = await client.call({ path: '/v1/view' }, viewSchema.loose())
-    const view = visitor === undefined ? whole : withoutVisitor(whole, visitor.name)
+    const view =
+      visitor === undefined
+        ? withClientFlags(whole, invocation)
+        : withoutVisitor(whole, visitor.name)
     if (output.format !== 'table') output.list(view.verdicts, [], () => [])
     else if (view.verdicts.length === 0) output.line(noVerdictLine(view))
     else {
       const now = Date.now()
       const blocks = view.verdicts.map((verdict) => verdictLines(verdict, now, output.paint))
       output.lines(blocks.flatMap((lines, index) => (index === 0 ? lines : ['', ...lines])))
+      // People paste this output into tickets, so it never has the token.
+      if (resolved.origins.token.source === 'flag') {
+        output.narrate('Set HEARSAY_TOKEN before you run a suggested hearsay command.')
+      }
     }
     if (output.format === 'table') {
       // The verdicts stand without this, and early agents do not have the route.
@@ -42,9 +51,15 @@ export const doctor = clusterCommand({
 /** The visitor is gone in a moment, so it is neither counted nor judged, and takes no advice. */
 function withoutVisitor(view: ViewJson, visitor: string): ViewJson {
   const needsAgent = ({ command = '' }) => /^hearsay (forget|join|events|keys) /.test(command)
+  const needsStore = ({ command = '' }) => /^hearsay kv (?!.*--http)/.test(command)
   const verdicts = view.verdicts
     .filter(({ members }) => members.length === 0 || members.some((name) => name !== visitor))
-    .map((verdict) => ({ ...verdict, steps: verdict.steps.filter((step) => !needsAgent(step)) }))
+    .map((verdict) => ({
+      ...verdict,
+      steps: verdict.steps
+        .filter((step) => !needsAgent(step))
+        .map((step) => (needsStore(step) ? { text: step.text } : step)),
+    }))
   return {
     ...view,
     members: view.members.filter((name) => name !== visitor),

@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
-import type { ApiClient } from '../client/api-client.ts'
 import { Screen } from '../cluster/screen.ts'
-import { timeoutFlag } from '../configuration/common-flags.ts'
+import { type clientFlags, timeoutFlag } from '../configuration/common-flags.ts'
 import { readDuration } from '../configuration/duration.ts'
 import { defaulted } from '../configuration/flag.ts'
 import { viewSchema } from '../diagnosis/schemas.ts'
@@ -10,7 +9,8 @@ import { type TopInput, topLines } from '../diagnosis/top-frame.ts'
 import { CommandFailure } from '../failure.ts'
 import { memberSchema } from '../http/schemas.ts'
 import { printable } from '../output/printable.ts'
-import { clientCommand } from './command.ts'
+import { type ClientInvocation, clientCommand } from './command.ts'
+import { withClientFlags } from './suggested-commands.ts'
 
 export const top = clientCommand({
   description:
@@ -24,9 +24,11 @@ export const top = clientCommand({
     ['hearsay top --interval 5s --http 127.0.0.1:4002', 'another one, less often'],
   ],
   streams: () => true,
-  run: async ({ client, output, surroundings: { interrupted, stdout }, values: { interval } }) => {
+  run: async (invocation) => {
+    const { output, values } = invocation
+    const { interrupted, stdout } = invocation.surroundings
     // If no agent answers at the start, it fails like every other command.
-    let latest = await look(client)
+    let latest = await look(invocation)
     const screen = output.format === 'table' && output.isTerminal ? new Screen(stdout) : undefined
     let trouble: string | undefined
     try {
@@ -36,9 +38,9 @@ export const top = clientCommand({
           screen.draw([...told, ...topLines(latest, screen.size, output.paint)])
         } else if (output.format !== 'table') output.json(latest.view)
         else output.lines(topLines(latest, { columns: 120, rows: 1_000 }, output.paint))
-        await sleep(interval, undefined, { signal: interrupted })
+        await sleep(values.interval, undefined, { signal: interrupted })
         try {
-          latest = await look(client)
+          latest = await look(invocation)
           trouble = undefined
         } catch (error) {
           // Elsewhere an old view would look like a new one.
@@ -54,10 +56,11 @@ export const top = clientCommand({
   },
 })
 
-async function look(client: ApiClient): Promise<TopInput> {
+async function look(invocation: ClientInvocation<typeof clientFlags>): Promise<TopInput> {
+  const { client } = invocation
   const [members, view] = await Promise.all([
     client.call({ path: '/v1/members' }, z.array(memberSchema.loose())),
     client.call({ path: '/v1/view' }, viewSchema.loose()),
   ])
-  return { members, view, now: Date.now() }
+  return { members, view: withClientFlags(view, invocation), now: Date.now() }
 }

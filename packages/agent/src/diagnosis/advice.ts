@@ -37,11 +37,27 @@ function onMachine({ host }: Place, command: string): string {
   return `ssh ${host} ${command.includes("'") ? shellQuote(command) : command}`
 }
 
+function kubectl({ launch }: Place): string {
+  return launch?.namespace === undefined ? 'kubectl' : `kubectl -n ${launch.namespace}`
+}
+
 /** Runs the command in the member's container, or on its machine. */
 function besideProcess(place: Place, command: string): string {
   const { by, name } = place.launch ?? {}
-  if (by === 'kubernetes') return `kubectl exec ${name} -- ${command}`
+  if (by === 'kubernetes') return `${kubectl(place)} exec ${name} -- ${command}`
   return by === 'container' ? `docker exec ${name} ${command}` : onMachine(place, command)
+}
+
+/** The agent's image has no `top`. */
+function top(place: Place, flags: string): string | undefined {
+  const isInImage = place.launch?.by === 'kubernetes' || place.launch?.by === 'container'
+  return isInImage ? undefined : onMachine(place, `top ${flags} | head -20`)
+}
+
+/** A process of the application has no HTTP address. On this machine, `doctor` would ask us again. */
+function doctorAt(info: MemberInfo): string | undefined {
+  if (info.http) return besideProcess(info, `hearsay doctor --http ${shellQuote(info.http)}`)
+  return isLoopback(info.host) ? undefined : besideProcess(info, 'hearsay doctor')
 }
 
 type Task = 'logs' | 'look' | 'resume' | 'restart'
@@ -65,9 +81,9 @@ function commandFor(task: Task, place: Place): string | undefined {
       restart: `docker restart ${name}`,
     },
     kubernetes: {
-      logs: `kubectl logs ${name} --previous --tail 50`,
-      look: `kubectl exec ${name} -- head -3 /proc/1/status`,
-      restart: `kubectl delete pod ${name}`,
+      logs: `${kubectl(place)} logs ${name} --previous --tail 50`,
+      look: `${kubectl(place)} exec ${name} -- head -3 /proc/1/status`,
+      restart: `${kubectl(place)} delete pod ${name}`,
     },
   }
   const command = commands[by][task]
@@ -111,15 +127,13 @@ export const steps = {
       `hearsay join ${addressText(host, port)}`,
     ),
   ],
-  alone: (_name: string, { host, http, port }: MemberInfo): Step[] => [
-    step(
-      'Ask another member what it sees.',
-      isLoopback(host)
-        ? `hearsay doctor --http ${http ?? 'HOST:PORT'}`
-        : `ssh ${host} hearsay doctor`,
-    ),
+  alone: (_name: string, info: MemberInfo): Step[] => [
+    step('Ask another member what it sees.', doctorAt(info)),
     step('Check address, route and firewall of this machine.', firewall),
-    step('Network back, but still alone? Join again.', `hearsay join ${addressText(host, port)}`),
+    step(
+      'Network back, but still alone? Join again.',
+      `hearsay join ${addressText(info.host, info.port)}`,
+    ),
   ],
   split: (_name: string, { host, port }: MemberInfo): Step[] => [
     step('Does one of them answer from here?', `ping -c 3 ${host}`),
@@ -138,7 +152,7 @@ export const steps = {
   ],
   overloaded: (_name: string, info: MemberInfo): Step[] => [
     processorTime(info),
-    step('See what uses the processor.', besideProcess(info, 'top -b -n 1 | head -20')),
+    step('See what uses the processor.', top(info, '-b -n 1')),
     step('Stop that, or run fewer agents on that machine.'),
   ],
   flaps: (_name: string, info: MemberInfo): Step[] => [
@@ -158,11 +172,11 @@ export const steps = {
     ),
   ],
   stuck: (_name: string, info: MemberInfo): Step[] => [
-    step('See which thread uses the processor.', besideProcess(info, 'top -H -b -n 1 | head -20')),
+    step('See which thread uses the processor.', top(info, '-H -b -n 1')),
     step('If the main thread does not come back, restart the process.'),
   ],
   clock: (_name: string, info: MemberInfo): Step[] => [
-    step('Compare its time with the time here.', `${onMachine(info, 'date -u')}; date -u`),
+    step('Compare its time with the time here.', `${besideProcess(info, 'date -u')}; date -u`),
     step('Turn on time synchronisation (NTP) on that machine.'),
   ],
   dataGone: (_name: string, info: MemberInfo): Step[] => [

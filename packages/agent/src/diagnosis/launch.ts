@@ -9,6 +9,10 @@ import { z } from 'zod'
 export const launchSchema = z.object({
   by: z.enum(['systemd', 'kubernetes', 'container', 'hand']),
   name: z.string().regex(/^(?!-)[\w.@:-]{0,253}$/),
+  namespace: z
+    .string()
+    .regex(/^[a-z\d][a-z\d-]{0,62}$/)
+    .optional(),
   pid: z.int().positive(),
 })
 export type Launch = z.infer<typeof launchSchema>
@@ -16,20 +20,26 @@ export type Launch = z.infer<typeof launchSchema>
 /** Programs that containers run as their first process, to start the real one. */
 const containerInit = /^(docker-init|tini|dumb-init|catatonit)/
 
-export function detectLaunch(): Launch {
-  const { env, pid, ppid } = process
+export function detectLaunch({ env, pid, ppid } = process, read = readIfThere): Launch {
   const isMainProgram = pid === 1 || (ppid === 1 && containerInit.test(read('/proc/1/comm')))
   if (isMainProgram) {
-    const by = env['KUBERNETES_SERVICE_HOST'] === undefined ? 'container' : 'kubernetes'
-    return { by, name: hostname(), pid }
+    const name = hostname()
+    if (env['KUBERNETES_SERVICE_HOST'] === undefined) return { by: 'container', name, pid }
+    return { by: 'kubernetes', name, namespace: podNamespace(read), pid }
   }
   const [, unit] =
     /\/system\.slice\/(?:.*\/)?([\w.@:-]+)\.service$/m.exec(read('/proc/self/cgroup')) ?? []
   return unit === undefined ? { by: 'hand', name: '', pid } : { by: 'systemd', name: unit, pid }
 }
 
+/** A pod that mounts no service account still has its namespace in its first search domain. */
+function podNamespace(read: typeof readIfThere): string | undefined {
+  const mounted = read('/var/run/secrets/kubernetes.io/serviceaccount/namespace').trim()
+  return mounted || /^search\s+([a-z\d-]+)\.svc\./m.exec(read('/etc/resolv.conf'))?.[1]
+}
+
 /** Only Linux has these files. */
-function read(path: string): string {
+function readIfThere(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch {

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { createServer } from 'node:net'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { FakeCluster } from '../fakes/fake-cluster.ts'
@@ -74,11 +75,18 @@ describe('hearsay doctor', () => {
   })
 
   test('ends with 1 and says what to do when something is', async () => {
-    const { askOnTerminal } = await withCrashed()
+    const { askOnTerminal, environment } = await withCrashed()
     const { exitCode, stdout } = await askOnTerminal(['doctor'])
     expect(exitCode).toBe(1)
     expect(stdout).toMatch(/^✗ bob crashed\. \(for \d+ d\)\n/)
-    expect(stdout).toContain('     $ hearsay forget bob\n')
+    expect(stdout).toContain(`     $ hearsay forget bob --http ${environment.HEARSAY_HTTP}\n`)
+  })
+
+  test('never prints the token, and says how the suggested commands get it', async () => {
+    const { askOnTerminal } = await withCrashed()
+    const { stderr, stdout } = await askOnTerminal(['doctor', '--token', 'secret'])
+    expect(stdout + stderr).not.toContain('secret')
+    expect(stderr).toContain('HEARSAY_TOKEN')
   })
 
   test('is the verdicts as JSON elsewhere', async () => {
@@ -101,6 +109,22 @@ describe('hearsay forget', () => {
     await ask(steps.at(-1).command.split(' ').slice(1))
     expect(await ask(['doctor'])).toMatchObject({ exitCode: 0 })
   })
+
+  test.skipIf(process.platform === 'win32').each(['bob', '-x', "a -- b's --http $&"])(
+    'reaches the agent that doctor asked, when a shell reads the advice for %s',
+    async (name) => {
+      const { environment } = await withCrashed(name)
+      const doctor = ['doctor', '--http', environment.HEARSAY_HTTP]
+      const [{ steps }] = JSON.parse((await run(doctor)).stdout)
+      const script = `hearsay() { printf '%s\\n' "$@"; }; ${steps.at(-1).command}`
+      const words = String(execFileSync('sh', ['-c', script]))
+        .trimEnd()
+        .split('\n')
+      expect(words).toContain(environment.HEARSAY_HTTP)
+      expect(await run(words)).toMatchObject({ exitCode: 0 })
+      expect(await run(doctor)).toMatchObject({ exitCode: 0 })
+    },
+  )
 
   test('dismisses a member that failed, and no other one', async () => {
     const { ask } = await withCrashed()
