@@ -9,9 +9,9 @@
 name: hearsay
 
 x-agent: &agent
+  # Without `image`, each agent gets a tag of its own. BuildKit can refuse to write one tag three times.
   build:
     context: ..
-  image: hearsay
   environment: &environment
     # The name of all three, see `aliases`: every address that it resolves to is tried.
     HEARSAY_JOIN: agents

@@ -143,3 +143,13 @@ describe('deploy/', () => {
     expect([...new Set(used)].filter((name) => !names.includes(name))).toEqual([])
   })
 })
+
+it('requests for an agent on Kubernetes what the manual says that it needs', () => {
+  const sizing = read('docs/operations/agent.md')
+  const manifest = read('deploy/kubernetes/statefulset.yaml')
+  const baseMiB = Number(/(\d+) MiB plus four times `--kv-max-bytes`/.exec(sizing)?.[1])
+  const storeMiB = Number(/HEARSAY_KV_MAX_BYTES\s+value: (\d+)MiB/.exec(manifest)?.[1])
+  const [, cpu, memoryMiB] = /requests:\s+cpu: (\w+)\s+memory: (\d+)Mi/.exec(manifest) ?? []
+  expect(Number(memoryMiB)).toBe(baseMiB + 4 * storeMiB)
+  expect([cpu, /CPU \| (.+?)\./.exec(sizing)?.[1]]).toEqual(['500m', 'Half a core'])
+})

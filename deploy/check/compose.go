@@ -17,10 +17,15 @@ func checkCompose(path string) result {
 		project, loadError := cli.ProjectFromOptions(context.Background(), options)
 		err = loadError
 		if err == nil {
+			builders := map[string]string{}
 			for name, service := range project.Services {
 				if service.Build == nil {
 					continue
 				}
+				if other, isBuilt := builders[service.Image]; isBuilt && service.Image != "" {
+					found.Problems = append(found.Problems, name+" and "+other+" both build "+service.Image)
+				}
+				builders[service.Image] = name
 				if _, statError := filepath.EvalSymlinks(service.Build.Context); statError != nil {
 					found.Problems = append(found.Problems, name+": "+statError.Error())
 				}

@@ -122,7 +122,7 @@ func brokenAccount(name string, all []runtime.Object) []string {
 }
 
 // brokenPolicy requires that the policy admits exactly the ports of the containers, and admits the
-// pods themselves wherever it names who may connect.
+// pods themselves wherever it names who may connect. Only such a rule may add a range of ports.
 func brokenPolicy(policy *networkingv1.NetworkPolicy, templates []corev1.PodTemplateSpec) []string {
 	problems := unselected(policy.Name, &policy.Spec.PodSelector, templates)
 	admitted, used := sets.New[string](), sets.New[string]()
@@ -131,6 +131,9 @@ func brokenPolicy(policy *networkingv1.NetworkPolicy, templates []corev1.PodTemp
 			admitted.Insert("every port")
 		}
 		for _, port := range rule.Ports {
+			if port.EndPort != nil && len(rule.From) > 0 {
+				continue
+			}
 			protocol := corev1.ProtocolTCP
 			if port.Protocol != nil {
 				protocol = *port.Protocol

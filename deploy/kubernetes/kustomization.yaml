@@ -1,7 +1,5 @@
-# kubectl create namespace hearsay
-# kubectl create secret generic hearsay --namespace hearsay \
-#   --from-literal=gossip-key="$(npx hearsay keygen)" --from-literal=http-token="$(npx hearsay keygen)"
-# kubectl apply --namespace hearsay --kustomize deploy/kubernetes
+# Three agents. "In production" in docs/operations/agent.md has the commands that create their
+# secret and apply this folder.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -112,11 +112,11 @@ spec:
               port: http
             periodSeconds: 5
             timeoutSeconds: 2
+          # See "Sizing" in docs/operations/agent.md. Memory: 100 MiB plus four times HEARSAY_KV_MAX_BYTES.
           resources:
             requests:
-              cpu: 50m
-              memory: 128Mi
-            # See "Sizing" in docs/operations/agent.md: four times HEARSAY_KV_MAX_BYTES, and room beside it.
+              cpu: 500m
+              memory: 356Mi
             limits:
               memory: 512Mi
           securityContext:

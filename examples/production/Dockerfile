@@ -1,7 +1,8 @@
 FROM node:24-slim
 WORKDIR /app
-COPY package.json package-lock.json hearsay.tgz ./
-RUN npm ci --omit=dev --no-audit --no-fund
+COPY package.json package-lock.json hearsay.tgz hearsay-cli.tgz ./
+RUN npm ci --omit=dev --no-audit --no-fund \
+ && ln -s /app/node_modules/.bin/hearsay /usr/local/bin/hearsay
 COPY src src
 ENV NODE_ENV=production
 # The user `node`. Kubernetes' runAsNonRoot accepts only a number.

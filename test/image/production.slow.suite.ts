@@ -21,11 +21,13 @@ let engine: Engine
 let compose: Client
 let project: string
 
-/** Adds hearsay's tarball and the lock file, and fills the cache. */
+/** Adds hearsay's tarballs and the lock file, and fills the cache. */
 async function install(): Promise<void> {
   const npm = (...args: string[]) => runOutside(['npm', ...args, '--ignore-scripts'], project)
-  const tarball = await npm('pack', '--silent', join(root, 'packages/toolkit'))
-  renameSync(join(project, tarball), join(project, 'hearsay.tgz'))
+  for (const [folder, name] of Object.entries({ toolkit: 'hearsay', agent: 'hearsay-cli' })) {
+    const tarball = await npm('pack', '--silent', join(root, 'packages', folder))
+    renameSync(join(project, tarball), join(project, `${name}.tgz`))
+  }
   const flags = ['--omit=dev', '--no-audit', '--cache', NPM_CACHE]
   await npm('install', '--package-lock-only', ...flags)
   // The Dockerfile's `npm ci` can ask for other documents than `npm install` has cached.
@@ -54,6 +56,13 @@ beforeAll(async () => {
   await engine.shell(START, project)
   await up()
 }, 1_800_000)
+
+it("inspects the replicas with the manual's command", async () => {
+  const [command] = blockOf('guides/production.md', 'docker compose exec').split('\n')
+  // It exits with 0 only if it finds nothing wrong.
+  const { members } = JSON.parse(await engine.shell(`${command} </dev/null`, project))
+  expect(members).toHaveLength(3)
+})
 
 it('keeps users and purchases when a replica is killed, and when all containers are', async () => {
   const ann = await signUp('ann')

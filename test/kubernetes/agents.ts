@@ -1,10 +1,11 @@
 // deploy/kubernetes, with clients that write new keys and read an old one.
-import { randomBytes, randomUUID } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
+import { blockOf } from '../shutdown/pages.ts'
 import { Ledger, type Request, send } from './ledger.ts'
 import type { Description, Pod, Traffic } from './workload.ts'
 
-const token = randomBytes(16).toString('hex')
-const headers = { authorization: `Bearer ${token}` }
+/** The manual's commands choose the token. */
+const headers = { authorization: '' }
 const get = (path: string): Request => ({ method: 'GET', path, headers })
 const put = (path: string): Request => ({ method: 'PUT', path, headers, body: 'a value' })
 
@@ -12,12 +13,16 @@ const put = (path: string): Request => ({ method: 'PUT', path, headers, body: 'a
 const accepted = new Set<string>()
 
 export const agents: Description = {
-  namespace: 'agents',
-  folder: 'deploy/kubernetes',
+  namespace: 'hearsay',
   resource: 'statefulset/hearsay',
-  secret: { 'gossip-key': randomBytes(32).toString('base64'), 'http-token': token },
   service: 'hearsay-http',
   port: 4001,
+  async install({ shell, kubectl }) {
+    await shell(blockOf('operations/agent.md', 'kubectl apply'))
+    const field = '--output=jsonpath={.data.http-token}'
+    const token = await kubectl('get', 'secret/hearsay', '--namespace=hearsay', field)
+    headers.authorization = `Bearer ${atob(token)}`
+  },
   async startTraffic(service, fault): Promise<Traffic> {
     const old = `/v1/kv/${randomUUID()}`
     const { status, body } = await send(service, put(`${old}?acks=2&timeout=20s`))

@@ -2,12 +2,15 @@
 // They stand where the ingress controller would, and so report their own addresses.
 import { randomBytes, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import pg from 'pg'
 import { io } from 'socket.io-client'
-import { defer, until } from '../support/index.ts'
+import { blockOf } from '../shutdown/pages.ts'
+import { defer, root, temporaryFolder, until } from '../support/index.ts'
 import { Ledger, type Request, send } from './ledger.ts'
 import { CONTROL_PLANE } from './network.ts'
-import type { Description, Fault, Traffic } from './workload.ts'
+import { type Description, type Fault, inNamespace, type Traffic } from './workload.ts'
 
 const REPORT_MS = 3_000
 const CREDITS = 1_000
@@ -32,21 +35,33 @@ async function query(url: string, text: string) {
 export async function chat(variant: 'base' | 'coordinator', server: string): Promise<Description> {
   await query(server, `CREATE DATABASE ${variant}`)
   const database = server.replace(/\w+$/, variant)
+  const namespace = `chat-${variant}`
   return {
-    namespace: `chat-${variant}`,
-    folder: `examples/production/kubernetes/${variant}`,
+    namespace,
     resource: 'deployment/chat',
-    secret: {
-      DATABASE_URL: database.replace('127.0.0.1', CONTROL_PLANE),
-      HEARSAY_KEY: randomBytes(32).toString('base64'),
-      SESSION_SECRET: randomUUID(),
-      REPORT_SCHEDULE: `*/${REPORT_MS / 1_000} * * * * *`,
-    },
     service: 'chat',
     port: 3000,
+    async install({ kubectl, shell }) {
+      const schedule = `--from-literal=REPORT_SCHEDULE='*/${REPORT_MS / 1_000} * * * * *'`
+      const script = blockOf('guides/deploy.md', 'kubectl apply')
+        .replace(/postgres:\S+/, `${database.replace('127.0.0.1', CONTROL_PLANE)} ${schedule}`)
+        .replace('kubernetes/base', `kubernetes/${variant}`)
+      await kubectl('create', 'namespace', namespace)
+      await shell(inNamespace(namespace, script), copyOfManifests())
+    },
     startTraffic: (service, fault) =>
       startTraffic(database, service, skippableRuns(variant, fault), fault),
   }
+}
+
+/** In a drain, a node with two cores must take the agents and both chats, so these request less. */
+function copyOfManifests(): string {
+  const folder = temporaryFolder()
+  const manifests = join(folder, 'kubernetes')
+  cpSync(join(root, 'examples/production/kubernetes'), manifests, { recursive: true })
+  const file = join(manifests, 'base/deployment.yaml')
+  writeFileSync(file, readFileSync(file, 'utf8').replace('cpu: 100m', 'cpu: 80m'))
+  return folder
 }
 
 /** How many runs of the job a fault may cost. */

@@ -3,7 +3,14 @@ import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { installConda, installDebian, Process, run, temporaryFolder } from '../support/index.ts'
+import {
+  installConda,
+  installDebian,
+  Process,
+  root,
+  run,
+  temporaryFolder,
+} from '../support/index.ts'
 import { API_SERVICE, CONTROL_PLANE, SERVICE_RANGE } from './network.ts'
 import { patiently } from './patiently.ts'
 
@@ -15,6 +22,8 @@ export interface ControlPlane {
   readonly kubeconfig: string
   /** Returns its stdout. Rejects unless it exits with 0. */
   readonly kubectl: (...args: string[]) => Promise<string>
+  /** Like `kubectl`, for a script that calls it. */
+  readonly shell: (script: string, cwd?: string) => Promise<string>
   /** Kills the API server, starts it again after `meanwhile`, and waits until it is ready. */
   restartApiServer(meanwhile: () => Promise<unknown>): Promise<void>
   /** Makes DNS answer with these addresses for these names, whatever Kubernetes knows. */
@@ -28,11 +37,12 @@ export async function startControlPlane(): Promise<ControlPlane> {
   const kubeconfig = await writeCredentials(folder)
   const start = (name: string, ...flags: string[]): Process =>
     new Process([join(programs, name), ...flags], { cwd: folder })
+  const env = { KUBECONFIG: kubeconfig, HOME: folder, PATH: `${programs}:${process.env.PATH}` }
   // Unlike `run`, this does not print the output of every call when a test fails.
-  const kubectl = async (...args: string[]): Promise<string> => {
-    const env = { KUBECONFIG: kubeconfig, HOME: folder }
-    return (await promisify(execFile)(join(programs, 'kubectl'), args, { env })).stdout
-  }
+  const kubectl = async (...args: string[]): Promise<string> =>
+    (await promisify(execFile)(join(programs, 'kubectl'), args, { env })).stdout
+  const shell: ControlPlane['shell'] = (script, cwd = root) =>
+    run(['sh', '-ec', script], { env, cwd })
   const untilReady = (): Promise<string> =>
     patiently('the API server is ready', () => kubectl('get', '--raw=/readyz').catch(() => ''))
   const overrideDns: ControlPlane['overrideDns'] = (records) => {
@@ -58,7 +68,7 @@ export async function startControlPlane(): Promise<ControlPlane> {
   new Process([coredns], { cwd: folder })
 
   return {
-    ...{ programs, folder, kubeconfig, kubectl, overrideDns },
+    ...{ programs, folder, kubeconfig, kubectl, shell, overrideDns },
     async restartApiServer(meanwhile) {
       apiServer.lines.length = 0
       apiServer.writeLine('kill')

@@ -23,11 +23,14 @@ export async function buildImages(): Promise<string> {
   const system = await systemLayer()
   const agent = await dependenciesOf('agent', 'packages/agent')
   copy('packages/agent', ['package.json', 'bin', 'dist'], join(agent, 'app/packages/agent'))
-  mkdirSync(join(agent, 'usr/local/bin'), { recursive: true })
-  symlinkSync('/app/packages/agent/bin/hearsay.js', join(agent, 'usr/local/bin/hearsay'))
+  linkCommand(agent, 'app/packages/agent')
   const chat = await dependenciesOf('chat', EXAMPLE)
   copy(EXAMPLE, ['package.json', 'src'], join(chat, 'app'))
   copy('packages/toolkit', ['package.json', 'dist'], join(chat, 'app/node_modules/hearsay'))
+  const cli = 'app/node_modules/@hearsay/cli'
+  copy('packages/agent', ['package.json', 'bin', 'dist'], join(chat, cli))
+  await run(['cp', '-a', join(agent, 'app/node_modules'), join(chat, cli)])
+  linkCommand(chat, cli)
   return archive([
     { name: PAUSE_IMAGE, layers: [system], config: { Cmd: ['/usr/bin/sleep', 'infinity'] } },
     {
@@ -41,6 +44,11 @@ export async function buildImages(): Promise<string> {
       config: configOf(`${EXAMPLE}/Dockerfile`),
     },
   ])
+}
+
+function linkCommand(layer: string, cli: string): void {
+  mkdirSync(join(layer, 'usr/local/bin'), { recursive: true })
+  symlinkSync(`/${cli}/bin/hearsay.js`, join(layer, 'usr/local/bin/hearsay'))
 }
 
 function imageOf(manifest: string): string {
@@ -81,12 +89,12 @@ async function systemLayer(): Promise<string> {
   return layer
 }
 
-/** A layer that has the dependencies of this project in /app, except hearsay itself. */
+/** A layer that has the dependencies of this project in /app, except hearsay's own tarballs. */
 async function dependenciesOf(name: string, project: string): Promise<string> {
   const { dependencies } = JSON.parse(read(`${project}/package.json`)) as {
     dependencies: Record<string, string>
   }
-  const packages = Object.entries(dependencies).filter(([each]) => each !== 'hearsay')
+  const packages = Object.entries(dependencies).filter(([, range]) => !range.startsWith('file:'))
   const installed = await installNpm(
     `kubernetes-${name}`,
     ...packages.map((each) => each.join('@')),

@@ -4,15 +4,16 @@ import { randomBytes } from 'node:crypto'
 import { Resolver } from 'node:dns/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, expect, it } from 'vitest'
+import { blockOf } from '../shutdown/pages.ts'
 import { defer, startPostgres, until } from '../support/index.ts'
 import { agents } from './agents.ts'
 import { chat } from './chat.ts'
 import { type Cluster, startCluster, TIMEOUT } from './cluster.ts'
 import type { Entry } from './ledger.ts'
-import { CONTROL_PLANE, NODES, setCable } from './network.ts'
+import { admitOnly, CONTROL_PLANE, NODES, setCable } from './network.ts'
 import { readKernelSettings } from './node.ts'
 import { patiently } from './patiently.ts'
-import { type Fault, type Pod, Workload } from './workload.ts'
+import { type Fault, inNamespace, type Pod, Workload } from './workload.ts'
 
 /** How long a node stays away after Kubernetes has noticed. That outlasts three failed probes. */
 const OUTAGE_MS = 30_000
@@ -100,8 +101,7 @@ it('starts every workload on both nodes, and leaves the settings of the kernel a
   expect(readKernelSettings()).toEqual(kernelSettings)
 })
 
-// Nothing in this cluster enforces a NetworkPolicy.
-it('listens on exactly the ports that the NetworkPolicy admits', async () => {
+it('listens on exactly the single ports that the NetworkPolicy admits', async () => {
   for (const workload of workloads) {
     const [{ name }] = await workload.settled()
     const sockets = async (protocol: string, state: string) => {
@@ -117,8 +117,24 @@ it('listens on exactly the ports that the NetworkPolicy admits', async () => {
     const { items } = await workload.get('networkpolicies')
     const admitted = items[0].spec.ingress
       .flatMap(({ ports }) => ports)
+      .filter(({ endPort }) => endPort === undefined)
       .map(({ port, protocol }) => `${port}/${protocol.toLowerCase()}`)
     expect(new Set(used), workload.namespace).toEqual(new Set(admitted))
+  }
+})
+
+it("inspects the example with the manual's command, within its NetworkPolicy", async () => {
+  const [, command] = blockOf('guides/production.md', 'kubectl exec').split('\n')
+  for (const workload of workloads.slice(1)) {
+    const pods = await workload.settled()
+    const [policy] = (await workload.get('networkpolicies')).items
+    const addresses = pods.map(({ address }) => address)
+    const dropped = await admitOnly(addresses, policy.spec.ingress[0].ports)
+    const inspect = (line: string) => cluster.shell(inNamespace(workload.namespace, line))
+    // It exits with 0 only if it finds nothing wrong.
+    await inspect(command)
+    await expect.poll(() => inspect(command.replace('doctor', 'jobs'))).toContain('"report"')
+    expect(await dropped()).toBe(0)
   }
 })
 

@@ -1,7 +1,7 @@
 // One bridge joins the nodes and the suite's own namespace, which has the control plane, the
 // database and the clients. So either node can be cut off.
 import { existsSync } from 'node:fs'
-import { run } from '../support/index.ts'
+import { defer, run } from '../support/index.ts'
 
 export const CONTROL_PLANE = '10.99.0.254'
 export const SERVICE_RANGE = '10.96.0.0/16'
@@ -63,4 +63,40 @@ export async function connectNodes(): Promise<void> {
 /** Pulls a node's cable or puts it back. Its pods keep running, and nothing resets their connections. */
 export async function setCable(node: string, state: 'up' | 'down'): Promise<void> {
   await run(['ip', 'link', 'set', node, state])
+}
+
+/** As a rule of a NetworkPolicy has it. */
+export interface PolicyPort {
+  readonly port: number
+  readonly endPort?: number
+  readonly protocol: string
+}
+
+/**
+ * Lets these pods reach each other only at these ports, until the test ends.
+ * @returns a function that counts the packets that were dropped
+ */
+export async function admitOnly(
+  addresses: readonly string[],
+  ports: readonly PolicyPort[],
+): Promise<() => Promise<number>> {
+  const onNodes = (...commands: string[]): Promise<string[]> => {
+    const lines = commands.map((each) => `iptables --wait --table mangle ${each}`)
+    return Promise.all(NODES.map(({ name }) => shell(inNetworkOf(name), ...lines)))
+  }
+  const rules = [
+    '-m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT',
+    ...ports.map(
+      ({ port, endPort = port, protocol }) => `-p ${protocol} --dport ${port}:${endPort} -j ACCEPT`,
+    ),
+    '-m conntrack --ctstate NEW -j DROP',
+  ]
+  defer(() => onNodes('--flush FORWARD'))
+  const pods = addresses.join()
+  await onNodes(...rules.map((rule) => `--append FORWARD -s ${pods} -d ${pods} ${rule}`))
+  return async () => {
+    const table = (await onNodes('--list FORWARD --numeric --verbose --exact')).join('\n')
+    const counts = Array.from(table.matchAll(/^ *(\d+) +\d+ DROP/gm), ([, count]) => Number(count))
+    return counts.reduce((sum, count) => sum + count)
+  }
 }

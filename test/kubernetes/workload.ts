@@ -1,6 +1,4 @@
-// One folder of shipped manifests, applied as it is to a namespace of its own.
-import { join } from 'node:path'
-import { root } from '../support/index.ts'
+// One folder of shipped manifests, applied to a namespace of its own.
 import { type Cluster, TIMEOUT } from './cluster.ts'
 import type { Ledger } from './ledger.ts'
 import { containerd } from './node.ts'
@@ -31,15 +29,19 @@ export interface Fault {
 
 export interface Description {
   readonly namespace: string
-  readonly folder: string
-  /** Such as `deployment/chat`. Its secret has the same name. */
+  /** Such as `deployment/chat`. */
   readonly resource: string
-  readonly secret: Record<string, string>
   readonly service: string
   readonly port: number
+  /** Creates the namespace, and applies the manifests with the manual's commands. */
+  install(cluster: Cluster): Promise<void>
   /** @param service is the Service's URL */
   startTraffic(service: string, fault?: Fault): Promise<Traffic>
 }
+
+/** The script, for a user whose current namespace is this one. */
+export const inNamespace = (namespace: string, script: string): string =>
+  `kubectl() { command kubectl --namespace=${namespace} "$@"; }\n${script}`
 
 export class Workload {
   readonly namespace: string
@@ -62,13 +64,10 @@ export class Workload {
 
   /** The namespace admits only pods that meet the strictest of the Pod Security Standards. */
   async apply(): Promise<void> {
-    const { namespace, folder, resource, secret } = this.description
-    await this.kubectl('create', 'namespace', namespace)
+    await this.description.install(this.cluster)
     const label = 'pod-security.kubernetes.io/enforce=restricted'
-    await this.kubectl('label', 'namespace', namespace, label)
-    const entries = Object.entries(secret).map((entry) => `--from-literal=${entry.join('=')}`)
-    await this.kubectl('create', 'secret', 'generic', resource.split('/')[1], ...entries)
-    await this.kubectl('apply', `--kustomize=${join(root, folder)}`)
+    // Pods that exist already would only cause a warning.
+    await this.kubectl('label', 'namespace', this.namespace, label, '--warnings-as-errors')
   }
 
   async pods(): Promise<Pod[]> {

@@ -22,6 +22,13 @@ spec:
           protocol: UDP
         - port: 8946
           protocol: TCP
+        # The command `hearsay`, run in a replica's pod, joins the cluster on ports that Linux picks.
+        - port: 32768
+          endPort: 60999
+          protocol: TCP
+        - port: 32768
+          endPort: 60999
+          protocol: UDP
     # Add a `from` that names your ingress controller. The chat believes the header X-Forwarded-For,
     # so whoever reaches this port directly can evade the limit on logins.
     - ports:
