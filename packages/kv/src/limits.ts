@@ -46,7 +46,7 @@ export const kvLimits = {
   answers: 16,
   /** Messages that wait for the storage. Further ones are dropped, and the peers ask again. */
   waitingMessages: 4_096,
-  /** Processes whose writes we tell apart. The one that was silent for longest is forgotten. */
+  /** Processes whose writes we tell apart. Beyond, a key that was deleted long ago can return. */
   origins: 1_024,
   /** Ranges of write numbers to remember of each origin. Writes beyond are still accepted. */
   ranges: 1_024,

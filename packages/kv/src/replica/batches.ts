@@ -89,7 +89,9 @@ export class Batches {
     this.taken++
     this.waitingBytes += bytes
     this.refusedBytes = 0
-    const hasHistory = at.now - this.historyStoredAt >= 10 * (history.size - SMALL_HISTORY)
+    const hasHistory =
+      history.isUrgent || at.now - this.historyStoredAt >= 10 * (history.size - SMALL_HISTORY)
+    history.isUrgent = false
     if (hasHistory) this.historyStoredAt = at.now
     return { entries, bytes, written, hasHistory }
   }
@@ -126,7 +128,8 @@ export class Batches {
     this.isRefused = true
     this.stored = this.taken
     for (const { token } of this.parcels.splice(0)) this.discard(token)
-    for (const { entries, bytes } of batches) {
+    for (const { entries, bytes, hasHistory } of batches) {
+      state.history.isUrgent ||= hasHistory
       this.waitingBytes -= bytes
       for (const key of entries.keys()) state.unsaved.set(key, state.entries.get(key))
     }

@@ -24,8 +24,10 @@ interface Comparison {
   history: ReplicaHistory | undefined
   /** From the peer's last answer. Undefined if it runs an earlier release. */
   evidence: Responder | undefined
-  /** Our values that are in its history, but not among its entries. Undefined if it does not say. */
+  /** Our values that are in its history, but not among its entries. Undefined if we cannot tell. */
   absent: Write[] | undefined
+  /** For a peer that does not say: its sum of each leaf, and whether we had old values there. */
+  readonly expected: Map<number, { readonly sum: number; readonly hadOld: boolean }>
   /** Our writes of keys for which it has offered an earlier value. It holds those keys. */
   readonly ahead: Set<Write>
   /** Our origin and these two counts when we began. If they change, so have leaves that we passed. */
@@ -104,6 +106,7 @@ export class Comparisons {
       history: undefined,
       evidence: undefined,
       absent: [],
+      expected: new Map(),
       ahead: new Set(),
       self: core.state.self,
       oldPushes: this.inbox.oldPushes,
@@ -144,10 +147,15 @@ export class Comparisons {
     }
     // What we do not take here leaves a difference, and is asked for below.
     current.taken += this.inbox.receive(peer, answer.evidence?.writes ?? []).taken
-    for (const [leaf, sum] of this.core.state.entries.differingLeaves(answer.groups)) {
+    const { state, time } = this.core
+    for (const [leaf, sum] of state.entries.differingLeaves(answer.groups)) {
       // There is nothing to get from an empty leaf, and most leaves of a newcomer are empty.
       if (sum === 0) this.findAbsent(current, leaf, () => true)
       else current.leaves.push(leaf)
+      if (!peer.isOlderRelease) continue
+      const ours = [...state.entries.writesIn(leaf)]
+      const hadOld = ours.some((write) => write.hasValue && state.mayBeDeleted(write, time))
+      current.expected.set(leaf, { sum, hadOld })
     }
     if (current.wantsAll) current.leaves = allLeaves()
     this.askOrEnd(current)
@@ -177,8 +185,9 @@ export class Comparisons {
     if (isStuck) current.isWhole = false
     const done = current.leaves.splice(0, Math.min(asked, isStuck ? 1 : answer.doneLeaves))
     current.evidence = answer.evidence
-    if (answer.evidence === undefined) current.absent = undefined
-    else if (answer.evidence.surplus.length > 0) {
+    if (answer.evidence === undefined) {
+      if (!done.every((leaf) => this.isCopied(current, leaf))) current.absent = undefined
+    } else if (answer.evidence.surplus.length > 0) {
       const surplus = new Set(answer.evidence.surplus)
       for (const leaf of done) this.findAbsent(current, leaf, ({ digest }) => surplus.has(digest))
     }
@@ -195,6 +204,7 @@ export class Comparisons {
     this.unmerged = undefined
     if (self !== state.self || undone !== ownWrites.undone || oldPushes !== this.inbox.oldPushes)
       return
+    if (state.keyCount > 0) state.caughtUpAt = this.core.time
     const { sum } = state.history
     state.history.merge(history?.list() ?? [])
     // Our answers wait for whatever is unsaved, which in a busy process costs a whole step.
@@ -212,6 +222,17 @@ export class Comparisons {
     }
   }
 
+  /** Whether we hold what a peer of 0.6 or earlier had in this leaf, and nothing that it saw go. */
+  private isCopied({ expected, history }: Comparison, leaf: number): boolean {
+    const { entries } = this.core.state
+    const { sum, hadOld = true } = expected.get(leaf) ?? {}
+    if (entries.leafSum(leaf) === sum) return true
+    // A later write explains the difference. Without one, the peer may have restarted empty.
+    const isLater = ({ origin, number }: Write): boolean =>
+      history?.has(origin.id, number) === false
+    return !hadOld && [...entries.writesIn(leaf)].some(isLater)
+  }
+
   /** The peer does not answer, or its answers do not help. */
   private fail(current: Comparison): void {
     this.core.counters.comparisonsFailed++
@@ -224,7 +245,9 @@ export class Comparisons {
       this.adoptHistory(current)
       return
     }
-    const { entries, room } = this.core.state
+    const { entries, isFull, room: free } = this.core.state
+    // We must be offered a value that does not fit, or we would never learn that we are full.
+    const room = Math.min(free + (isFull ? 0 : kvLimits.valueBytes), Number.MAX_SAFE_INTEGER)
     const leaves: { leaf: number; digests: number[] }[] = []
     let count = 0
     for (const leaf of current.leaves.slice(0, maxLeaves)) {
@@ -262,9 +285,11 @@ export class Comparisons {
     const { core, absence } = this
     const { at, state, time } = core
     if (history === undefined || comparison.self !== state.self) return
-    const seen = history.list()
-    for (const { originId, numbers } of seen) core.checkOwnNumber(originId, numbers.highest)
-    this.nextHistoryAt = at.now + 1_000 + 100 * state.history.size
+    for (const { originId, numbers } of history.list())
+      core.checkOwnNumber(originId, numbers.highest)
+    // Unless we took all that it offered, it may hold later writes of the keys in `absent`.
+    const isConclusive = absent !== undefined && isWhole
+    if (isConclusive) this.nextHistoryAt = at.now + 1_000 + 100 * state.history.size
     // A peer whose clock is ahead has let keys expire that are alive. Earlier releases only show it
     // by their clocks.
     const letGoAt = evidence?.letGoAt ?? at.now + (peer.clockLead ?? Number.NEGATIVE_INFINITY)
@@ -276,13 +301,12 @@ export class Comparisons {
       !ahead.has(write) &&
       history.has(write.origin.id, write.number)
     for (const write of peer.reported) if (!isAbsent(write)) peer.reported.delete(write)
-    // Unless we took all that it offered, it may hold later writes of the keys in `absent`.
-    if (absent === undefined || !isWhole) {
-      if (peer.isReportComplete) absence.settle(peer, { history: seen, absent: [...peer.reported] })
+    if (!isConclusive) {
+      if (peer.isReportComplete) absence.settle(peer, { history, absent: [...peer.reported] })
       return
     }
     peer.reported.clear()
-    if (!absence.settle(peer, { history: seen, absent: absent.filter(isAbsent) })) return
+    if (!absence.settle(peer, { history, absent: absent.filter(isAbsent) })) return
     this.unmerged = { comparison, number: state.ownWrites.hidingNumber }
     this.mergeHistory()
   }

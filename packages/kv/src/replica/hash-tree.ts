@@ -65,6 +65,10 @@ export class HashTree {
     return [...this.groups]
   }
 
+  leafSum(leaf: number): number {
+    return this.leaves[leaf]
+  }
+
   leafSums(group: number): number[] {
     const first = group * LEAVES_OF_GROUP
     return [...this.leaves.subarray(first, first + LEAVES_OF_GROUP)]

@@ -36,7 +36,7 @@ export class IncomingWrites {
     this.receive(peer, writes)
     const { state, time } = this.core
     const { entries } = state
-    if (writes.some((write) => write.isHeld && state.isForgotten(write, time))) this.oldPushes++
+    if (writes.some((write) => write.isHeld && state.mayBeDeleted(write, time))) this.oldPushes++
     const digests: number[] = []
     for (const place of toConfirm) {
       const write = writes.at(place)
@@ -62,8 +62,10 @@ export class IncomingWrites {
         return { taken, isWhole: false }
       }
       core.checkOwnNumber(write.origin.id, write.number)
+      const mayBeReturning = state.mayBeReturning(write, time)
       const outcome = state.take(write, time)
       if (outcome === 'taken') {
+        if (mayBeReturning) this.warnOfReturn(peer, write)
         taken++
         counters.replicated++
         this.fetches.delete(write.key)
@@ -78,6 +80,15 @@ export class IncomingWrites {
     if (peer.isOlderRelease) for (const write of deleted) state.expireAgain(write, time)
     if (deleted.length > 0) core.send(peer.name, { type: 'deleted', writes: deleted })
     return { taken, isWhole }
+  }
+
+  private warnOfReturn(peer: ReplicaPeer, { key }: Write): void {
+    this.core.warn(
+      'kept',
+      `${peer.name} has brought old keys that may have been deleted, such as ${JSON.stringify(key)}. ` +
+        `They were kept, because this member remembers the writes of only ${kvLimits.origins} ` +
+        'processes. If the keys should be gone, delete them.',
+    )
   }
 
   private fetch(peer: ReplicaPeer, writes: readonly Write[]): void {

@@ -1,7 +1,7 @@
 import { leastTombstoneLifeMs } from '../settings.ts'
 import type { MessageOf } from '../wire/message.ts'
 import type { ReplicaCore } from './core.ts'
-import type { OriginHistory } from './history.ts'
+import type { ReplicaHistory } from './history.ts'
 import type { ReplicaPeer } from './peers.ts'
 import { HORIZON_KEY } from './retention.ts'
 import type { Write } from './write.ts'
@@ -17,7 +17,7 @@ const PATIENCE_MS = 20_000
 /** What a comparison has found out about a peer. */
 export interface Findings {
   /** The writes that the peer had seen when the comparison began. */
-  readonly history: readonly OriginHistory[]
+  readonly history: ReplicaHistory
   /** Our values that it has seen, but does not hold. */
   readonly absent: readonly Write[]
 }
@@ -83,7 +83,7 @@ export class LongAbsence {
     return false
   }
 
-  private countMissed(history: readonly OriginHistory[]): number {
+  private countMissed(history: ReplicaHistory): number {
     const { peers, state } = this.core
     const youngFrom = new Map<string, number>()
     // A store that forgets expired keys to make room forgets young writes, too.
@@ -94,7 +94,7 @@ export class LongAbsence {
         }
       }
     }
-    return state.history.countMissed(history, youngFrom)
+    return state.history.countMissed(history, youngFrom, state.entries.values())
   }
 
   private isYoung({ ms }: Pick<Write, 'ms'>): boolean {

@@ -105,17 +105,18 @@ export class ReplicaResponder {
     }
     for (const [doneLeaves, { leaf, digests }] of leaves.entries()) {
       const unmatched = new Set(digests)
-      for (const write of entries.writesIn(leaf)) {
-        if (unmatched.delete(write.digest)) continue
+      const lacking = [...entries.writesIn(leaf)].filter(({ digest }) => !unmatched.delete(digest))
+      for (const write of lacking) {
         const { valueBytes } = write
-        if (valueBytes > roomLeft) {
+        // It may replace one of the asker's unmatched writes, and then needs no room of its own.
+        if (valueBytes > roomLeft && unmatched.size === 0) {
           isWhole = false
           continue
         }
         const size = bytesWithoutLargeValue(write)
         if (writes.length > 0 && bytes + size > kvLimits.messageBytes) return answer(doneLeaves)
         bytes += size
-        roomLeft -= valueBytes
+        if (unmatched.size === 0) roomLeft -= valueBytes
         writes.push(withoutLargeValue(write))
       }
       for (const digest of unmatched) surplus.push(digest)

@@ -57,6 +57,8 @@ export class ReplicaState {
   readonly ownWrites: OwnWrites = new OwnWrites(this)
   /** The latest time for which we have let a value expire, or forgotten a key to make room. */
   letGoAt = 0
+  /** When we last had everything that a peer had. After a start, the latest stored stamp. */
+  caughtUpAt = 0
   /** Without the entries of the reserve. */
   bytes = 0
   readonly reserved = { bytes: 0, entries: 0 }
@@ -136,7 +138,7 @@ export class ReplicaState {
     if (current === undefined && isOver && this.isForgotten(write, time)) return 'known'
     // An earlier tombstone changes nothing: the write came after it, and is gone too.
     const isGone = current?.hasValue !== true && this.history.has(write.origin.id, write.number)
-    if (!isOver && isGone && this.isOld(write, time)) return 'deleted'
+    if (!isOver && isGone && this.mayBeDeleted(write, time)) return 'deleted'
     if (!this.makeRoom(write.key, cost(write), current, time)) return 'full'
     this.own(write)
     this.replace(current?.isHeld === true ? current : undefined, write, time)
@@ -146,7 +148,7 @@ export class ReplicaState {
 
   restore(write: Write, time: number): void {
     this.own(write)
-    this.history.add(write.origin.id, write.number)
+    this.caughtUpAt = Math.max(this.caughtUpAt, write.ms)
     this.entries.add(write)
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
@@ -173,16 +175,16 @@ export class ReplicaState {
     this.letGoAt = 0
     this.retention.reset()
     this.self = self
-    this.history.clear()
     for (const write of [...this.entries.values()]) {
       if (!write.isHeld) continue
       const isVoid = isTooFarAhead(write, time)
       if (!write.hasValue && (isVoid || !write.isOver(time))) this.remove(write)
       else if (isVoid) this.write(write.key, write.value, write.expiresAt, time)
-      else this.note(write)
       // Our clock may still be ahead.
       if (write.isHeld && !write.hasValue) this.endValue(write)
     }
+    this.history.clear()
+    for (const { origin, number } of this.entries.values()) this.history.hold(origin.id, number)
   }
 
   /** Writes a value again with the very next stamp, so that later writes of its key still win. */
@@ -228,7 +230,8 @@ export class ReplicaState {
   }
 
   note(write: Write): 'known' {
-    this.history.add(write.origin.id, write.number)
+    const isHeld = this.entries.get(write.key)?.digest === write.digest
+    if (!isHeld) this.history.add(write.origin.id, write.number)
     return 'known'
   }
 
@@ -245,6 +248,17 @@ export class ReplicaState {
     return this.isForgotten(write, time) || this.retention.isBehindHorizon(write, time)
   }
 
+  /** Another member's store may be full, and then keeps a tombstone for an hour only. */
+  mayBeDeleted(write: Write, time: number): boolean {
+    return write.ms + leastTombstoneLifeMs(this.settings) <= time || this.isOld(write, time)
+  }
+
+  /** Whether we should have had this value long ago, and our history may have forgotten that we did. */
+  mayBeReturning(write: Write, time: number): boolean {
+    if (!this.history.isFull || write.ms > this.caughtUpAt || write.isOver(time)) return false
+    return this.isOld(write, time) && this.live(write.key, time) === undefined
+  }
+
   /** Room can also come from the host. */
   checkRoom(): void {
     if (!this.isFull || this.missingRoom > (this.missingIn?.room ?? this.room)) return
@@ -254,11 +268,6 @@ export class ReplicaState {
 
   private get free(): number {
     return Math.min(this.settings.maxBytes - this.bytes, this.memory.room)
-  }
-
-  /** Another member's store may be full, and then keeps a tombstone for an hour only. */
-  private mayBeDeleted(write: Write, time: number): boolean {
-    return write.ms + leastTombstoneLifeMs(this.settings) <= time || this.isOld(write, time)
   }
 
   private evictSurplus(time: number): boolean {
@@ -326,7 +335,6 @@ export class ReplicaState {
   private replace(current: Write | undefined, write: Write, time: number): void {
     const wasListed = current?.hasValue === true
     if (current !== undefined) this.release(current)
-    this.history.add(write.origin.id, write.number)
     this.entries.add(write, current)
     this.hold(write, time)
     if (wasListed && !write.hasValue) this.keys?.remove(write.key)
@@ -339,6 +347,7 @@ export class ReplicaState {
 
   private hold(write: Write, time: number): void {
     this.retention.add(write, time)
+    this.history.hold(write.origin.id, write.number)
     write.isHeld = true
     this.count(write, cost(write), 1)
     if (!write.hasValue) this.tombstones++
@@ -346,6 +355,7 @@ export class ReplicaState {
 
   private release(write: Write): void {
     this.retention.remove(write)
+    this.history.release(write.origin.id, write.number)
     write.isHeld = false
     this.count(write, -cost(write), -1)
     if (!write.hasValue) this.tombstones--

@@ -69,14 +69,16 @@ export class Statuses {
     }
     if (isSame) {
       peer.differences = 0
-      peer.isCaughtUpWith = true
       if (status.evidence !== undefined && status.evidence.endSum !== state.entries.endSum) {
         this.comparisons.begin(peer, true)
-        return
+      } else {
+        peer.pauseMs = 0
+        const isHistoryNews = status.historySum !== state.history.sum
+        if (isHistoryNews && this.comparisons.wantsHistory) this.comparisons.begin(peer)
       }
-      peer.pauseMs = 0
-      const isHistoryNews = status.historySum !== state.history.sum
-      if (isHistoryNews && this.comparisons.wantsHistory) this.comparisons.begin(peer)
+      // Only now, so that a newcomer asks for the history at once. The peer may be about to leave.
+      peer.isCaughtUpWith = true
+      if (status.sum !== 0) state.caughtUpAt = this.core.time
       return
     }
     peer.differences++

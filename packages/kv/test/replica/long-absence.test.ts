@@ -1,10 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NumberRanges } from '../../src/replica/number-ranges.ts'
-import { Write } from '../../src/replica/write.ts'
+import { leafOf, Write } from '../../src/replica/write.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire/message.ts'
 import { canonicalBytes } from '../canonical.ts'
 import { World } from '../world.ts'
+import { Disk } from '../world-node.ts'
 
 const LIFE_MS = 48_000
 const KEYS = 300
@@ -45,6 +46,23 @@ function answerAsOlderRelease(node) {
   }
 }
 
+function restartEmpty(node) {
+  node.crash()
+  node.disk = new Disk()
+  node.restart()
+}
+
+/** Runs the task just before the member gets its next message of this type. */
+function before(node, type, task) {
+  node.receive = (from, bytes) => {
+    if (decodeMessage(bytes).message.type === type) {
+      delete node.receive
+      task()
+    }
+    node.replica.message(node.instant, from, bytes)
+  }
+}
+
 const counts = (nodes) => nodes.map(({ replica }) => replica.state.keyCount)
 const dropped = ({ events }) =>
   events.flatMap((each) => (each.type === 'dropped' ? each.writes : []))
@@ -77,6 +95,38 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
     expect(counts(nodes)).toEqual([100, 100])
     expect(dropped(member).filter(({ hasValue }) => hasValue)).toHaveLength(200)
     expect(warnings(member)).toEqual(['deleted'])
+  })
+
+  it.each(['is idle', 'is busy', 'has a large value'])(
+    'a successor knows of deletions once it has copied from a peer that %s',
+    (situation) => {
+      const { world, nodes } = cluster(3)
+      const [peer, away, successor] = nodes
+      if (release !== 'this release') answerAsOlderRelease(peer)
+      if (situation === 'has a large value') peer.write('k0', Buffer.alloc(200_000))
+      deleteWithout(world, [away, successor], peer, 50)
+      restartEmpty(successor)
+      if (situation === 'is busy') before(successor, 'differences', () => peer.write('k0', value))
+      world.run(600)
+      expect(successor.replica.peers.get(peer.name).isCaughtUpWith).toBe(true)
+      peer.crash()
+      away.restart()
+      world.run(40_000)
+      expect(counts([successor, away])).toEqual([KEYS - 50, KEYS - 50])
+    },
+  )
+
+  it('a member that was away drops a deleted key that shares its leaf with a busy one', () => {
+    const { world, nodes, member, peer } = pair()
+    const key = `k${KEYS - 1}`
+    let busy = 0
+    while (leafOf(`${busy}`) !== leafOf(key)) busy++
+    deleteWithout(world, [member], peer, 1)
+    peer.write(`${busy}`, value)
+    member.restart()
+    before(member, 'differences', () => peer.write(`${busy}`, value))
+    world.run(70_000)
+    expect(nodes.map((node) => node.read(key))).toEqual([undefined, undefined])
   })
 
   it('a member drops nothing if the peer lacks more keys than it has missed writes', () => {
@@ -224,6 +274,158 @@ it('keeps a key deleted if a write that hid it from a comparison is undone', () 
   expect(nodes.map((node) => node.read(key))).toEqual([undefined, undefined])
 })
 
+it('keeps a value if the peer holds an earlier one, even after it has missed writes', () => {
+  const { world, nodes } = cluster(2)
+  const [member, peer] = nodes
+  const { entries } = peer.disk.copy()
+  member.write('k0', Buffer.from('later'))
+  world.run(1_000)
+  member.crash()
+  peer.write('missed', undefined)
+  world.run(LIFE_MS + 5_000)
+  peer.crash()
+  for (const [name, record] of entries) peer.disk.entries.set(name, record)
+  peer.restart()
+  member.restart()
+  world.run(70_000)
+  expect([nodes.map((node) => node.read('k0')), dropped(member)]).toEqual([['later', 'later'], []])
+})
+
+it('keeps a key deleted if its value is pushed to a newcomer in the middle of a comparison', () => {
+  const { world, nodes } = cluster(3, 0, Buffer.alloc(500))
+  const [witness, away, newcomer] = nodes
+  const key = `k${KEYS - 1}`
+  const writes = [away.replica.state.entries.get(key)]
+  deleteWithout(world, [away, newcomer], witness, 1)
+  restartEmpty(newcomer)
+  before(newcomer, 'missing', () => {
+    newcomer.replica.memberUp(newcomer.instant, away.name)
+    newcomer.receive(away.name, encodeMessage({ type: 'push', toConfirm: [], writes }))
+    newcomer.replica.memberDown(newcomer.instant, away.name)
+  })
+  world.run(70_000)
+  expect([witness.read(key), dropped(newcomer).length]).toEqual([undefined, 1])
+})
+
+describe('A deletion that a full member has forgotten early', () => {
+  function forgetEarly() {
+    const { world, nodes } = cluster(3)
+    const [full, stale, newcomer] = nodes
+    const options = { ttlMs: 0, acks: 0, isTraced: false }
+    full.write('young', value)
+    world.run(500)
+    for (const node of [stale, newcomer]) node.crash()
+    full.replica.write(full.instant, 'young', undefined, options)
+    full.replica.state.memory = { room: Infinity, tombstones: 0 }
+    world.run(LIFE_MS / 8)
+    full.write('other', value)
+    expect(full.replica.state.tombstones).toBe(0)
+    restartEmpty(newcomer)
+    world.run(1_000)
+    const expectDeleted = () => {
+      world.run(2 * LIFE_MS)
+      expect(nodes.map((node) => node.read('young'))).toEqual([undefined, undefined, undefined])
+    }
+    return { world, stale, newcomer, expectDeleted }
+  }
+
+  it('holds at a newcomer at once, and at a stale member when the value is old', () => {
+    const { world, stale, newcomer, expectDeleted } = forgetEarly()
+    stale.restart()
+    world.run(5_000)
+    expect([newcomer.read('young'), stale.read('young')]).toEqual([undefined, 'v'])
+    expectDeleted()
+  })
+
+  it('is not undone by a doubt about another peer', () => {
+    const { world, stale, newcomer, expectDeleted } = forgetEarly()
+    loseKeys(newcomer, 5)
+    // Only the stale member sees the loss.
+    newcomer.replica.memberDown(newcomer.instant, world.nodes[0].name)
+    stale.restart()
+    expectDeleted()
+  })
+})
+
+describe('A member that doubts a peer', () => {
+  it.each([
+    ['starts a little later', 10_000],
+    ['is listed but does not answer yet', 70_000],
+  ])('waits for a witness that %s', (situation, ms) => {
+    const { world, nodes } = cluster(3)
+    const [member, peer, witness] = nodes
+    deleteWithout(world, [member], witness, 1)
+    world.partition((index) => (index === 2 ? 1 : 0))
+    if (situation === 'starts a little later') witness.crash()
+    loseKeys(peer, 5)
+    member.restart()
+    world.run(ms)
+    world.heal()
+    witness.restart()
+    world.run(90_000)
+    expect(counts(nodes)).toEqual([KEYS - 1, KEYS - 1, KEYS - 1])
+  })
+
+  it('goes on doubting when clients have overwritten most of the lost keys', () => {
+    const { world, nodes } = cluster(2)
+    const [member, peer] = nodes
+    deleteWithout(world, [member], peer, 1)
+    loseKeys(peer, 1)
+    member.restart()
+    world.run(2_000)
+    member.write(`k${KEYS - 1}`, value)
+    world.run(70_000)
+    expect(counts(nodes)).toEqual([KEYS, KEYS])
+  })
+})
+
+it('drops nothing on the first part of a report from an older release', () => {
+  const { world, nodes } = cluster(2)
+  const [member, peer] = nodes
+  answerAsOlderRelease(peer)
+  deleteWithout(world, [member], peer, 1)
+  loseKeys(peer, KEYS / 2)
+  peer.replica.comparisons.begin = () => undefined
+  member.restart()
+  const writes = [member.replica.state.entries.get('k0').withoutValue()]
+  member.receive(peer.name, encodeMessage({ type: 'deleted', writes }))
+  world.run(5_000)
+  expect(dropped(member)).toEqual([])
+})
+
+it('keeps a key deleted if a newcomer is sent its outdated tombstone before its value', () => {
+  const { world, nodes } = cluster(3)
+  const [witness, away, newcomer] = nodes
+  for (const node of [away, newcomer]) node.crash()
+  const writes = [witness.write('k0', undefined)]
+  world.run(LIFE_MS + 5_000)
+  witness.crash()
+  away.restart()
+  restartEmpty(newcomer)
+  newcomer.receive(away.name, encodeMessage({ type: 'push', toConfirm: [], writes }))
+  world.run(10_000)
+  witness.restart()
+  world.run(70_000)
+  expect(counts(nodes)).toEqual([KEYS - 1, KEYS - 1, KEYS - 1])
+})
+
+it('sends an older release a tombstone for a value whose expired successor was evicted', () => {
+  const { world, nodes } = cluster(2)
+  const [member, peer] = nodes
+  answerAsOlderRelease(peer)
+  member.write('young', value)
+  world.run(500)
+  peer.crash()
+  member.replica.state.memory = { room: Infinity, tombstones: 0 }
+  member.replica.write(member.instant, 'young', value, { ttlMs: 100, acks: 0, isTraced: false })
+  world.run(2_000)
+  member.replica.state.memory = { room: Infinity, tombstones: Infinity }
+  peer.restart()
+  peer.replica.absence.settle = () => false
+  world.run(5_000)
+  expect(peer.read('young')).toBeUndefined()
+})
+
 it('beats an expired value if the clock of one of two members is set back a little', () => {
   const world = new World(5, { tombstoneLifeMs: 86_400_000, maxSkewMs: 5_000 })
   const nodes = world.cluster(2)
@@ -284,24 +486,54 @@ describe('No key is even in doubt after', () => {
     expectNoDoubt(nodes)
   })
 
-  it('the source of a copy has restarted empty, unnoticed', () => {
-    const { world, nodes } = cluster(3, 0, Buffer.alloc(5_000))
-    const [healthy, source, newcomer] = nodes
-    for (const node of [healthy, newcomer]) node.crash()
-    newcomer.disk.entries.clear()
-    newcomer.disk.meta.clear()
-    newcomer.restart()
-    while (newcomer.replica.state.keyCount === 0) world.run(1)
-    newcomer.replica.memberDown = () => undefined
-    source.crash()
-    source.disk.entries.clear()
-    source.disk.meta.clear()
-    source.restart()
-    world.run(3_000)
-    expect(newcomer.replica.state.keyCount).toBeLessThan(KEYS)
-    healthy.restart()
+  it.each(['this', 'an older'])(
+    'a source of %s release has restarted empty, unnoticed',
+    (release) => {
+      const { world, nodes } = cluster(3, 0, Buffer.alloc(5_000))
+      const [healthy, source, newcomer] = nodes
+      if (release !== 'this') answerAsOlderRelease(source)
+      for (const node of [healthy, newcomer]) node.crash()
+      newcomer.disk.entries.clear()
+      newcomer.disk.meta.clear()
+      newcomer.restart()
+      while (newcomer.replica.state.keyCount === 0) world.run(1)
+      newcomer.replica.memberDown = () => undefined
+      source.crash()
+      source.disk.entries.clear()
+      source.disk.meta.clear()
+      source.restart()
+      world.run(3_000)
+      expect(newcomer.replica.state.keyCount).toBeLessThan(KEYS)
+      healthy.restart()
+      world.run(15_000)
+      expectNoDoubt(nodes)
+    },
+  )
+
+  it('a clock that was ahead is corrected in the middle of a copy', () => {
+    const { world, nodes } = cluster(2, 86_400_000, Buffer.alloc(2_000))
+    const [, newcomer] = nodes
+    newcomer.clockOffsetMs = 365 * 86_400_000
+    restartEmpty(newcomer)
+    while (newcomer.replica.state.letGoAt === 0) world.run(1)
+    newcomer.clockOffsetMs = 0
     world.run(15_000)
     expectNoDoubt(nodes)
+  })
+
+  it('a newcomer has copied from a member whose clock had let all keys expire', () => {
+    const { world, nodes } = cluster(3, 86_400_000)
+    const [healthy, ahead, newcomer] = nodes
+    for (const node of nodes) node.crash()
+    ahead.clockOffsetMs = 365 * 86_400_000
+    ahead.restart()
+    world.run(LIFE_MS)
+    restartEmpty(newcomer)
+    world.run(2_000)
+    ahead.crash()
+    healthy.restart()
+    world.run(15_000)
+    expectNoDoubt([healthy, newcomer])
   })
 
   it('a value has lost against a write that the disk then refused', () => {
@@ -352,6 +584,22 @@ describe('A write that loses against an unstored one', () => {
     world.heal()
     world.run(70_000)
     expect(nodes.map((node) => node.read('k0'))).toEqual([undefined, undefined])
+  })
+
+  it('is fetched later if it was only announced', () => {
+    const { world, nodes } = cluster(2)
+    const [member, peer] = nodes
+    const writes = [peer.write('k0', Buffer.from('theirs')).withoutValue()]
+    world.partition((index) => index)
+    world.run(50)
+    member.isFull = true
+    member.write('k0', Buffer.from('ours'))
+    member.receive(peer.name, encodeMessage({ type: 'push', toConfirm: [], writes }))
+    world.run(100)
+    member.isFull = false
+    world.heal()
+    world.run(10_000)
+    expect(member.read('k0')).toBe('theirs')
   })
 
   it('is forgotten when ours is stored', () => {

@@ -307,6 +307,36 @@ describe('a full store', () => {
     expect(nodes.map((node) => node.read('gone'))).toEqual([undefined, undefined, undefined])
   })
 
+  it.each([false, true])(
+    'catches up with an overwrite that fits (refused a write: %s)',
+    (hasRefused) => {
+      const { world, nodes } = cluster(2, { maxBytes: 200_000 })
+      const [one, other] = nodes
+      for (let index = 0; index < 19; index++) one.write(`k${index}`, new Uint8Array(10_000))
+      world.run(500)
+      other.crash()
+      one.replica.write(one.instant, 'k0', text('new'.padEnd(10_000)), options)
+      world.run(2_000)
+      other.restart()
+      if (hasRefused) expect(other.write('more', new Uint8Array(10_000))).toBeUndefined()
+      world.run(1_000)
+      expect(other.read('k0')?.trim()).toBe('new')
+      expect(other.replica.peers.get(one.name)?.isCaughtUpWith).toBe(true)
+    },
+  )
+
+  it('says that it is full if a value that it missed does not fit, and is not sent it again', () => {
+    const { world, nodes } = cluster(2)
+    const [one, other] = nodes
+    other.crash()
+    one.replica.write(one.instant, 'large', new Uint8Array(200_000), options)
+    world.run(2_000)
+    other.restart()
+    other.replica.state.memory = { room: 1_000, tombstones: Infinity }
+    world.run(60_000)
+    expect([other.replica.state.isFull, other.replica.counters.refused.full]).toEqual([true, 1])
+  })
+
   it('gets what it had to refuse once there is room again', () => {
     const { world, nodes } = cluster(2, { maxBytes })
     const [one, other] = nodes

@@ -134,7 +134,7 @@ describe('the hash tree', () => {
 describe('a history', () => {
   const idOf = (number: number): string => number.toString(16).padStart(16, '0')
 
-  it('forgets the origin that was silent for longest when there are too many', () => {
+  it('forgets the origin whose last write went longest ago when there are too many', () => {
     const history = new ReplicaHistory()
     for (let number = 1; number <= kvLimits.origins; number++) history.add(idOf(number), 1)
     history.add(idOf(1), 2)

@@ -1,0 +1,144 @@
+import { describe, expect, it } from 'vitest'
+import { kvLimits } from '../../src/limits.ts'
+import { ReplicaHistory } from '../../src/replica/history.ts'
+import { World } from '../world.ts'
+import { Disk, type WorldNode } from '../world-node.ts'
+
+const LIFE_MS = 8_000
+const MANY = kvLimits.origins + 100
+const value = Buffer.from('v')
+const idOf = (number: number): string => number.toString(16).padStart(8, '0').repeat(2)
+const warnings = ({ events }: WorldNode): string[] =>
+  events.flatMap((each) => (each.type === 'warning' ? each.warning.text : []))
+
+/** Two members, with keys from a process that has ended. */
+function pair(keyCount = 50) {
+  const world = new World(5, { tombstoneLifeMs: LIFE_MS })
+  const [witness, away, successor] = world.cluster(3)
+  successor.crash()
+  // A write that waits for acknowledgements would be announced again to a member that returns.
+  const write = (key: string, bytes: Uint8Array | undefined): void =>
+    void witness.replica.write(witness.instant, key, bytes, { ttlMs: 0, acks: 0, isTraced: false })
+  const keys = Array.from({ length: keyCount }, (_, index) => `k${index}`)
+  for (const key of keys) write(key, value)
+  world.run(2_000)
+  let processes = 0
+  /** So many processes make one write each. */
+  const deploy = (count: number, keyOf: (process: number) => string = () => 'last-run'): void => {
+    for (let left = count; left > 0; left--) {
+      witness.replica.state.self = { id: idOf(++processes), name: witness.name }
+      write(keyOf(processes), value)
+    }
+    world.run(2_000)
+  }
+  const deleteUnseen = (deleted = keys): void => {
+    away.crash()
+    write('status', value)
+    world.run(100)
+    for (const key of deleted) write(key, undefined)
+    world.run(100)
+  }
+  const keysAfterReturn = (stayed = witness): number[] => {
+    world.run(2 * LIFE_MS)
+    away.restart()
+    world.run(40_000)
+    return [stayed, away].map((node) => keys.filter((key) => node.read(key) !== undefined).length)
+  }
+  return { world, witness, away, successor, keys, deploy, deleteUnseen, keysAfterReturn }
+}
+
+describe.each([
+  ['the same key', () => 'last-run'],
+  ['a key of their own', (process: number) => `run/${process}`],
+])('After more processes than a history holds have written %s,', (_name, keyOf) => {
+  it.each(['runs on', 'restarts', 'is replaced'])(
+    'keys stay deleted if their witness %s',
+    (fate) => {
+      const { world, witness, away, successor, deploy, deleteUnseen, keysAfterReturn } = pair()
+      deploy(MANY, keyOf)
+      deleteUnseen()
+      if (fate === 'restarts') {
+        witness.crash()
+        witness.restart()
+      }
+      deploy(400, keyOf)
+      if (fate === 'is replaced') {
+        world.run(2 * LIFE_MS)
+        successor.restart()
+        world.run(2_000)
+        witness.crash()
+      }
+      expect(keysAfterReturn(fate === 'is replaced' ? successor : witness)).toEqual([0, 0])
+      expect([witness, away, successor].flatMap(warnings)).toEqual([])
+    },
+  )
+
+  it('a newcomer keeps a key that its peer then loses', () => {
+    const { world, witness, away, deploy } = pair()
+    deploy(MANY, keyOf)
+    away.crash()
+    away.disk = new Disk()
+    away.restart()
+    world.run(2 * LIFE_MS)
+    witness.replica.state.drop(witness.replica.state.entries.get('k0'))
+    world.run(90_000)
+    expect([witness.read('k0'), away.read('k0')]).toEqual(['v', 'v'])
+  })
+})
+
+it('keeps keys deleted however many processes add keys during the absence', () => {
+  const { deploy, deleteUnseen, keysAfterReturn } = pair()
+  deleteUnseen()
+  deploy(MANY, (process) => `run/${process}`)
+  expect(keysAfterReturn()).toEqual([0, 0])
+})
+
+it('keeps scattered keys of an old import deleted', () => {
+  const half = kvLimits.ranges + 50
+  const { keys, deploy, deleteUnseen, keysAfterReturn } = pair(2 * half)
+  deploy(MANY)
+  deleteUnseen(keys.filter((_, index) => index % 2 === 0))
+  expect(keysAfterReturn()).toEqual([half, half])
+})
+
+it('warns when keys return because their origin was forgotten during the absence', () => {
+  const { witness, deploy, deleteUnseen, keysAfterReturn } = pair()
+  deploy(1)
+  deleteUnseen()
+  deploy(MANY)
+  expect(keysAfterReturn()).toEqual([50, 50])
+  expect(warnings(witness)[0]).toMatch(/^n1 has brought old keys .* only 1024 processes/)
+})
+
+describe('A full history', () => {
+  function historyFrom(first: number): ReplicaHistory {
+    const history = new ReplicaHistory()
+    for (let index = 0; index < kvLimits.origins; index++) history.add(idOf(first + index), 1)
+    return history
+  }
+
+  it('counts and takes the later origins of another one, but not those that it has forgotten', () => {
+    const [earlier, later] = [historyFrom(1), historyFrom(1)]
+    for (let index = 0; index < 10; index++) later.add(idOf(5_000 + index), 1)
+    expect(earlier.countMissed(later, new Map(), [])).toBe(10)
+    expect(later.countMissed(earlier, new Map(), [])).toBe(0)
+    const { sum } = later
+    later.merge(earlier.list())
+    earlier.merge(later.list())
+    expect([earlier.sum, later.sum]).toEqual([sum, sum])
+  })
+
+  it('does not count a write as missed whose value is held', () => {
+    const [ours, theirs] = [historyFrom(1), new ReplicaHistory()]
+    for (const number of [1, 2]) theirs.add(idOf(5_000), number)
+    expect(ours.countMissed(theirs, new Map(), [{ origin: { id: idOf(5_000) }, number: 1 }])).toBe(
+      1,
+    )
+  })
+
+  it('keeps its newer half against one with which it shares no origin', () => {
+    const history = historyFrom(5_000)
+    for (const first of [1, 2_000]) history.merge(historyFrom(first).list())
+    expect(history.has(idOf(5_000 + kvLimits.origins / 2), 1)).toBe(true)
+  })
+})
