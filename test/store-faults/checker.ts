@@ -1,4 +1,4 @@
-// What must hold. The first four are checked at every member after every step.
+// What must hold. The first five are checked at every member after every step.
 //
 //   lost       A member keeps each value that it has had, until a client overwrites or deletes it, or
 //              it expires. That includes restarts with its own disk, for what it has acknowledged or
@@ -6,12 +6,16 @@
 //   returned   A member that saw a value go never has it again, for as long as it keeps its data.
 //   invented   Every value is one that a client wrote to that key.
 //   order      A write beats the version that its member had.
+//   doubted    No member has to write a value again that nobody replaced. That would mean that a
+//              history is false, and only the count of missed writes has saved the key.
+//   behind     Under a memory limit, a member takes each value that is no larger than the one that it
+//              replaces. It also catches up with its peers, or says that it is full.
 //   start      A store opens on a disk that works, whatever is on it.
 //   unequal    Once the faults have ended, all members read the same. With `lost` and `returned`,
 //              this spreads what one member kept, or saw deleted, to all.
 //
-// The checker knows what clients wrote and what members hold. It never asks a replica what it
-// believes. Exceptions are in `EXCUSES`, and each is one that the manual states.
+// The checker knows what clients wrote and what members hold. It never reads a replica's
+// history. Exceptions are in `EXCUSES`, and each is one that the manual states.
 import type { Write } from '../../packages/kv/src/internal.ts'
 import { type Member, type MemberProcess, named } from './member.ts'
 import { type ClientWrite, DAY_MS } from './plan.ts'
@@ -33,15 +37,25 @@ export const EXCUSES = {
   'earlier value':
     'a deleted value beats an earlier one, from a member that never saw it or had a slow clock',
   'false report':
-    'beside the last release, a doubted key is kept or a member that missed writes drops one',
+    'beside the last release, a doubted key is kept',
   'evicted early': 'a full member has forgotten the deletion of a value that is under a day old',
+  'many origins':
+    'a full history has forgotten a deletion, after the writes of many processes went',
   'last release': 'in a mixed cluster, a member of the last release has the faults of that release',
 } as const
 
 export type Excuse = keyof typeof EXCUSES
 
 export interface Violation {
-  readonly kind: 'lost' | 'returned' | 'invented' | 'order' | 'start' | 'unequal'
+  readonly kind:
+    | 'lost'
+    | 'returned'
+    | 'invented'
+    | 'order'
+    | 'doubted'
+    | 'behind'
+    | 'start'
+    | 'unequal'
   readonly text: string
 }
 
@@ -65,6 +79,8 @@ interface Written {
   isRefused: boolean
   /** Whether a member has got a later write of the key without having had this one. */
   isOvertaken?: boolean
+  /** When a member first gave it up. */
+  goneAt?: number
 }
 
 /** That a member has had a write, and whether it saw it go. Times are the scheduler's `workedMs`. */
@@ -73,8 +89,6 @@ interface Sighting {
   goneAt?: number | undefined
   /** Whether the member's clock has been wrong since it had the write. */
   isDoubted?: boolean
-  /** Whether the member has restarted since it got the write. */
-  hasRestarted?: boolean
 }
 
 /** What the checker knows about one member. */
@@ -106,6 +120,9 @@ export class Checker {
   private readonly byVersion = new Map<string, Written>()
   private readonly byValue = new Map<string, Written>()
   private readonly accounts = new Map<Member, Account>()
+  /** For each origin, when it last wrote, or a member last gave up one of its writes. */
+  private readonly origins = new Map<string, number>()
+  private hasLostEntries = false
   private count = 0
 
   constructor(world: World, members: readonly Member[]) {
@@ -139,8 +156,11 @@ export class Checker {
     const isBehindAlone =
       member.clockAheadMs < 0 && (isAlone || this.accountOf(member).clockChangedIn !== process)
     if (before !== undefined && version <= versionOf(before)) {
-      const hasEndedEarly = !before.hasValue && before.expiresAt > this.world.trueTime
-      if (hasEndedEarly) this.excuse(member, 'own clock')
+      const replaced = this.byVersion.get(key + versionOf(before))
+      const hasEndedEarly =
+        before.expiresAt > this.world.trueTime ||
+        (replaced !== undefined && this.accountOf(member).endedEarly.has(replaced))
+      if (hasEndedEarly && !before.hasValue) this.excuse(member, 'own clock')
       else if (isBehindAlone && !before.hasValue) this.excuse(member, 'slow clock')
       else this.report('order', `${member.name} wrote ${name} with an older version than it had`)
     }
@@ -160,6 +180,7 @@ export class Checker {
       isInEffect: false,
       isRefused: false,
     }
+    this.origins.set(write.origin.id, this.now)
     this.byVersion.set(key + version, written)
     if (value !== undefined) this.byValue.set(value, written)
     this.offered(member, [write])
@@ -218,7 +239,6 @@ export class Checker {
       for (const [written, sighting] of sightings) {
         if (sighting.at > storedUntil) sightings.delete(written)
         else if ((sighting.goneAt ?? 0) > storedUntil) sighting.goneAt = undefined
-        sighting.hasRestarted = true
       }
     }
     account.sum = Number.NaN
@@ -234,6 +254,11 @@ export class Checker {
 
   lostData(member: Member): void {
     this.accountOf(member).sightings.clear()
+  }
+
+  losesEntries(member: Member): void {
+    this.hasLostEntries = true
+    this.lostData(member)
   }
 
   couldNotStart(member: Member, error: unknown): void {
@@ -275,6 +300,31 @@ export class Checker {
       if (values.includes(undefined) && values.every(isExcusable)) this.excuses.add('evicted early')
       else this.report('unequal', texts.join(', '))
     }
+  }
+
+  /** What the members have not caught up with, although their limits allow it. */
+  get lags(): string[] {
+    const replicas = this.members.flatMap(({ process }) => process?.driver?.replica ?? [])
+    const { trueTime } = this.world
+    return replicas.flatMap(({ peers, state }) => {
+      const { name } = state.self
+      if (!state.isFull && peers.speakers.some(({ isCaughtUpWith }) => !isCaughtUpWith))
+        return `${name} has neither caught up nor says that it is full`
+      const isStale = (key: string): boolean =>
+        replicas.some((other) => {
+          const [ours, theirs] = [state, other.state].map((each) => each.live(key, trueTime))
+          return (
+            ours !== undefined &&
+            theirs?.isLaterThan(ours) === true &&
+            theirs.valueBytes <= ours.valueBytes
+          )
+        })
+      return this.keys.filter(isStale).map((key) => `${name} lacks a value of ${key} that fits`)
+    })
+  }
+
+  checkCaughtUp(): void {
+    for (const text of this.lags) this.report('behind', text)
   }
 
   private readings(key: string): (string | undefined)[] {
@@ -329,6 +379,7 @@ export class Checker {
     const before = account.held.get(key)
     if (before === state) return
     account.held.set(key, state)
+    if (before !== undefined && before !== '') this.gaveUp(key, before.replace('+', ''))
     // A member may write a doubted value again. For its clients, that is still the same write.
     const held = hasValue
       ? this.byValue.get(textOf(write.value) ?? '')
@@ -346,9 +397,11 @@ export class Checker {
     const sightings = account.of(key)
     if (held !== undefined) {
       if (hasValue) account.endedEarly.delete(held)
-      else if (this.isExpired(held, member.clockAheadMs)) account.endedEarly.add(held)
+      else if (member.clockAheadMs > 0 && this.isExpired(held, member.clockAheadMs))
+        account.endedEarly.add(held)
       held.isInEffect ||= held.writer !== member.process
       if (!held.isInEffect) return
+      if (version !== held.version) this.judgeRewrite(member, held)
       if (hasValue && sightings.get(held)?.goneAt !== undefined && !this.isExpired(held)) {
         const replaced =
           before?.endsWith('+') === true ? this.byVersion.get(key + before.slice(0, -1)) : undefined
@@ -369,6 +422,24 @@ export class Checker {
     }
   }
 
+  private gaveUp(key: string, version: string): void {
+    this.origins.set(version.slice(version.lastIndexOf('.') + 1), this.now)
+    const written = this.byVersion.get(key + version)
+    if (written !== undefined) written.goneAt ??= this.now
+  }
+
+  private judgeRewrite(member: Member, written: Written): void {
+    if (this.hasLostEntries || written.isRefused || this.isReplaced(written)) return
+    this.report('doubted', `${member.name} had to write ${written.name} again`)
+  }
+
+  /** A history keeps an origin until half as many others as it holds have come after it. */
+  private isBeyondHistory({ goneAt = 0 }: Written): boolean {
+    const limit = this.world.builds.today.kvLimits.origins
+    const later = [...this.origins.values()].filter((at) => at >= goneAt)
+    return this.origins.size >= limit && later.length > limit / 2
+  }
+
   private judgeReturn(
     member: Member,
     written: Written,
@@ -378,13 +449,12 @@ export class Checker {
     const sighting = this.accountOf(member).of(written.key).get(written)
     if (sighting?.isDoubted === true || member.clockAheadMs !== 0)
       this.excuse(member, 'new history')
-    else if (sighting?.hasRestarted === true && this.mayBeEvicted(written))
-      this.excuse(member, 'evicted early')
     else if (replaced !== undefined && this.hidesDeletion(replaced, written))
       this.excuse(member, 'earlier value')
     else if (isRewritten && this.isMixed) this.excuse(member, 'false report')
     else if (isRewritten && this.isAnyOvertaken(written)) this.excuse(member, 'deletion first')
     else if (isRewritten && !this.hasWitness(written)) this.excuse(member, 'no witness')
+    else if (this.isBeyondHistory(written)) this.excuse(member, 'many origins')
     else this.reportAt(member, 'returned', `has ${written.name} again, which it saw go`)
   }
 
@@ -392,14 +462,9 @@ export class Checker {
     // It can reappear after a failed sync, but its client was told that it had failed.
     if (written.isRefused) return
     const account = this.accountOf(member)
-    const isMissed = (each: Written): boolean => !account.of(each.key).has(each)
-    const hasMissed = [...this.byVersion.values()].some(
-      (each) => each !== written && isMissed(each),
-    )
     // The acknowledgement of a write can come after its early end, when the clock is right again.
     if (account.endedEarly.has(written) || this.isExpired(written, member.clockAheadMs))
       this.excuse(member, 'own clock')
-    else if (this.isMixed && hasMissed) this.excuse(member, 'false report')
     else
       this.reportAt(member, 'lost', `has lost ${written.name}, which nobody overwrote or deleted`)
   }

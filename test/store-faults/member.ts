@@ -81,7 +81,16 @@ export class Member {
     this.traps = []
     this.disk.failure = undefined
     this.clockAheadMs = 0
-    Object.assign(this.memory, { tombstones: Infinity, bytes: Infinity })
+  }
+
+  loseEntries(keys: readonly string[]): void {
+    const state = this.process?.driver?.replica.state
+    this.process?.after(0, () => {
+      for (const key of keys) {
+        const write = state?.entries.get(key)
+        if (write?.hasValue === true) state?.drop(write)
+      }
+    })
   }
 
   changeDisk(fate: Exclude<DiskFate, 'own'>, members: readonly Member[]): void {

@@ -6,6 +6,9 @@ import { DAMAGES, type Damage } from './disk/damage.ts'
 export const HOUR_MS = 3_600_000
 export const DAY_MS = 24 * HOUR_MS
 
+/** How many origins a history holds in small parts. */
+export const FEW_ORIGINS = 10
+
 /** Each seed has only some of these, so that one kind of fault does not hide another. */
 export const FAULTS = [
   'restart',
@@ -18,6 +21,8 @@ export const FAULTS = [
   'clock',
   'network',
   'eviction',
+  'deploys',
+  'lost-entries',
 ] as const
 
 export type Fault = (typeof FAULTS)[number]
@@ -108,6 +113,9 @@ export function drawPlan(seed: number, options: PlanOptions = {}): Plan {
   const storedBy = versions !== 'today' && drawnAuthor === 'today' ? 'release' : drawnAuthor
   const keys = random.pick([3, 8, 20])
   const draw = new StepDrawer(random, kinds.length, keys, versions)
+  const delayMs = random.pick([1, 10, 150])
+  const isInSmallParts = random.chance(0.6)
+  const isOld = isInSmallParts && versions === 'today' && faults.includes('deploys')
   return {
     seed,
     kinds,
@@ -115,10 +123,14 @@ export function drawPlan(seed: number, options: PlanOptions = {}): Plan {
     storedBy,
     faults,
     keys,
-    delayMs: random.pick([1, 10, 150]),
-    isInSmallParts: random.chance(0.6),
+    delayMs,
+    isInSmallParts,
     firstWrites: draw.firstWrites(),
-    steps: [...draw.upgrade(storedBy), ...draw.episodes(faults)],
+    steps: [
+      ...draw.upgrade(storedBy),
+      ...draw.deploys(isOld ? FEW_ORIGINS : 0),
+      ...draw.episodes(faults),
+    ],
   }
 }
 
@@ -248,14 +260,29 @@ class StepDrawer {
             do: 'limit',
             member,
             tombstones: random.pick([0, 2]),
-            bytes: random.pick([1e9, 100 * this.keys]),
+            bytes: random.pick([1e9, 100 * this.keys, 150 * this.keys]),
           },
           this.write(),
           this.wait(),
           { do: 'skip', ms: random.pick([60_000, 3 * HOUR_MS]) },
           this.write(),
         ]
+      case 'deploys':
+        return this.deploys(random.whole(1, 3))
+      case 'lost-entries':
+        // Only a member that has missed no write is safe from it, so it comes after the other faults.
+        return []
     }
+  }
+
+  deploys(count: number): Step[] {
+    return Array.from({ length: count }, () => this.member()).flatMap((member): Step[] => [
+      { do: 'stop', member, how: 'kill' },
+      { do: 'start', member, ...this.start('own', 0) },
+      { do: 'wait', ms: 600 },
+      this.write(member),
+      { do: 'wait', ms: 600 },
+    ])
   }
 
   private clock(): Step[] {

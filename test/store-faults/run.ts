@@ -3,14 +3,20 @@ import type { Builds, Version } from './builds.ts'
 import type { Excuse, Violation } from './checker.ts'
 import { Cluster } from './cluster.ts'
 import { NAMES, named } from './member.ts'
-import { DAY_MS, type Plan, type Start, type Step } from './plan.ts'
+import { DAY_MS, FEW_ORIGINS, type Plan, type Start, type Step } from './plan.ts'
 import { type Tracing, World } from './world.ts'
 
 /** Long enough for two rounds of statuses, and for a comparison after each. */
 const CALM_MS = 12_000
 /** How long members may take to agree. They pause for up to 30 s between two comparisons. */
 const SETTLING_MS = 150_000
-const SMALL_PARTS = { messageBytes: 1_000, pushValueBytes: 50, questionDigests: 4 }
+const SMALL_PARTS = {
+  messageBytes: 1_000,
+  pushBytes: 300,
+  pushValueBytes: 50,
+  questionDigests: 4,
+  origins: FEW_ORIGINS,
+}
 
 export interface Outcome {
   readonly violations: readonly Violation[]
@@ -27,7 +33,9 @@ export async function runPlan(
   for (const build of Object.values(builds)) {
     for (const [name, small] of Object.entries(SMALL_PARTS)) {
       const usual = kvLimits[name as keyof typeof SMALL_PARTS]
-      Object.assign(build.kvLimits, { [name]: plan.isInSmallParts ? small : usual })
+      // Up to 0.7, a full history forgot origins that it still needed.
+      const isSmall = plan.isInSmallParts && (name !== 'origins' || plan.versions === 'today')
+      Object.assign(build.kvLimits, { [name]: isSmall ? small : usual })
     }
   }
   const cluster = new Cluster(new World(plan, builds, tracing))
@@ -167,24 +175,45 @@ async function settle(cluster: Cluster): Promise<void> {
     if (member.process?.version !== version) cluster.stop(member, { how: 'kill' })
     cluster.start(member, plainStart(version))
   }
+  if (version === 'today' && members.some(({ memory }) => memory.bytes < Infinity)) {
+    await runWhile(cluster, () => cluster.checker.lags.length > 0)
+    cluster.checker.checkCaughtUp()
+  }
+  world.log('> the limits end')
+  for (const { memory } of members) Object.assign(memory, { tombstones: Infinity, bytes: Infinity })
   if (!(await agree(cluster))) return
   world.log('> two days pass')
   scheduler.skip(2 * DAY_MS)
+  if ((await agree(cluster)) && plan.faults.includes('lost-entries')) await loseEntries(cluster)
+}
+
+/** One member loses values and keeps its history, as after a fault that nobody has thought of. */
+async function loseEntries(cluster: Cluster): Promise<void> {
+  const { checker, members, world } = cluster
+  const member = members[0].random.pick(members)
+  const busy = { key: 'k0', bytes: 8 }
+  cluster.write(member, busy)
+  await cluster.run(CALM_MS)
+  world.log(`> ${member.name} loses entries`)
+  checker.losesEntries(member)
+  member.loseEntries(['k1', 'k2'])
+  // The others never get the writes that are overwritten at once, and must not take them for deletions.
+  for (let count = member.random.pick([0, 6]); count > 0; count--) cluster.write(member, busy)
   await agree(cluster)
 }
 
 async function agree(cluster: Cluster): Promise<boolean> {
   const { checker } = cluster
-  await cluster.run(3_000)
-  for (
-    let waitedMs = 0;
-    waitedMs < SETTLING_MS && checker.unequalKeys.length > 0;
-    waitedMs += 3_000
-  ) {
-    await cluster.run(3_000)
-  }
+  await runWhile(cluster, () => checker.unequalKeys.length > 0)
   checker.checkEqual()
   return checker.violations.length === 0
+}
+
+async function runWhile(cluster: Cluster, isUnsettled: () => boolean): Promise<void> {
+  await cluster.run(3_000)
+  for (let waitedMs = 0; waitedMs < SETTLING_MS && isUnsettled(); waitedMs += 3_000) {
+    await cluster.run(3_000)
+  }
 }
 
 /** Leaves out every step and write without which the plan still fails in the same way. */

@@ -1,12 +1,15 @@
 import { beforeAll, expect, it } from 'vitest'
 import { RELEASES } from '../upgrade/release.ts'
 import { type Builds, loadBuilds } from './builds.ts'
+import { EXCUSED, STALE_COPY } from './pinned.ts'
 import { drawPlan, type Fault } from './plan.ts'
 import { runPlan } from './run.ts'
 
 let builds: Builds
+let pinnedBuilds: Builds
 beforeAll(async () => {
   builds = await loadBuilds(RELEASES['0.6'])
+  pinnedBuilds = await loadBuilds(RELEASES['0.7'])
 })
 
 async function firstLoss(fault: Fault) {
@@ -34,6 +37,18 @@ it.for([
     expect(trace).toMatch(/ (.) gets from .: deleted .*\n(.* \1 holds .*\n)+.*VIOLATION lost: \1 /)
   },
 )
+
+it.for(Object.entries(EXCUSED))('needs the excuse "%s" for its pinned plan', async ([excuse, plan]) => {
+  const { excuses, violations } = await runPlan(plan, pinnedBuilds)
+  expect(violations).toEqual([])
+  expect(excuses).toContain(excuse)
+})
+
+it('finds that a newcomer of 0.7 brings back a key that a full member deleted, unlike one of today', async () => {
+  const { violations } = await runPlan(STALE_COPY.release, pinnedBuilds)
+  expect(violations.at(0)?.kind).toBe('returned')
+  expect((await runPlan(STALE_COPY.today, pinnedBuilds)).violations).toEqual([])
+})
 
 it('replays a seed exactly, with or without a trace', async () => {
   const plan = drawPlan(7)

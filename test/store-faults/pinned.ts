@@ -1,0 +1,89 @@
+// Plans that are written out, so that they stay the same when the generator changes.
+import type { Version } from './builds.ts'
+import type { Excuse } from './checker.ts'
+import { DAY_MS, FEW_ORIGINS, HOUR_MS, type Plan, type Step } from './plan.ts'
+
+const [a, b, c] = [0, 1, 2]
+const heal: Step = { do: 'heal' }
+const wait = (ms = 3_000): Step => ({ do: 'wait', ms })
+const skip = (ms = 2 * DAY_MS): Step[] => [wait(), { do: 'skip', ms }, wait()]
+const stop = (member: number): Step => ({ do: 'stop', member, how: 'kill' })
+const cut = (member: number, ...from: number[]): Step => ({ do: 'cut', member, from })
+const clock = (member: number, aheadMs: number): Step => ({ do: 'clock', member, aheadMs })
+const limit = (member: number, bytes = 1e9): Step => ({ do: 'limit', member, tombstones: 0, bytes })
+const remove = (member: number): Step => ({ do: 'write', member, writes: [{ key: 'k0' }] })
+
+function put(member: number, key = 'k0', ttlMs?: number): Step {
+  return { do: 'write', member, writes: [{ key, bytes: 8, ...(ttlMs !== undefined && { ttlMs }) }] }
+}
+
+function start(member: number, version: Version = 'today'): Step[] {
+  return [{ do: 'start', member, version, disk: 'own', isNoticed: true, diesAt: [] }, wait(10_000)]
+}
+
+/** Two agents that hold `k0`, unless the setting says otherwise. */
+function plan(steps: readonly (Step | Step[])[], setting: Partial<Plan> = {}): Plan {
+  return {
+    seed: 1,
+    kinds: ['agent', 'agent'],
+    versions: 'today',
+    storedBy: 'today',
+    faults: [],
+    keys: 3,
+    delayMs: 10,
+    isInSmallParts: false,
+    firstWrites: [wait(8_000), put(a)],
+    steps: steps.flat(),
+    ...setting,
+  }
+}
+
+const three: Partial<Plan> = { kinds: ['agent', 'agent', 'memory'] }
+const evict = [stop(b), remove(a), limit(a), ...skip(3 * HOUR_MS), put(a, 'k1'), wait()]
+const deploy = [stop(a), ...start(a), put(a, 'k1'), wait(600)]
+
+/** A newcomer gets the history of a full member, and then the deleted value from a stale one. */
+function staleCopy(version: Version, versions: Plan['versions'] = version): Plan {
+  const steps = [stop(c), evict, start(c, version), start(b, version), wait(120_000)]
+  return plan(steps, { ...three, versions, faults: ['eviction'] })
+}
+
+export const STALE_COPY = { today: staleCopy('today'), release: staleCopy('release') }
+
+/** An excuse stays in the checker only while a plan needs it. */
+// biome-ignore format: a line for each phase of a plan
+export const EXCUSED: Readonly<Record<Excuse, Plan>> = {
+  'own clock': plan([
+    stop(a), clock(a, 3 * HOUR_MS), start(a), put(b, 'k0', 2_000), wait(),
+    clock(a, -3 * HOUR_MS), remove(a),
+  ]),
+  'slow clock': plan([
+    stop(b), put(a, 'k0', 2_000), wait(10_000),
+    clock(a, -3 * HOUR_MS), put(a),
+  ]),
+  'new history': plan([
+    stop(b), remove(a), put(a, 'k1', 30 * DAY_MS), skip(),
+    clock(a, 365 * DAY_MS), skip(70_000), clock(a, 0), wait(),
+  ]),
+  'deletion first': plan([
+    cut(c, a, b), put(a), wait(50), stop(b),
+    heal, remove(c), wait(20), cut(a, b, c), skip(), start(b), wait(20_000),
+  ], three),
+  'no witness': plan([
+    stop(a), stop(b), remove(c), put(c, 'k1'), skip(),
+    limit(a, 0), start(a), wait(60_000), stop(c),
+  ], three),
+  'earlier value': plan([
+    cut(c, a, b), put(c), wait(), put(a), wait(),
+    stop(b), remove(a), skip(), heal, wait(20_000),
+  ], three),
+  'false report': staleCopy('release', 'mixed'),
+  'evicted early': plan([evict], { faults: ['eviction'] }),
+  'many origins': plan([
+    stop(b), remove(a), skip(),
+    ...Array.from({ length: FEW_ORIGINS + 2 }, () => deploy),
+  ], { isInSmallParts: true }),
+  'last release': plan([
+    evict, stop(a), limit(a, Infinity), start(a, 'release'), start(b),
+  ], { versions: 'mixed', faults: ['eviction'] }),
+}
