@@ -122,6 +122,8 @@ export default tseslint.config(
       '@typescript-eslint/no-non-null-assertion': 'error',
       '@typescript-eslint/consistent-type-imports': 'error',
       '@typescript-eslint/no-unused-vars': 'off',
+      // Public calls check `arguments`, which also has those that they do not declare.
+      'prefer-rest-params': 'off',
       // Only this way can a module say in its own words that Next.js has moved a part.
       '@typescript-eslint/no-require-imports': ['error', { allow: ['^next/'] }],
       'no-restricted-syntax': ['error', hardPrivate],

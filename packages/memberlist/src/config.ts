@@ -1,3 +1,4 @@
+import { calls } from './calls.generated.ts'
 import { MemberlistError } from './errors.ts'
 import type { Optional } from './optional.ts'
 
@@ -297,12 +298,14 @@ export type Settings = {
 
 /** For hosts on one network: Go's `DefaultLANConfig`. */
 export function lan(): Settings {
+  calls.check('lan', arguments)
   const entries = Object.entries(settingDefinitions).map(([name, each]) => [name, each.default])
   return Object.fromEntries(entries) as Settings
 }
 
 /** For members in several regions: Go's `DefaultWANConfig`. */
 export function wan(): Settings {
+  calls.check('wan', arguments)
   return {
     ...lan(),
     tcpTimeoutMs: 30_000,
@@ -318,6 +321,7 @@ export function wan(): Settings {
 
 /** For members on one machine: Go's `DefaultLocalConfig`. */
 export function local(): Settings {
+  calls.check('local', arguments)
   return {
     ...lan(),
     tcpTimeoutMs: 1_000,

@@ -1,5 +1,7 @@
 // The public entry point. Types marked `@internal` are here because public declarations mention
 // them: without a name, a user's own declarations could fail with TS2742.
+
+export { Calls } from './arguments/calls.ts'
 export {
   lan,
   local,
@@ -43,7 +45,6 @@ export type { Prepared } from './shell/setup/preparation.ts'
 export type { MemberlistStats, StreamCounters } from './shell/statistics.ts'
 export type { TransportCounters } from './transport/counters.ts'
 export { MemoryNetwork, type MemoryNetworkOptions, type PacketFate } from './transport/memory.ts'
-
 export type { Resolver, ServiceRecord } from './transport/resolver.ts'
 export type {
   DialOptions,
@@ -53,6 +54,7 @@ export type {
   TransportHandler,
 } from './transport/transport.ts'
 export { type UdpTcpOptions, UdpTcpTransport } from './transport/udp-tcp.ts'
+export { printWarning, reasonOf } from './user-errors.ts'
 export { bytesFromHost, hostFromBytes } from './wire/host.ts'
 export { Keyring } from './wire/keyring.ts'
 export { type RejectionReason, rejectionReasons } from './wire/rejection.ts'

@@ -91,7 +91,7 @@ async function runTasks(
       await task(timeoutMs)
     } catch (error) {
       const text = `A task of beforeLeave() failed: ${String(error)}`
-      warnings.say({ type: 'warning', code: 'callback-failed', text })
+      warnings.report({ type: 'warning', code: 'callback-failed', text }, error)
     }
   })
   await within(clock, timeoutMs, Promise.all(running), true)

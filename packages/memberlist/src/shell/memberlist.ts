@@ -1,3 +1,4 @@
+import { calls } from '../calls.generated.ts'
 import { within } from '../clock.ts'
 import type { Settings } from '../config.ts'
 import { detached } from '../context.ts'
@@ -9,7 +10,7 @@ import { endpointText, isWildcardHost } from '../transport/address.ts'
 import { abortedError, untilAborted } from '../transport/errors.ts'
 import type { Endpoint, Transport } from '../transport/transport.ts'
 import { UdpTcpTransport } from '../transport/udp-tcp.ts'
-import type { Keyring } from '../wire/keyring.ts'
+import { Keyring } from '../wire/keyring.ts'
 import { messageBudget } from '../wire/packet-security.ts'
 import type { Speaks } from '../wire/speaks.ts'
 import { bytesFromText } from '../wire/text.ts'
@@ -71,6 +72,11 @@ export class Memberlist implements AsyncDisposable {
   private readonly leaving: Leaving
   private stopped: Promise<void> | undefined
 
+  static {
+    calls.guard('Keyring', Keyring.prototype)
+    calls.guard('Memberlist', Memberlist.prototype, (list) => list.mistakes)
+  }
+
   private constructor(node: MemberlistNode, reading: Reading) {
     this.node = node
     this.messages = new Messages(node)
@@ -85,7 +91,8 @@ export class Memberlist implements AsyncDisposable {
    * ERR_TOO_LARGE (metadata), ERR_DELEGATE (`nodeMeta` failed)
    */
   static create(options: MemberlistOptions = {}): Promise<Memberlist> {
-    return detached(() => Memberlist.createIn(defaultMemberEnvironment, options))
+    const create = (): Promise<Memberlist> => Memberlist.createIn(defaultMemberEnvironment, options)
+    return detached(() => calls.create('Memberlist.create', arguments, create))
   }
 
   /** @internal Like `create`, with another clock and source of randomness. */
@@ -127,6 +134,11 @@ export class Memberlist implements AsyncDisposable {
       await transport?.[Symbol.asyncDispose]().then(undefined, () => undefined)
       throw error
     }
+  }
+
+  /** @internal Takes the warnings about arguments. */
+  get mistakes(): { warn(text: string): void } {
+    return this.node.warnings.mistakes
   }
 
   /** Ourselves, as the others see us. */

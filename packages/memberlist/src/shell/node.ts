@@ -90,15 +90,10 @@ export class MemberlistNode implements Effects, Parts {
     this.transport = transport
     this.delegate = delegate
     this.prepared = prepared
-    this.events = new Events(prepared.name, (listener, error) =>
-      this.warnings.callbackFailed(listener, error),
+    this.events = new Events(prepared.name, ({ type }, error) =>
+      this.warnings.callbackFailed(`A listener for "${type}"`, error, type !== 'warning'),
     )
-    this.warnings = new Warnings(
-      prepared.name,
-      (warning) => this.events.emit(warning),
-      logger,
-      clock,
-    )
+    this.warnings = new Warnings(prepared.name, this.events, logger, clock)
     this.timers = new Timers({
       clock,
       latenessThresholdMs: settings.latenessThresholdMs,
@@ -301,7 +296,7 @@ export class MemberlistNode implements Effects, Parts {
     if (known === undefined) return
     const member = snapshots.of(known)
     const tell = (): void => delegate.pingComplete?.(member, roundTripMs, payload)
-    realTimers.queueMicrotask(() => this.warnings.guarded('pingComplete', tell, undefined))
+    realTimers.queueMicrotask(() => void this.warnings.answered('pingComplete', tell, undefined))
   }
 
   /** Checked after a probe and not at the join, since members of ours add their record a moment later. */

@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers'
+import { calls } from '../calls.generated.ts'
 import { MemberlistError } from '../errors.ts'
 import { endpointText, isIPv6Host } from './address.ts'
 import { checkBindAddress } from './bind.ts'
@@ -57,6 +58,7 @@ export class MemoryNetwork {
   private nextPort = 10_000
 
   constructor(options: MemoryNetworkOptions = {}) {
+    calls.check('new MemoryNetwork', arguments)
     this.packetFate = options.packetFate ?? (() => 0)
     this.schedule = options.schedule ?? ((task, delayMs) => this.defaultSchedule(task, delayMs))
   }
@@ -66,6 +68,7 @@ export class MemoryNetwork {
    * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_ADDRESS, ERR_CONFIG
    */
   transport(endpoint: Endpoint, options: MemoryTransportOptions = {}): Promise<MemoryTransport> {
+    calls.check('MemoryNetwork.transport', arguments)
     return new Promise((resolve) => resolve(this.bind(endpoint, options)))
   }
 

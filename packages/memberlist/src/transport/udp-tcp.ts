@@ -1,4 +1,5 @@
 import { connect, createServer } from 'node:net'
+import { calls } from '../calls.generated.ts'
 import { MemberlistError } from '../errors.ts'
 import { unmappedHost } from './address.ts'
 import { type Bound, bindSamePort, checkBindAddress, listen } from './bind.ts'
@@ -62,6 +63,7 @@ export class UdpTcpTransport implements Transport {
    * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_ADDRESS, ERR_CONFIG
    */
   static async open(options: UdpTcpOptions): Promise<UdpTcpTransport> {
+    calls.check('UdpTcpTransport.open', arguments)
     const { host, port } = checkBindAddress(options.host, options.port)
     const counters = createCounters()
     const streams = new Streams(streamSettings(options), counters, (to) =>

@@ -28,12 +28,12 @@ export class Events {
   readonly emitter = new EventEmitter()
   private readonly iterators = new Set<EventIterator>()
   private readonly member: string
-  private readonly failed: (listener: string, error: unknown) => void
+  private readonly failed: (event: MemberlistEvent, error: unknown) => void
   private queued: MemberlistEvent[] = []
   private closed = false
 
   /** @param failed called when a listener throws or rejects */
-  constructor(member: string, failed: (listener: string, error: unknown) => void) {
+  constructor(member: string, failed: (event: MemberlistEvent, error: unknown) => void) {
     this.member = member
     this.failed = failed
     this.emitter.setMaxListeners(0)
@@ -47,6 +47,11 @@ export class Events {
       this.emitter.listenerCount('event') > 0 ||
       channels.event.hasSubscribers
     )
+  }
+
+  /** Listeners for all events do not count: stores and links are among them, and skip warnings. */
+  get hearsWarnings(): boolean {
+    return !this.closed && this.emitter.listenerCount('warning') > 0
   }
 
   emit(event: MemberlistEvent): void {
@@ -83,14 +88,9 @@ export class Events {
   private call(listener: unknown, event: MemberlistEvent): void {
     try {
       const result = detached(() => (listener as Called)(event))
-      if (result instanceof Promise) result.catch((error: unknown) => this.complain(event, error))
+      if (result instanceof Promise) result.catch((error: unknown) => this.failed(event, error))
     } catch (error) {
-      this.complain(event, error)
+      this.failed(event, error)
     }
-  }
-
-  /** A failing listener for warnings causes no warning, since that would never end. */
-  private complain({ type }: MemberlistEvent, error: unknown): void {
-    if (type !== 'warning') this.failed(`A listener for "${type}"`, error)
   }
 }

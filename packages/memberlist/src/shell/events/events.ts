@@ -73,6 +73,8 @@ export type WarningCode =
   | 'links-crowded'
   /** A delegate or listener of the application threw an error. The member continues. */
   | 'callback-failed'
+  /** A call got an unknown option or a wrong type, or a hook returned one. */
+  | 'bad-argument'
   /** The transport reports a problem, such as a TLS certificate that was refused. */
   | 'transport'
   /** A foreign member sees the record for links at the end of our metadata. Reported once. */

@@ -1,9 +1,12 @@
+import { kindOf } from '../../arguments/shape.ts'
 import type { Clock } from '../../clock.ts'
 import { detached } from '../../context.ts'
 import { channels } from '../../diagnostics.ts'
 import { limits } from '../../limits.ts'
+import { printWarning, reasonOf } from '../../user-errors.ts'
 import { type RejectionReason, rejectionReasons } from '../../wire/rejection.ts'
 import type { Logger } from '../setup/options.ts'
+import type { Events } from './emitter.ts'
 import type { MemberlistWarning, WarningCode } from './events.ts'
 
 /** The same warning about the same peer is not repeated within this time. */
@@ -38,21 +41,22 @@ export class Warnings {
     RejectionReason,
     number
   >
+  /** Takes the warnings about arguments. */
+  readonly mistakes = {
+    warn: (text: string): void => this.report({ type: 'warning', code: 'bad-argument', text }),
+  }
+  /** Bound: the number of hooks. */
+  private readonly faultyHooks = new Set<string>()
   private readonly toldAt = new Map<string, number>()
   private readonly clock: Clock
   private readonly member: string
-  private readonly tell: (warning: MemberlistWarning) => void
+  private readonly events: Events
   private readonly logger: Logger | undefined
 
-  constructor(
-    member: string,
-    tell: (warning: MemberlistWarning) => void,
-    logger: Logger | undefined,
-    clock: Clock,
-  ) {
+  constructor(member: string, events: Events, logger: Logger | undefined, clock: Clock) {
     this.clock = clock
     this.member = member
-    this.tell = tell
+    this.events = events
     this.logger = logger
   }
 
@@ -98,22 +102,45 @@ export class Warnings {
     }
   }
 
-  /** @param what part of the application threw or rejected */
-  callbackFailed(what: string, error: unknown): void {
+  /** Warns once if a hook that decides has answered with anything but a boolean. */
+  checkDecision(hook: string, answer: unknown, consequence: string): void {
+    if (typeof answer === 'boolean' || this.faultyHooks.has(hook)) return
+    this.faultyHooks.add(hook)
+    const returned = `The delegate's ${hook} returned ${kindOf(answer)}`
+    this.mistakes.warn(`${returned}, so ${consequence}. Return true or false.`)
+  }
+
+  /**
+   * @param what part of the application threw or rejected
+   * @param isEmitted false for a listener for warnings, which would fail again
+   */
+  callbackFailed(what: string, error: unknown, isEmitted = true): void {
     if (!this.isDue(`callback-failed ${what}`)) return
-    const reason = error instanceof Error ? error.message : String(error)
-    const text = `${what} failed: ${reason}. The member goes on.`
-    this.say({ type: 'warning', code: 'callback-failed', text })
+    const text = `${what} failed: ${reasonOf(error)}. The member goes on.`
+    this.report({ type: 'warning', code: 'callback-failed', text }, error, isEmitted)
+  }
+
+  /** Like `say`, for a mistake of the application. It goes to stderr if nobody else gets it. */
+  report(warning: MemberlistWarning, error?: unknown, isEmitted = true): void {
+    if (isEmitted) this.events.emit(warning)
+    const isLogged = this.log(warning, error)
+    if (!isLogged && !(isEmitted && this.events.hearsWarnings)) printWarning(warning.text, error)
   }
 
   /** Warns at once. For callers that limit the number of their warnings themselves. */
   say(warning: MemberlistWarning): void {
-    this.tell(warning)
-    const { type: _, text, ...data } = warning
+    this.events.emit(warning)
+    this.log(warning)
+  }
+
+  /** Returns whether a logger has taken it. `err` is where pino expects an error. */
+  private log({ type: _, text, ...data }: MemberlistWarning, err?: unknown): boolean {
     try {
-      detached(() => this.logger?.warn(data, text))
+      detached(() => this.logger?.warn(err === undefined ? data : { ...data, err }, text))
+      return Boolean(this.logger)
     } catch {
-      // A failing logger cannot log its own failure. The event was emitted anyway.
+      // A failing logger cannot log its own failure.
+      return false
     }
   }
 

@@ -1,8 +1,10 @@
 import { Buffer } from 'node:buffer'
+import { kindOf } from '../../arguments/shape.ts'
+import { calls } from '../../calls.generated.ts'
 import { realTimers } from '../../clock.ts'
 import { detached } from '../../context.ts'
 import { LONGEST_TIMEOUT_MS } from '../../limits.ts'
-import { toBytes } from '../../links/content.ts'
+import { parseArray, toBytes } from '../../links/content.ts'
 import type { IncomingRequest, OutgoingResponse } from '../../links/requests/types.ts'
 import { OWN_HANDSHAKES } from '../../links/sockets/handshakes.ts'
 import { LinkNode, linkPorts } from '../../links/sockets/link-node.ts'
@@ -43,6 +45,10 @@ export class MemberLinks implements AsyncDisposable {
   private readonly node: LinkNode
   private readonly answers: Map<string, LinkAnswer>
 
+  static {
+    calls.guard('MemberLinks', MemberLinks.prototype, (links) => links.list.mistakes)
+  }
+
   private constructor(list: Memberlist, node: LinkNode, answers: Map<string, LinkAnswer>) {
     this.list = list
     this.node = node
@@ -58,6 +64,7 @@ export class MemberLinks implements AsyncDisposable {
    * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_TOO_LARGE (metadata), ERR_CLOSED
    */
   static async open(list: Memberlist, { port }: MemberLinksOptions = {}): Promise<MemberLinks> {
+    calls.check('MemberLinks.open', arguments, list.mistakes)
     const answers = new Map<string, LinkAnswer>()
     const node = await LinkNode.open({
       name: list.local.name,
@@ -66,7 +73,7 @@ export class MemberLinks implements AsyncDisposable {
       ports: linkPorts(port, list.bound.port),
       security: list.linkSecurity,
       requested: (request) => {
-        if (!list.messages.take(request)) node.respond(request, answerTo(request, answers))
+        if (!list.messages.take(request)) node.respond(request, answerTo(request, answers, list))
       },
       warn: (...given) => {
         list.messages.warn(...given)
@@ -104,6 +111,7 @@ export class MemberLinks implements AsyncDisposable {
     { form, data }: LinkContent,
     timeoutMs = LONGEST_TIMEOUT_MS,
   ): Promise<LinkContent | undefined> {
+    if (!isSendable(data, 'MemberLinks.ask', this.list)) return Promise.resolve(undefined)
     return new Promise((resolve) => {
       const cancel = this.node.request(member, {
         handler: name,
@@ -139,20 +147,34 @@ export class MemberLinks implements AsyncDisposable {
 function answerTo(
   request: IncomingRequest,
   answers: ReadonlyMap<string, LinkAnswer>,
+  list: Memberlist,
 ): OutgoingResponse {
   const { form, data } = toBytes(request)
   const answer = answers.get(request.handler)
   if (answer === undefined) return { outcome: 'no-handler', form, data: new Uint8Array() }
   try {
     const question = { form, data: Buffer.from(data) }
-    return { outcome: 'value', ...detached(() => answer(question, request.from)) }
+    const content = { ...detached(() => answer(question, request.from)) }
+    if (isSendable(content.data, 'MemberLinks.answer', list))
+      return { outcome: 'value', ...content }
   } catch (error) {
     // Uncaught, as from any listener, but not before the frames behind this one are read.
     realTimers.queueMicrotask(() => {
       throw error
     })
-    return { outcome: 'threw', form, data: new Uint8Array() }
   }
+  return { outcome: 'threw', form, data: new Uint8Array() }
+}
+
+/** Text goes out as JSON, in one array with other requests, so any other text would spoil them all. */
+function isSendable(data: unknown, call: string, list: Memberlist): boolean {
+  if (data instanceof Uint8Array || /array$/i.test(kindOf(data))) return true
+  if (typeof data === 'string' && parseArray(Buffer.from(`[${data}]`), 0, 1)) return true
+  calls.warn(
+    `${call}: Nothing was sent. Give { form: 1, data } with bytes, and no promise.`,
+    list.mistakes,
+  )
+  return false
 }
 
 function ignore(): void {

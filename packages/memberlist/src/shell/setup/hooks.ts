@@ -1,3 +1,4 @@
+import { kindOf } from '../../arguments/shape.ts'
 import { ALIVE, type CoreOptions } from '../../core/index.ts'
 import { MemberlistError } from '../../errors.ts'
 import { messageBudget } from '../../wire/packet-security.ts'
@@ -7,6 +8,17 @@ import type { Parts } from './parts.ts'
 const ACK_BYTES = 32
 
 type Hooks = CoreOptions['hooks']
+
+/** What a hook has returned for a peer. Text would be sent as zeros, but a list of bytes arrives whole. */
+export function returnedBytes(given: unknown): Uint8Array | undefined {
+  if (given === undefined || given === null) return undefined
+  const kind = kindOf(given)
+  if (kind === 'Uint8Array') return given as Uint8Array
+  const isByte = (each: number): boolean => Number.isInteger(each) && each >= -128 && each < 256
+  const list = given as number[]
+  if (/array$/i.test(kind) && list.every(isByte)) return Uint8Array.from(list)
+  throw new TypeError(`it returned ${kind}, so nothing was sent. Return bytes, as from Buffer.from`)
+}
 
 /** What the engine asks at once: the answers of the application's delegate. */
 export function engineHooks(parts: Parts): Hooks {
@@ -18,14 +30,18 @@ export function engineHooks(parts: Parts): Hooks {
     // The hook is not called, because each pending call may hold the application's memory and work.
     if (judging >= settings.handoffQueueDepth) return 'overload'
     const member = parts.snapshots.ofRecord(record, incarnation, ALIVE)
-    const answer = warnings.guarded('alive', () => delegate.alive?.(member) ?? true, false)
-    if (typeof answer === 'boolean') return answer ? 'accept' : 'refuse'
+    const answer = warnings.guarded('alive', () => delegate.alive?.(member), false)
+    if (typeof answer === 'boolean' || answer === undefined || answer === null) {
+      warnings.checkDecision('alive', answer, 'the member is accepted')
+      return answer === false ? 'refuse' : 'accept'
+    }
     judging++
     void warnings
       .answered('alive', () => answer, false)
       .then((given) => {
         judging--
         if (parts.isClosed) return
+        warnings.checkDecision('alive', given, 'the member is refused')
         parts.engine.aliveJudged(parts.clock.now(), record, incarnation, source, given === true)
       })
     return 'later'
@@ -40,7 +56,7 @@ export function engineHooks(parts: Parts): Hooks {
       warnings.guarded(
         'ackPayload',
         () => {
-          const payload = delegate.ackPayload?.()
+          const payload = returnedBytes(delegate.ackPayload?.())
           if (payload === undefined) return undefined
           const limit = messageBudget(security, settings.udpBufferSize) - ACK_BYTES
           if (payload.length <= limit) return payload
@@ -55,7 +71,11 @@ export function engineHooks(parts: Parts): Hooks {
     disableTcpPingsFor: (name) =>
       warnings.guarded(
         'disableTcpPingsFor',
-        () => delegate.disableTcpPingsFor?.(name) ?? false,
+        () => {
+          const answer = delegate.disableTcpPingsFor?.(name) ?? false
+          warnings.checkDecision('disableTcpPingsFor', answer, `it counts as ${Boolean(answer)}`)
+          return answer
+        },
         false,
       ),
   }

@@ -20,14 +20,18 @@ export interface Delegate {
   /** Go `Delegate.MergeRemoteState`: what a peer has added. Not called if that is empty. */
   mergeRemoteState?(state: Uint8Array, join: boolean): void | Promise<void>
   /**
-   * Go `MergeDelegate.NotifyMerge`: return false to refuse the whole push/pull. When joining,
-   * `members` are all that the peer knows. Otherwise they are those that it has sent, which may be
-   * none.
+   * Go `MergeDelegate.NotifyMerge`: return true to accept the push/pull, or false to refuse all of it.
+   * Returning nothing refuses it too, with a warning. When joining, `members` are all that the peer
+   * knows. Otherwise they are those that it has sent, which may be none.
    */
   merge?(members: readonly Member[], join: boolean): boolean | Promise<boolean>
   /** Whether `merge` is called only when joining (as in Go, the default), or always. */
   mergeWhen?: 'join' | 'always' | undefined
-  /** Go `AliveDelegate.NotifyAlive`: return false to ignore this alive message. */
+  /**
+   * Go `AliveDelegate.NotifyAlive`: return true to accept this alive message, or false to ignore it.
+   * Any other result causes a warning. Returning nothing accepts the message, unless the hook is
+   * async. Other values refuse it.
+   */
   alive?(member: Member): boolean | Promise<boolean>
   /** Go `PingDelegate.AckPayload`: bytes to add to our acks, which cannot wait. */
   ackPayload?(): Uint8Array | undefined

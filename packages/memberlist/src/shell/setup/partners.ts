@@ -1,3 +1,4 @@
+import { calls } from '../../calls.generated.ts'
 import { badSetting } from '../../config.ts'
 import {
   type ChoosePartners,
@@ -27,6 +28,7 @@ export function preferOwnZone(
     throw badSetting('zoneOf', zoneOf, 'a function that returns the zone of a member')
   }
   const zones = new WeakMap<Member, string>()
+  calls.check('preferOwnZone', arguments)
   const remembered = (member: Member): string | undefined => {
     let zone = zones.get(member)
     if (zone === undefined) {

@@ -5,6 +5,7 @@ import { limits } from '../../limits.ts'
 import { endpointText } from '../../transport/address.ts'
 import type { Endpoint } from '../../transport/transport.ts'
 import { EMPTY } from '../../wire/span.ts'
+import { returnedBytes } from '../setup/hooks.ts'
 import type { Parts } from '../setup/parts.ts'
 import type { StreamCounters } from '../statistics.ts'
 import { yieldToLoop } from './framing.ts'
@@ -28,7 +29,7 @@ export class StateTransfer {
   local(join: boolean): Promise<Uint8Array> {
     const { delegate, warnings } = this.parts
     const ask = async (): Promise<Uint8Array> => {
-      const state = (await detached(() => delegate.localState?.(join))) ?? EMPTY
+      const state = returnedBytes(await detached(() => delegate.localState?.(join))) ?? EMPTY
       if (state.length <= limits.userStateBytes) return state
       throw tooLargeForStream(state.length)
     }
@@ -75,7 +76,7 @@ export class StateTransfer {
   }
 
   private async askVeto(merge: StateMerge, from: Endpoint, join: boolean): Promise<void> {
-    const { delegate, snapshots } = this.parts
+    const { delegate, snapshots, warnings } = this.parts
     if (delegate.merge === undefined) return
     if (!join && delegate.mergeWhen !== 'always') return
     const peers = merge
@@ -83,11 +84,14 @@ export class StateTransfer {
       .map(({ record, incarnation, state }) => snapshots.ofRecord(record, incarnation, state))
     let cause: unknown
     try {
-      if (await detached(() => delegate.merge?.(peers, join))) return
+      const answer = await detached(() => delegate.merge?.(peers, join))
+      warnings.checkDecision('merge', answer, `the peer is ${answer ? 'accepted' : 'refused'}`)
+      if (answer) return
     } catch (error) {
       cause = error
+      warnings.callbackFailed("The delegate's merge", error)
     }
-    this.parts.warnings.rejected('vetoed', from.host, from.port)
+    warnings.rejected('vetoed', from.host, from.port)
     const peer = endpointText(from.host, from.port)
     throw new MemberlistError(
       'ERR_DELEGATE',

@@ -1,4 +1,5 @@
 import tls from 'node:tls'
+import { calls } from '../../calls.generated.ts'
 import { MemberlistError } from '../../errors.ts'
 import type { UdpTcpOptions } from '../udp-tcp.ts'
 import { alertmanagerFraming } from './alertmanager-framing.ts'
@@ -28,6 +29,7 @@ export const dskitSettings = {
  * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_ADDRESS, ERR_CONFIG
  */
 export async function openTcpTransport(options: TcpTransportOptions): Promise<TcpTransport> {
+  calls.check('openTcpTransport', arguments)
   // With TLS 1.3, Node always sends session tickets. dskit closes without reading them, which resets
   // the connection and cuts off large packets. So we listen with 1.2, unless Node forbids it.
   const maxVersion = tls.DEFAULT_MIN_VERSION === 'TLSv1.3' ? 'TLSv1.3' : 'TLSv1.2'
@@ -40,6 +42,7 @@ export async function openTcpTransport(options: TcpTransportOptions): Promise<Tc
  * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_ADDRESS, ERR_CONFIG
  */
 export async function openTlsTransport(options: TlsTransportOptions): Promise<TcpTransport> {
+  calls.check('openTlsTransport', arguments)
   if (!options.tls)
     throw new MemberlistError(
       'ERR_CONFIG',

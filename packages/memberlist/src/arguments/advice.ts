@@ -1,0 +1,52 @@
+/** Our names for what Go, other libraries and our other packages call something else. */
+const synonyms: readonly (readonly [ours: string, theirs: RegExp])[] = [
+  ['secretKey', /^(keys?|secret|encrypt.*)$/],
+  ['bind', /^(host|port|addr|address)$/],
+  ['host', /^(addr|address|ip)$/],
+  ['label', /^(app|cluster)$/],
+  ['storage', /^((data)?dir(ectory)?|path|folder)$/],
+  ['ttlMs', /^(ex|px|expire|expiresin|maxage)$/],
+  ['ifAbsent', /^(nx|ifnotexists)$/],
+  ['choosePartners', /^(nodeselection|selectnodes)$/],
+  ['message', /^(msg|data)$/],
+  ['fail', /^dead$/],
+  ['warning', /^error$/],
+]
+
+/** What happens if an option does not take effect, for those where that does harm. */
+export const consequences = new Map([
+  ['secretKey', 'Without a key, gossip is not encrypted and anybody can join.'],
+  ['bind', 'By default, the member binds every interface, on the first free port from 7946.'],
+  ['bind.host', 'Without a host, the member may bind every interface.'],
+  ['label', 'Without a label, the member may join another cluster.'],
+  ['cidrsAllowed', 'By default, every address is allowed.'],
+  ['storage', 'Without storage: await openStorage(directory), nothing is stored on disk.'],
+  ['ttlMs', 'Without ttlMs, the key never expires.'],
+  ['prefix', 'Without a prefix, every key is included.'],
+  ['key', 'Without a key or a prefix, every key is included.'],
+  ['ifVersion', 'Without ifVersion, a newer value is overwritten.'],
+  ['ifAbsent', 'Unless ifAbsent is true, an existing value is overwritten.'],
+  ['acks', 'Without acks, the write may resolve before another member has it.'],
+  ['signal', 'Without a signal, it cannot be aborted.'],
+])
+
+/** The known name that was probably meant. */
+export function closest(name: string, known: readonly string[]): string | undefined {
+  const simple = (text: string): string => text.toLowerCase().replace(/[-_]/g, '')
+  const given = simple(name)
+  const find = (isMeant: (each: string) => boolean): string | undefined =>
+    known.find((each) => isMeant(simple(each)))
+  return (
+    find((each) => each === given || each === `${given}ms`) ??
+    synonyms.find(([ours, theirs]) => known.includes(ours) && theirs.test(given))?.[0] ??
+    find((each) => given.length > 3 && isTypo(given, each)) ??
+    find((each) => given.length > 2 && (each.includes(given) || given.includes(each)))
+  )
+}
+
+/** Whether the two are equal once at most one letter is taken out of each. */
+function isTypo(one: string, other: string): boolean {
+  const variants = (text: string): string[] =>
+    Array.from({ length: text.length + 1 }, (_, at) => text.slice(0, at) + text.slice(at + 1))
+  return variants(one).some((each) => variants(other).includes(each))
+}

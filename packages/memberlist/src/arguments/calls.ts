@@ -1,0 +1,147 @@
+import { realTimers } from '../clock.ts'
+import { printWarning } from '../user-errors.ts'
+import { mistakesIn, type Signature } from './mistakes.ts'
+import { testOf } from './shape.ts'
+
+/** Where the warnings of one member, store or cluster go. It gets each text once. */
+export interface WarningSink {
+  warn(text: string): void
+}
+
+type Method = (this: unknown, ...given: unknown[]) => unknown
+
+/** How many different warnings a sink gets, and how many sentences each has. */
+const MAX_WARNINGS = 100
+const MAX_SENTENCES = 20
+/** These errors already say what is wrong with an argument. */
+const REFUSALS = /^ERR_(KV_)?(CONFIG|OPTION|KEY|NAME)$/
+
+const stderr: WarningSink = { warn: (text) => printWarning(text) }
+const warned = new WeakMap<WarningSink, Set<string>>()
+/** Set while a call with a mistake runs, since it may pass its arguments on to another one. */
+let isInFaultyCall = false
+
+/**
+ * @internal Checks the arguments of a package's public calls against their declared types. Earlier
+ * releases accepted these mistakes, so it only warns, and the call runs as it always did.
+ */
+export class Calls {
+  private readonly signatures: Readonly<Record<string, Signature>>
+
+  constructor(signatures: Readonly<Record<string, Signature>>) {
+    this.signatures = signatures
+  }
+
+  /** For a function or a constructor. Call it after the checks that throw. */
+  check(name: string, given: ArrayLike<unknown>, sink?: WarningSink): void {
+    this.warn(this.describe(name, given), sink)
+  }
+
+  /** Makes the methods of a prototype or an object check their arguments. */
+  guard<Self extends object>(
+    type: string,
+    target: Self,
+    sinkOf?: (self: Self) => WarningSink,
+  ): void {
+    for (const name of Object.keys(this.signatures)) {
+      const key = name.slice(type.length + 1)
+      if (!name.startsWith(`${type}.`) || !(key in target)) continue
+      const method = Reflect.get(target, key) as Method
+      const value = guarded(method, this.signatures[name], (self, given) => {
+        const call = (): unknown => Reflect.apply(method, self, given)
+        return this.run(name, given, call, self === undefined ? undefined : sinkOf?.(self as Self))
+      })
+      Object.defineProperties(value, { name: { value: key }, length: { value: method.length } })
+      Object.defineProperty(target, key, { value, configurable: true, writable: true })
+    }
+  }
+
+  /** For a call that creates a member. Nobody can listen to that yet, but it may have a logger. */
+  create<Result>(name: string, given: ArrayLike<unknown>, call: () => Result): Result {
+    const { logger } = (given[0] ?? {}) as { logger?: { warn(data: object, text: string): void } }
+    const sink = { warn: (text: string) => logger?.warn({ code: 'bad-argument' }, text) }
+    return this.run(name, given, call, logger ? sink : stderr)
+  }
+
+  /** Warns, unless the sink has had this text before. */
+  warn(text: string | undefined, sink = stderr): void {
+    const texts = warned.get(sink) ?? new Set()
+    if (text === undefined || texts.has(text) || texts.size >= MAX_WARNINGS) return
+    warned.set(sink, texts.add(text))
+    try {
+      sink.warn(text)
+    } catch {
+      printWarning(text)
+    }
+  }
+
+  /** Makes the call, and warns of its mistakes unless the call itself refuses them. */
+  private run<Result>(
+    name: string,
+    given: ArrayLike<unknown>,
+    call: () => Result,
+    sink: WarningSink | undefined,
+  ): Result {
+    let text = this.describe(name, given)
+    if (text === undefined) return call()
+    const warn = (): void => {
+      this.warn(text, sink)
+      text = undefined
+    }
+    const failed = (error: unknown): never => {
+      if (REFUSALS.test(String((error as { code?: unknown } | null)?.code))) text = undefined
+      throw error
+    }
+    let result: Result | undefined
+    try {
+      isInFaultyCall = true
+      result = call()
+    } catch (error) {
+      return failed(error)
+    } finally {
+      isInFaultyCall = false
+      if (!(result instanceof Promise)) warn()
+    }
+    if (!(result instanceof Promise)) return result
+    // The promise may never settle, but a refusal comes before the microtasks have run out.
+    realTimers.queueMicrotask(() => realTimers.nextTick(warn))
+    return result.catch(failed).finally(warn) as Result
+  }
+
+  private describe(name: string, given: ArrayLike<unknown>): string | undefined {
+    if (isInFaultyCall) return undefined
+    try {
+      const mistakes = [...new Set(mistakesIn(this.signatures[name], given))].slice(
+        0,
+        MAX_SENTENCES,
+      )
+      return mistakes.length === 0 ? undefined : `${name}: ${mistakes.join(' ')}`
+    } catch {
+      // A proxy may refuse to show what the call itself never reads.
+      return undefined
+    }
+  }
+}
+
+/** A correct call allocates nothing here. No public method has more than four parameters. */
+function guarded(
+  method: Method,
+  signature: Signature,
+  inspect: (self: unknown, given: unknown[]) => unknown,
+): Method {
+  const shapes = Object.values(signature)
+  const count = shapes.length
+  const [first, second, third, fourth] = [0, 1, 2, 3].map((at) => testOf(shapes[at] ?? 'any'))
+  /** Wording a mistake is slow, so a loop that repeats one is inspected less and less often. */
+  const failures = new WeakMap<object, number>()
+  const isDue = (self: object): boolean => {
+    const times = (failures.get(self) ?? 0) + 1
+    failures.set(self, times)
+    return times <= MAX_WARNINGS || times % 1_009 === 0
+  }
+  return function (a, b, c, d) {
+    const fits = arguments.length <= count && first(a) && second(b) && third(c) && fourth(d)
+    if (fits || !isDue(this ?? method)) return Reflect.apply(method, this, arguments) as unknown
+    return inspect(this, Reflect.apply(Array.of, Array, arguments) as unknown[])
+  }
+}

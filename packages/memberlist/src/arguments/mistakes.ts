@@ -1,0 +1,99 @@
+import { closest, consequences } from './advice.ts'
+import {
+  isAbsent,
+  isPlain,
+  kindOf,
+  type Shape,
+  type Structure,
+  structureOf,
+  testOf,
+} from './shape.ts'
+
+/** A call's parameters by name, in their order. */
+export type Signature = Readonly<Record<string, Shape>>
+
+/** Sentences on what is wrong with the arguments. They name types, since a value may be a secret. */
+export function mistakesIn(signature: Signature, given: ArrayLike<unknown>): string[] {
+  const parameters = Object.entries(signature)
+  // `forEach` and `map` add the index and the array, which the caller never meant to pass.
+  const isCallback = Array.isArray(given[2]) && given[2][given[1] as number] === given[0]
+  const mistakes = parameters
+    .slice(0, isCallback ? 1 : undefined)
+    .flatMap(([name, shape], index) => mistakesOf(structureOf(shape), given[index], name, ''))
+  const extra = isCallback ? undefined : given[parameters.length]
+  // A method without parameters is often a listener, as for a signal, and then gets the event.
+  if (parameters.length === 0 ? isPlain(extra) : !isAbsent(extra)) {
+    const names = Object.keys(signature).join(', ')
+    mistakes.push(`Argument ${parameters.length + 1} is ignored, since the call takes (${names}).`)
+  }
+  return mistakes.filter((each) => each !== '')
+}
+
+/** @param prefix stands before the names of the value's fields */
+function mistakesOf(shape: Structure, given: unknown, name: string, prefix: string): string[] {
+  const { is, each, fields } = shape
+  const kind = kindOf(given)
+  if (fields !== undefined && kind === 'object')
+    return mistakesOfFields(shape, given as object, prefix)
+  if (each !== undefined && Array.isArray(given)) {
+    if (testOf(shape)(given)) return []
+    return given.flatMap((item) => mistakesOf(structureOf(each), item, `${name}[]`, `${name}[].`))
+  }
+  if (testOf(is)(given)) return []
+  const takes = is.replace('|undefined', '').replace('instance', 'object').replaceAll('|', ' or ')
+  if (typeof given === 'string' && is.startsWith('"')) {
+    const meant = closest(given.slice(0, 50), is.replaceAll('"', '').split('|'))
+    const advice = meant === undefined ? `Use ${takes}.` : `Did you mean "${meant}"?`
+    return [`${name} is ${quoted(given)}, which is unknown and has no effect. ${advice}`]
+  }
+  if (fields === undefined) {
+    const consequence = consequences.get(prefix.slice(0, -1)) ?? 'The result may be wrong.'
+    return [`${name} must be of type ${takes}, not ${kind}. ${consequence}`]
+  }
+  const meant = Object.keys(fields).find((field) => testOf(fields[field])(given))
+  const example = meant ?? Object.keys(fields).join(', ')
+  return [
+    `${name} is ignored: it must be an object such as { ${example} }, not of type ${kind}.`,
+    consequences.get(prefix + meant) ?? '',
+  ]
+}
+
+function mistakesOfFields(shape: Structure, given: object, prefix: string): string[] {
+  const { fields = {}, hasMethods = false } = shape
+  const known = Object.keys(fields)
+  const read = (name: string): unknown => Reflect.get(given, name)
+  const absent = known.filter((name) => isAbsent(read(name)))
+  const mistakes = known.flatMap((name) => {
+    if (absent.includes(name)) return []
+    return mistakesOf(structureOf(fields[name]), read(name), prefix + name, `${prefix}${name}.`)
+  })
+  const methods = isPlain(given) ? [] : Object.getOwnPropertyNames(Object.getPrototypeOf(given))
+  const unknown: string[] = []
+  for (const name of [...Object.keys(given), ...(hasMethods ? methods : [])]) {
+    // The descriptor, since a getter that we do not know is not ours to call.
+    const value: unknown = Object.getOwnPropertyDescriptor(given, name)?.value
+    const isMethod = typeof value === 'function' || methods.includes(name)
+    if (known.includes(name) || (hasMethods ? !isMethod : isAbsent(value))) continue
+    const meant = closest(name.slice(0, 50), absent)
+    // A class has helpers beside its hooks, so only what looks like one of Go's hooks counts there.
+    const isHook = /^(notify|getBroadcasts)/i.test(name) || meant?.length === name.length
+    if (hasMethods && !isPlain(given) && !isHook) continue
+    if (meant === undefined) unknown.push(quoted(prefix + name))
+    else {
+      const inner = Object.keys(structureOf(fields[meant]).fields ?? {})
+        .slice(0, 3)
+        .join(', ')
+      const right = `${prefix}${meant}${inner && `: { ${inner} }`}`
+      mistakes.push(`The option ${quoted(prefix + name)} is ignored. Did you mean ${right}?`)
+      mistakes.push(consequences.get(prefix + meant) ?? '')
+    }
+  }
+  if (unknown.length === 0) return mistakes
+  return [...mistakes, `It ignores ${listOf(unknown)}; the options are ${listOf(known)}.`]
+}
+
+const quoted = (text: string): string => JSON.stringify(text.slice(0, 50))
+
+function listOf(names: readonly string[]): string {
+  return names.slice(0, 12).join(', ') + (names.length > 12 ? ` and ${names.length - 12} more` : '')
+}

@@ -1,0 +1,76 @@
+/** What an argument may be: alternatives such as `string|undefined`, and what is inside of it. */
+export type Shape = string | Structure
+
+export interface Structure {
+  /** Results of `kindOf`, quoted literals, `instance` for an object of any kind, or `any`. */
+  readonly is: string
+  readonly each?: Shape
+  readonly fields?: Readonly<Record<string, Shape>>
+  /** The object has methods, so it may also have state of its own. */
+  readonly hasMethods?: boolean
+}
+
+export type Test = (given: unknown) => boolean
+
+export const structureOf = (shape: Shape): Structure =>
+  typeof shape === 'string' ? { is: shape } : shape
+
+/** Like `typeof`, but names built-in objects. `instanceof` would miss those of Jest's other realm. */
+export function kindOf(given: unknown): string {
+  if (typeof given !== 'object') return Number.isNaN(given) ? 'NaN' : typeof given
+  if (given === null) return 'null'
+  if (Array.isArray(given)) return 'array'
+  if (given instanceof Date) return 'Date'
+  const tag = (given as { [Symbol.toStringTag]?: string })[Symbol.toStringTag]
+  return tag === undefined || tag === 'Module' ? 'object' : tag
+}
+
+export const isAbsent = (given: unknown): boolean => given === undefined || given === null
+
+/** Each is a function of its own, so that V8 can inline it into a hot call. */
+const tests: Readonly<Record<string, Test | undefined>> = {
+  any: () => true,
+  undefined: isAbsent,
+  string: (given) => typeof given === 'string',
+  number: (given) => typeof given === 'number' && !Number.isNaN(given),
+  Uint8Array: (given) => given instanceof Uint8Array || kindOf(given) === 'Uint8Array',
+  instance: (given) => Object(given) === given && !(given instanceof Promise),
+}
+
+/** Compiles a shape into a function that says whether a value has it. */
+export function testOf(shape: Shape): Test {
+  const { is, each, fields } = structureOf(shape)
+  const alternatives = is.split('|').map((kind): Test => {
+    if (kind === 'object' && fields !== undefined) return testOfFields(fields)
+    if (kind === 'array' && each !== undefined) {
+      const test = testOf(each)
+      return (given) => Array.isArray(given) && given.every(test)
+    }
+    const literal = /^"(.*)"$/.exec(kind)?.[1]
+    if (literal !== undefined) return (given) => given === literal
+    return tests[kind] ?? ((given) => kindOf(given) === kind)
+  })
+  return alternatives.reduce((one, other) => (given) => other(given) || one(given))
+}
+
+function testOfFields(fields: Readonly<Record<string, Shape>>): Test {
+  const byName = new Map(Object.entries(fields).map(([name, shape]) => [name, testOf(shape)]))
+  return (given) => {
+    try {
+      if (!isPlain(given)) return false
+      for (const name in given) {
+        const test = byName.get(name)
+        if (test === undefined || !(isAbsent(given[name]) || test(given[name]))) return false
+      }
+      return true
+    } catch {
+      return false
+    }
+  }
+}
+
+export function isPlain(given: unknown): given is Readonly<Record<string, unknown>> {
+  if (typeof given !== 'object' || given === null) return false
+  if (given.constructor === Object) return true
+  return Object.getPrototypeOf(Object.getPrototypeOf(given) ?? given) === null
+}
