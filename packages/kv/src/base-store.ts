@@ -27,7 +27,7 @@ export interface EntryPage {
 
 /** What the stores of both wires do alike: list, watch, tell listeners, and wait for the disk. */
 export abstract class BaseStore implements AsyncDisposable {
-  protected readonly listeners: Listeners
+  readonly listeners: Listeners
   private readonly saver: Pick<Saver<never>, 'refusal' | 'stored'>
   private readonly watchers = new Set<Watcher>()
   private readonly counts = { writes: 0, waitingWrites: 0, watcherResets: 0 }

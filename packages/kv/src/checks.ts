@@ -56,6 +56,12 @@ export function checkWriteOptions(options: WriteOptions) {
   return { ttlMs: ttlMs ?? 0, expiresAt, acks, timeoutMs, isTraced: trace }
 }
 
+export const IN_SECONDS =
+  'expiresAt seems to be in seconds, so the key expires at once. Give milliseconds, as Date.now() does.'
+
+/** In milliseconds, these times are in 1970. In seconds, they are from 2001 to 2286. */
+export const isInSeconds = (time = 0): boolean => time >= 1e9 && time < 1e10
+
 /** @param version what the key has now, if it is there. @throws KvError ERR_KV_CONDITION */
 export function checkCondition(
   key: string,

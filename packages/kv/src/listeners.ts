@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events'
-import { detached } from '@hearsay/memberlist'
+import { detached, printWarning, reasonOf } from '@hearsay/memberlist'
 import { ChangeLog, type Happened, type LazyPut } from './change-log.ts'
 import type { KvError } from './errors.ts'
 import type { KvEventMap, KvEventName, KvWarning } from './store.ts'
@@ -15,6 +15,10 @@ type Told = { [Name in KvEventName]: readonly [Name, KvEventMap[Name]] }[KvEvent
  */
 export class Listeners {
   readonly changes: ChangeLog
+  /** Takes the warnings about arguments. */
+  readonly mistakes = { warn: (text: string): void => this.report({ code: 'bad-argument', text }) }
+  /** When a listener's failure was last reported, by event. */
+  private readonly failedAt = new Map<KvEventName, number>()
   private readonly emitter = new EventEmitter().setMaxListeners(0)
   private readonly warnings = new StoreWarnings(
     () => performance.now(),
@@ -65,7 +69,34 @@ export class Listeners {
   private flush(): void {
     const told = this.told
     this.told = []
-    for (const [name, event] of told) detached(() => this.emitter.emit(name, event))
+    // If no copy of dropped entries could be kept, the process should end before the drop is stored.
+    const uncaught: unknown[] = []
+    for (const [name, event] of told) {
+      for (const listener of this.emitter.listeners(name)) {
+        try {
+          const result = detached((): unknown => listener.call(this.emitter, event))
+          if (result instanceof Promise) result.catch((error: unknown) => this.failed(name, error))
+        } catch (error) {
+          if (name === 'dropped') uncaught.push(error)
+          else this.failed(name, error)
+        }
+      }
+    }
+    if (uncaught.length > 0) throw uncaught[0]
+  }
+
+  private failed(name: KvEventName, error: unknown): void {
+    const now = performance.now()
+    if (now - (this.failedAt.get(name) ?? -WARNING_INTERVAL_MS) < WARNING_INTERVAL_MS) return
+    this.failedAt.set(name, now)
+    const text = `A listener for "${name}" failed: ${reasonOf(error)}. The store goes on.`
+    if (name === 'warning') printWarning(text, error)
+    else this.report({ code: 'callback-failed', text, error })
+  }
+
+  private report(warning: KvWarning): void {
+    if (this.emitter.listenerCount('warning') === 0) printWarning(warning.text, warning.error)
+    this.tell('warning', warning)
   }
 }
 

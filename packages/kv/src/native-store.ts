@@ -3,7 +3,15 @@ import type { Delegate, Memberlist, Optional } from '@hearsay/memberlist'
 import { AckWaiters } from './ack-waiters.ts'
 import { attach } from './attachment.ts'
 import { BaseStore, type EntryPage } from './base-store.ts'
-import { checkCondition, checkKey, checkPrefix, checkWriteOptions } from './checks.ts'
+import { calls } from './calls.generated.ts'
+import {
+  checkCondition,
+  checkKey,
+  checkPrefix,
+  checkWriteOptions,
+  IN_SECONDS,
+  isInSeconds,
+} from './checks.ts'
 import type { Sender } from './departure.ts'
 import { deprecatedStats } from './deprecated.ts'
 import { entryOf, type PackedEntry, packedEntryOf, WrittenPut } from './entries.ts'
@@ -53,7 +61,9 @@ export async function openNativeStore(options: NativeStoreOptions = {}): Promise
   const driver = await closingOnFailure(storage, () =>
     ReplicaDriver.open(checkSettings(given), storage),
   )
-  return new NativeStore(driver, randomBytes(6).toString('hex'))
+  const store = new NativeStore(driver, randomBytes(6).toString('hex'))
+  calls.check('openNativeStore', arguments, store.listeners.mistakes)
+  return store
 }
 
 /**
@@ -109,6 +119,10 @@ export class NativeStore extends BaseStore implements KeyValueStore {
   private readonly ackWaiters: AckWaiters
   private unreadable: UnreadableMembers | undefined
   private detach: (() => Promise<void>) | undefined
+
+  static {
+    calls.guard('KeyValueStore', NativeStore.prototype, (store) => store.listeners.mistakes)
+  }
 
   /** @param life identifies this process in the cursors of watchers */
   constructor(driver: ReplicaDriver, life: string) {
@@ -218,6 +232,7 @@ export class NativeStore extends BaseStore implements KeyValueStore {
     checkKey(key)
     const checked = checkWriteOptions(options)
     const { acks, isTraced, timeoutMs } = checked
+    if (isInSeconds(checked.expiresAt)) calls.warn(IN_SECONDS, this.listeners.mistakes)
     this.checkWritable()
     this.checkLoad(acks > 0 || isTraced)
     if (options.signal?.aborted === true) throw abortedError(key, undefined)

@@ -119,7 +119,7 @@ export interface Spread {
   readonly members: readonly { readonly name: string; readonly afterMs: number }[]
 }
 
-/** Something that an operator should know. Each kind comes once a minute at most. */
+/** Something that an operator should know. The same warning comes once a minute at most. */
 export interface KvWarning {
   readonly code:
     | 'clock'
@@ -132,8 +132,12 @@ export interface KvWarning {
     | 'deleted'
     | 'kept'
     | 'unsent'
+    | 'callback-failed'
+    | 'bad-argument'
   /** What happened, and what to do. */
   readonly text: string
+  /** With `callback-failed`: what the listener threw. */
+  readonly error?: unknown
 }
 
 /** Why we refused an entry or a message from another member. */
@@ -224,7 +228,8 @@ export interface KvEventMap {
   change: Exclude<Change, { readonly type: 'reset' }>
   /**
    * These entries were dropped, because `member` says that they were deleted longer ago than
-   * tombstones live. The listener runs before the drop is stored, so it can keep a copy.
+   * tombstones live. The listener runs before the drop is stored, so it can keep a copy. What
+   * it throws is an uncaught exception, unlike with the other events.
    */
   dropped: { readonly member: string; readonly entries: readonly Entry[] }
   /** The store became full, or has room again. */

@@ -1,7 +1,9 @@
 import { EventEmitter } from 'node:events'
 import { Readable } from 'node:stream'
-import { detached, limits } from '@hearsay/memberlist'
+import { detached, limits, printWarning, reasonOf } from '@hearsay/memberlist'
 import type { MemberEventType, SerfMember } from './protocol/membership.ts'
+
+const PRINT_INTERVAL_MS = 30_000
 
 export type MemberEvent = {
   [Type in MemberEventType]: { readonly type: Type; readonly member: SerfMember }
@@ -33,8 +35,10 @@ export interface QueryEvent {
 
 export interface SerfWarning {
   readonly type: 'warning'
-  readonly code: 'callback-failed' | 'overload' | 'events-missed' | 'events-unsent'
+  readonly code: 'callback-failed' | 'bad-argument' | 'overload' | 'events-missed' | 'events-unsent'
   readonly text: string
+  /** With `callback-failed`: what was thrown. */
+  readonly error?: unknown
 }
 
 export type SerfEvent = MemberEvent | UserEvent | QueryEvent | SerfWarning
@@ -53,6 +57,15 @@ export function openQueue(signal: AbortSignal | undefined): Readable {
 /** Delivers events after the protocol's call has ended. A listener that fails causes a warning. */
 export class SerfEmitter {
   readonly listeners = new EventEmitter().setMaxListeners(0)
+  /** Takes the warnings about arguments. */
+  readonly mistakes = {
+    warn: (text: string): void => {
+      if (this.listeners.listenerCount('warning') === 0) printWarning(text)
+      this.emit({ type: 'warning', code: 'bad-argument', text })
+    },
+  }
+  /** When a callback's failure was last written to stderr. Bound: the types of events. */
+  private readonly printedAt = new Map<string, number>()
   private readonly queues = new Set<Readable>()
   private isClosed = false
 
@@ -78,12 +91,22 @@ export class SerfEmitter {
     this.queues.clear()
   }
 
+  /** @param isEmitted false for a listener for warnings, which would fail again */
+  failed(what: string, error: unknown, isEmitted = true): void {
+    const text = `${what} failed: ${error instanceof Error ? String(error) : reasonOf(error)}`
+    if (isEmitted) this.emit({ type: 'warning', code: 'callback-failed', text, error })
+    if (isEmitted && this.listeners.listenerCount('warning') > 0) return
+    const now = performance.now()
+    if (now - (this.printedAt.get(what) ?? -PRINT_INTERVAL_MS) < PRINT_INTERVAL_MS) return
+    this.printedAt.set(what, now)
+    printWarning(text, error)
+  }
+
   private async call(listener: (event: SerfEvent) => unknown, event: SerfEvent): Promise<void> {
     try {
       await detached(() => listener(event))
     } catch (error) {
-      const text = `A listener for "${event.type}" failed: ${String(error)}`
-      if (event.type !== 'warning') this.emit({ type: 'warning', code: 'callback-failed', text })
+      this.failed(`A listener for "${event.type}"`, error, event.type !== 'warning')
     }
   }
 }

@@ -7,6 +7,7 @@ import {
   MemberlistError,
   type MemberlistEvent,
 } from '@hearsay/memberlist'
+import { calls } from './calls.generated.ts'
 import { type ClusterKeys, clusterKeys } from './cluster-keys.ts'
 import { Drops } from './drops.ts'
 import {
@@ -67,7 +68,11 @@ export class Serf implements AsyncDisposable {
   private isShutDown = false
 
   /** @throws MemberlistError as `Memberlist.create` */
-  static async create(options: SerfOptions = {}): Promise<Serf> {
+  static create(options: SerfOptions = {}): Promise<Serf> {
+    return calls.create('Serf.create', arguments, () => Serf.start(options))
+  }
+
+  private static async start(options: SerfOptions): Promise<Serf> {
     const { tags = {}, replayEvents = false, saveKeys, ...below } = options
     let meta: Uint8Array
     try {
@@ -96,7 +101,15 @@ export class Serf implements AsyncDisposable {
       },
     })
     const serf: Serf = new Serf(list, saveKeys)
-    return serf.on('warning', ({ code, text }) => options.logger?.warn({ code }, text))
+    const { logger } = options
+    if (!logger) return serf
+    return serf.on('warning', ({ code, text, error }) =>
+      logger.warn(error === undefined ? { code } : { code, err: error }, text),
+    )
+  }
+
+  static {
+    calls.guard('Serf', Serf.prototype, (serf) => serf.output.mistakes)
   }
 
   private constructor(list: Memberlist, saveKeys: SerfOptions['saveKeys']) {
@@ -104,7 +117,19 @@ export class Serf implements AsyncDisposable {
     this.keys = clusterKeys(list, (name, payload, options) =>
       this.startQuery(name, payload, options),
     )
-    this.keyResponder = new KeyResponder(list, saveKeys)
+    calls.guard('ClusterKeys', this.keys, () => this.output.mistakes)
+    this.keyResponder = new KeyResponder(
+      list,
+      saveKeys &&
+        (async (keys) => {
+          try {
+            await saveKeys(keys)
+          } catch (error) {
+            this.output.failed('saveKeys', error)
+            throw error
+          }
+        }),
+    )
     this.engine = new SerfEngine(list.local, {
       random: Math.random,
       hasPeers: () => this.hasPeers,

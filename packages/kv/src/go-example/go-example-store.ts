@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer'
 import type { Delegate, Memberlist, MemberlistEvent, Optional } from '@hearsay/memberlist'
 import { BaseStore, type EntryPage } from '../base-store.ts'
+import { calls } from '../calls.generated.ts'
 import { checkCondition } from '../checks.ts'
 import type { Sender } from '../departure.ts'
 import { deprecatedStats } from '../deprecated.ts'
@@ -44,6 +45,7 @@ export async function openGoExampleStore(
     const replica = new ExampleReplica(checkSettings(given).maxBytes, storage)
     await replica.load()
     await replica.saver.probe()
+    calls.check('openGoExampleStore', arguments, replica.listeners.mistakes)
     return new GoExampleStore(replica)
   })
 }
@@ -70,6 +72,10 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
   private spreader: Spreader | undefined
   /** Resolves when the latest write was stored and given to the spreader, or has failed. */
   private lastWrite: Promise<void> = Promise.resolve()
+
+  static {
+    calls.guard('KeyValueStore', GoExampleStore.prototype, (store) => store.listeners.mistakes)
+  }
 
   constructor(replica: ExampleReplica) {
     super(replica.listeners, replica.saver)

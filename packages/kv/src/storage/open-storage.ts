@@ -1,5 +1,6 @@
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { calls } from '../calls.generated.ts'
 import { KvError } from '../errors.ts'
 import { CheckedEntries, type OnProgress } from './checked-entries.ts'
 import { unusable } from './database.ts'
@@ -33,6 +34,7 @@ import { readConfirmed } from './witness.ts'
 export function openStorage(
   directory: string,
 ): Promise<Storage & { readonly pending: NonNullable<Storage['pending']> }> {
+  calls.check('openStorage', arguments)
   return openStorageWithProgress(directory)
 }
 
