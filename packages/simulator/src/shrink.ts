@@ -1,3 +1,4 @@
+import { calls } from './calls.generated.ts'
 import type { RunResult } from './run.ts'
 import type { CheckerName, Network, Scenario, Step } from './scenario.ts'
 import { simulate } from './simulate.ts'
@@ -28,6 +29,7 @@ export function shrink(
   seed: number,
   options: ShrinkOptions = {},
 ): Shrunk | undefined {
+  calls.check('shrink', arguments)
   const first = simulate(scenario, seed)
   const [violation] = first.violations
   if (violation === undefined) return undefined

@@ -1,4 +1,5 @@
 import { livenessBoundMs } from './bound.ts'
+import { calls } from './calls.generated.ts'
 import { makeCheckers } from './checkers/all.ts'
 import { stayed } from './checkers/checker.ts'
 import { AgreementWatch, allKnown } from './convergence.ts'
@@ -36,6 +37,7 @@ export function simulate(
   seed: number,
   options: SimulateOptions = {},
 ): RunResult {
+  calls.check('simulate', arguments)
   return new Run(scenario, seed, options).run()
 }
 

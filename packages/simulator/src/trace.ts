@@ -1,3 +1,4 @@
+import { calls } from './calls.generated.ts'
 import { messagesIn, type PacketMessage } from './messages.ts'
 import { memberName, type RunEvent, type Violation } from './run.ts'
 import type { Scenario } from './scenario.ts'
@@ -22,6 +23,7 @@ export function traceAround(
   violation: Violation,
   options: TraceOptions = {},
 ): string[] {
+  calls.check('traceAround', arguments)
   const { beforeMs = 5_000, maxLines = 400, timers = false } = options
   const concerned = membersIn(violation)
   const faults: string[] = []

@@ -1,3 +1,4 @@
+import { calls } from './common/calls.generated.ts'
 import { checkName, checkOptionsOf } from './common/checks.ts'
 import { checkEvent, type ListenerOptions, listen, type Stop } from './common/emitter.ts'
 import { channels, trace } from './common/tracing.ts'
@@ -51,6 +52,7 @@ export class Cluster implements AsyncDisposable {
 
   static {
     createCluster = (node) => new Cluster(node)
+    calls.guard('Cluster', Cluster.prototype, (cluster) => cluster.node.logger)
   }
 
   private constructor(node: ClusterNode) {

@@ -1,4 +1,5 @@
 import { type Settings, settingDefinitions } from '@hearsay/memberlist'
+import { calls } from '../calls.generated.ts'
 import type { Scenario } from '../scenario.ts'
 import { profiles } from '../scenario-file/read.ts'
 import type { Candidate } from './candidate.ts'
@@ -14,6 +15,7 @@ export const MAX_CANDIDATES = 64
 
 /** The scenario with every combination of the values. */
 export function sweepCandidates(scenario: Scenario, sweeps: readonly Sweep[]): Candidate[] {
+  calls.check('sweepCandidates', arguments)
   const combinations = sweeps.reduce<Partial<Settings>[]>(
     (made, { setting, values }) =>
       made.flatMap((each) => values.map((value) => ({ ...each, [setting]: value }))),

@@ -1,4 +1,5 @@
 import { Worker } from 'node:worker_threads'
+import { calls } from '../calls.generated.ts'
 import type { RunSummary } from '../results/run-summary.ts'
 import type { Scenario } from '../scenario.ts'
 import type { FromWorker, ToWorker } from './messages.ts'
@@ -29,6 +30,7 @@ export async function runJobs(
   jobs: readonly Job[],
   options: PoolOptions & { readonly onSummary: (job: number, summary: RunSummary) => void },
 ): Promise<void> {
+  calls.check('runJobs', arguments)
   const messages = jobs.map(({ scenario, seed }, id): ToWorker => ({ id, scenario, seed }))
   await runAll(workerFile('./worker', import.meta.url), messages, options, (job, message) => {
     if (message.type === 'summary') options.onSummary(job, message.summary)
@@ -50,6 +52,7 @@ export async function runTasks<Outcome>(
   tasks: readonly Task<Outcome>[],
   options: PoolOptions,
 ): Promise<void> {
+  calls.check('runTasks', arguments)
   const messages = tasks.map(({ task }, id) => ({ id, task }))
   await runAll(worker, messages, options, (id, message) => {
     if (message.type === 'outcome') tasks[id]?.done(message.outcome as Outcome)

@@ -4,6 +4,7 @@ import { goRules, ourRules, type Rules, swimRules } from '@hearsay/memberlist/en
 import { resolveSettings } from '@hearsay/memberlist/internal'
 import { defaultNetwork } from '@hearsay/virtual'
 import type { z } from 'zod'
+import { calls } from '../calls.generated.ts'
 import { currentRules, type ScenarioRules } from '../deprecated.ts'
 import type { Network, Scenario } from '../scenario.ts'
 import { namedScenarios } from '../scenarios/all.ts'
@@ -36,11 +37,13 @@ export type Over = Optional<ScenarioRequest>
  * @throws ScenarioError
  */
 export function readScenario(text: string, source: string, over: Over = {}): Scenario {
+  calls.check('readScenario', arguments)
   return scenarioFrom(parse(text, source), source, over)
 }
 
 /** Like `readScenario`, for a value that is parsed already. */
 export function scenarioFrom(value: unknown, source: string, over: Over = {}): Scenario {
+  calls.check('scenarioFrom', arguments)
   const scenario = isOwn(value)
     ? complete(checked(fileSchema, value, source), over)
     : vary(checked(variantSchema, value, source), over)

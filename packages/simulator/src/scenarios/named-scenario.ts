@@ -1,6 +1,7 @@
 import type { Settings } from '@hearsay/memberlist'
 import { ourRules } from '@hearsay/memberlist/engine'
 import { defaultNetwork } from '@hearsay/virtual'
+import { calls } from '../calls.generated.ts'
 import type { ScenarioRules } from '../deprecated.ts'
 import type { Network, Scenario } from '../scenario.ts'
 
@@ -34,7 +35,8 @@ export function namedScenario(
   forMs: number,
   parts: (request: ScenarioRequest, forMs: number) => Parts,
 ): NamedScenario {
-  const build = (request: ScenarioRequest): Scenario => {
+  function build(request: ScenarioRequest): Scenario {
+    calls.check('NamedScenario.build', arguments)
     const { nodes, profile, settings, rules = ourRules, network } = request
     const lastsMs = request.forMs ?? forMs
     const special = parts(request, lastsMs)

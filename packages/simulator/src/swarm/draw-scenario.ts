@@ -1,6 +1,7 @@
 import type { Settings } from '@hearsay/memberlist'
 import { ourRules } from '@hearsay/memberlist/engine'
 import { Generator } from '@hearsay/virtual'
+import { calls } from '../calls.generated.ts'
 import type { Delay, Network, Scenario, Step } from '../scenario.ts'
 import { drawSteps } from './draw-steps.ts'
 
@@ -15,6 +16,7 @@ const LENGTH_MS = 300_000
  * It is plain: what was drawn can be changed, and run again with the same seed.
  */
 export function drawScenario(seed: number): Scenario {
+  calls.check('drawScenario', arguments)
   const draws = new Generator(seed, 'swarm')
   const nodes = draws.whole(3, 30)
   const safetyMs = draws.whole(60, 140) * 1_000

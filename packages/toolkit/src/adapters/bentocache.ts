@@ -1,4 +1,5 @@
 import type { CreateBusDriverResult } from 'bentocache/types'
+import { calls } from '../common/calls.generated.ts'
 import type { ReplicatedMap } from '../map/replicated-map.ts'
 import { Channel } from './channel/channel.ts'
 import { snapshot } from './channel/snapshot.ts'
@@ -133,5 +134,6 @@ async function open(channel: string, options: AdapterOptions) {
  * ```
  */
 export function hearsayBusDriver(options: AdapterOptions = {}): CreateBusDriverResult {
+  calls.check('hearsayBusDriver', arguments)
   return { options: {}, factory: () => new HearsayBus(options) }
 }

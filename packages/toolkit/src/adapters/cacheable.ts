@@ -1,5 +1,6 @@
 import type { Cacheable, CacheableSyncItem } from 'cacheable'
 import type { Cluster } from '../cluster.ts'
+import { calls } from '../common/calls.generated.ts'
 import { Stamps } from './cacheable/stamps.ts'
 import { Relay } from './channel/relay.ts'
 import { checkHost } from './support/check-host.ts'
@@ -106,6 +107,7 @@ export function inStep<Cache extends { readonly sync: unknown }>(
   cache: Cache,
   options: AdapterOptions = {},
 ): Cache {
+  calls.check('inStep', arguments)
   Object.assign(cache, { sync: new CacheSync(options) })
   return cache
 }

@@ -1,6 +1,7 @@
 import { systemClock } from '@hearsay/memberlist/internal'
 import { linkLimits } from '@hearsay/memberlist/links'
 import type { Cluster } from '../cluster.ts'
+import { calls } from '../common/calls.generated.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import type { EndRun } from '../diagnostics/job-runs.ts'
 import { RunWatch } from './node-cron/run-watch.ts'
@@ -40,6 +41,7 @@ const RUN_BYTES = 6_144
  */
 export function createCoordinator(options: CronOptions = {}): RunCoordinator {
   checkOptionsOf('createCoordinator', options, 'cluster', 'noOverlap')
+  calls.check('createCoordinator', arguments)
   /** Ends each run that was allowed. */
   const ends = new Map<string, (isComplete: boolean) => void>()
   const endRun = (key: string, isComplete: boolean): void => {

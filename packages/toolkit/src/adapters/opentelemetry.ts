@@ -1,5 +1,6 @@
 import { type MeterProvider, metrics, type TracerProvider, trace } from '@opentelemetry/api'
 import type { Cluster } from '../cluster.ts'
+import { calls } from '../common/calls.generated.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import { type Stop, stopOf } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
@@ -43,6 +44,7 @@ export function instrument(cluster: Cluster, options: InstrumentOptions = {}): S
   const { node } = internalsOf(cluster)
   node.checkOpen('it cannot be instrumented')
   const templateOf = readTemplates(options.topicTemplates)
+  calls.check('instrument', arguments)
   instrumented.get(cluster)?.()
   const tracer = (options.tracerProvider ?? trace).getTracer('hearsay')
   const ends = [

@@ -1,3 +1,4 @@
+import { calls } from '../common/calls.generated.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { Operation } from '../limiter/counts.ts'
 import { count, type RateLimitOptions } from './rate-limit/count.ts'
@@ -35,6 +36,7 @@ export class ExpressStore {
       throw new HearsayError('ERR_CONFIG', text)
     }
     this.prefix = name
+    calls.check('new ExpressStore', arguments)
     // The other adapters use these names, and a line break separates a name from a key.
     this.name = /^(flexible$|fastify($|[ :])|["#])|\n/.test(name) ? JSON.stringify(name) : name
     this.options = options

@@ -1,6 +1,7 @@
 import { isEmptyList, printableWithStack, splitList } from '@hearsay/input'
 import type { Optional, Settings } from '@hearsay/memberlist'
 import { detached, LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
+import { calls } from '../common/calls.generated.ts'
 import { HearsayError } from '../common/errors.ts'
 import { addressText, customSource } from '../discovery/custom.ts'
 import type { JoinAddress, Lookup } from '../discovery/discovery.ts'
@@ -169,6 +170,7 @@ export function clusterSettings(
     given.advertise ??
     readAddress('HEARSAY_ADVERTISE', environment['HEARSAY_ADVERTISE'] ?? flyAddress)
   const { logger = onConsole } = given
+  calls.check('joinCluster', [given], logger === false ? silent : escaping(logger))
   const app = appName(given.app ?? environment['HEARSAY_LABEL'], found, folder)
   return {
     app,

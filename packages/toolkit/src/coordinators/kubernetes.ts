@@ -1,3 +1,4 @@
+import { calls } from '../common/calls.generated.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { Coordinator } from '../leases/store/coordinator.ts'
@@ -32,6 +33,7 @@ export interface KubernetesOptions extends AccessOptions {
 export function kubernetes(options: KubernetesOptions = {}): Coordinator {
   const known = ['service', 'leaseMs', 'namespace', 'url', 'tokenFile', 'caFile']
   checkOptionsOf('kubernetes()', options, ...known)
+  calls.check('kubernetes', arguments)
   const { service, namespace, leaseMs } = options
   checkLeaseMs(leaseMs)
   checkObjectName('Service', service)

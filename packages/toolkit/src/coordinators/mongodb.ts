@@ -1,3 +1,4 @@
+import { calls } from '../common/calls.generated.ts'
 import type { Coordinator } from '../leases/store/coordinator.ts'
 import { type MongodbOptions, mongodbCoordinator } from './mongodb/coordinator.ts'
 
@@ -15,5 +16,7 @@ export function mongodb(
   options: MongodbOptions = {},
 ): Coordinator {
   // Only this entry point names mongodb in a way that makes a bundler include it.
-  return mongodbCoordinator(connection, options, () => import('mongodb'))
+  const coordinator = mongodbCoordinator(connection, options, () => import('mongodb'))
+  calls.check('mongodb', arguments)
+  return coordinator
 }

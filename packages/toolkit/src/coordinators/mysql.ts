@@ -1,3 +1,4 @@
+import { calls } from '../common/calls.generated.ts'
 import type { Coordinator } from '../leases/store/coordinator.ts'
 import { type MysqlOptions, mysqlCoordinator } from './mysql/coordinator.ts'
 
@@ -17,5 +18,11 @@ export function mysql(
   options: MysqlOptions = {},
 ): Coordinator {
   // Only this entry point names mysql2 in a way that makes a bundler include it.
-  return mysqlCoordinator(connection, options, async () => (await import('mysql2')).default)
+  const coordinator = mysqlCoordinator(
+    connection,
+    options,
+    async () => (await import('mysql2')).default,
+  )
+  calls.check('mysql', arguments)
+  return coordinator
 }

@@ -1,3 +1,4 @@
+import { calls } from '../common/calls.generated.ts'
 import type { Coordinator } from '../leases/store/coordinator.ts'
 import { type PostgresOptions, postgresCoordinator } from './postgres/coordinator.ts'
 
@@ -16,5 +17,11 @@ export function postgres(
   options: PostgresOptions = {},
 ): Coordinator {
   // Only this entry point names pg in a way that makes a bundler include it.
-  return postgresCoordinator(connection, options, async () => (await import('pg')).default)
+  const coordinator = postgresCoordinator(
+    connection,
+    options,
+    async () => (await import('pg')).default,
+  )
+  calls.check('postgres', arguments)
+  return coordinator
 }

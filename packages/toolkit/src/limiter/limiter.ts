@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto'
+import { calls } from '../common/calls.generated.ts'
 import { HearsayError } from '../common/errors.ts'
+import type { Logger } from '../config/settings.ts'
 import {
   type Counted,
   type Operation,
@@ -29,6 +31,7 @@ export type Done = (counted: Counted, isFromOwner: boolean) => void
 
 /** What a limiter needs of its process. */
 export interface LimiterHost {
+  readonly logger: Logger
   readonly totals: { allowed: number; refused: number }
   /** One for all limiters, so that their number does not multiply its size. */
   readonly refusals: Refusals
@@ -58,6 +61,10 @@ export class Limiter {
   readonly isInUse = false
   private readonly host: LimiterHost
   private options: LimiterOptions
+
+  static {
+    calls.guard('Limiter', Limiter.prototype, ({ host }) => host.logger)
+  }
 
   /** @throws HearsayError ERR_CONFIG */
   constructor(name: string, options: LimiterOptions, host: LimiterHost) {

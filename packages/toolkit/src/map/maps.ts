@@ -155,6 +155,7 @@ export class Maps implements Feature {
     if (known !== undefined) return known
     const map: ReplicatedMap = new ReplicatedMap<unknown>(name, {
       index: this.indexOf(prefix),
+      logger: this.node.logger,
       slices: this.node.slices,
       write: (key, value, options) =>
         this.writer?.write(name, prefix + key, value, options) ?? Promise.reject(closedError(name)),

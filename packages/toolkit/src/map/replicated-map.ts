@@ -1,6 +1,8 @@
+import { calls } from '../common/calls.generated.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import { checkEvent, Emitter, type ListenerOptions, listen, type Stop } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
+import type { Logger } from '../config/settings.ts'
 import type { Slices } from '../node/load/slices.ts'
 import { type MapIndex, prefixOf } from './map-index.ts'
 import { encodeStored } from './stored-value.ts'
@@ -24,6 +26,7 @@ export interface SetOptions extends DeleteOptions {
 }
 
 export interface MapHost {
+  readonly logger: Logger
   readonly index: Pick<MapIndex, 'get' | 'keysOf'>
   readonly slices: Slices
   /** Writes a value for all processes. Undefined deletes the key. */
@@ -42,6 +45,10 @@ export class ReplicatedMap<Value = unknown> {
   private readonly prefix: string
   private readonly host: MapHost
   private readonly changes: Emitter<[change: MapChange<Value>]>
+
+  static {
+    calls.guard('ReplicatedMap', ReplicatedMap.prototype, ({ host }) => host.logger)
+  }
 
   constructor(name: string, host: MapHost) {
     this.name = name

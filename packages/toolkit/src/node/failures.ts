@@ -1,3 +1,4 @@
+import { printWarning } from '@hearsay/memberlist'
 import { Emitter } from '../common/emitter.ts'
 import { detailOf } from '../common/errors.ts'
 import type { Logger } from '../config/settings.ts'
@@ -33,6 +34,11 @@ export class Failures {
   }
 
   private log(message: string, error: unknown): void {
-    this.logger.warn(`${message}: ${detailOf(error)}`)
+    try {
+      this.logger.warn(`${message}: ${detailOf(error)}`)
+    } catch {
+      // The listeners after the failed one still need their event.
+      printWarning(message, error)
+    }
   }
 }

@@ -1,4 +1,5 @@
 import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
+import { calls } from '../common/calls.generated.ts'
 import { checkIsOptions, checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction } from '../common/emitter.ts'
 import { HearsayError } from '../common/errors.ts'
@@ -91,6 +92,10 @@ export class NamedObjects<Live extends object> implements Objects<Live> {
       if (INSPECTIONS.has(method)) return Reflect.get(object, method) as unknown
       return (...given: unknown[]) => this.call(object, method, given)
     },
+  }
+
+  static {
+    calls.guard('Objects', NamedObjects.prototype, ({ node }) => node.logger)
   }
 
   constructor(

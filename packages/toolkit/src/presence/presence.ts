@@ -1,3 +1,4 @@
+import { calls } from '../common/calls.generated.ts'
 import {
   checkEvent,
   Emitter,
@@ -6,6 +7,7 @@ import {
   type Stop,
   stopOf,
 } from '../common/emitter.ts'
+import type { Logger } from '../config/settings.ts'
 import type { Share } from '../node/load/memory.ts'
 import type { TaskQueue } from '../node/load/slices.ts'
 import type { CancelTimer, Clock } from '../runtime/runtime.ts'
@@ -55,6 +57,7 @@ export interface Announcement<Meta = unknown> {
 
 /** What a presence needs of its cluster. */
 export interface PresenceHost<Meta> {
+  readonly logger: Logger
   readonly clock: Clock
   readonly share: Share
   /** Runs what calls the listeners. */
@@ -84,6 +87,10 @@ export class Presence<Meta = unknown> {
   private readonly leaving = new Map<string, number>()
   private timer: CancelTimer | undefined
   private isEmitting = false
+
+  static {
+    calls.guard('Presence', Presence.prototype, ({ host }) => host.logger)
+  }
 
   constructor(name: string, { graceMs = 5_000 }: PresenceOptions, host: PresenceHost<Meta>) {
     this.name = name

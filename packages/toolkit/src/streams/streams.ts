@@ -1,3 +1,4 @@
+import { calls } from '../common/calls.generated.ts'
 import { checkIsOptions, checkName, checkOptionsOf } from '../common/checks.ts'
 import { checkFunction } from '../common/emitter.ts'
 import { type ErrorCode, HearsayError } from '../common/errors.ts'
@@ -69,6 +70,10 @@ export class NamedStreams<Data> implements Streams<Data> {
   private readonly keepMs: number
   private readonly store: StreamStore
   private readonly client: StreamClient
+
+  static {
+    calls.guard('Streams', NamedStreams.prototype, ({ node }) => node.logger)
+  }
 
   constructor(
     node: ClusterNode,

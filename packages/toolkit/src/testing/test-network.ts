@@ -1,4 +1,5 @@
 import type { Cluster } from '../cluster.ts'
+import { calls } from '../common/calls.generated.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import { isObject, refuse } from '../config/readers.ts'
@@ -72,6 +73,7 @@ export function createTestNetwork(options: TestNetworkOptions = {}): TestNetwork
   if (!Number.isFinite(latencyMs) || latencyMs < 0 || latencyMs > LONGEST_LATENCY_MS) {
     refuse('`latencyMs`', 'a number from 0 to 1,000', latencyMs)
   }
+  calls.check('createTestNetwork', arguments)
   return new VirtualTestNetwork(seed, latencyMs)
 }
 
@@ -80,6 +82,10 @@ class VirtualTestNetwork implements TestNetwork {
   private readonly callOrder: CallOrder
   private closing: Promise<void> | undefined
   private isClosed = false
+
+  static {
+    calls.guard('TestNetwork', VirtualTestNetwork.prototype)
+  }
 
   constructor(seed: number, latencyMs: number) {
     this.deployment = new Deployment(seed, latencyMs)

@@ -1,4 +1,5 @@
 import type { GapReason } from '@hearsay/memberlist/links'
+import { calls } from '../common/calls.generated.ts'
 import { checkOptionsOf, RESERVED } from '../common/checks.ts'
 import {
   checkEvent,
@@ -78,6 +79,10 @@ export class Topic<Data> {
   private published = 0
   private received = 0
   private gapsTold = 0
+
+  static {
+    calls.guard('Topic', Topic.prototype, (topic) => topic.host)
+  }
 
   constructor(name: string, host: TopicHost) {
     this.name = name

@@ -11,6 +11,7 @@ import {
 } from '@nestjs/common'
 import { HttpAdapterHost, ModulesContainer } from '@nestjs/core'
 import type { Cluster } from '../../cluster.ts'
+import { calls } from '../../common/calls.generated.ts'
 import { checkOptionsOf } from '../../common/checks.ts'
 import { checkFunction } from '../../common/emitter.ts'
 import type { JoinClusterOptions } from '../../config/settings.ts'
@@ -69,6 +70,7 @@ export class HearsayModule
   static forRootAsync(options: HearsayAsyncOptions): DynamicModule {
     checkHost('@nestjs/core')
     checkOptionsOf('forRootAsync', options, 'imports', 'inject', 'useFactory')
+    calls.check('HearsayModule.forRootAsync', arguments)
     const { imports = [], inject = [], useFactory } = options
     checkFunction(useFactory, 'The `useFactory` of forRootAsync')
     const join = async (...injected: unknown[]): Promise<Cluster> => {

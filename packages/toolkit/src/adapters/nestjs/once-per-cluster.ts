@@ -1,4 +1,5 @@
 import '@nestjs/common'
+import { calls } from '../../common/calls.generated.ts'
 import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
 import { CRON, checkJobName, INTERVAL, type Job, jobsByPrototype, TYPE } from './declared-jobs.ts'
@@ -28,6 +29,7 @@ export function OncePerCluster(options: OncePerClusterOptions = {}): MethodDecor
   checkOptionsOf('OncePerCluster', options, 'name')
   const { name } = options
   if (name !== undefined && typeof name !== 'function') checkJobName(name)
+  calls.check('OncePerCluster', arguments)
   // By then the method's other decorators have run, in whichever order, and Nest has not yet started.
   return (prototype, key) => queueMicrotask(() => reschedule(prototype as Methods, key, name))
 }

@@ -1,3 +1,4 @@
+import { calls } from '../../common/calls.generated.ts'
 import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { RateLimitOptions } from '../rate-limit/count.ts'
@@ -22,6 +23,7 @@ export class HearsayThrottlerStorage {
   constructor(options: RateLimitOptions = {}) {
     checkHost('@nestjs/throttler')
     checkOptionsOf('HearsayThrottlerStorage', options, 'cluster', 'exact')
+    calls.check('new HearsayThrottlerStorage', arguments)
     this.options = options
   }
 

@@ -1,3 +1,4 @@
+import { calls } from '../../common/calls.generated.ts'
 import { checkHost } from '../support/check-host.ts'
 import { count, type RateLimitOptions } from './count.ts'
 import { Serving } from './serving.ts'
@@ -57,6 +58,7 @@ export class FastifyStore {
     settings?: object,
   ) => FastifyStore {
     checkHost('@fastify/rate-limit')
+    calls.check('FastifyStore.with', arguments)
     const options = {
       cluster,
       exact,

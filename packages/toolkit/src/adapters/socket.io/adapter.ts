@@ -12,6 +12,7 @@ import {
   type SocketId,
 } from 'socket.io-adapter'
 import type { Cluster } from '../../cluster.ts'
+import { calls } from '../../common/calls.generated.ts'
 import { HearsayError, messageOf } from '../../common/errors.ts'
 import { every } from '../../common/timing.ts'
 import { WarningInterval } from '../../common/warning-interval.ts'
@@ -368,6 +369,7 @@ export function createAdapter(
     const text = 'Socket.IO needs a cluster: `adapter: createAdapter(await joinCluster())`.'
     throw new HearsayError('ERR_CONFIG', text)
   }
+  calls.check('createAdapter', arguments)
   // Socket.IO calls it with `new`, which an arrow function does not take.
   function adapterOf(namespace: { readonly name: string }): HearsayAdapter {
     // A client can cause this call, so it must not throw.

@@ -1,4 +1,5 @@
 import type { ClientSession, MongoClient } from 'mongodb'
+import { calls } from '../../common/calls.generated.ts'
 import type { Grant } from '../../leases/store/lease-store.ts'
 import { fenceNeeds, leaseLost, Resources } from '../database/fence.ts'
 import { failureOf } from '../engine.ts'
@@ -38,6 +39,7 @@ export const resources = new Resources<LeaseRow>('mongodb:', 'MongoDB', (row) =>
  * @throws HearsayError ERR_LEASE_LOST if the lease is over, ERR_CONFIG
  */
 export async function fence(transaction: Transaction, lease: Grant): Promise<void> {
+  calls.check('fence', arguments)
   const { database, id, name, watcher } = resources.rowOf(lease)
   const session = transaction as ClientSession & { readonly client?: MongoClient }
   if (session?.client === undefined || !session.inTransaction()) {

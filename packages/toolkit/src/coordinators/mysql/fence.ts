@@ -1,3 +1,4 @@
+import { calls } from '../../common/calls.generated.ts'
 import { checkOptionsOf } from '../../common/checks.ts'
 import type { Grant } from '../../leases/store/lease-store.ts'
 import { fenceNeeds, idleTimeoutOf, leaseLost, Resources } from '../database/fence.ts'
@@ -68,6 +69,7 @@ export async function fence(
   options: FenceOptions = {},
 ): Promise<void> {
   checkOptionsOf('fence()', options, 'idleTimeoutMs')
+  calls.check('fence', arguments)
   const { schema, id, name, leaseMs } = resources.rowOf(lease)
   const idleS = Math.ceil(idleTimeoutOf(options.idleTimeoutMs, leaseMs) / 1_000)
   const session = sessionOf(connection)

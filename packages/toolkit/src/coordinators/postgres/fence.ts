@@ -1,3 +1,4 @@
+import { calls } from '../../common/calls.generated.ts'
 import { checkOptionsOf } from '../../common/checks.ts'
 import type { Grant } from '../../leases/store/lease-store.ts'
 import { fenceNeeds, idleTimeoutOf, leaseLost, Resources } from '../database/fence.ts'
@@ -73,6 +74,7 @@ export async function fence(
   options: FenceOptions = {},
 ): Promise<void> {
   checkOptionsOf('fence()', options, 'idleTimeoutMs')
+  calls.check('fence', arguments)
   const session = sessionOf(client)
   const row = resources.rowOf(lease)
   const { idleTimeoutMs } = options
