@@ -11,7 +11,7 @@ export const long = [
   'packages/memberlist/test/shell/{loopback,pauses}.test.ts',
   'packages/toolkit/test/{cluster,cluster-calls,map}.test.ts',
   'packages/toolkit/test/adapters/{caches,socket.io}.test.ts',
-  'test/{check,examples,readme}.test.ts',
+  'test/{check,examples,public-calls,readme}.test.ts',
 
   // Simulations with timers or time limits of their own.
   'packages/agent/test/sim/sim.test.ts',

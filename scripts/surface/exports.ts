@@ -19,8 +19,8 @@ interface Manifest {
 
 /** What the public entry points of a checkout export, as the compiler sees it. */
 export class Exports {
-  private readonly checker: ts.TypeChecker
-  private readonly exported: { path: string; isValue: boolean; types: ts.Type[] }[]
+  readonly checker: ts.TypeChecker
+  readonly exported: { path: string; isValue: boolean; types: ts.Type[] }[]
 
   constructor(checkout: string) {
     const files = entryPoints(checkout)
@@ -150,7 +150,7 @@ export class Exports {
   }
 
   /** `.name` is a property, `[]` an element, `(0)` the first parameter and `()` the result. */
-  private partsOf(type: ts.Type): [step: string, type: ts.Type][] {
+  partsOf(type: ts.Type): [step: string, type: ts.Type][] {
     const { checker } = this
     const element = checker.isArrayLikeType(type) ? type.getNumberIndexType() : undefined
     if (element !== undefined) return [['[]', element]]

@@ -1,5 +1,5 @@
 // Compares the public surface with test/surface.txt, and fails if a line of it no longer holds,
-// or if an option does not accept `undefined`.
+// if an option does not accept `undefined`, or if a package's calls.generated.ts is out of date.
 //   npm run surface -- [--write] [--from BUILT_CHECKOUT]
 // --write adds the new lines. It never takes one out, so regenerating cannot hide a removal.
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import ts from 'typescript'
 import { agentSurface } from './agent.ts'
+import { callTables } from './calls.ts'
 import { Exports } from './exports.ts'
 import { fieldsOf, type Schema } from './schema.ts'
 import { brokenPromises } from './signatures.ts'
@@ -47,6 +48,13 @@ if (refusing.length > 0) {
     `Add \`| undefined\` to these options, and treat it as absent:\n${refusing.join('\n')}`,
   )
   process.exitCode = 1
+}
+for (const [path, text] of values.from === undefined ? callTables(exported, root) : []) {
+  if (values.write) writeFileSync(path, text)
+  else if (readFileSync(path, 'utf8') !== text) {
+    console.error(`${path} is out of date. Run \`npm run surface -- --write\`.`)
+    process.exitCode = 1
+  }
 }
 if (gone.length > 0) {
   console.error('Programs may rely on what is gone: bring it back, and mark it @deprecated.')

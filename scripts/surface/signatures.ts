@@ -114,7 +114,7 @@ function isOptional({ flags }: ts.Symbol): boolean {
   return (flags & ts.SymbolFlags.Optional) !== 0
 }
 
-function isOurs(type: ts.Type): boolean {
+export function isOurs(type: ts.Type): boolean {
   if (type.isIntersection()) return type.types.every(isOurs)
   // Pick, Omit and Partial are declared in TypeScript's library, but of what we give them.
   if (
