@@ -86,7 +86,12 @@ export class VirtualLevel {
     }
   }
 
-  /** These tables have no bytes that `scanTables` could read, so the storage asks the iterator. */
+  /** These stores are too small for the storage to ask for a compaction. */
+  approximateSize(): Promise<number> {
+    return Promise.resolve(0)
+  }
+
+  /** 0.7 tries to read the table files itself, and then asks the iterator. */
   getProperty(): never {
     throw new Error('The model has no table files.')
   }

@@ -27,10 +27,8 @@ export class CheckedEntries {
     this.onProgress = onProgress
   }
 
-  /** Forgets an earlier reading. @param expected how many records the ledger announces */
+  /** @param expected how many records the ledger announces */
   begin(expected: number): void {
-    for (const { memory } of this.parts.splice(0)) memory.resize(0)
-    this.count = 0
     this.expected = expected
   }
 

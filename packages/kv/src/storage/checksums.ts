@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto'
 
 const BUCKETS = 16_384
-const HEAD_BYTES = 6
+const HEAD_BYTES = 10
 /** Random, so that nobody can choose keys that all fall into one bucket. */
 const SEED = randomInt(2 ** 31)
 const EMPTY = new Uint8Array(0)
@@ -10,14 +10,16 @@ const EMPTY = new Uint8Array(0)
  * A checksum for each key. A Map would take a hundred bytes for each, and keep the garbage collector
  * busy. Here the items of a bucket lie one after the other in an array of bytes:
  *
- *     item   length of the key u16 | checksum u32 | key
+ *     item   length of the key u16 | checksum u32 | size of the record u32 | key
  */
 export class Checksums {
+  /** The sizes of all records together. */
+  bytes = 0
   private readonly buckets = new Array<Uint8Array>(BUCKETS).fill(EMPTY)
   private readonly ends = new Uint32Array(BUCKETS)
 
   /** The key must not be here yet. */
-  add(key: Uint8Array, checksum: number): void {
+  add(key: Uint8Array, checksum: number, size: number): void {
     const index = bucketOf(key)
     const at = this.ends[index]
     const end = at + HEAD_BYTES + key.length
@@ -26,6 +28,8 @@ export class Checksums {
     bucket[at] = key.length
     bucket[at + 1] = key.length >> 8
     for (let byte = 0; byte < 4; byte++) bucket[at + 2 + byte] = checksum >>> (8 * byte)
+    for (let byte = 0; byte < 4; byte++) bucket[at + 6 + byte] = size >>> (8 * byte)
+    this.bytes += size
     bucket.set(key, at + HEAD_BYTES)
     this.ends[index] = end
   }
@@ -39,8 +43,8 @@ export class Checksums {
       const length = bucket[at] | (bucket[at + 1] << 8)
       next = at + HEAD_BYTES + length
       if (length !== key.length || !endsWith(bucket, next, key)) continue
-      let checksum = 0
-      for (let byte = 3; byte >= 0; byte--) checksum = checksum * 256 + bucket[at + 2 + byte]
+      const checksum = wordAt(bucket, at + 2)
+      this.bytes -= wordAt(bucket, at + 6)
       bucket.copyWithin(at, next, end)
       this.ends[index] -= next - at
       // Room for this key stays, since it is usually added again at once.
@@ -55,6 +59,10 @@ export class Checksums {
     bucket.set(this.buckets[index].subarray(0, this.ends[index]))
     this.buckets[index] = bucket
   }
+}
+
+function wordAt(bytes: Uint8Array, at: number): number {
+  return (bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24)) >>> 0
 }
 
 function bucketOf(key: Uint8Array): number {

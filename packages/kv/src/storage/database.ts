@@ -16,14 +16,14 @@ export type Operation =
 const CHAINED_VALUE_BYTES = 1_024
 
 /** How much a scan reads at a time: some milliseconds of work. */
-export const SCAN_BYTES = 1_048_576
+const SCAN_BYTES = 1_048_576
 /** With more, a part's buffers outlive two minor garbage collections, and stay until a major one. */
-export const SCAN_RECORDS = 1_000
+const SCAN_RECORDS = 1_000
 
 /**
  * Opens the LevelDB at this path, and creates it if necessary. Its lock belongs to an open file, so
  * the kernel releases it however the process ends.
- * @param checksTables false if the tables that the database names are known to be intact
+ * @param checksTables false if the tables that the database names have been checked before
  * @throws KvError if another process uses it, or if the system refuses; any other error if the
  * files are damaged
  */

@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { KvError } from '../errors.ts'
 import type { CheckedEntries } from './checked-entries.ts'
+import { openDatabase } from './database.ts'
 import { reasonOf } from './disk.ts'
 import { Files } from './files.ts'
 import { entriesOf } from './inspection.ts'
@@ -123,6 +124,8 @@ export class DiskStorage implements Storage {
   }
 
   private async reopen(): Promise<Files> {
+    // Checking reads the whole store, so we first find out whether LevelDB has room to open at all.
+    await (await openDatabase(this.path, { checksTables: false })).close()
     const files = await Files.open(this.path)
     if (files.fault === undefined) return files
     await files[Symbol.asyncDispose]()

@@ -2,7 +2,8 @@ import { Buffer } from 'node:buffer'
 import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CheckedEntries } from './checked-entries.ts'
-import { checksumOf, spaces, storedKey, storedValue } from './checked-record.ts'
+import { spaces, storedKey, storedValue } from './checked-record.ts'
+import { Compactor } from './compactor.ts'
 import { type Database, type Operation, openDatabase, writeDurably } from './database.ts'
 import { type Inspection, inspect, ledgerKey } from './inspection.ts'
 import { encodeLine, type Ledger } from './ledger.ts'
@@ -20,6 +21,7 @@ export class Files implements AsyncDisposable {
   /** What is wrong, as the middle of a sentence. Undefined if nothing is. */
   readonly fault: string | undefined
   private readonly ledger: Ledger
+  private readonly compactor: Compactor
   private readonly witness: FileHandle
 
   private constructor(database: Database, witness: FileHandle, found: Inspection) {
@@ -28,6 +30,7 @@ export class Files implements AsyncDisposable {
     this.meta = found.meta
     this.fault = found.fault
     this.ledger = found.ledger
+    this.compactor = new Compactor(database, found.ledger)
   }
 
   /**
@@ -69,6 +72,7 @@ export class Files implements AsyncDisposable {
     const line = storedValue(ledgerKey, encodeLine(this.ledger.advance()))
     operations.push({ type: 'put', key: ledgerKey, value: line })
     await writeDurably(this.database, operations)
+    void this.compactor.afterWrite()
   }
 
   /** Call this after `write`. You need not wait for it. */
@@ -82,7 +86,7 @@ export class Files implements AsyncDisposable {
       return
     }
     const value = storedValue(key, record)
-    this.ledger.set(key, checksumOf(value))
+    this.ledger.set(key, value)
     operations.push({ type: 'put', key, value })
   }
 

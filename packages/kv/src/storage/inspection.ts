@@ -1,12 +1,11 @@
 import { Buffer } from 'node:buffer'
 import { KvError } from '../errors.ts'
 import type { CheckedEntries } from './checked-entries.ts'
-import { checksumOf, recordOf, spaces, storedKey } from './checked-record.ts'
+import { recordOf, spaces, storedKey } from './checked-record.ts'
 import { type Database, type StoredPair, scan, unusable } from './database.ts'
 import { reasonOf } from './disk.ts'
 import { decodeLine, Ledger } from './ledger.ts'
 import type { StoredEntry } from './storage.ts'
-import { scanTables } from './table-scan.ts'
 
 export const ledgerKey = storedKey(spaces.ledger, Buffer.alloc(0))
 
@@ -28,17 +27,6 @@ export async function inspect(
   confirmed: number | undefined,
   entries?: CheckedEntries,
 ): Promise<Inspection> {
-  const quick = await inspectBy(scanTables, database, confirmed, entries)
-  // Only LevelDB's own reading can show that something is wrong.
-  return quick.fault === undefined ? quick : await inspectBy(scan, database, confirmed, entries)
-}
-
-async function inspectBy(
-  read: (database: Database) => AsyncIterable<StoredPair[]>,
-  database: Database,
-  confirmed: number | undefined,
-  entries: CheckedEntries | undefined,
-): Promise<Inspection> {
   const ledger = new Ledger()
   const meta = new Map<string, Uint8Array>()
   let line = decodeLine(Buffer.alloc(0))
@@ -50,14 +38,14 @@ async function inspectBy(
       line = decodeLine(recordOf(key, value) ?? Buffer.alloc(0))
     }
     entries?.begin(typeof line === 'object' ? line.count : 0)
-    for await (const pairs of read(database)) {
+    for await (const pairs of scan(database)) {
       const intact: StoredPair[] = []
       for (const pair of pairs) {
         const { 0: key, 1: value } = pair
         const record = recordOf(key, value)
         if (record === undefined) broken++
         else if (key[0] !== spaces.ledger) {
-          ledger.setNew(key, checksumOf(value))
+          ledger.setNew(key, value)
           if (key[0] === spaces.entry) intact.push(pair)
           if (key[0] === spaces.meta) meta.set(key.toString('utf8', 1), Uint8Array.from(record))
         }

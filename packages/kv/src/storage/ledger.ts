@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer'
+import { checksumOf } from './checked-record.ts'
 import { Checksums } from './checksums.ts'
 
 const VERSION = 1
@@ -30,14 +31,20 @@ export class Ledger {
     return { sequence: this.sequence, count: this.count, sum: this.sum }
   }
 
-  set(key: Buffer, checksum: number): void {
+  /** The size of all stored keys and values. */
+  get bytes(): number {
+    return this.checksums.bytes
+  }
+
+  set(key: Buffer, value: Buffer): void {
     this.delete(key)
-    this.setNew(key, checksum)
+    this.setNew(key, value)
   }
 
   /** For a key that is known not to be here, which spares the search. */
-  setNew(key: Buffer, checksum: number): void {
-    this.checksums.add(key, checksum)
+  setNew(key: Buffer, value: Buffer): void {
+    const checksum = checksumOf(value)
+    this.checksums.add(key, checksum, key.length + value.length)
     this.count++
     this.add(checksum)
   }

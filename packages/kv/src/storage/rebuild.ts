@@ -1,5 +1,5 @@
 import { rename } from 'node:fs/promises'
-import { checksumOf, recordOf, spaces, storedValue } from './checked-record.ts'
+import { recordOf, spaces, storedValue } from './checked-record.ts'
 import { type Database, loadLevel, openDatabase, type StoredPair, scan } from './database.ts'
 import { ledgerKey } from './inspection.ts'
 import { encodeLine, Ledger } from './ledger.ts'
@@ -68,7 +68,7 @@ async function copy(pairs: StoredPair[], target: Database, ledger: Ledger): Prom
   const batch = pairs
     .filter(([key, value]) => key[0] === spaces.entry && recordOf(key, value) !== undefined)
     .map(([key, value]) => ({ type: 'put' as const, key, value }))
-  for (const { key, value } of batch) ledger.set(key, checksumOf(value))
+  for (const { key, value } of batch) ledger.set(key, value)
   const line = storedValue(ledgerKey, encodeLine(ledger.advance()))
   await target.batch([...batch, { type: 'put', key: ledgerKey, value: line }], { sync: true })
 }

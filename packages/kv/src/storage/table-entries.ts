@@ -41,7 +41,7 @@ export function inTableOrder({ 0: one }: StoredPair, { 0: other }: StoredPair): 
 }
 
 /** Compares the keys of two entries without their suffixes. */
-export function compareStoredKeys(one: Buffer, other: Buffer): number {
+function compareStoredKeys(one: Buffer, other: Buffer): number {
   const shared = Math.min(one.length, other.length) - SUFFIX_BYTES
   for (let at = 0; at < shared; at++) if (one[at] !== other[at]) return one[at] - other[at]
   return one.length - other.length

@@ -33,12 +33,12 @@ export async function* damagedTables(
   }
 }
 
-export function hasFooter(table: Buffer): boolean {
+function hasFooter(table: Buffer): boolean {
   return table.length >= FOOTER_BYTES && table.subarray(-MAGIC.length).equals(MAGIC)
 }
 
 /** Undefined if the footer or the index is damaged. */
-export function dataBlocks(table: Buffer): Block[] | undefined {
+function dataBlocks(table: Buffer): Block[] | undefined {
   let at = table.length - FOOTER_BYTES
   const readVarint = (): number => {
     let value = 0

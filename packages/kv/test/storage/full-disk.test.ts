@@ -19,6 +19,7 @@ const canMount = onSmallDisk(import.meta.dirname, 'true').status === 0
 describe.skipIf(!canMount)('A disk that takes no writes', { timeout: 60_000 }, () => {
   test.each([
     ['loses nothing that was stored, and takes writes again', 'under writes'],
+    ['is retried without reading the tables again', 'retried'],
     ['can be started on, and is written to when there is room', 'at the start'],
     ['can be started on with nothing there', 'at the very first start'],
     ['can be started on while it is read-only', 'read-only'],

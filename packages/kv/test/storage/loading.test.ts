@@ -41,7 +41,7 @@ test('The checksums of keys that share buckets stay apart while those grow and s
     Buffer.from(`${n}`.padEnd(n % 50 === 0 ? 513 : 0)),
   )
   const checksumOf = (n) => Math.imul(n, 0x9e3779b1) >>> 0
-  for (const [n, key] of keys.entries()) checksums.add(key, checksumOf(n))
+  for (const [n, key] of keys.entries()) checksums.add(key, checksumOf(n), 500 * n)
   for (const rest of [1, 2, 0]) {
     const wrong = keys.filter(
       (key, n) =>
@@ -50,4 +50,5 @@ test('The checksums of keys that share buckets stay apart while those grow and s
     )
     expect(wrong).toEqual([])
   }
+  expect(checksums.bytes).toBe(0)
 })

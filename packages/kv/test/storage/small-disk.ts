@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { Buffer } from 'node:buffer'
 import { execFileSync } from 'node:child_process'
-import { closeSync, openSync, rmSync, writeSync } from 'node:fs'
+import { closeSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { openStorage } from '../../src/storage/open-storage.ts'
 import type { Storage } from '../../src/storage/storage.ts'
@@ -84,6 +84,22 @@ const scenarios: Record<string, () => Promise<void>> = {
       [...stored, 'last'].filter((key) => !found.has(key)),
       [],
     )
+  },
+
+  async retried() {
+    const before = await openStorage(data)
+    await write(before, 'a', 5_000_000)
+    await before.close()
+    const storage = await openStorage(data)
+    await write(storage, 'b', 100_000)
+    fill()
+    const readBytes = (): number => Number(/\d+/.exec(readFileSync('/proc/self/io', 'utf8')))
+    const readBefore = readBytes()
+    for (let retry = 0; retry < 4; retry++) await refused(write(storage, 'c', 100_000))
+    assert.ok(readBytes() - readBefore < 5_000_000)
+    makeRoom()
+    await write(storage, 'd')
+    assert.deepEqual(await keysAfterRestart(storage), ['a', 'b', 'd'])
   },
 
   async 'at the start'() {
