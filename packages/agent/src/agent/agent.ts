@@ -1,9 +1,10 @@
 import { setMaxListeners } from 'node:events'
-import { isGoExampleMessage, type KeyValueStore } from '@hearsay/kv'
+import { isGoExampleMessage, type KeyValueStore, type KvEventMap } from '@hearsay/kv'
 import { handOverKeys, onSourceLost } from '@hearsay/kv/internal'
 import { type JoinOptions, type JoinResult, MemberlistError } from '@hearsay/memberlist'
 import { isSerfMessage, type Serf } from '@hearsay/serf'
 import { type Inspector, text as isText } from 'hearsay/internal'
+import { Completeness } from '../backup/completeness.ts'
 import { Diagnosis } from '../diagnosis/diagnosis.ts'
 import { FailureTracker } from '../diagnosis/failure-tracker.ts'
 import { GoExampleWriters } from '../diagnosis/go-example-writers.ts'
@@ -58,6 +59,7 @@ export class Agent implements Disposable {
   readonly cluster: AgentCluster | undefined
   readonly inspector: Inspector | undefined
   readonly readiness: Readiness
+  readonly completeness: Completeness
   readonly failures: FailureTracker
   readonly diagnosis: Diagnosis
   readonly metrics: Metrics
@@ -100,6 +102,8 @@ export class Agent implements Disposable {
     })
     this.spreads = new SpreadEvents(this)
     this.readiness = new Readiness(parts.list, parts.store)
+    const wasLast = parts.data?.wasLast() === true
+    this.completeness = new Completeness(parts.store, this.readiness.firstCopy, wasLast)
     this.successors = new SuccessorSearch({ ...parts, isLeaving: () => this.isLeaving })
     parts.peers.answer(dismissal, isText, (name) => this.failures.dismiss(name))
     this.narrator = new Narrator(parts.log, parts.narratesEvents)
@@ -116,7 +120,8 @@ export class Agent implements Disposable {
         if (event.type === 'joined') this.joined(joinedJson(event.result))
         this.events.append(eventJson(event))
         this.narrator.tell(event)
-        if (event.type === 'join' || event.type === 'forget') this.saveMembers()
+        const isLast = (event.type === 'leave' || event.type === 'fail') && this.list.members.length === 1
+        if (event.type === 'join' || event.type === 'forget' || isLast) this.saveMembers()
       })
     })
     this.diagnosis = new Diagnosis({
@@ -141,6 +146,7 @@ export class Agent implements Disposable {
   [Symbol.dispose](): void {
     clearInterval(this.dataWatch)
     this.readiness.firstCopy[Symbol.dispose]()
+    this.completeness[Symbol.dispose]()
     this.history[Symbol.dispose]()
     this.diagnosis[Symbol.dispose]()
     this.spreads[Symbol.dispose]()
@@ -193,12 +199,13 @@ export class Agent implements Disposable {
   }
 
   private tellOfStore(): void {
-    this.store.on('full', ({ full, bytes, maxBytes }) =>
+    const tellFull = ({ full, bytes, maxBytes }: KvEventMap['full']): void =>
       this.afterReady(() => {
         if (full) this.events.append({ event: 'kv-full', bytes, maxBytes })
         this.narrator.storeFull(full, maxBytes)
-      }),
-    )
+      })
+    this.store.on('full', tellFull)
+    if (this.store.stats().full) tellFull(this.store.stats())
     onSourceLost(this.store, (name) => {
       if (this.readiness.firstCopy.isSettled) return
       this.readiness.firstCopy.sourceLost()
@@ -210,6 +217,7 @@ export class Agent implements Disposable {
         this.afterReady(() => this.log.info('The key/value store takes writes again.'))
     })
     this.store.on('warning', ({ code, text }) => {
+      if (code === 'damaged') this.completeness.damaged()
       // A full store is reported by an event of its own.
       if (code !== 'full') this.warn(`kv-${code}`, text)
     })
@@ -272,7 +280,7 @@ export class Agent implements Disposable {
   /** Says goodbye and ends. Clients can ask for this, and signals do it. */
   async leave(timeoutMs: number, forget: boolean): Promise<void> {
     if (this.isLeaving) return
-    this.keep((data) => data.saveMembers(this.list.members))
+    this.writeMembers()
     this.readiness.isLeaving = true
     this.left.abort()
     this.readiness.firstCopy[Symbol.dispose]()
@@ -300,11 +308,15 @@ export class Agent implements Disposable {
   private saveMembers(): void {
     this.hasUnsavedMembers = this.saving !== undefined
     if (this.hasUnsavedMembers || this.isLeaving) return
-    this.keep((data) => data.saveMembers(this.list.members))
+    this.writeMembers()
     this.saving = setTimeout(() => {
       this.saving = undefined
       if (this.hasUnsavedMembers) this.saveMembers()
     }, 1_000).unref()
+  }
+
+  private writeMembers(): void {
+    this.keep((data) => data.saveMembers(this.list.members, this.completeness.reason === undefined))
   }
 
   private lookAtData(): void {

@@ -20,6 +20,7 @@ import { readIfThere, systemCode, writePrivately } from './private-file.ts'
 
 const membersSchema = z.object({
   name: z.string().optional(),
+  wasLast: z.boolean().optional(),
   members: z.array(z.string().transform(readJoinAddress)).max(1_048_576),
 })
 
@@ -118,6 +119,11 @@ export class DataDirectory {
     return this.read()?.name
   }
 
+  /** Whether it had all keys when the last of those members went away. */
+  wasLast(): boolean {
+    return this.read()?.wasLast === true
+  }
+
   private read(): z.infer<typeof membersSchema> | undefined {
     try {
       return membersSchema.parse(readJsonFile(this.membersPath))
@@ -126,22 +132,25 @@ export class DataDirectory {
     }
   }
 
-  saveMembers(members: readonly Member[]): void {
+  saveMembers(members: readonly Member[], hasAllKeys = false): void {
     const known = members
       .filter((member) => !member.local && member.name.isWellFormed())
       .slice(0, maxKnownMembers)
       .map(joinText)
     // An agent that ends up alone keeps the last members it knew.
-    if (known.length > 0) this.write(known, members.find(({ local }) => local)?.name)
+    const before = known.length === 0 ? this.read() : undefined
+    const name = members.find(({ local }) => local)?.name
+    if (known.length > 0) this.write({ name, members: known })
+    else if (before?.members.length) this.write({ ...before, wasLast: hasAllKeys })
   }
 
-  /** After an intended leave, so that the next start does not rejoin by itself. */
+  /** After an intended leave, and in a copy, so that the next start does not rejoin by itself. */
   forgetMembers(): void {
-    this.write([])
+    this.write({ members: [] })
   }
 
-  private write(members: readonly string[], name?: string): void {
-    const text = `${JSON.stringify({ name, members }, null, 2)}\n`
+  private write(content: z.infer<typeof membersSchema>): void {
+    const text = `${JSON.stringify(content, null, 2)}\n`
     if (text === this.saved) return
     writePrivately(this.membersPath, text)
     this.saved = text

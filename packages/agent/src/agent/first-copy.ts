@@ -23,13 +23,13 @@ export class FirstCopy implements Disposable {
   state: CopyState = 'complete'
   /** The state is `complete`, and a member that appears does not change that any more. */
   isSettled = true
+  hasLostSource = false
   private readonly store: Pick<KeyValueStore, 'stats'>
   private readonly search: Search
   private readonly waiting = new Map<() => void, RequestKind>()
   private waitsUntil = 0
   private graceUntil = 0
   private beganEmpty = true
-  private hasLostSource = false
   private timer: NodeJS.Timeout | undefined
 
   constructor(store: Pick<KeyValueStore, 'stats'>, search: Search) {

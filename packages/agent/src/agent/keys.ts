@@ -21,7 +21,12 @@ export function openKeys(
 ): Keys {
   const path = keyringFile ?? dataPath
   const kept = readKeptKeys(keyringFile, dataPath)
-  if (kept !== undefined && key.length > 0) {
+  const ignored = key.map(keyId).filter((id) => kept?.every((each) => keyId(each) !== id))
+  if (ignored.length > 0) {
+    log.warn(
+      `The given key ${ignored.join(', ')} is not used, because the keys saved in ${path} override --key and HEARSAY_KEY. That is expected after a rotation. To use the given key, start without that file.`,
+    )
+  } else if (kept !== undefined && key.length > 0) {
     log.info(`The keys are those of ${path}; --key counts only where there are none yet.`)
   }
   const initial = kept ?? key

@@ -7,16 +7,22 @@
  *
  * It is plain ASCII, so that it survives shells that transcode what they redirect.
  */
-import { crc32 } from 'node:zlib'
+import { pipeline } from 'node:stream'
+import { constants, crc32, createGunzip } from 'node:zlib'
 import { kvLimits } from '@hearsay/kv'
 import { encodingOf } from '@hearsay/memberlist/internal'
 import { z } from 'zod'
+import { systemCode } from '../agent/private-file.ts'
 import { CommandFailure, exitCodes } from '../failure.ts'
 
 const FORMAT = 'hearsay-kv'
 const VERSION = 1
 /** A line has room for the largest value in base64, and the longest key in escapes. */
 const MAX_LINE_LENGTH = Math.ceil(kvLimits.valueBytes / 3) * 4 + 8 * kvLimits.keyBytes
+const GZIP_FIRST_BYTE = 0x1f
+/** A terminal merges stderr into the data: progress before a line, and notes on lines of their own. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: progress begins by clearing the line
+const TERMINAL_TEXT = /^(?:\r?\u001b\[K[^{]*|(?:Cluster "|Warning: this agent |Exported \d+ key).*)/
 
 export interface ExportEntry {
   readonly key: string
@@ -94,10 +100,13 @@ export async function* entryLines(
     keys++
     return true
   }
-  for await (const lines of linesOf(chunks)) {
+  for await (const lines of linesOf(unzipped(chunks))) {
     const intact: string[] = []
     try {
-      for (const line of lines) if (isEntry(line)) intact.push(line)
+      for (const line of lines) {
+        const text = line.replace(TERMINAL_TEXT, '')
+        if (isEntry(text)) intact.push(text)
+      }
     } finally {
       yield intact
     }
@@ -143,6 +152,24 @@ function parseLine<Line>(schema: z.ZodType<Line>, text: string): Line | undefine
     return schema.parse(JSON.parse(text))
   } catch {
     return undefined
+  }
+}
+
+async function* unzipped(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const rest = (async function* () {
+    yield* chunks
+  })()
+  const { value: first = new Uint8Array() } = await rest.next()
+  const all = (async function* () {
+    yield first
+    yield* rest
+  })()
+  // A file that is cut off gives what it has, and then lacks its last line.
+  const options = { finishFlush: constants.Z_SYNC_FLUSH }
+  try {
+    yield* first[0] === GZIP_FIRST_BYTE ? pipeline(all, createGunzip(options), () => {}) : all
+  } catch (error) {
+    throw systemCode(error)?.startsWith('Z_') ? invalid('is a damaged gzip file') : error
   }
 }
 

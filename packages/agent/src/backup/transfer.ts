@@ -12,6 +12,8 @@ import { printable } from '../output/printable.ts'
 import { decodeEntry, type ExportEntry, type ExportPart, partOf } from './export-format.ts'
 
 const MAX_CALLS = 32
+/** nginx refuses a larger body by default. */
+const PROXY_BODY_BYTES = 1_048_576
 
 // Later agents may add fields.
 const importedSchema = z.object({
@@ -28,18 +30,33 @@ export interface ImportTotals {
   expired: number
 }
 
-/** Yields every key that exists from the start of the export to its end. It is not a snapshot. */
+/**
+ * Yields every key that exists from the start of the export to its end. It is not a snapshot.
+ * @param onIncomplete is called before each page of an agent that may lack keys, and may throw
+ */
 export async function* readEntries(
   client: ApiClient,
   prefix: string | undefined,
+  onIncomplete: (reason: string) => void,
 ): AsyncGenerator<ExportPart> {
+  // Agents of 0.7 and earlier say it only by a header.
+  let byHeader: string | false = false
+  client.onIncomplete = () => {
+    byHeader = 'it has not caught up with the other members'
+  }
+  const check = (reason = byHeader): void => {
+    if (reason !== false) onIncomplete(printable(reason))
+  }
+  const takesMs = httpLimits.exportWaitMs
   let after: string | undefined
   try {
     do {
       const path = `/v1/export${queryText({ prefix, after })}`
-      const page = await client.read(await client.open({ path, keepAlive: true }))
+      const page = await client.read(await client.open({ path, keepAlive: true, takesMs }))
       const endAt = page.lastIndexOf('\n', -2) + 1
-      const { keys, bytes, large, next } = client.parse(page.subarray(endAt), kvPageEndSchema)
+      const end = client.parse(page.subarray(endAt), kvPageEndSchema)
+      const { keys, bytes, large, next } = end
+      check(end.incomplete)
       yield { lines: page.subarray(0, endAt), keys, bytes }
       if (large !== undefined) yield* readEach(client, [large])
       after = next
@@ -47,6 +64,7 @@ export async function* readEntries(
   } catch (error) {
     if (!hasCode(error, 'ERR_NOT_FOUND')) throw error
     for await (const page of pages(client, { prefix, limit: undefined, after })) {
+      check()
       yield* readEach(client, page)
     }
   }
@@ -71,8 +89,9 @@ export async function writeEntries(
     ? [batchKeys, batchBytes]
     : [MAX_CALLS, kvLimits.valueBytes]
   for await (const lines of groups(parts, maxLines, maxBytes, (line) => Buffer.byteLength(line))) {
-    // A large line ends its group.
-    const singlesAt = Buffer.byteLength(lines.at(-1) ?? '') < batchBytes ? lines.length : -1
+    // Only the last line can make a group too large. The others are within `batchBytes`.
+    const bodyBytes = lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, bodyOf([]).length)
+    const singlesAt = bodyBytes <= PROXY_BODY_BYTES ? lines.length : -1
     const singles = lines.splice(takesBatches ? singlesAt : 0)
     await writeBatch(client, lines, totals)
     const writes = singles.map(async (line) => {
@@ -126,12 +145,16 @@ async function hasImportRoute(client: ApiClient): Promise<boolean> {
   }
 }
 
+function bodyOf(lines: readonly string[]): Buffer {
+  return Buffer.from(`{"entries":[${lines.join()}]}`)
+}
+
 async function writeBatch(client: ApiClient, lines: string[], totals: ImportTotals): Promise<void> {
   if (lines.length === 0) return
   const call: Call = {
     method: 'POST',
     path: '/v1/import',
-    bytes: Buffer.from(`{"entries":[${lines.join()}]}`),
+    bytes: bodyOf(lines),
     headers: { 'content-type': 'application/json' },
     keepAlive: true,
   }
@@ -155,7 +178,7 @@ async function readEntry(client: ApiClient, head: Listed): Promise<ExportEntry |
         ? undefined
         : { key, value, expiresAt: head.expiresAt }
     }
-    const { value, expiresAt } = await exchange(client, { path: pathOf(key, {}) })
+    const { value, expiresAt } = await exchangeKey(client, key, {})
     return { key, value, expiresAt }
   } catch (error) {
     if (hasCode(error, 'ERR_KV_UNKNOWN_KEY')) return undefined
@@ -170,7 +193,7 @@ async function writeEntry(
   const ttl = expiresAt === undefined ? undefined : Date.parse(expiresAt) - Date.now()
   if (ttl !== undefined && ttl <= 0) return false
   const put = (query: Query): Promise<unknown> =>
-    exchange(client, { method: 'PUT', path: pathOf(key, query), bytes: value })
+    exchangeKey(client, key, query, { method: 'PUT', bytes: value })
   try {
     // Only the wire of the Go example has an empty key, and only its call accepts one.
     if (key === '') await exchange(client, { path: `/add${queryText({ val: value.toString() })}` })
@@ -191,9 +214,25 @@ async function exchange(client: ApiClient, call: Call): Promise<Omit<ExportEntry
 
 type Query = Parameters<typeof queryText>[0]
 
-/** The first release takes a key only in the path. */
-function pathOf(key: string, query: Query): string {
-  return fitsPath(key) ? `/v1/kv/${namePath(key)}${queryText(query)}` : keyPath(key, query)
+/**
+ * A proxy may tidy a path, so that `a//b` becomes another key. Such keys go in the query, except
+ * to the first release, which takes a key only in the path.
+ */
+async function exchangeKey(
+  client: ApiClient,
+  key: string,
+  query: Query,
+  call: Omit<Call, 'path'> = {},
+): Promise<Omit<ExportEntry, 'key'>> {
+  if (!key.split('/').every(fitsPath) || /[\p{Cc}\\%]/u.test(key)) {
+    try {
+      return await exchange(client, { ...call, path: keyPath(key, query) })
+    } catch (error) {
+      const codes = ['ERR_NOT_FOUND', 'ERR_QUERY', 'ERR_KV_KEY']
+      if (!fitsPath(key) || !codes.some((code) => hasCode(error, code))) throw error
+    }
+  }
+  return await exchange(client, { ...call, path: `/v1/kv/${namePath(key)}${queryText(query)}` })
 }
 
 function hasCode(error: unknown, code: string): boolean {

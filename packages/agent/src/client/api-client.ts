@@ -1,5 +1,5 @@
 import { once, setMaxListeners } from 'node:events'
-import { type IncomingMessage, request as overHttp } from 'node:http'
+import { type IncomingMessage, request as overHttp, STATUS_CODES } from 'node:http'
 import { request as overHttps } from 'node:https'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
@@ -106,7 +106,7 @@ export class ApiClient {
       this.onIncomplete = undefined
     }
     if ((incoming.statusCode ?? 500) < 300) return incoming
-    throw this.refused((await this.read(incoming)).toString('utf8'))
+    throw this.refused((await this.read(incoming)).toString('utf8'), incoming.statusCode)
   }
 
   read(incoming: IncomingMessage): Promise<Buffer> {
@@ -131,14 +131,26 @@ export class ApiClient {
     )
   }
 
-  private refused(text: string): CommandFailure {
+  private refused(text: string, status = 500): CommandFailure {
     try {
       const { code, detail, hint } = problemSchema.parse(JSON.parse(text))
       const exitCode = code === 'ERR_JOIN' ? exitCodes.unreachable : exitCodes.failed
       return new CommandFailure(exitCode, code, printable(detail), hint && printable(hint))
     } catch {
-      return this.stranger()
+      return status === 404 ? this.stranger() : this.refusedByProxy(status)
     }
+  }
+
+  /** An agent explains each of its own refusals. */
+  private refusedByProxy(status: number): CommandFailure {
+    const answer = `${status} ${STATUS_CODES[status] ?? ''}`.trim()
+    const text = `A proxy or another server at ${this.options.http} answered ${answer}.`
+    if (status === 413) {
+      const hint = 'Allow bodies of 16 MiB there (nginx: client_max_body_size 16m).'
+      return new CommandFailure(exitCodes.failed, 'ERR_TOO_LARGE', text, hint)
+    }
+    const hint = "Check that it reaches the agent, or give the agent's own address with --http."
+    return new CommandFailure(exitCodes.unreachable, 'ERR_UNREACHABLE', text, hint)
   }
 
   private stranger(): CommandFailure {

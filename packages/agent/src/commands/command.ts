@@ -58,6 +58,8 @@ export interface ClientSpecification<Own extends Flags>
   readonly flags?: Own
   /** A variable that the agent need not match, because this command is how it comes to match. */
   readonly changes?: ClusterVariable
+  /** The command calls `introduceAgent` itself, if that cannot spoil its output. */
+  readonly introducesAgent?: boolean
 }
 
 const incompleteWarning =
@@ -73,7 +75,7 @@ export const probeMs = 2_000
 export function clientCommand<Own extends Flags>(
   specification: ClientSpecification<Own>,
 ): AnyCommand {
-  const { changes, flags, run, ...others } = specification
+  const { changes, flags, introducesAgent, run, ...others } = specification
   return command<ClientFlags<Own>>({
     ...others,
     flags: { ...clientFlags, ...flags } as ClientFlags<Own>,
@@ -86,7 +88,7 @@ export function clientCommand<Own extends Flags>(
         const mismatch = await (await AgentIdentity.read(client)).mismatch(variables)
         if (mismatch !== undefined) throw otherCluster(values.http, mismatch)
       }
-      await introduceAgent(invocation)
+      if (introducesAgent !== true) await introduceAgent(invocation)
       return await run({ ...invocation, client })
     },
   })

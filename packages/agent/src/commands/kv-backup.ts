@@ -2,15 +2,15 @@ import { createReadStream, createWriteStream, statSync } from 'node:fs'
 import { realpath, rename, rm } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { entryLines, headerLine, lastLine } from '../backup/export-format.ts'
+import { decodeEntry, entryLines, headerLine, lastLine } from '../backup/export-format.ts'
 import { readEntries, writeEntries } from '../backup/transfer.ts'
 import { byteSizeText } from '../configuration/byte-size.ts'
-import { single } from '../configuration/flag.ts'
+import { single, toggle } from '../configuration/flag.ts'
 import { CommandFailure, exitCodes, usageFailure } from '../failure.ts'
 import { printable } from '../output/printable.ts'
-import { withProgress } from '../output/progress.ts'
+import { type Progress, withProgress } from '../output/progress.ts'
 import type { Sink } from '../output/streams.ts'
-import { clientCommand } from './command.ts'
+import { clientCommand, introduceAgent } from './command.ts'
 
 interface Totals {
   keys: number
@@ -19,34 +19,56 @@ interface Totals {
 
 type Lines = AsyncIterable<string | Buffer>
 
+const prefixFlag = single('TEXT', 'only keys that begin with it', (text) => text)
+
 export const kvExport = clientCommand({
   description:
     'Saves every key with its value and expiry time, also from agents of earlier releases. Writes that happen during the export may be missing from it. A file is replaced only when the export is complete.',
   operands: [{ form: '[file]', meaning: 'the file to write; - or none: stdout' }],
-  flags: { prefix: single('TEXT', 'only keys that begin with it', (text) => text) },
+  flags: {
+    prefix: prefixFlag,
+    allowIncomplete: toggle('export even if the agent knows that it may lack keys'),
+  },
+  introducesAgent: true,
   examples: [
     ['hearsay kv export keys.ndjson', 'all keys of the agent at 127.0.0.1:4001'],
     ['hearsay kv export config.ndjson --prefix config/', 'some of them'],
   ],
-  run: async ({ client, operands: [file = '-'], output, surroundings, values }) => {
+  run: async (invocation) => {
+    const { client, operands, output, surroundings, values } = invocation
+    const [file = '-'] = operands
+    // A terminal merges stderr into the data, as in `docker exec -it … > file`.
+    const isQuiet = file === '-' && output.isTerminal
+    if (!isQuiet) await introduceAgent(invocation)
+    let lack: string | undefined
+    const onIncomplete = (reason: string): void => {
+      lack = `may lack keys, because ${reason}.`
+      if (values.allowIncomplete) return
+      const hint = 'Export from another agent, or add --allow-incomplete to save what this one has.'
+      throw new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', `This agent ${lack}`, hint)
+    }
     const totals = { keys: 0, bytes: 0 }
-    await withProgress(surroundings, 'Exporting', (progress) => {
+    const write = (progress?: Progress): Promise<void> => {
       async function* lines(): Lines {
         // The header waits for the agent's first answer, so that a failure prints nothing.
         let header = headerLine()
-        for await (const part of readEntries(client, values.prefix)) {
+        for await (const part of readEntries(client, values.prefix, onIncomplete)) {
           totals.keys += part.keys
           totals.bytes += part.bytes
-          progress.update(`Exported ${totalsText(totals)}`)
+          progress?.update(`Exported ${totalsText(totals)}`)
           yield* [header, part.lines].filter(({ length }) => length > 0)
           header = ''
         }
         yield header + lastLine(totals.keys)
       }
       return file === '-' ? writeTo(surroundings.stdout, lines()) : replaceFile(file, lines())
-    }).catch((error: unknown) => {
+    }
+    const written = isQuiet ? write() : withProgress(surroundings, 'Exporting', write)
+    await written.catch((error: unknown) => {
       throw explained(error, file, 'The export is not complete.')
     })
+    if (isQuiet) return
+    if (lack !== undefined) output.narrate(`Warning: this agent ${lack}`)
     const summary = `Exported ${totalsText(totals)}.`
     if (file === '-') output.narrate(summary)
     else output.answer(totals, [summary])
@@ -56,24 +78,30 @@ export const kvExport = clientCommand({
 export const kvImport = clientCommand({
   description:
     'Overwrites the keys that are in the file, and leaves all others alone. Keys that have expired since the export are skipped. A file is checked before the first write; a pipe is checked as it is read.',
-  operands: [{ form: '[file]', meaning: 'what `kv export` wrote; - or none: stdin' }],
+  operands: [{ form: '[file]', meaning: 'what `kv export` wrote, also gzipped; - or none: stdin' }],
+  flags: { prefix: prefixFlag },
   examples: [
     ['hearsay kv import keys.ndjson', 'into the agent at 127.0.0.1:4001, and so everywhere'],
+    ['hearsay kv import keys.ndjson --prefix config/', 'restore only these keys'],
     ['hearsay kv export | hearsay kv import --http 127.0.0.1:4002', 'from one cluster to another'],
   ],
-  run: async ({ client, operands: [file = '-'], output, surroundings }) => {
+  run: async ({ client, operands: [file = '-'], output, surroundings, values }) => {
     const { stdin, interrupted } = surroundings
     if (file === '-' && stdin.isTTY === true) {
       throw usageFailure('There is nothing to import. Give a file that `hearsay kv export` wrote.')
     }
-    const read = (isChecked: boolean): AsyncGenerator<string[]> =>
-      entryLines(
-        addAbortSignal(
-          interrupted,
-          file === '-' ? stdin : createReadStream(file, { highWaterMark: 2 ** 19 }),
-        ),
-        isChecked,
-      )
+    const { prefix = '' } = values
+    const isWanted = (line: string): boolean => !prefix || decodeEntry(line).key.startsWith(prefix)
+    let others = 0
+    async function* read(isChecked: boolean): AsyncGenerator<string[]> {
+      const input = file === '-' ? stdin : createReadStream(file, { highWaterMark: 2 ** 19 })
+      others = 0
+      for await (const lines of entryLines(addAbortSignal(interrupted, input), isChecked)) {
+        const wanted = lines.filter(isWanted)
+        others += lines.length - wanted.length
+        yield wanted
+      }
+    }
     const totals = { keys: 0, bytes: 0, expired: 0 }
     await withProgress(surroundings, 'Checking the file', async (progress) => {
       const isFile = file !== '-' && statSync(file).isFile()
@@ -94,6 +122,7 @@ export const kvImport = clientCommand({
       throw explained(error, file, outcome)
     })
     const skipped = totals.expired > 0 ? `, and skipped ${totals.expired} that had expired` : ''
+    if (others > 0) output.narrate(`Keys left out for not beginning with "${prefix}": ${others}.`)
     output.answer(totals, [`Imported ${totalsText(totals)}${skipped}.`])
   },
 })

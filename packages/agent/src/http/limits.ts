@@ -30,6 +30,8 @@ export const httpLimits = {
   firstCopyMs: 10_000,
   /** Requests that wait while an agent loads its store from disk. Further ones are refused. */
   heldAtStart: 1_024,
+  /** How long an export waits for the store to catch up with the other members. */
+  exportWaitMs: 15_000,
   /** Keys in one call of an export or import: some milliseconds of work. */
   batchKeys: 1_000,
   /** Such a call takes no further key once it has this size. A larger entry has a call of its own. */

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
+import { gzipSync } from 'node:zlib'
 import { openGoExampleStore, openNativeStore } from '@hearsay/kv'
 import { expect, onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
@@ -227,4 +228,66 @@ test('A failed export leaves the previous file as it was', async () => {
   }
   expect((await ask(['kv', 'export', file])).failure.message).toContain('not complete')
   expect([readdirSync(dirname(file)), readFileSync(file, 'utf8')]).toEqual([['keys'], 'previous'])
+})
+
+test.each([false, true])(
+  'An agent that has reached nobody replaces a backup only with the flag (an older agent: %s)',
+  async (isOlder) => {
+    const source = await agentWith()
+    source.agent.readiness.isSeeking = true
+    source.agent.readiness.firstCopy.begin(0)
+    const { ask } = await through(source, { isOlder })
+    writeFileSync(source.file, 'previous')
+    const { exitCode, failure } = await ask(['kv', 'export', source.file])
+    expect([exitCode, readFileSync(source.file, 'utf8')]).toEqual([1, 'previous'])
+    expect(failure.hint).toContain('--allow-incomplete')
+    expect(await ask(['kv', 'export'])).toMatchObject({ exitCode: 1, stdout: '' })
+    const { stderr } = await ask(['kv', 'export', source.file, '--allow-incomplete'])
+    expect(stderr).toContain('may lack keys')
+    expect(readFileSync(source.file, 'utf8')).toBe(exportOf())
+  },
+)
+
+test('An export to a terminal prints nothing but the data', async () => {
+  const values = [{ name: 'label', value: 'shop', source: 'flag', label: '--label' }]
+  const { askOnTerminal } = await listening({ values })
+  expect(await askOnTerminal(['kv', 'export'])).toMatchObject({ stdout: exportOf(), stderr: '' })
+})
+
+test('Import reads a backup into which a terminal has merged progress and notes', async () => {
+  const { ask, file, store } = await agentWith()
+  const [header, a, b, end] = exportOf({ key: 'a' }, { key: '\r\x1b[KExported 1 key' }).split('\n')
+  const lines = [
+    'Cluster "{shop}", through the agent a at http://127.0.0.1:4001.',
+    'Warning: this agent has not copied the keys of the others yet, so some may be missing or out of date.',
+    `\r\x1b[KExporting … 0 s${header}`,
+    a,
+    `\r\x1b[KExported 1 key (5 B) … 0 s\r\x1b[KExported 1 key (5 B) … 1 s${b}`,
+    end,
+    'Exported 2 keys (10 B).',
+  ]
+  writeFileSync(file, lines.join('\r\n'))
+  expect((await ask(['kv', 'import', file])).failure).toBeUndefined()
+  expect(store.stats().keys).toBe(2)
+})
+
+test('An import with a prefix writes no other key, and says how many it left out', async () => {
+  const { ask, file, store } = await agentWith(['other'])
+  writeFileSync(file, exportOf({ key: '中/a' }, { key: 'other' }, { key: 'x中/' }))
+  const { stderr } = await ask(['kv', 'import', file, '--prefix', '中/'])
+  const entries = store.list().entries.map(({ key }) => `${Buffer.from(store.get(key).value)}`)
+  expect([entries, stderr]).toEqual([['of other', 'value'], expect.stringContaining('"中/": 2.')])
+})
+
+test('A gzipped backup imports from a file or pipe, unless it is cut off or damaged', async () => {
+  const { ask, file } = await agentWith()
+  const bytes = gzipSync(exportOf(...numbered(50).map((key) => ({ key }))))
+  const imported = (content) => {
+    writeFileSync(file, content)
+    return ask(['kv', 'import', file])
+  }
+  expect((await imported(bytes.subarray(0, -50))).failure.message).toMatch(/truncated.*Nothing/)
+  expect((await imported(bytes.with(-1, 9))).failure.message).toMatch(/damaged gzip.*Nothing/)
+  expect(JSON.parse((await imported(bytes)).stdout).keys).toBe(50)
+  expect(JSON.parse((await ask(['kv', 'import'], bytes)).stdout).keys).toBe(50)
 })

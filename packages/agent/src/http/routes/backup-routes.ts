@@ -6,6 +6,7 @@ import { HttpProblem, problemOf } from '../problem.ts'
 import { Reply } from '../reply.ts'
 import { type Route, route } from '../route.ts'
 import {
+  incompleteHeader,
   type KvImportedJson,
   type KvImportJson,
   type KvPageEndJson,
@@ -31,7 +32,7 @@ export function backupRoutes(agent: Agent): Route[] {
       query: kvExportQuery,
       answer: {
         description:
-          'A line for each key, as `hearsay kv export` writes it. A last line has their number (`keys`) and the `bytes` of their values. If there are more keys, give its `next` as `after`. If it has `large`, the value of that `key` did not fit: read the key',
+          'A line for each key, as `hearsay kv export` writes it. A last line has their number (`keys`) and the `bytes` of their values. If there are more keys, give its `next` as `after`. If it has `large`, the value of that `key` did not fit: read the key. `incomplete` says why this member may lack keys, or is false',
         contentType,
       },
       handle: ({ query }) => exportPage(agent, query.prefix ?? '', query.after),
@@ -46,10 +47,13 @@ export function backupRoutes(agent: Agent): Route[] {
   ])
 }
 
-function exportPage({ store }: Agent, prefix: string, after: string | undefined): Reply {
+async function exportPage(agent: Agent, prefix: string, after: string | undefined): Promise<Reply> {
+  const { completeness, leaving, store } = agent
+  const reason =
+    after === undefined ? await completeness.reasonAfterWaiting(leaving) : completeness.reason
   const { batchKeys, batchBytes } = httpLimits
   const page = listPacked(store, prefix, after, batchKeys)
-  const end: KvPageEndJson = { keys: 0, bytes: 0, next: page.next }
+  const end: KvPageEndJson = { keys: 0, bytes: 0, next: page.next, incomplete: reason ?? false }
   let lines = ''
   for (const { key, value, expiresAt: expiry } of page.entries) {
     const expiresAt = expiry === undefined ? undefined : new Date(expiry).toISOString()
@@ -67,6 +71,7 @@ function exportPage({ store }: Agent, prefix: string, after: string | undefined)
   return new Reply(`${lines}${JSON.stringify(end)}\n`, {
     'content-type': contentType,
     'cache-control': 'no-store',
+    ...(reason !== undefined && { [incompleteHeader]: 'true' }),
   })
 }
 

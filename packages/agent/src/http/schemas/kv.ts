@@ -44,6 +44,8 @@ export const kvPageEndSchema = z.object({
   bytes: count,
   large: z.object(kvEntrySchema.pick({ key: true, bytes: true, expiresAt: true }).shape).optional(),
   next: text.optional(),
+  /** Why the agent may lack keys, or false. 0.7 does not say. */
+  incomplete: z.union([text, z.literal(false)]).optional(),
 })
 export type KvPageEndJson = z.infer<typeof kvPageEndSchema>
 

@@ -1,0 +1,67 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { KeyValueStore } from '@hearsay/kv'
+import type { FirstCopy } from '../agent/first-copy.ts'
+import { httpLimits } from '../http/limits.ts'
+
+/** Long enough for a comparison to find a write that was refused before. */
+const CHECK_MS = 5_000
+const POLL_MS = 20
+const full = 'its store had no room for some keys'
+const behind = 'it has not caught up with the other members'
+
+/** Knows why this agent may lack keys, so that its export does not replace a whole backup. */
+export class Completeness implements Disposable {
+  private readonly store: KeyValueStore
+  private readonly copy: FirstCopy
+  private readonly wasLast: boolean
+  private readonly timer = setInterval(() => this.check(), CHECK_MS).unref()
+  /** It lasts until the store has caught up with a member, even if all members go away. */
+  private loss: string | undefined
+  private refusals = 0
+
+  /** @param wasLast whether it was the last member and had all keys, before its restart */
+  constructor(store: KeyValueStore, copy: FirstCopy, wasLast: boolean) {
+    this.store = store
+    this.copy = copy
+    this.wasLast = wasLast && store.stats().keys > 0
+    // That store loads only the keys that fit.
+    if (store.wire === 'go-example' && store.stats().full) this.loss = full
+  }
+
+  /** Undefined if nothing shows that keys are missing. */
+  get reason(): string | undefined {
+    const { copy, store } = this
+    const { peers, refused } = store.stats()
+    if (refused.full > this.refusals) return full
+    if (store.unreadableMembers?.length) return 'it cannot read the keys of some members'
+    const isSurvivor = this.wasLast && peers === 0 && !copy.hasLostSource
+    return this.loss ?? (copy.state === 'complete' || isSurvivor ? undefined : behind)
+  }
+
+  /** A healthy store is also behind for a moment, whenever a member joins. So this waits for it. */
+  async reasonAfterWaiting(signal: AbortSignal): Promise<string | undefined> {
+    const until = performance.now() + httpLimits.exportWaitMs
+    while (this.reason === undefined && this.store.stats().peersAhead > 0) {
+      if (performance.now() >= until || signal.aborted) return behind
+      await sleep(POLL_MS)
+    }
+    return this.reason
+  }
+
+  damaged(): void {
+    this.loss = 'its files were damaged'
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.timer)
+  }
+
+  private check(): void {
+    const { full: isFull, peers, peersAhead, refused } = this.store.stats()
+    // The Go example's protocol does not compare stores.
+    const isBehind = this.store.wire === 'native' ? peersAhead > 0 : isFull
+    if (refused.full > this.refusals) this.loss = full
+    else if (peers > 0 && !isBehind) this.loss = undefined
+    this.refusals = refused.full
+  }
+}

@@ -1,0 +1,50 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { Completeness } from '../../src/backup/completeness.ts'
+
+vi.mock('node:timers/promises', () => ({ setTimeout: async (ms) => vi.advanceTimersByTime(ms) }))
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+function agentWith(given = {}, copy = { state: 'complete' }, wasLast = false) {
+  const stats = { keys: 1, full: false, peers: 1, peersAhead: 0, refused: { full: 0 }, ...given }
+  const completeness = new Completeness({ wire: 'native', stats: () => stats }, copy, wasLast)
+  const reason = () => completeness.reasonAfterWaiting(new AbortController().signal)
+  return { completeness, reason, stats }
+}
+
+test.each([0, 1])('A full store with %i peers that refused only clients is whole', async (peers) => {
+  expect(await agentWith({ full: true, peers }).reason()).toBeUndefined()
+})
+
+test.each([
+  ['no room', ({ stats }) => stats.refused.full++],
+  ['damaged', ({ completeness }) => completeness.damaged()],
+])('A loss (%s) outlasts the peers, until the store catches up with one', async (text, lose) => {
+  const agent = agentWith()
+  lose(agent)
+  expect(await agent.reason()).toContain(text)
+  agent.stats.peers = 0
+  vi.advanceTimersByTime(60_000)
+  expect(await agent.reason()).toContain(text)
+  agent.stats.peers = 1
+  vi.advanceTimersByTime(5_000)
+  expect(await agent.reason()).toBeUndefined()
+})
+
+test('An export waits for a store that is behind, but not for ever', async () => {
+  const { reason, stats } = agentWith({ peersAhead: 1 })
+  expect(await reason()).toContain('not caught up')
+  setTimeout(() => stats.peersAhead--, 3_000)
+  expect(await reason()).toBeUndefined()
+})
+
+test.each([
+  ['is whole if it was the last member', true, {}],
+  ['may lack keys if others ran after it', false, { wasLast: false }],
+  ['may lack keys if its store was removed', false, { keys: 0 }],
+  ['may lack keys if a member came and went', false, { hasLostSource: true }],
+])('A restarted agent that is alone %s', async (_, isWhole, situation) => {
+  const { keys = 1, hasLostSource = false, wasLast = true } = situation
+  const { reason } = agentWith({ keys, peers: 0 }, { state: 'incomplete', hasLostSource }, wasLast)
+  expect((await reason()) === undefined).toBe(isWhole)
+})
