@@ -37,6 +37,8 @@ export class Compactor {
       this.peakBytes = Math.max(this.peakBytes, tableBytes)
       while (this.peakBytes > 2 * ledger.bytes + LOG_BYTES && (await this.hasRoom())) {
         this.peakBytes = ledger.bytes
+        // LevelDB chooses the levels before it turns its log into a table. An empty range does only that.
+        await database.compactRange(ALL_KEYS[0], ALL_KEYS[0])
         await database.compactRange(...ALL_KEYS)
       }
     } catch {

@@ -1,4 +1,5 @@
-import { readdirSync, statSync } from 'node:fs'
+import { promises, readdirSync, statSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, expect, test, vi } from 'vitest'
@@ -6,16 +7,18 @@ import { Compactor } from '../../src/storage/compactor.ts'
 import { openStorage } from '../../src/storage/open-storage.ts'
 import { batchOf, contents, temporaryDirectory } from './contents.ts'
 
-const disk = vi.hoisted(() => ({ bavail: 0, bsize: 2 ** 20 }))
-vi.mock('node:fs/promises', async (real) => ({ ...(await real()), statfs: async () => disk }))
-afterEach(() => vi.restoreAllMocks())
+afterEach(() => {
+  vi.restoreAllMocks()
+  syncBuiltinESMExports()
+})
 
 const values = { a: 'a'.repeat(3e6), b: 'b'.repeat(3e6), kept: 'value' }
 const deletions = { a: 'tombstone', b: undefined }
 
 /** Opens, writes, and returns the size of the files once every compaction has ended. */
 async function bytesAfter(directory, batches, freeMiB = 100) {
-  disk.bavail = freeMiB
+  vi.spyOn(promises, 'statfs').mockResolvedValue({ bavail: freeMiB, bsize: 2 ** 20 })
+  syncBuiltinESMExports()
   const afterWrite = vi.spyOn(Compactor.prototype, 'afterWrite')
   const storage = await openStorage(directory)
   for (const batch of batches) await storage.write(batchOf(batch))
