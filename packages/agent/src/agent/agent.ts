@@ -120,7 +120,8 @@ export class Agent implements Disposable {
         if (event.type === 'joined') this.joined(joinedJson(event.result))
         this.events.append(eventJson(event))
         this.narrator.tell(event)
-        const isLast = (event.type === 'leave' || event.type === 'fail') && this.list.members.length === 1
+        const isLast =
+          (event.type === 'leave' || event.type === 'fail') && this.list.members.length === 1
         if (event.type === 'join' || event.type === 'forget' || isLast) this.saveMembers()
       })
     })
@@ -265,6 +266,15 @@ export class Agent implements Disposable {
     const isTriedAgain = options.retry ?? this.list.settings.reconnectIntervalMs > 0
     this.narrator.joined(joined, isTriedAgain)
     return joined
+  }
+
+  /** Forgets the saved members, because the original may be down at the copy's next start. */
+  foundCopy(original: string): void {
+    this.narrator.isCopy = true
+    this.keep((data) => data.forgetMembers())
+    this.saveMembers()
+    const text = `The data directory is a copy: it was written by ${original}, which still runs. This agent does not join the members that were saved there. To join them, give --join.`
+    this.warn('data-copy', text)
   }
 
   get isLeaving(): boolean {

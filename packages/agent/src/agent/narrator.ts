@@ -9,6 +9,8 @@ import type { Log } from './log.ts'
 
 /** Writes to stderr, in sentences, what an operator wants to read afterwards. */
 export class Narrator {
+  /** A copy skips its saved addresses, which does not mean that nobody is there. */
+  isCopy = false
   private readonly log: Log
   private readonly tellsEvents: boolean
 
@@ -32,7 +34,7 @@ export class Narrator {
       this.log.warn({ code }, `Joining ${address} failed: ${detail}`)
     }
     if (reached === 0 && errors.length === 0) {
-      this.log.info(`Nobody but this member is at ${addresses.join(', ')} yet.`)
+      if (!this.isCopy) this.log.info(`Nobody but this member is at ${addresses.join(', ')} yet.`)
       return
     }
     const text = `${reached} of ${reached + errors.length} addresses could be joined.`

@@ -86,7 +86,7 @@ export async function withAgent(
     const listed = (await search?.newAddresses(list)) ?? []
     void search?.follow(list)
     const saved = data?.knownMembers().filter((each) => !configuration.join.includes(each)) ?? []
-    list.restore(saved, data?.knownAs() !== list.local.name)
+    list.restore(saved, { name: data?.knownAs(), onCopy: (original) => agent.foundCopy(original) })
     const toJoin = [...new Set([...configuration.join, ...listed, ...saved])]
     agent.readiness.readyWhenCutOff = configuration.readyWhenCutOff
     agent.readiness.isJoining = toJoin.length > 0

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { KeyValueStore } from '@hearsay/kv'
 import type { FirstCopy } from '../agent/first-copy.ts'
 import { httpLimits } from '../http/limits.ts'
@@ -43,7 +42,7 @@ export class Completeness implements Disposable {
     const until = performance.now() + httpLimits.exportWaitMs
     while (this.reason === undefined && this.store.stats().peersAhead > 0) {
       if (performance.now() >= until || signal.aborted) return behind
-      await sleep(POLL_MS)
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS))
     }
     return this.reason
   }

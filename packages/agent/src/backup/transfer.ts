@@ -90,7 +90,10 @@ export async function writeEntries(
     : [MAX_CALLS, kvLimits.valueBytes]
   for await (const lines of groups(parts, maxLines, maxBytes, (line) => Buffer.byteLength(line))) {
     // Only the last line can make a group too large. The others are within `batchBytes`.
-    const bodyBytes = lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, bodyOf([]).length)
+    const bodyBytes = lines.reduce(
+      (sum, line) => sum + Buffer.byteLength(line) + 1,
+      bodyOf([]).length,
+    )
     const singlesAt = bodyBytes <= PROXY_BODY_BYTES ? lines.length : -1
     const singles = lines.splice(takesBatches ? singlesAt : 0)
     await writeBatch(client, lines, totals)

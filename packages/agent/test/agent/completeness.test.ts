@@ -1,20 +1,26 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { Completeness } from '../../src/backup/completeness.ts'
 
-vi.mock('node:timers/promises', () => ({ setTimeout: async (ms) => vi.advanceTimersByTime(ms) }))
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
 function agentWith(given = {}, copy = { state: 'complete' }, wasLast = false) {
   const stats = { keys: 1, full: false, peers: 1, peersAhead: 0, refused: { full: 0 }, ...given }
   const completeness = new Completeness({ wire: 'native', stats: () => stats }, copy, wasLast)
-  const reason = () => completeness.reasonAfterWaiting(new AbortController().signal)
+  const reason = async () => {
+    const waiting = completeness.reasonAfterWaiting(new AbortController().signal)
+    if (stats.peersAhead > 0) await vi.advanceTimersByTimeAsync(15_000)
+    return waiting
+  }
   return { completeness, reason, stats }
 }
 
-test.each([0, 1])('A full store with %i peers that refused only clients is whole', async (peers) => {
-  expect(await agentWith({ full: true, peers }).reason()).toBeUndefined()
-})
+test.each([0, 1])(
+  'A full store with %i peers that refused only clients is whole',
+  async (peers) => {
+    expect(await agentWith({ full: true, peers }).reason()).toBeUndefined()
+  },
+)
 
 test.each([
   ['no room', ({ stats }) => stats.refused.full++],

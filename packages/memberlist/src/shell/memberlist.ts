@@ -25,6 +25,7 @@ import {
 } from './join/join.ts'
 import type { FormerMember } from './join/join-rule.ts'
 import { Joiner } from './join/joiner.ts'
+import type { SavedBy } from './join/seeds.ts'
 import { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
 import { Messages } from './messaging/messages.ts'
@@ -229,10 +230,9 @@ export class Memberlist implements AsyncDisposable {
   /**
    * @internal Says that these addresses, `NAME/HOST:PORT`, were saved before a restart. Whoever
    * answers there is checked before it is joined, also by `join`.
-   * @param isRenamed whether those members may have known this one by another name
    */
-  restore(addresses: readonly string[], isRenamed: boolean): void {
-    this.joiner.seeds.restore(addresses, isRenamed)
+  restore(addresses: readonly string[], savedBy: SavedBy): void {
+    this.joiner.seeds.restore(addresses, savedBy)
   }
 
   /**

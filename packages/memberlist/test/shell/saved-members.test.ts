@@ -7,10 +7,10 @@ const place = (index) => ({ host: `10.0.7.${index}`, port: 7946 })
 const before = ['a', 'b', 'c'].map((name, index) => `${name}/10.0.7.${index}:7946`)
 
 /** Starts the member that was number `index`, as an agent starts from its data directory. */
-async function restart(cluster, index, name, { at = index, join = [] } = {}) {
+async function restart(cluster, index, name, { at = index, join = [], onCopy } = {}) {
   const list = await cluster.start(name, { at: place(at) })
   const saved = before.toSpliced(index, 1)
-  list.restore(saved, !before[index].startsWith(`${name}/`))
+  list.restore(saved, { name: before[index][0], onCopy })
   await cluster.finish(list.join([...join, ...saved]).catch(() => undefined))
   return list
 }
@@ -30,6 +30,7 @@ describe('a whole cluster that restarts from saved members is one again', () => 
     ['with one address left', ['a', 'b', 'c'], [7, 8, 2]],
     ['under new names', ['x', 'y', 'z'], [0, 1, 2]],
     ['under new names, with one address left', ['x', 'y', 'z'], [7, 8, 2]],
+    ['under swapped names', ['b', 'c', 'a'], [1, 2, 0]],
     ['with one name left', ['a', 'y', 'z'], [0, 1, 2]],
   ])('%s, and its join address is dead', async (_, after, places) => {
     await using cluster = new VirtualCluster()
@@ -38,7 +39,7 @@ describe('a whole cluster that restarts from saved members is one again', () => 
       lists.push(await restart(cluster, index, name, { at: places[index], join: ['10.0.7.99'] }))
     }
     await cluster.until(() => lists.every(({ members }) => members.length === 3), 10_000)
-    expect(names(lists[0])).toEqual(after)
+    expect(names(lists[0])).toEqual(after.toSorted())
   })
 })
 
@@ -74,5 +75,49 @@ describe('a member that restarts from saved members', () => {
     await using cluster = new VirtualCluster()
     const list = await atAddressOfB(cluster, ['x'])
     expect(names(await restart(cluster, 0, 'a', { join: [addressOf(list)] }))).toEqual(['a', 'x'])
+  })
+})
+
+describe('a member that starts from the saved members of a, which b lists as alive,', () => {
+  async function running(cluster) {
+    const b = await atAddressOfB(cluster, ['b'])
+    const a = await cluster.start('a', { at: place(0) })
+    await cluster.join(a, b)
+    return { a, b }
+  }
+
+  it.each(['copy', 'a'])('stays alone as %s, also once the original has left', async (name) => {
+    await using cluster = new VirtualCluster()
+    const { a, b } = await running(cluster)
+    const originals = []
+    const copy = await restart(cluster, 0, name, { at: 9, onCopy: (each) => originals.push(each) })
+    await cluster.finish(a.leave())
+    await cluster.elapse(5_000)
+    await cluster.finish(copy.search())
+    expect([names(copy), names(b), originals]).toEqual([[name], ['b'], ['a at 10.0.7.0:7946']])
+  })
+
+  it('joins by a join address', async () => {
+    await using cluster = new VirtualCluster()
+    const { b } = await running(cluster)
+    const copy = await restart(cluster, 0, 'copy', { at: 9, join: [addressOf(b)] })
+    expect(names(copy)).toEqual(['a', 'b', 'copy'])
+  })
+
+  it('joins if it has the name of another saved member', async () => {
+    await using cluster = new VirtualCluster()
+    await running(cluster)
+    expect(names(await restart(cluster, 0, 'c', { at: 2 }))).toEqual(['a', 'b', 'c'])
+  })
+
+  it.each([
+    ['renamed', 0],
+    ['renamed', 9],
+    ['a', 0],
+    ['a', 9],
+  ])('joins as %s at place %i if a has just been killed', async (name, at) => {
+    await using cluster = new VirtualCluster()
+    await (await running(cluster)).a.shutdown()
+    expect(names(await restart(cluster, 0, name, { at }))).toContain('b')
   })
 })

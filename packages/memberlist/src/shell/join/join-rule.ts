@@ -9,6 +9,9 @@ import type { Seeds } from './seeds.ts'
 
 export type FormerMember = Pick<Member, 'name' | 'host' | 'port'>
 
+/** How long the member whose data we have gets to show that it still runs. */
+const ORIGINAL_ANSWER_MS = 2_000
+
 /**
  * Whom a member may join without being told to. A join merges two clusters and their data for good,
  * and addresses are reused. So where we have known a member, we first read the table of whoever
@@ -25,8 +28,12 @@ export type FormerMember = Pick<Member, 'name' | 'host' | 'port'>
  *                        member that we have known is enough. A restart may also have changed all
  *                        addresses or names. Unless a join address leads to the cluster, a known name
  *                        is therefore enough, and so is having a new name ourselves.
+ *
+ * If the member that saved the addresses still runs, we are a copy of it, and join none of them.
  */
 export class JoinRule {
+  /** It stays true when the original stops. */
+  private isCopy = false
   private readonly node: MemberlistNode
   private readonly seeds: Seeds
 
@@ -41,6 +48,11 @@ export class JoinRule {
     return this.trustsJoinAddresses || this.seeds.at(target.resolved)?.former === undefined
   }
 
+  /** Whether this is an address of the original's cluster, and we are a copy. */
+  ignores(target: Target): boolean {
+    return this.isCopy && this.seeds.isOnlySaved(target)
+  }
+
   /**
    * For a join address or a saved one.
    * @param joinsEnded resolves when the join addresses have had their chance
@@ -52,7 +64,10 @@ export class JoinRule {
     const former = seeds.at(to)?.former
     const isSaved = seeds.isOnlySaved(target)
     if (former === undefined && !isSaved) return true
+    if (this.ignores(target)) return false
     const { entries, formerState, present, isShared } = await this.read(to, former, signal)
+    if (isSaved && !isShared) await this.lookForOriginal(present, signal)
+    if (this.ignores(target)) return false
     // It has left, and is not shut down yet.
     if (formerState === LEFT) return false
     if (isShared || formerState !== undefined) return true
@@ -60,7 +75,8 @@ export class JoinRule {
       const saved = entries.map(({ record }) => seeds.savedAt(record.name.text, record))
       if (saved.includes('same address')) return true
       await joinsEnded?.()
-      const mayHaveChanged = seeds.isRenamed || saved.includes('other address')
+      const isRenamed = seeds.savedBy.name !== this.node.engine.self.record.name.text
+      const mayHaveChanged = isRenamed || saved.includes('other address')
       if (!mayHaveChanged || seeds.hasListedMember) throw this.refuse(to, former ?? target.name)
     }
     // Seeds that were re-created under new names know only each other.
@@ -81,6 +97,28 @@ export class JoinRule {
   /** A member that is alone joins as it did at its start. With a label, only that label answers. */
   private get trustsJoinAddresses(): boolean {
     return !this.node.engine.hasCompany || this.node.prepared.security.label.length > 0
+  }
+
+  /** A table lists a killed member as alive for some seconds, so only its own answer counts. */
+  private async lookForOriginal(present: PeerEntry[], signal: AbortSignal): Promise<void> {
+    const { engine, exchanges } = this.node
+    const self = engine.self.record
+    const { name, onCopy } = this.seeds.savedBy
+    const original = present.find(({ record }) => record.name.text === name)?.record
+    // Default names contain the port, so the members of one machine may swap them at a restart.
+    if (original === undefined || this.seeds.savedAt(self.name.text, self) !== undefined) return
+    const isThere = ({ host, port }: Endpoint): boolean =>
+      host === original.host && port === original.port
+    if (isThere(self)) return
+    if (!(await exchanges.ping(original, engine.streamPingFor(original), ORIGINAL_ANSWER_MS)))
+      return
+    if (name === self.name.text) {
+      // The answer was our own if the address that we used to advertise still leads here.
+      const table = await exchanges.membersAt(original, signal)
+      if (!table.some(({ record }) => record.name.text === name && isThere(record))) return
+    }
+    if (!this.isCopy) onCopy?.(`${name} at ${endpointText(original.host, original.port)}`)
+    this.isCopy = true
   }
 
   private refuse(to: Endpoint, former: string | undefined): MemberlistError {

@@ -99,7 +99,10 @@ export class Joiner {
       lookUp: (signal) => [this.resolve(addresses, signal)],
       reach: async (target, signal) => {
         const isTrusted = isAsked ? !seeds.isOnlySaved(target) : rule.trusts(target)
-        if (!isTrusted && !(await rule.allows(target, signal, joinsEnded))) throw leaving(target)
+        if (!isTrusted && !(await rule.allows(target, signal, joinsEnded))) {
+          if (rule.ignores(target)) return false
+          throw leaving(target)
+        }
         const exchange = node.exchanges.pushPull(target.resolved, 'join', signal)
         if (isTrusted) unchecked.push(exchange)
         void shared(this.reaching, keyOf(target.resolved), () => exchange).catch(() => undefined)

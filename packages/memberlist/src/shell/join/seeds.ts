@@ -20,6 +20,14 @@ const LONG_AGO = Number.NEGATIVE_INFINITY
 
 type Change = { readonly member: Member; readonly previous?: Member }
 
+/** The member that saved addresses before a restart. */
+export interface SavedBy {
+  /** Undefined if it is not known. */
+  readonly name?: string | undefined
+  /** Called once if that member still runs. */
+  readonly onCopy?: (original: string) => void
+}
+
 interface Seed {
   /** The join address that resolved to it. */
   readonly address: string
@@ -41,8 +49,7 @@ interface Seed {
  * Bound: `limits.reconnectTargets` addresses and seeds, and `MAX_DEPARTED`. The oldest go first.
  */
 export class Seeds {
-  /** Whether the saved members may have known us by another name. */
-  isRenamed = false
+  savedBy: SavedBy = {}
   private readonly node: MemberlistNode
   private readonly vacated: () => void
   /** Until when each address is a join address, whether it resolves or not. */
@@ -60,8 +67,8 @@ export class Seeds {
   }
 
   /** See `Memberlist.restore`. An address without a name cannot be checked, and is a join address. */
-  restore(addresses: readonly string[], isRenamed: boolean): void {
-    this.isRenamed = isRenamed
+  restore(addresses: readonly string[], savedBy: SavedBy): void {
+    this.savedBy = savedBy
     for (const address of addresses) {
       const { name, ...endpoint } = parseJoinAddress(address, this.node.snapshots.local.port)
       if (name === undefined) continue
