@@ -81,6 +81,7 @@ function openRequestOf(given: ClusterSettings): OpenRequest {
     hosts,
     port,
     otherThan: neighbours?.awaitedPorts ?? [],
+    hasRegistry: given.discovery.by === 'machine' || given.discovery.by === 'coordinator',
     advertise,
     label: app,
     keys,

@@ -175,7 +175,7 @@ describe.concurrent('a process that stops', () => {
     },
   )
 
-  it('leaves its place to no process of another checkout when it crashed', async ({ machine }) => {
+  it('leaves its place to no test or other checkout when it crashed', async ({ machine }) => {
     const shop = machine.checkout('shop')
     const stays = machine.start(shop)
     await stays.says('ready')
@@ -185,6 +185,9 @@ describe.concurrent('a process that stops', () => {
     await crashes.ended
     const other = machine.start(machine.checkout('shop'))
     expect(await other.says('ready')).toMatch(/ 1$/)
+    const test = machine.start(shop, { NODE_ENV: 'test' })
+    // A default name ends with the port.
+    expect((await test.says('ready')).split(' ')[1]).not.toBe(name)
     await stays.says(`fail ${name}`)
     expect(other.lines.filter((line) => line.startsWith('join'))).toEqual([])
   })

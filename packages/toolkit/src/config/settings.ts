@@ -109,7 +109,7 @@ export interface ClusterSettings {
   readonly app: string
   readonly name: string | undefined
   readonly discovery: DiscoveryPlan
-  /** Where the processes of this checkout find each other, if that is how they do. */
+  /** Where the processes of this checkout find each other, if that is how they do. A test only reads it. */
   readonly neighbours?: Neighbours
   readonly keys: readonly Uint8Array[]
   readonly meta: object
@@ -175,6 +175,8 @@ export function clusterSettings(
   return {
     app,
     ...(discovery.by === 'machine' && { neighbours: new Neighbours(app, found.checkout) }),
+    // A test belongs to no checkout, so it avoids the ports at which any of them looks for a process.
+    ...(discovery.by === 'nobody' && discovery.isTest && { neighbours: new Neighbours(app, '') }),
     name: given.name ?? environment['HEARSAY_NAME'],
     discovery,
     keys,

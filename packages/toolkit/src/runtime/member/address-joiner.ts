@@ -37,6 +37,7 @@ export class AddressJoiner {
   private readonly list: Memberlist
   private readonly clock: Clock
   private readonly hasFixedPort: boolean
+  private readonly hasRegistry: boolean
   private readonly resolving = new Map<string, Promise<readonly JoinOutcome[]>>()
   private readonly joining = new Map<string, Promise<AddressOutcome>>()
   /** Each entry is kept for `REJOIN_MS`. */
@@ -50,10 +51,11 @@ export class AddressJoiner {
   private hasSearchedOwnHost = false
   private nameTaken: string | undefined
 
-  constructor(list: Memberlist, clock: Clock, hasFixedPort: boolean) {
+  constructor(list: Memberlist, clock: Clock, hasFixedPort: boolean, hasRegistry = false) {
     this.list = list
     this.clock = clock
     this.hasFixedPort = hasFixedPort
+    this.hasRegistry = hasRegistry
     // The next process at that address has not been reached.
     for (const event of ['leave', 'fail'] as const) {
       list.on(event, ({ member }) => this.reached.delete(endpointText(member.host, member.port)))
@@ -64,7 +66,10 @@ export class AddressJoiner {
   async join(addresses: readonly string[]): Promise<JoinReport> {
     const { list } = this
     const targets = await shared(this.resolving, addresses.join(), () => list.resolve(addresses))
-    list.addSeeds(targets, LISTED_MS)
+    // A registry vouches for a process, not for its port, which any program here may take next.
+    const isSeed = ({ resolved }: JoinOutcome): boolean =>
+      !(this.hasRegistry && resolved !== undefined && this.isHere(resolved.host))
+    list.addSeeds(targets.filter(isSeed), LISTED_MS)
     // The first round also joins members that found us first, because that checks our name.
     const others = this.isFirstRound ? [] : list.members.filter(({ local }) => !local)
     this.isFirstRound = false

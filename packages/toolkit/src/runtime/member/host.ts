@@ -148,7 +148,8 @@ export class MemberHost {
       const list = request === undefined ? this.given : await openList(this.environment, request)
       if (list === undefined) throw new Error('There is neither a member nor a request for one.')
       this.list = list
-      this.joiner = new AddressJoiner(list, this.environment.clock, request?.port !== undefined)
+      const { port, hasRegistry = false } = request ?? {}
+      this.joiner = new AddressJoiner(list, this.environment.clock, port !== undefined, hasRegistry)
       this.report(list)
       if (this.given === undefined) {
         answerNotices(list, this.tell)

@@ -58,6 +58,8 @@ export interface OpenRequest {
   readonly port: number | undefined
   /** Ports that are not taken without being asked for. */
   readonly otherThan: readonly number[]
+  /** Each process enters its current address in a registry: the temporary folder or a coordinator. */
+  readonly hasRegistry?: boolean
   readonly advertise: BindOptions | undefined
   readonly label: string
   readonly keys: readonly Uint8Array[]
