@@ -42,6 +42,8 @@ export interface Hooks {
   disableTcpPingsFor?: (name: string) => boolean
   /** Go `Config.CIDRsAllowed`, for an address as text. */
   allowsAddress?: (host: string) => boolean
+  /** Whether this is one of the addresses between which the members of this machine move. */
+  isOwnHost?: (host: string) => boolean
 }
 
 /** What an engine is created with. `resolveSettings` has checked the settings. */

@@ -244,6 +244,11 @@ export class Memberlist implements AsyncDisposable {
     return await this.joiner.reconnect(member, timeoutMs)
   }
 
+  /** @internal Follows this machine's address, for as long as all members are on this machine. */
+  roam(): void {
+    this.node.roaming.start()
+  }
+
   /** @internal The first step of `join`: finds the endpoints of the addresses. Never rejects. */
   resolve(addresses: readonly string[]): Promise<readonly JoinOutcome[]> {
     return this.joiner.resolve(addresses)

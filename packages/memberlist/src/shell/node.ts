@@ -22,6 +22,7 @@ import { Snapshots } from './events/snapshot.ts'
 import { Warnings } from './events/warnings.ts'
 import type { JoinOutcome } from './join/join.ts'
 import { OwnAddress } from './join/own-address.ts'
+import { Roaming } from './join/roaming.ts'
 import { Flush } from './messaging/flush.ts'
 import { Tunnel } from './messaging/tunnel.ts'
 import type { MemberEnvironment } from './setup/environment.ts'
@@ -75,6 +76,7 @@ export class MemberlistNode implements Effects, Parts {
   readonly tunnel: Tunnel
   readonly flush: Flush
   readonly ownAddress: OwnAddress
+  readonly roaming: Roaming = new Roaming(this)
   readonly warnings: Warnings
   /** Bound: `limits.pingsUnderWay`. */
   private readonly pings = new Map<DirectPing, (result: PingResult | undefined) => void>()
@@ -108,7 +110,7 @@ export class MemberlistNode implements Effects, Parts {
       effects: this,
       random: (_draw, below) => randomInt(below),
       registry,
-      hooks: engineHooks(this),
+      hooks: { ...engineHooks(this), isOwnHost: this.roaming.isOwnHost },
       watchStreams: transport.reportsCrashes ? this.watches : undefined,
     })
     this.snapshots = new Snapshots(this.engine, clock)

@@ -101,8 +101,9 @@ export class AliveMessages {
     const isAsKnown = slot >= 0 && sameAddress(members.record(slot), record)
     if (!isAsKnown && !isAllowed(core, record, source)) return
     if (slot < 0) this.acceptNew(record, incarnation, source)
-    else if (!isAsKnown) this.acceptMoved(slot, record, incarnation, source)
-    else if (slot === core.self) acceptAboutSelf(core, record, incarnation, source)
+    else if (!isAsKnown && !isSameSocket(core, members.record(slot), record)) {
+      this.acceptMoved(slot, record, incarnation, source)
+    } else if (slot === core.self) acceptAboutSelf(core, record, incarnation, source)
     else if (incarnation > members.incarnation(slot)) {
       if (isCredible(core, slot, record, incarnation, source)) {
         applyAlive(core, slot, record, incarnation, isProven(source))
@@ -155,6 +156,11 @@ function acceptAboutSelf(
   if (incarnation < known) return
   if (incarnation === known && isSameRecord(record, core.selfRecord)) return
   refute(core, incarnation, source)
+}
+
+/** Such a member may answer at both addresses, which would look like two with the same name. */
+function isSameSocket({ hooks }: Core, one: NodeRecord, other: NodeRecord): boolean {
+  return one.port === other.port && [one, other].every(({ host }) => hooks.isOwnHost?.(host))
 }
 
 function isAllowed(core: Core, address: Pick<Source, 'host'>, source: Source): boolean {

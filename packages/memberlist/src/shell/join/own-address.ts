@@ -14,9 +14,9 @@ const TESTS = 3
 export class OwnAddress {
   /** Set while others cannot reach the address. It says what to do. */
   problem: string | undefined
+  readonly isAutomatic: boolean
   private readonly parts: Parts
   private readonly tunnel: Tunnel
-  private readonly isAutomatic: boolean
   private isChosen = false
   private isTesting = false
   private wasReached = false
@@ -95,7 +95,8 @@ export class OwnAddress {
     return !this.isChosen
   }
 
-  private move(host: string): boolean {
+  /** Advertises this address from now on. Returns whether that is a change. */
+  move(host: string): boolean {
     const { clock, engine } = this.parts
     const address = bytesFromHost(host)
     if (host === engine.self.record.host || address === undefined) return false

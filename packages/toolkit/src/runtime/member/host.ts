@@ -151,6 +151,7 @@ export class MemberHost {
       const { port, hasRegistry = false } = request ?? {}
       this.joiner = new AddressJoiner(list, this.environment.clock, port !== undefined, hasRegistry)
       this.report(list)
+      if (hasRegistry) list.roam()
       if (this.given === undefined) {
         answerNotices(list, this.tell)
         reportByes(list, this.tell)
