@@ -71,14 +71,19 @@ const failures = (nodes: readonly WorldNode[]) =>
   nodes.flatMap(({ events }) => events.filter(({ event }) => event.type === 'fail'))
 
 describe('a member watches', () => {
-  it('the next two by name, also after some have come and gone', () => {
+  it('five others and the next by name, so that each has five watchers after some come and go', () => {
     const ring = new Ring()
-    const [a, , , d] = ring.start('acdb')
-    expect(ring.watches).toEqual(['a>b', 'a>c', 'b>c', 'b>d', 'c>a', 'c>d', 'd>a', 'd>b'])
-    ring.kill(d)
-    ring.node('e').join(a.address)
+    const [a, b] = ring.start('abcdefghijk')
+    ring.kill(b)
+    ring.node('l').join(a.address)
     ring.world.run(3_000)
-    expect(ring.watches).toEqual(['a>c', 'a>d', 'c>d', 'c>e', 'd>a', 'd>e', 'e>a', 'e>c'])
+    const names = [...'acdefghijkl']
+    for (const [index, name] of names.entries()) {
+      // Releases before 0.8 count on this watch: they watch only the next two by name.
+      expect(ring.watches).toContain(`${names.at(index - 1)}>${name}`)
+      expect(ring.watches.filter((each) => each[0] === name).length).toBeOneOf([5, 6])
+      expect(ring.watches.filter((each) => each[2] === name).length).toBeOneOf([5, 6])
+    }
   })
 
   it("never a member with Go's incarnations, and one that declines only once", () => {
@@ -136,6 +141,15 @@ describe('a crash', () => {
       }
     },
   )
+
+  it('of seven members with neighbouring names is known to the other thirteen in a second', () => {
+    const ring = new Ring()
+    const others = ring.start('abcdefghijklmnopqrst')
+    for (const victim of others.splice(0, 7)) ring.kill(victim)
+    ring.world.run(1_000)
+    expect(ring.world.agrees(others)).toBe(true)
+    expect(failures(others)).toHaveLength(7 * 13)
+  })
 
   it('of a host is found by probes, and the verdict is final for whoever gives it', () => {
     const ring = new Ring()
@@ -229,6 +243,17 @@ describe('there is no verdict', () => {
     trouble(ring, nodes)
     ring.world.run(3_000)
     expect(failures(nodes)).toEqual([])
+  })
+
+  it('on a member that a firewall rejects while its neighbours crash', () => {
+    const ring = new Ring()
+    const [walled, ...others] = ring.start('abcdefghijkl')
+    ring.answers.set('a', 'refused')
+    ring.world.partition([walled], others)
+    for (const victim of others.splice(-4)) ring.kill(victim)
+    ring.world.run(3_000)
+    const failed = failures(others).map(({ event }) => event.member.record.name.text)
+    expect(new Set(failed)).toEqual(new Set('ijkl'))
   })
 
   it('while an ack is on its way over a slow network', () => {

@@ -1,12 +1,13 @@
 import { backoff } from '../../backoff.ts'
 import type { Core } from '../core.ts'
 import type { Task } from '../effects.ts'
+import { hashOfName } from '../sync/digest.ts'
 import type { Name, NodeRecord } from '../table/registry.ts'
 import { sameAddress } from '../verdicts/apply-alive.ts'
 import { Watch } from './watch.ts'
 import { WATCH_RENEWAL_MS, type WatchStreams } from './watch-streams.ts'
 
-const WATCHED = 2
+const WATCHED_BY_HASH = 5
 /** Ours start from the clock and Go's from 1. A Go member would log the stream, and decline. */
 const LOWEST_INCARNATION = 2 ** 24
 /** Choosing reads the whole table, so it waits for 1 ms for each member, and at least this long. */
@@ -24,12 +25,17 @@ interface Pause {
   readonly until: number
 }
 
-/** Keeps a `Watch` on each of the next two members by name that take one. Unlike Go. */
+/**
+ * Keeps a `Watch` on the next five members by the hash of their names, and on the next one by name.
+ * Unlike Go. Similar names tend to share a host and to crash together, and the hash separates them.
+ * Releases before 0.8 watch by name alone, so without the sixth watch a rolling upgrade would leave
+ * some members with no watcher.
+ */
 export class Watches implements Task {
   isOver = false
   private readonly core: Core
   private readonly streams: WatchStreams
-  /** Bound: `WATCHED`, and those whose check is running. */
+  /** Bound: six, and those whose check is running. */
   private readonly watches = new Map<Name, Watch>()
   /** Members that are passed over for now. */
   private readonly pauses = new WeakMap<Name, Pause>()
@@ -101,21 +107,24 @@ export class Watches implements Task {
     return startedAt + (incarnation === members.incarnation(slot) ? WATCH_RENEWAL_MS : SOUND_MS)
   }
 
-  /** The slots of the members that follow us most closely, on a ring sorted by name. */
+  /** The slots of the members that follow us most closely on either ring. One may occur twice. */
   private choose(): number[] {
     const { members, self, selfRecord } = this.core
-    const own = selfRecord.name.bytes
-    const nearest: { readonly slot: number; readonly name: Uint8Array }[] = []
+    const ownHash = hashOfName(selfRecord)
+    const byHash: { readonly slot: number; readonly distance: number }[] = []
+    let byName: Name | undefined
     members.forEach((slot, record) => {
       if (slot === self || members.isGone(slot)) return
-      const name = record.name.bytes
-      let place = nearest.length
-      while (place > 0 && isNearer(own, name, nearest[place - 1].name)) place--
-      if (place === WATCHED || !this.mayWatch(slot, record)) return
-      nearest.splice(place, 0, { slot, name })
-      nearest.length = Math.min(nearest.length, WATCHED)
+      const isNext = byName === undefined || isNearer(selfRecord.name, record.name, byName)
+      const distance = (hashOfName(record) - ownHash) >>> 0
+      let place = byHash.length
+      while (place > 0 && distance < byHash[place - 1].distance) place--
+      if ((place === WATCHED_BY_HASH && !isNext) || !this.mayWatch(slot, record)) return
+      if (isNext) byName = record.name
+      byHash.splice(place, 0, { slot, distance })
+      byHash.length = Math.min(byHash.length, WATCHED_BY_HASH)
     })
-    return nearest.map(({ slot }) => slot)
+    return byName === undefined ? [] : [members.slotOf(byName), ...byHash.map(({ slot }) => slot)]
   }
 
   private mayWatch(slot: number, { name }: NodeRecord): boolean {
@@ -129,15 +138,7 @@ export class Watches implements Task {
 }
 
 /** Whether `one` comes before `other` on the way round the ring from `own`. */
-function isNearer(own: Uint8Array, one: Uint8Array, other: Uint8Array): boolean {
-  const wraps = isBefore(one, own)
-  return wraps === isBefore(other, own) ? isBefore(one, other) : !wraps
-}
-
-function isBefore(one: Uint8Array, other: Uint8Array): boolean {
-  const length = Math.min(one.length, other.length)
-  for (let index = 0; index < length; index++) {
-    if (one[index] !== other[index]) return one[index] < other[index]
-  }
-  return one.length < other.length
+function isNearer(own: Name, one: Name, other: Name): boolean {
+  const wraps = one.isBefore(own)
+  return wraps === other.isBefore(own) ? one.isBefore(other) : !wraps
 }

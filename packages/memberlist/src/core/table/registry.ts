@@ -134,6 +134,16 @@ export class Name {
     return this.is(bytes, start, end)
   }
 
+  /** In the order of their bytes. */
+  isBefore({ block, start, end }: Name): boolean {
+    const length = Math.min(this.end - this.start, end - start)
+    for (let index = 0; index < length; index++) {
+      const difference = this.block[this.start + index] - block[start + index]
+      if (difference !== 0) return difference < 0
+    }
+    return length < end - start
+  }
+
   get text(): string {
     this.cachedText ??= textFromBytes(this.block, this.start, this.end)
     return this.cachedText
@@ -146,7 +156,7 @@ export class NodeRecord {
   readonly port: number
   /** pmin, pmax, pcur, dmin, dmax, dcur. All zero if the member sent none. */
   readonly versions: Uint8Array
-  /** Hashes of the name and of the whole record. 0 until a digest needs them (`digest.ts`). */
+  /** Hashes of the name and of the whole record. 0 until they are needed (`digest.ts`). */
   nameHash = 0
   contentsHash = 0
   private cachedHost: string | undefined
