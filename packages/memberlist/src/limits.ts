@@ -32,6 +32,8 @@ export const limits = {
    * closed for it: see `shell/streams/stream-limiter.ts`.
    */
   streamBytes: 128 * 1024 * 1024,
+  /** Streams from the hosts of members that count as one towards `maxStreams`. */
+  streamsPerPlace: 16,
   /** Streams beyond `maxStreams` that are being closed; a further one is refused. */
   closingStreams: 1_024,
   /** Push/pulls from peers at a time; a further one gets an error and is closed. */
@@ -58,7 +60,10 @@ export const limits = {
   provisionalVerdicts: 64,
   /** Pings of the application that wait for an answer; a further one fails with ERR_OVERLOAD. */
   pingsUnderWay: 4_096,
-  /** Messages of the application that go by stream at a time; a further one: ERR_OVERLOAD. */
+  /**
+   * Messages of the application that are under way by stream to one member, and half of those to all
+   * members; a further one fails with ERR_OVERLOAD.
+   */
   userStreams: 1_024,
   /** Packets on their way over TCP because UDP is blocked; a further one goes as a datagram. */
   tunnelledPackets: 256,

@@ -51,7 +51,7 @@ async function openTransport({
 }: AgentConfiguration): Promise<Transport | undefined> {
   if (transport === 'udp') return undefined
   const { thing } = await place(bind.port, defaultGossipPort, (port) => {
-    const maxStreams = settings.maxStreams + limits.closingStreams
+    const maxStreams = settings.maxStreams * limits.streamsPerPlace + limits.closingStreams
     const options = { host: bind.host, port, maxStreams, streamTimeoutMs: settings.tcpTimeoutMs }
     return transport === 'tls' && tls
       ? openTlsTransport({ ...options, tls })

@@ -216,8 +216,8 @@ export const streamChecks: Checks = {
       const [alice, bob] = [await bench.node(), await bench.node({ maxStreams: 2 })]
       const first = await streamBetween(alice, bob)
       await streamBetween(alice, bob)
-      const third = await alice.transport.dial(bob.transport.local, soon)
-      await assertOver(third.read())
+      const third = alice.transport.dial(bob.transport.local, soon)
+      await assertOver(third.then((stream) => stream.read()))
       assertHas(bob.transport.counters, { streamsIn: 2, streamsRefused: 1 })
       for (const stream of first) await stream.close()
       await eventually(() => bob.transport.counters.streamsOpen === 1)

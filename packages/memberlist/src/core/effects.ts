@@ -120,6 +120,8 @@ export type CoreEvent =
       readonly bytes: Uint8Array
       readonly host: string
       readonly port: number
+      /** The name that the message gives for its sender. */
+      readonly sender?: Uint8Array | undefined
     }
   | { readonly type: 'conflict'; readonly member: KnownMember; readonly other: NodeRecord }
   /** Whether another process has our name was checked; `holder` is that process. */

@@ -261,9 +261,15 @@ export class Engine {
     return flush(core, to, (to.protocolMax ?? 0) >= CHECKSUM_VERSION)
   }
 
-  userMessage(now: number, bytes: Uint8Array, host: string, port: number): void {
+  userMessage(
+    now: number,
+    bytes: Uint8Array,
+    host: string,
+    port: number,
+    sender?: Uint8Array,
+  ): void {
     this.core.now = now
-    userMessage(this.core, bytes, { host, port, via: 'stream' })
+    userMessage(this.core, bytes, { host, port, via: 'stream' }, sender)
   }
 
   /** Pings a member for the application. The outcome is emitted as `ping-done`. */

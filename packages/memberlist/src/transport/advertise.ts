@@ -43,6 +43,19 @@ export function advertiseHost(
   return ranked.some(({ host }) => host === told) ? told : ranked.at(0)?.host
 }
 
+/** Returns a test for whether an address belongs to this machine. */
+export function localHosts(): (host: string) => boolean {
+  let own: string[] = []
+  try {
+    own = Object.values(networkInterfaces()).flatMap((each = []) =>
+      each.map(({ address }) => address),
+    )
+  } catch {
+    // A sandbox may forbid listing the interfaces, and a member with a fixed address runs there.
+  }
+  return (host) => host.startsWith('127.') || own.includes(host)
+}
+
 /** How many peers' routes are looked up. */
 const MAX_ROUTES = 16
 

@@ -59,7 +59,7 @@ export function checkBindAddress(host: string, port: number): Endpoint {
 }
 
 /** How many connections wait in the kernel while we are busy. The system may allow fewer. */
-const LISTEN_BACKLOG = 511
+const LISTEN_BACKLOG = 4_096
 
 /**
  * Listens on TCP; port 0 takes any free one. Resolves with the port.

@@ -50,7 +50,8 @@ export class MemorySocket extends Duplex {
     const rest = bytes.subarray(PIECE_BYTES)
     const next = (): void => (rest.length === 0 ? done() : this._write(rest, encoding, done))
     this.cross((peer) => {
-      if (peer.push(piece)) next()
+      if (peer.destroyed) this.break('ECONNRESET')
+      else if (peer.push(piece)) next()
       else peer.hasRoom = next
     })
   }
@@ -63,8 +64,10 @@ export class MemorySocket extends Duplex {
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-    const isOver = this.readableEnded && this.writableFinished
-    if (!isOver) this.connection.later(() => this.peer?.break('ECONNRESET'))
+    // As in TCP, a socket that has ended its side and has no bytes left closes without a reset.
+    const isClean = this.writableEnded && this.writableLength + this.readableLength === 0
+    if (!isClean || this.hasRoom) this.connection.later(() => this.peer?.break('ECONNRESET'))
+    else if (!this.writableFinished) this.connection.later(() => this.peer?.push(null))
     done(error)
   }
 

@@ -63,6 +63,7 @@ export class Streams {
     if (this.handler === undefined || isFull || host === undefined || port === undefined) {
       this.counters.streamsRefused++
       socket.on('error', () => undefined)
+      if (isFull) reset(socket)
       socket.destroy()
       return
     }
@@ -132,6 +133,15 @@ export class Streams {
       if (this.streams.size === 0) this.emptied()
     })
     return stream
+  }
+}
+
+/** A sender would take an orderly end for the receipt of its message. */
+function reset(socket: Duplex & Partial<Pick<Socket, 'resetAndDestroy'>>): void {
+  try {
+    socket.resetAndDestroy?.()
+  } catch {
+    // Only a plain TCP socket can be reset.
   }
 }
 

@@ -222,6 +222,7 @@ export class StreamReader {
   private *readMessage(type: number): Steps<StreamMessage> {
     let start = this.position
     let tail = 0
+    let sender: Uint8Array | undefined
     if (type === PUSH_PULL) {
       const header = yield* this.struct(decodePushPullHeader, new PushPullHeaderView())
       const node = new AliveView()
@@ -231,7 +232,10 @@ export class StreamReader {
       }
       tail = header.userStateLength
     } else if (type === USER && this.role === 'request') {
-      tail = (yield* this.struct(decodeUserStreamHeader, new UserStreamHeaderView())).length
+      const header = yield* this.struct(decodeUserStreamHeader, new UserStreamHeaderView())
+      if (header.sender.length > limits.nameBytes) throw new Refused('malformed')
+      if (header.sender.length > 0) sender = header.sender.copy()
+      tail = header.length
       start = this.position
     } else if (type === PING && this.role === 'request') {
       yield* this.struct(decodePing, new PingView())
@@ -242,7 +246,7 @@ export class StreamReader {
     } else throw new Refused(type === COMPRESS || type === ENCRYPT ? 'nested' : 'unknown-type')
     const end = this.position + tail
     while (end > this.length) yield this.more()
-    return { type, bytes: this.bytes, start, end }
+    return { type, bytes: this.bytes, start, end, sender }
   }
 
   private *struct<View>(decode: Decode<View>, view: View, reply?: Reply): Steps<View> {

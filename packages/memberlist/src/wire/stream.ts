@@ -18,6 +18,8 @@ export interface StreamMessage {
   readonly bytes: Uint8Array
   readonly start: number
   readonly end: number
+  /** The name that a user message gives for its sender. */
+  readonly sender?: Uint8Array | undefined
 }
 
 // frame = 0a length u32      in front of what is encrypted on a stream; the length counts

@@ -1,19 +1,26 @@
 import { limits } from '../limits.ts'
 import { USER } from './message-type.ts'
 import { Fields, type Reader } from './reader.ts'
-import type { Writer } from './writer.ts'
+import { Span } from './span.ts'
+import { Writer } from './writer.ts'
 
 // In a packet:    user = 08 payload          all that is left; may be empty
 // On a stream:    user = 08 map payload
 //   UserMsgLen  int      the length of the payload
+//   Sender      str      ours, since 0.8: the sender's name. Other members skip it
 const LENGTH = 0
-const fields = new Fields('UserMsgLen')
+const SENDER = 1
+const fields = new Fields('UserMsgLen', 'Sender')
+/** More than the header and the encryption add to a payload. */
+const OVERHEAD_BYTES = limits.nameBytes + 128
 
 export class UserStreamHeaderView {
   length = 0
+  readonly sender = new Span()
 
   clear(): void {
     this.length = 0
+    this.sender.clear()
   }
 }
 
@@ -24,6 +31,7 @@ export function decodeUserStreamHeader(reader: Reader, view: UserStreamHeaderVie
   for (let left = reader.readMapHeader(); left > 0; left--) {
     field = reader.readField(fields, field + 1)
     if (field === LENGTH) view.length = reader.readUnsigned(Number.MAX_SAFE_INTEGER)
+    else if (field === SENDER) reader.readSpan(view.sender)
     else reader.skip()
     if (reader.failure !== undefined) return false
   }
@@ -37,9 +45,22 @@ export function writeUserPacket(writer: Writer, payload: Uint8Array): void {
 }
 
 /** Writes type byte and header, for a stream. `length` bytes of payload must follow. */
-export function writeUserStreamHeader(writer: Writer, length: number): void {
+export function writeUserStreamHeader(writer: Writer, length: number, sender?: Uint8Array): void {
   writer.u8(USER)
-  writer.mapHeader(1)
+  writer.mapHeader(sender === undefined ? 1 : 2)
   writer.key(fields, LENGTH)
   writer.integer(length)
+  if (sender === undefined) return
+  writer.key(fields, SENDER)
+  writer.string(sender)
+}
+
+/** Leaves the name out where it could make the message too large to encrypt. */
+export function encodeUserStream(payload: Uint8Array, sender: Uint8Array): Uint8Array {
+  const mostBytes = payload.length + OVERHEAD_BYTES
+  const writer = new Writer(mostBytes)
+  const fits = mostBytes <= limits.encryptedStreamBytes
+  writeUserStreamHeader(writer, payload.length, fits ? sender : undefined)
+  writer.raw(payload)
+  return writer.view()
 }

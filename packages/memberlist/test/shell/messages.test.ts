@@ -430,7 +430,7 @@ describe('the sender of a message', () => {
     expect(walks).not.toHaveBeenCalled()
   })
 
-  it('is not guessed by stream where several members are on one host', async () => {
+  it('is known by stream too where several members are on one host', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     for (const port of [1, 2]) {
@@ -440,7 +440,7 @@ describe('the sender of a message', () => {
     await cluster.members[2].send('a', bytes('hello'))
     await cluster.finish(cluster.members[2].sendReliable('a', bytes('hello')))
     await settle()
-    expect(heard).toEqual(['packet from b2', 'stream from undefined'])
+    expect(heard).toEqual(['packet from b2', 'stream from b2'])
   })
 
   it('is unknown where it is no member, and another one once the address has another owner', async () => {

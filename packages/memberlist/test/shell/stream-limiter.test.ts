@@ -16,6 +16,7 @@ function party(maxPlaces = 4) {
     maxPlaces,
     () => clock.now,
     (limited, why) => void evicted.push({ limited, why }),
+    (host) => host === 'member',
   )
   const enter = (host: string, isInbound = true): LimitedStream => {
     clock.now++
@@ -67,6 +68,20 @@ describe('a place among the streams of peers', () => {
     expect(gone()).toEqual([late])
   })
 
+  it("is shared by streams from a member's host, which are bounded too", () => {
+    const { enter, gone } = party(256)
+    for (let count = 0; count < 4_000; count++) enter('member')
+    expect(gone()).toEqual([])
+    for (let count = 0; count < 200; count++) enter('member')
+    expect(4_200 - gone().length).toBeLessThanOrEqual(256 * limits.streamsPerPlace)
+  })
+
+  it("is taken from idle strangers for a member's burst, which they cannot push out", () => {
+    const { enter, gone } = party(256)
+    for (let count = 0; count < 1_000; count++) for (const host of ['flood', 'member']) enter(host)
+    expect(new Set(gone().map(({ host }) => host))).toEqual(new Set(['flood']))
+  })
+
   it('is not needed by streams that we opened, and free again after each leave', () => {
     const { limiter, enter, gone } = party(1)
     enter('a', false)
@@ -99,6 +114,13 @@ describe('the memory of all streams', () => {
     expect(limiter.reserve(large, full)).toBe(true)
     expect(limiter.reserve(enter('flood'), 100_000)).toBe(true)
     expect(gone()).toEqual([large])
+  })
+
+  it('has room for another host when many small streams that are silent hold all of it', () => {
+    const { limiter, clock, enter } = party(256)
+    for (let count = 0; count < 512; count++) limiter.reserve(enter('member'), full / 512)
+    clock.now += 1_000
+    expect(limiter.reserve(enter('honest'), 100)).toBe(true)
   })
 
   it('has room for a large message where another host holds more', () => {

@@ -237,6 +237,20 @@ describe('streams on TCP', () => {
     await eventually(() => counters.streamsOpen === 0)
   })
 
+  it('are reset beyond the bound, so that no sender takes their end for a receipt', async () => {
+    await using transport = await UdpTcpTransport.open({
+      host: '127.0.0.1',
+      port: 0,
+      maxStreams: 1,
+    })
+    const recorder = new Recorder()
+    transport.start(recorder)
+    const dial = () => transport.dial(transport.local, { timeoutMs: 10_000 })
+    await dial()
+    await recorder.nextStream()
+    await expect(dial().then((stream) => stream.read())).rejects.toThrow('ECONNRESET')
+  })
+
   it('are known for their own echo when TCP connects a port to itself', async () => {
     const { local } = await open('127.0.0.1')
     const connectToItself = async (): Promise<Socket> => {

@@ -118,9 +118,10 @@ export function userMessage(
   { counters, effects }: Core,
   bytes: Uint8Array,
   { via, host, port }: Address & { readonly via: 'packet' | 'stream' },
+  sender?: Uint8Array,
 ): void {
   counters.userMessages++
-  effects.emit({ type: 'message', via, bytes, host, port })
+  effects.emit({ type: 'message', via, bytes, host, port, sender })
 }
 
 // All engines of the process share these. That is safe, since the core is synchronous and never

@@ -11,6 +11,7 @@ import {
   type State,
   SUSPECT,
 } from '../../core/index.ts'
+import { localHosts } from '../../transport/advertise.ts'
 import type { Endpoint } from '../../transport/transport.ts'
 import { copyBytes } from '../../wire/span.ts'
 import { splitMeta } from '../../wire/speaks.ts'
@@ -33,6 +34,9 @@ export class Snapshots {
   /** Present members by host and port, from the table with that version. */
   private readonly places = new Map<string, NodeRecord>()
   private placesVersion = -1
+  /** The hosts of the other members, each with the member that alone can connect from there. */
+  private readonly hosts = new Map<string, NodeRecord | undefined>()
+  private hostsVersion = -1
 
   constructor(engine: Engine, clock: Clock) {
     this.clock = clock
@@ -61,6 +65,10 @@ export class Snapshots {
 
   allMembers(): readonly Member[] {
     return this.kept ?? this.list(this.engine.members())
+  }
+
+  hasPeerAt(host: string): boolean {
+    return this.peersByHost().has(host)
   }
 
   /** Keeps the present view for good, since the engine is about to stop. */
@@ -117,17 +125,16 @@ export class Snapshots {
         return { type: 'conflict', existing, other: this.ofRecord(event.other, 0, ALIVE) }
       }
       case 'message': {
+        const { type, via, bytes, host, port, sender } = event
         const from =
-          event.via === 'packet' ? this.senderOfPacket(event) : this.senderOfStream(event)
-        return { ...event, from: from && this.of(from) }
+          via === 'packet' ? this.senderOfPacket(event) : this.senderOfStream(host, sender)
+        return { type, via, bytes, host, port, from: from && this.of(from) }
       }
       case 'health':
       case 'pause':
         return event
     }
   }
-
-  // A message does not say who sent it; we only know the address it came from.
 
   /** Members send packets from the port that we know. */
   private senderOfPacket({ host, port }: Endpoint): KnownMember | undefined {
@@ -143,10 +150,26 @@ export class Snapshots {
     return this.stillAt(key)
   }
 
-  /** A stream comes from any port, so its sender is known if no other is on that host. */
-  private senderOfStream({ host }: Endpoint): KnownMember | undefined {
-    const found = this.engine.members().filter(({ record }) => record.host === host)
-    return found.length === 1 ? found[0] : undefined
+  /** Go and releases before 0.8 give no name, and their streams come from any port. */
+  private senderOfStream(host: string, given: Uint8Array | undefined): KnownMember | undefined {
+    const name = given ?? this.peersByHost().get(host)?.name.bytes
+    return name && this.engine.member(name)
+  }
+
+  private peersByHost(): ReadonlyMap<string, NodeRecord | undefined> {
+    const { hosts, engine } = this
+    if (this.hostsVersion === engine.version) return hosts
+    this.hostsVersion = engine.version
+    hosts.clear()
+    const ownHost = engine.self.record.host
+    for (const { record, isSelf } of engine.members()) {
+      const { host } = record
+      if (!isSelf) hosts.set(host, hosts.has(host) || host === ownHost ? undefined : record)
+    }
+    // A process may connect from any address of its machine, whichever one it listens on.
+    const local = [...hosts.keys()].filter(localHosts())
+    if (local.length > 1) for (const host of local) hosts.set(host, undefined)
+    return hosts
   }
 
   private stillAt(key: string): KnownMember | undefined {

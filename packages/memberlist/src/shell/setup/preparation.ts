@@ -261,7 +261,7 @@ export async function openTransport({ bind, settings }: Checked): Promise<Transp
     UdpTcpTransport.open({
       host: bind.host,
       port,
-      maxStreams: settings.maxStreams + limits.closingStreams,
+      maxStreams: settings.maxStreams * limits.streamsPerPlace + limits.closingStreams,
       streamTimeoutMs: settings.tcpTimeoutMs,
     })
   if (bind.port !== undefined) return await open(bind.port)

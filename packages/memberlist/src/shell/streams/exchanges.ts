@@ -1,6 +1,6 @@
 import type { PeerEntry, StateEncoder, StreamRequest } from '../../core/index.ts'
 import { channels } from '../../diagnostics.ts'
-import { MemberlistError, overloaded, tooLargeForStream } from '../../errors.ts'
+import { MemberlistError, overloaded } from '../../errors.ts'
 import { limits } from '../../limits.ts'
 import { endpointText } from '../../transport/address.ts'
 import { abortedError } from '../../transport/errors.ts'
@@ -12,7 +12,6 @@ import type { StreamMessage } from '../../wire/stream.ts'
 import { refusals } from '../../wire/stream-refusal.ts'
 import { bytesFromText } from '../../wire/text.ts'
 import { decodeTunnelled, encodeReceipt, encodeTunnelled, isReceipt } from '../../wire/tunnel.ts'
-import { writeUserStreamHeader } from '../../wire/user.ts'
 import { isWatch } from '../../wire/watch.ts'
 import { Writer } from '../../wire/writer.ts'
 import type { OwnAddress } from '../join/own-address.ts'
@@ -27,12 +26,12 @@ import {
   StreamRejection,
   writeMessage,
 } from './framing.ts'
+import { type Hold, ReadPacer } from './read-pacer.ts'
 import { StateTransfer } from './state-transfer.ts'
 import { type LimitedStream, type Shortage, StreamLimiter, shortageText } from './stream-limiter.ts'
+import { UserStreams } from './user-streams.ts'
 import type { WatchConnections } from './watch-connections.ts'
 
-/** How often a stream that waits for memory looks again. */
-const ROOM_POLL_MS = 20
 /** How long we try to tell a peer why its stream is being closed. */
 const FAREWELL_MS = 1_000
 /** A tunnelled packet that takes longer counts as lost. It allows for one repeated SYN. */
@@ -55,8 +54,8 @@ export class Exchanges {
   private readonly limiter: StreamLimiter
   /** Push/pulls that peers have begun. Bound: `limits.concurrentPushPulls`. */
   private serving = 0
-  /** Messages of the application that are being sent. Bound: `limits.userStreams`. */
-  private sending = 0
+  private readonly userStreams: UserStreams
+  private readonly pacer: ReadPacer
 
   constructor(parts: Parts, tunnel: Tunnel, ownAddress: OwnAddress, watches: WatchConnections) {
     this.watches = watches
@@ -64,11 +63,14 @@ export class Exchanges {
     this.ownAddress = ownAddress
     this.parts = parts
     this.stateTransfer = new StateTransfer(parts, this.counters)
+    this.userStreams = new UserStreams(parts)
     this.limiter = new StreamLimiter(
       parts.prepared.settings.maxStreams,
       () => this.parts.clock.now(),
       (limited, why) => void this.evicted(limited, why),
+      (host) => parts.snapshots.hasPeerAt(host),
     )
+    this.pacer = new ReadPacer(parts, this.limiter)
   }
 
   /** Reads the request of a peer, answers and closes. Never rejects. */
@@ -180,21 +182,19 @@ export class Exchanges {
     return this.overStream(to, undefined, talk, PACKET_TIMEOUT_MS)
   }
 
-  /** Sends one message of the application. Resolves when everything was handed over. */
-  async sendUserMessage(to: Endpoint, payload: Uint8Array, signal?: AbortSignal): Promise<void> {
-    if (payload.length > limits.userMessageBytes) throw tooLargeForStream(payload.length)
-    if (this.sending >= limits.userStreams) throw overloaded(`${this.sending} messages by stream`)
-    const writer = new Writer(payload.length + 32)
-    writeUserStreamHeader(writer, payload.length)
-    writer.raw(payload)
-    this.sending++
-    try {
-      await this.traced('user', to, () =>
-        this.overStream(to, signal, ({ stream }) => this.write(stream, writer.view(), 'request')),
+  /** Resolves when the peer has closed the stream, which every member does once it has the message. */
+  sendUserMessage(to: Endpoint, payload: Uint8Array, signal?: AbortSignal): Promise<void> {
+    const attempt = (message: Uint8Array, connected: () => void): Promise<void> =>
+      this.traced('user', to, () =>
+        this.overStream(to, signal, async (limited) => {
+          connected()
+          const refusal = await this.ask(limited, message).catch((error: unknown) => {
+            if (!(error instanceof StreamRejection && error.reason === 'empty')) throw error
+          })
+          if (refusal) checkReply(refusal, USER, endpointText(to.host, to.port))
+        }),
       )
-    } finally {
-      this.sending--
-    }
+    return this.userStreams.send(to, payload, attempt, signal)
   }
 
   private get settings() {
@@ -234,6 +234,8 @@ export class Exchanges {
   private async ask(limited: LimitedStream, message: Uint8Array): Promise<StreamMessage> {
     let broken: unknown
     await this.write(limited.stream, message, 'request').catch((error: unknown) => {
+      // Nothing was sent, so no answer will come.
+      if (error instanceof MemberlistError && error.code === 'ERR_TOO_LARGE') throw error
       broken = error
     })
     return this.read(limited, 'reply').catch((error: unknown) => {
@@ -255,20 +257,10 @@ export class Exchanges {
     const received = (bytes: number): void => {
       this.counters.bytesReceived += bytes
     }
-    const hold = (bytes: number): Promise<void> | undefined =>
-      this.limiter.reserve(limited, bytes) ? undefined : this.waitForRoom(limited, bytes)
-    return readMessage(this.parts.clock, limited.stream, security, role, received, hold)
-  }
-
-  /** While we wait we do not read, which slows the peer down. */
-  private async waitForRoom(limited: LimitedStream, bytes: number): Promise<void> {
-    const until = this.parts.clock.now() + this.settings.tcpTimeoutMs
-    do {
-      await new Promise<void>((resolve) => this.parts.clock.after(ROOM_POLL_MS, resolve, true))
-      if (this.parts.isClosed || limited.isEvicted || this.parts.clock.now() > until) {
-        throw new StreamRejection('overload', refusals.overloaded)
-      }
-    } while (!this.limiter.reserve(limited, bytes))
+    const read = (hold: Hold): Promise<StreamMessage> =>
+      readMessage(this.parts.clock, limited.stream, security, role, received, hold)
+    if (role === 'request') return this.pacer.request(limited, read)
+    return read((bytes) => this.pacer.hold(limited, bytes))
   }
 
   /** Another stream needs what this one uses. Tell the peer, and close the stream. */
@@ -287,13 +279,9 @@ export class Exchanges {
     const { bytes, start, end } = message
     if (message.type === USER) {
       if (end === start) return
-      const { engine } = this.parts
-      engine.userMessage(
-        this.parts.clock.now(),
-        copyBytes(bytes, start, end),
-        remote.host,
-        remote.port,
-      )
+      const { engine, clock } = this.parts
+      const payload = copyBytes(bytes, start, end)
+      engine.userMessage(clock.now(), payload, remote.host, remote.port, message.sender)
       return
     }
     if (message.type === PING) {

@@ -7,12 +7,15 @@ const SMALL_BYTES = 512 * 1024
 /** A stream that was silent for so long may be closed to make room. */
 const PATIENCE_MS = 1_000
 
+/** Looking a host up may read the whole table, so the first few streams take a whole place each. */
+const FEW_STREAMS = 4
+
 /** An open stream, and what it uses of the shared limits. */
 export interface LimitedStream {
   readonly stream: StreamConnection
   readonly host: string
-  /** Whether a peer has opened it. Our own streams are not counted against `maxStreams`. */
-  readonly isInbound: boolean
+  /** How much it counts against `maxStreams`. Our own streams count nothing. */
+  readonly places: number
   /** It is ours, or its request was read, which takes the gossip key if there is one. */
   isTrusted: boolean
   /** We wait for nothing more from the peer, so closing it would free nothing. */
@@ -40,13 +43,17 @@ export interface Shortage {
  *   a few bytes    are taken from a stream that holds many
  *   many bytes     are taken from a host that uses more, or as much and is silent; if there is none,
  *                  the stream waits
+ *
+ * Streams from a member's host share a place. Go opens all streams of a burst before it writes to
+ * any, and never learns that one was closed.
  */
 export class StreamLimiter {
-  /** The one that was silent for longest comes first. Bound: `maxStreams`, and our own. */
+  /** The one that was silent for longest comes first. Bound: the places, and our own. */
   private readonly streams = new Set<LimitedStream>()
   private readonly maxPlaces: number
   private readonly now: () => number
   private readonly evicted: (limited: LimitedStream, why: Shortage) => void
+  private readonly hasPeerAt: (host: string) => boolean
   private places = 0
   private bytes = 0
 
@@ -55,10 +62,16 @@ export class StreamLimiter {
     maxPlaces: number,
     now: () => number,
     evicted: (limited: LimitedStream, why: Shortage) => void,
+    hasPeerAt: (host: string) => boolean,
   ) {
+    this.hasPeerAt = hasPeerAt
     this.maxPlaces = maxPlaces
     this.now = now
     this.evicted = evicted
+  }
+
+  get size(): number {
+    return this.streams.size
   }
 
   /** Call `remove` when the stream has ended. The new stream may itself be evicted. */
@@ -66,7 +79,7 @@ export class StreamLimiter {
     const limited: LimitedStream = {
       stream,
       host: stream.remote.host,
-      isInbound,
+      places: isInbound ? this.placesFor(stream.remote.host) : 0,
       isTrusted: !isInbound,
       isAnswered: false,
       isEvicted: false,
@@ -74,8 +87,8 @@ export class StreamLimiter {
       heardAt: this.now(),
     }
     this.streams.add(limited)
-    if (isInbound) this.places++
-    if (this.places > this.maxPlaces) {
+    this.places += limited.places
+    while (this.places > this.maxPlaces) {
       const other = this.choose('places', limited, (hostHas, ownHostHas) => hostHas >= ownHostHas)
       this.evict(other ?? { limited, amount: 1 }, 'places')
     }
@@ -84,7 +97,7 @@ export class StreamLimiter {
 
   remove(limited: LimitedStream): void {
     if (!this.streams.delete(limited)) return
-    if (limited.isInbound) this.places--
+    this.places -= limited.places
     this.bytes -= limited.bytes
   }
 
@@ -96,8 +109,8 @@ export class StreamLimiter {
     if (limited.isEvicted) return false
     while (this.bytes - limited.bytes + bytes > limits.streamBytes) {
       const other = this.choose('bytes', limited, (hostHas, ownHostHas, each) => {
-        if (each.bytes <= SMALL_BYTES) return false
         const isGreedier = hostHas > ownHostHas - limited.bytes + bytes
+        if (each.bytes <= SMALL_BYTES) return isGreedier && this.isSilent(each)
         const isStuck = hostHas >= ownHostHas && this.isSilent(each)
         return bytes <= SMALL_BYTES || isGreedier || isStuck
       })
@@ -112,6 +125,10 @@ export class StreamLimiter {
     return true
   }
 
+  private placesFor(host: string): number {
+    return this.places >= FEW_STREAMS && this.hasPeerAt(host) ? 1 / limits.streamsPerPlace : 1
+  }
+
   private isSilent({ heardAt }: LimitedStream): boolean {
     return this.now() - heardAt >= PATIENCE_MS
   }
@@ -122,16 +139,14 @@ export class StreamLimiter {
     asker: LimitedStream,
     mayClose: (hostHas: number, ownHostHas: number, limited: LimitedStream) => boolean,
   ): { readonly limited: LimitedStream; readonly amount: number } | undefined {
-    const amountOf = (limited: LimitedStream): number =>
-      what === 'bytes' ? limited.bytes : Number(limited.isInbound)
     const byHost = new Map<string, number>()
     for (const limited of this.streams) {
-      byHost.set(limited.host, (byHost.get(limited.host) ?? 0) + amountOf(limited))
+      byHost.set(limited.host, (byHost.get(limited.host) ?? 0) + limited[what])
     }
     const ownHostHas = byHost.get(asker.host) ?? 0
     let chosen: { limited: LimitedStream; amount: number } | undefined
     for (const limited of this.streams) {
-      if (limited === asker || limited.isAnswered || amountOf(limited) === 0) continue
+      if (limited === asker || limited.isAnswered || limited[what] === 0) continue
       if (limited.isTrusted && !this.isSilent(limited)) continue
       const amount = byHost.get(limited.host) ?? 0
       if (amount <= (chosen?.amount ?? 0)) continue
@@ -153,7 +168,7 @@ export class StreamLimiter {
 export function shortageText({ of, host, amount }: Shortage, maxStreams: number): string {
   if (of === 'places') {
     return (
-      `${host} wants to have ${amount} streams open here; all peers together may have ${maxStreams}. ` +
+      `${host} wants to have ${Math.ceil(amount)} or more streams open here; all peers together may have ${maxStreams}. ` +
       'Silent ones are closed to make room for new ones. Shut that address out, or raise maxStreams.'
     )
   }

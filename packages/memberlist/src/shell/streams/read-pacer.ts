@@ -1,0 +1,99 @@
+import type { StreamMessage } from '../../wire/stream.ts'
+import { refusals } from '../../wire/stream-refusal.ts'
+import type { Parts } from '../setup/parts.ts'
+import { StreamRejection, yieldToLoop } from './framing.ts'
+import { PeerQueues, type QueuedStream } from './peer-queues.ts'
+import type { LimitedStream, StreamLimiter } from './stream-limiter.ts'
+
+/** How often a stream that waits for memory looks again. */
+const ROOM_POLL_MS = 20
+const READS_PER_HOST = 4
+/** With more open streams than this, small requests take turns too. */
+const MANY_STREAMS = 32
+const LARGE_BYTES = 64 * 1024
+/** If no large request of a host ends for so long, all are read, and the limiter decides. */
+const STALL_MS = 2_000
+/** How long a large request may wait while others of its host are read. */
+const LONGEST_WAIT_MS = 60_000
+
+/** Resolves when a stream may go on, and use this much memory. */
+export type Hold = (bytes: number) => Promise<void> | undefined
+
+/** Decides when a stream is read. While it waits, its bytes stay in the kernel or with the peer. */
+export class ReadPacer {
+  private readonly parts: Parts
+  private readonly limiter: StreamLimiter
+  private readonly small: PeerQueues
+  private readonly large: PeerQueues
+
+  constructor(parts: Parts, limiter: StreamLimiter) {
+    this.parts = parts
+    this.limiter = limiter
+    this.small = new PeerQueues(parts.clock, STALL_MS)
+    this.large = new PeerQueues(parts.clock, STALL_MS)
+  }
+
+  hold(limited: LimitedStream, bytes: number): Promise<void> | undefined {
+    return this.limiter.reserve(limited, bytes) ? undefined : this.waitForRoom(limited, bytes)
+  }
+
+  /** Go sends a whole burst at once, so only a few requests of each host are read at a time. */
+  async request(
+    limited: LimitedStream,
+    read: (hold: Hold) => Promise<StreamMessage>,
+  ): Promise<StreamMessage> {
+    let queued: QueuedStream | undefined
+    let message: StreamMessage | undefined
+    try {
+      message = await read((bytes) => {
+        if (bytes === 0 || queued !== undefined) return this.hold(limited, bytes)
+        if (bytes < LARGE_BYTES) {
+          return this.limiter.size > MANY_STREAMS
+            ? this.waitAsSmall(limited, bytes)
+            : this.hold(limited, bytes)
+        }
+        queued = this.large.add(limited.host, () => READS_PER_HOST)
+        return this.waitAsLarge(limited, bytes, queued)
+      })
+      return message
+    } finally {
+      queued?.end(message !== undefined)
+    }
+  }
+
+  /** Thousands of requests in one turn of the event loop would delay the probes. */
+  private async waitAsSmall(limited: LimitedStream, bytes: number): Promise<void> {
+    await this.hold(limited, bytes)
+    const queued = this.small.add(limited.host, () => READS_PER_HOST)
+    await queued.turn
+    await yieldToLoop(this.parts.clock)
+    queued.end(true)
+    // This throws if the stream was evicted meanwhile, whose sender will then repeat the message.
+    await this.hold(limited, bytes)
+  }
+
+  /** It keeps its turn until it is complete, or the memory would fill with halves of messages. */
+  private async waitAsLarge(
+    limited: LimitedStream,
+    bytes: number,
+    { turn }: QueuedStream,
+  ): Promise<void> {
+    await this.hold(limited, LARGE_BYTES)
+    limited.stream.deadline(LONGEST_WAIT_MS)
+    await turn
+    await yieldToLoop(this.parts.clock)
+    limited.stream.deadline(this.parts.prepared.settings.tcpTimeoutMs)
+    await this.hold(limited, bytes)
+  }
+
+  private async waitForRoom(limited: LimitedStream, bytes: number): Promise<void> {
+    const { clock, prepared } = this.parts
+    const until = clock.now() + prepared.settings.tcpTimeoutMs
+    do {
+      await new Promise<void>((resolve) => clock.after(ROOM_POLL_MS, resolve, true))
+      if (this.parts.isClosed || limited.isEvicted || clock.now() > until) {
+        throw new StreamRejection('overload', refusals.overloaded)
+      }
+    } while (!this.limiter.reserve(limited, bytes))
+  }
+}

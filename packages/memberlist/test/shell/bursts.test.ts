@@ -1,0 +1,215 @@
+import { describe, expect, it, vi } from 'vitest'
+import { limits, type Memberlist } from '../../src/index.ts'
+import type { StreamConnection } from '../../src/transport/transport.ts'
+import { writeUserStreamHeader } from '../../src/wire/user.ts'
+import { Writer } from '../../src/wire/writer.ts'
+import { noise } from './bytes.ts'
+import { failure } from './errors.ts'
+import { addressOf, settle, VirtualCluster } from './virtual-cluster.ts'
+
+const quiet = { pushPullIntervalMs: 0, reconnectIntervalMs: 0, enableCompression: false }
+const ONE = Uint8Array.of(1)
+
+function times<Result>(length: number, act: () => Result): Result[] {
+  return Array.from({ length }, act)
+}
+
+function sendersAt(list: Memberlist): (string | undefined)[] {
+  const senders: (string | undefined)[] = []
+  list.on('message', ({ from }) => senders.push(from?.name))
+  return senders
+}
+
+/** A port that accepts streams and does not read them, as that of a frozen process. */
+async function barePort(cluster: VirtualCluster, host = '10.6.6.6') {
+  const port = await cluster.network.transport({ host, port: 1 })
+  const accepted: StreamConnection[] = []
+  port.start({
+    packet: () => undefined,
+    stream: (each) => accepted.push(each),
+    failed: () => undefined,
+  })
+  const open = (to: Memberlist, count: number) =>
+    Promise.all(times(count, () => port.dial(to.bound, { timeoutMs: 1_000 })))
+  return Object.assign(port, { accepted, open })
+}
+
+function unnamedMessage(length: number): Uint8Array {
+  const writer = new Writer(length + 32)
+  writeUserStreamHeader(writer, length)
+  writer.raw(new Uint8Array(length))
+  return writer.view()
+}
+
+/** Go opens all streams first, gives no name, and reads no answer. */
+async function sendAsGo(
+  cluster: VirtualCluster,
+  host: string,
+  to: Memberlist,
+  count = 1,
+  length = 1,
+) {
+  await using port = await barePort(cluster, host)
+  const message = unnamedMessage(length)
+  const streams = await port.open(to, count)
+  await cluster.finish(
+    Promise.allSettled(streams.map((each) => each.write(message).then(() => each.close()))),
+  )
+  await settle()
+}
+
+describe('a burst of messages by stream', () => {
+  it('arrives exactly once from several senders, although the receiver refuses streams', async () => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a', { ...quiet, maxStreams: 4 })
+    const senders = [await cluster.start('b', quiet), await cluster.start('c', quiet)]
+    const heard = sendersAt(a)
+    await cluster.finish(
+      Promise.all(senders.flatMap((each) => times(30, () => each.sendReliable(a.bound, ONE)))),
+    )
+    expect(a.stats().rejected.overload).toBeGreaterThan(0)
+    expect(heard).toHaveLength(60)
+  })
+
+  it.each([
+    ['more streams than maxStreams', 300, 1],
+    ['more bytes than all streams may hold', 150, 1_000_000],
+  ])('arrives whole from Go, with %s', async (_what, count, length) => {
+    await using cluster = new VirtualCluster()
+    const [a, b] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 10_000 })
+    const heard = sendersAt(a)
+    await sendAsGo(cluster, b.local.host, a, count, length)
+    await cluster.elapse(100)
+    expect(heard).toHaveLength(count)
+  })
+
+  it('from Go lets a message from another host overtake it', async () => {
+    await using cluster = new VirtualCluster()
+    const [a, b, c] = await cluster.startAll(['a', 'b', 'c'], quiet)
+    const heard = sendersAt(a)
+    a.once('message', () => void c.sendReliable('a', ONE))
+    await sendAsGo(cluster, b.local.host, a, 200)
+    await cluster.until(() => heard.length === 201)
+    expect(heard.indexOf('c')).toBeLessThan(50)
+  })
+
+  it('to a frozen peer opens few streams, delays no other peer, and fails in time', async () => {
+    await using cluster = new VirtualCluster()
+    const [a] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 200 })
+    await using frozen = await barePort(cluster)
+    const codes: string[] = []
+    times(limits.userStreams, () =>
+      a.sendReliable(frozen.local, ONE).catch(({ code }) => codes.push(code)),
+    )
+    await a.sendReliable('b', ONE)
+    expect([frozen.accepted.length, codes]).toEqual([12, []])
+    await cluster.elapse(450)
+    expect(codes).toEqual(times(limits.userStreams, () => 'ERR_TIMEOUT'))
+  })
+
+  it('may take longer than tcpTimeoutMs while a slow peer keeps reading', async () => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a', { ...quiet, tcpTimeoutMs: 100 })
+    await using slow = await barePort(cluster)
+    let sent = 0
+    times(60, () => a.sendReliable(slow.local, ONE).then(() => sent++))
+    for (let round = 0; round < 5; round++) {
+      await cluster.elapse(60)
+      for (const each of slow.accepted.splice(0)) void each.close()
+    }
+    await settle()
+    expect(sent).toBe(60)
+  })
+
+  it.each([
+    [80, 'the peer is distant', () => new Promise((resolve) => setTimeout(resolve, 40))],
+    [12, 'this process is busy', () => void vi.advanceTimersByTime(10)],
+  ])('uses %i streams if connecting is slow because %s', async (streams, _why, delay) => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a', quiet)
+    await using far = await barePort(cluster)
+    const { transport } = a['node']
+    const dial = transport.dial.bind(transport)
+    vi.spyOn(transport, 'dial').mockImplementation(async (to, options) => {
+      await delay()
+      return dial(to, options)
+    })
+    void Promise.allSettled(times(81, () => a.sendReliable(far.local, ONE)))
+    await cluster.elapse(50)
+    await far.accepted.shift()?.close()
+    await cluster.elapse(50)
+    expect(far.accepted).toHaveLength(streams)
+  })
+
+  it('stops waiting at an abort and at a shutdown', async () => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a', quiet)
+    await using frozen = await barePort(cluster)
+    const burst = times(30, () => a.sendReliable(frozen.local, ONE).catch(({ code }) => code))
+    const stop = new AbortController()
+    const last = a.sendReliable(frozen.local, ONE, { signal: stop.signal })
+    await settle()
+    stop.abort()
+    await failure('ERR_ABORTED', last)
+    await a.shutdown()
+    expect(new Set(await Promise.all(burst))).toEqual(new Set(['ERR_CLOSED']))
+  })
+})
+
+describe('one message by stream', () => {
+  it('fails if the receiver cannot decrypt it', async () => {
+    await using cluster = new VirtualCluster()
+    const a = await cluster.start('a', quiet)
+    const b = await cluster.start('b', { ...quiet, secretKey: noise(16) })
+    await failure('ERR_PROTOCOL', b.sendReliable(a.bound, ONE))
+  })
+
+  it('fails if the receiver stays full', async () => {
+    await using cluster = new VirtualCluster()
+    const delegate = {
+      localState: () => new Promise<Uint8Array>((done) => setTimeout(done, 400, ONE)),
+    }
+    const a = await cluster.start('a', { ...quiet, maxStreams: 1, delegate })
+    const b = await cluster.start('b', { ...quiet, tcpTimeoutMs: 100 })
+    b.join([addressOf(a)]).catch(() => undefined)
+    await settle()
+    const error = await failure('ERR_PROTOCOL', cluster.finish(b.sendReliable(a.bound, ONE)))
+    expect(error.message).toContain('too many streams')
+    await cluster.elapse(400)
+  })
+
+  it('succeeds if it makes the receiver shut down', async () => {
+    await using cluster = new VirtualCluster()
+    const [a, b] = await cluster.startAll(['a', 'b'], quiet)
+    a.on('message', () => void a.shutdown())
+    await expect(b.sendReliable('a', ONE)).resolves.toBeUndefined()
+  })
+
+  it('gets past large streams from its host that never finish', async () => {
+    await using cluster = new VirtualCluster()
+    const [a, b] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 3_000 })
+    const heard = sendersAt(a)
+    await using stuck = await barePort(cluster, b.local.host)
+    for (const each of await stuck.open(a, 9)) {
+      each.write(unnamedMessage(100_000).subarray(0, -1)).catch(() => undefined)
+    }
+    await settle()
+    await cluster.finish(b.sendReliable('a', noise(100_000)))
+    expect(heard).toEqual(['b'])
+  })
+
+  it.each([
+    ['is from the only member on its host', ['10.9.0.1', '10.9.0.2', '10.9.0.3'], 'm1'],
+    ['has no sender if two share that host', ['10.9.0.1', '10.9.0.2', '10.9.0.2'], undefined],
+    ['has no sender if two share this machine', ['127.0.0.3', '127.0.0.1', '127.0.0.2'], undefined],
+  ])('that gives no name %s', async (_what, hosts, sender) => {
+    await using cluster = new VirtualCluster()
+    for (const [index, host] of hosts.entries()) {
+      const list = await cluster.start(`m${index}`, { ...quiet, at: { host, port: 7_000 + index } })
+      if (index > 0) await cluster.join(cluster.members[0], list)
+    }
+    const heard = sendersAt(cluster.members[0])
+    await sendAsGo(cluster, hosts[1], cluster.members[0])
+    expect(heard).toEqual([sender])
+  })
+})
