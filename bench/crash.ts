@@ -1,55 +1,59 @@
 // How long it takes until every survivor knows that processes were killed, with Go and with hearsay.
 //   npm run bench -- crash
 //   npm run bench -- crash --turns 9
-import { randomBytes, randomInt } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Process } from './support/process.mjs'
-import { median, Report, readFlags } from './support/report.mjs'
-import { inTurns } from './support/turns.ts'
+import { median, progress, Report, readFlags } from './support/report.mjs'
 
 const TITLE = 'Crashes'
 /** For the news of the last join to be gossiped. A random second is added, to vary the phase. */
 const SETTLE_MS = 2_000
 const KEY = randomBytes(32).toString('base64')
 const flags = readFlags(TITLE, {
-  turns: [3, 'crashes in each cluster'],
+  turns: [3, 'runs in which one member is killed'],
+  many: [5, 'runs in which a third of the members are killed'],
   small: [5, 'members of the first cluster'],
   large: [20, 'members of the second cluster; 0: none'],
+  largest: [60, 'members of the third cluster; 0: none'],
 })
 
 interface Row {
   readonly size: number
   readonly killed: number
-  /** Otherwise their names are next to each other, so that they watch each other. */
-  readonly atRandom?: boolean
+  readonly turns: number
+  /** The name under which the READMEs' table finds it. */
+  readonly headline?: string
 }
 
 /** One process for each member. */
 class Cluster {
-  /** In the order of their names. */
+  /** For each crash, how long it took until all knew of all. */
+  readonly seconds: number[] = []
+  /** The oldest comes first. */
   private readonly members: { readonly process: Process; readonly address: string }[] = []
-  private readonly size: number
+  private readonly row: Row
   private readonly start: () => Promise<Process>
   private started = 0
+  private prefix = ''
 
-  constructor(size: number, start: () => Promise<Process>) {
-    this.size = size
+  constructor(row: Row, start: () => Promise<Process>) {
+    this.row = row
     this.start = start
   }
 
-  /** Fills the cluster up, kills members, and returns the seconds until all know of all. */
-  async crash({ killed, atRandom }: Row): Promise<number> {
-    while (this.members.length < this.size) await this.add()
-    await this.untilAllCount(this.size)
-    await sleep(SETTLE_MS + 1_000 * Math.random())
-    const victims = Array.from({ length: killed }, () => {
-      return this.members.splice(atRandom ? randomInt(this.members.length) : 0, 1)[0]
-    })
-    const known = this.untilAllCount(this.size - killed)
+  async fill(): Promise<void> {
+    while (this.members.length < this.row.size) await this.add()
+    await this.untilAllCount(this.row.size)
+  }
+
+  async crash(): Promise<void> {
+    const victims = this.members.splice(0, this.row.killed)
+    const known = this.untilAllCount(this.members.length)
     const killedAt = performance.now()
     for (const { process } of victims) process.kill()
     await known
-    return (performance.now() - killedAt) / 1_000
+    this.seconds.push((performance.now() - killedAt) / 1_000)
   }
 
   end(): void {
@@ -58,7 +62,9 @@ class Cluster {
 
   private async add(): Promise<void> {
     const process = await this.start()
-    const name = `member-${String(this.started++).padStart(4, '0')}`
+    // Names decide who watches whom, so fixed ones would repeat one lucky or unlucky order.
+    if (this.started % this.row.killed === 0) this.prefix = randomBytes(4).toString('hex')
+    const name = `${this.prefix}-${this.started++}`
     const request = { members: 1, name, key: KEY, compression: true }
     const { addresses } = await process.call<{ addresses: string[] }>('start', request)
     // With one seed, gossip can miss a member, which then waits half a minute for a push/pull.
@@ -76,36 +82,40 @@ const report = new Report(TITLE, flags, {
   setup:
     "each member is a process on 127.0.0.1, and uses encryption and memberlist's default settings for a LAN",
   time: 'from `kill -9` until all remaining members have noticed that every killed member is gone',
-  turns: `each figure is the median of ${flags.turns} crashes. The benchmark kills Go members and hearsay members alternately`,
-  neighbours: 'members whose names are next to each other in alphabetical order',
+  names:
+    'random in every run. Members that are killed together share a prefix, like those of one host',
 })
-const plan: Row[] = [{ size: flags.small, killed: 1 }]
-if (flags.large > 0) plan.push({ size: flags.large, killed: 1 })
-const third = Math.round(flags.large / 3)
-if (third > 1) {
-  plan.push(
-    { size: flags.large, killed: third },
-    { size: flags.large, killed: third, atRandom: true },
-  )
-}
+const thirdOf = (size: number): Row => ({ size, killed: Math.round(size / 3), turns: flags.many })
+const plan: Row[] = [
+  { size: flags.small, killed: 1, turns: flags.turns, headline: 'headline' },
+  { size: flags.large, killed: 1, turns: flags.turns },
+  { ...thirdOf(flags.large), headline: 'many' },
+  thirdOf(flags.largest),
+]
 const rows: string[][] = []
-for (const row of plan) {
-  const { size, killed, atRandom } = row
-  const which = killed === 1 ? '' : atRandom ? ', at random' : ', neighbours'
-  const title = `${killed} of ${size}${which}`
+for (const row of plan.filter(({ size, turns }) => size > 1 && turns > 0)) {
+  const title = `${row.killed} of ${row.size}`
   const clusters = [
-    new Cluster(size, () => Process.go()),
-    new Cluster(size, () => Process.node(flags)),
+    new Cluster(row, () => Process.go()),
+    new Cluster(row, () => Process.node(flags)),
   ]
   try {
-    const series = await inTurns(title, clusters, flags.turns, (each) => each.crash(row))
-    const [go, ours] = series.map(median)
-    if (row === plan[0]) report.keep('headline', { ours, go })
-    report.keep(title, { go: series[0], ours: series[1] })
-    rows.push([title, go.toFixed(2), ours.toFixed(2), (go / ours).toFixed(1)])
+    for (let turn = 0; turn < row.turns; turn++) {
+      progress(`${title}, turn ${turn + 1} of ${row.turns}`)
+      await Promise.all(clusters.map((each) => each.fill()))
+      await sleep(SETTLE_MS + 1_000 * Math.random())
+      for (const each of turn % 2 === 0 ? clusters : [...clusters].reverse()) await each.crash()
+    }
   } finally {
     for (const each of clusters) each.end()
   }
+  const series = clusters.map(({ seconds }) => seconds)
+  const [go, ours] = series.map(median)
+  if (row.headline !== undefined) report.keep(row.headline, { ours, go })
+  report.keep(title, { go: series[0], ours: series[1] })
+  const cells = series.flatMap((each) => [median(each).toFixed(2), Math.max(...each).toFixed(2)])
+  rows.push([title, `${row.turns}`, ...cells, (go / ours).toFixed(1)])
 }
-report.table(['Members killed', 'Go, s', 'hearsay, s', 'Go ÷ hearsay'], rows)
+const columns = ['Go', 'hearsay'].flatMap((name) => [`${name}, median s`, 'Slowest'])
+report.table(['Killed', 'Runs', ...columns, 'Go ÷ hearsay, medians'], rows)
 report.finish()

@@ -18,8 +18,9 @@ function rewrite(path: string, textOf: (name: string, former: string) => string 
   writeFileSync(at(path), page)
 }
 
-function section({ tables, settings }: Results): string {
-  const method = Object.entries(settings).map(([name, text]) => {
+function section(results: Results): string {
+  const { tables, settings } = results
+  const method = Object.entries({ ...settings, machine: hardware(results) }).map(([name, text]) => {
     return `- ${name[0].toUpperCase()}${name.slice(1)}: ${text.replace(/\.?$/, '.')}`
   })
   return [...tables.map(markdownTable), method.join('\n')].join('\n\n')
@@ -27,14 +28,13 @@ function section({ tables, settings }: Results): string {
 
 function hardware({ processor, cores, memoryGiB, system, node }: Results): string {
   const linux = /^\d+\.\d+/.exec(system)?.[0] ?? system
-  return `Hardware: ${processor}, ${cores} cores, ${memoryGiB} GiB, Linux ${linux}, Node ${node.slice(1)}.`
+  return `${processor}, ${cores} cores, ${memoryGiB} GiB, Linux ${linux}, Node ${node.slice(1)}.`
 }
 
 const [benchmark] = process.argv.slice(2)
 const results = readResults(benchmark)
 const sections = new Map([[benchmark, section(results)]])
 if (benchmark === 'throughput') {
-  sections.set('hardware', hardware(results))
   const chart = barChart('Throughput, times that of Redis', ratiosOf(results))
   writeFileSync(at('docs/images/throughput.svg'), chart)
 }

@@ -21,6 +21,7 @@ const published = [
   'objects',
   'growth',
   'crash',
+  'burst',
   'cluster',
   'push-pull',
   'memory',

@@ -17,6 +17,7 @@ import (
 type host struct {
 	members []*memberlist.Memberlist
 	log     verdictLog
+	counter messageCounter
 }
 
 // start creates members on free ports of 127.0.0.1 with LAN settings. Quiet ones do
@@ -39,6 +40,9 @@ func (h *host) start(asked request) (any, error) {
 		}
 		if len(state) > 0 {
 			config.Delegate = state
+		}
+		if asked.Counting {
+			config.Delegate = &h.counter
 		}
 		if asked.Quiet {
 			config.ProbeInterval, config.GossipInterval, config.PushPullInterval = 0, 0, 0

@@ -27,6 +27,9 @@ type request struct {
 	RetransmitMult int    `json:"retransmitMultiplier"`
 	StateBytes     int    `json:"stateBytes"`
 	Log            bool   `json:"log"`
+	Counting       bool   `json:"counting"`
+	// burst
+	Payload []byte `json:"payload"`
 	// pull
 	Index int `json:"index"`
 	// ping
@@ -54,6 +57,8 @@ func main() {
 		"pull":       members.pull,
 		"counts":     members.counts,
 		"untilCount": members.untilCount,
+		"burst":      members.burst,
+		"received":   members.received,
 		"verdicts":   members.verdicts,
 		"cpu":        cpu,
 		"memory":     memory,
@@ -68,6 +73,7 @@ func main() {
 		"memberlist": version(), "go": runtime.Version(), "gomaxprocs": runtime.GOMAXPROCS(0),
 	}})
 	lines := bufio.NewScanner(os.Stdin)
+	lines.Buffer(nil, 32<<20)
 	for lines.Scan() {
 		var asked request
 		if err := json.Unmarshal(lines.Bytes(), &asked); err != nil {

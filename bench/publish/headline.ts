@@ -24,6 +24,13 @@ const headlines: readonly Headline[] = [
     zh: '进程被杀死后，其余成员全部得知所需的时间',
   },
   {
+    benchmark: 'crash',
+    id: 'many',
+    unit: 's',
+    en: 'The same for a third of all processes (median)',
+    zh: '同上，三分之一的进程同时被杀死（中位数）',
+  },
+  {
     benchmark: 'store',
     id: 'reads',
     en: 'Reads of a key over HTTP, per CPU second',
@@ -92,7 +99,7 @@ export function headlineTable(
 ): string {
   const rows = headlines.flatMap((headline) => {
     const name = headline[language]
-    if (headline.benchmark === benchmark) {
+    if (headline.benchmark === benchmark && headline.id in results) {
       return [[name, ...cellsOf(results[headline.id], headline, language)]]
     }
     const line = former.split('\n').find((each) => each.startsWith(`| ${name} |`))

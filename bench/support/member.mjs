@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 
 const { Memberlist, lan } = await import(pathToFileURL(`${process.argv[2]}/index.js`).href)
@@ -17,6 +18,7 @@ const quietSettings = {
 }
 
 const members = []
+let received = 0
 let watch
 let watched
 
@@ -34,6 +36,7 @@ const operations = {
         name: name ?? `member-${`${index}`.padStart(4, '0')}`,
         bind: { host: '127.0.0.1', port: 0 },
       })
+      member.on('message', () => received++)
       members.push(member)
     }
     return { addresses: members.map(({ bound }) => `${bound.host}:${bound.port}`) }
@@ -66,6 +69,23 @@ const operations = {
     const [member] = members
     while (member.members.length !== count) await new Promise((next) => member.once('event', next))
     return {}
+  },
+
+  /** Every member sends so many messages at once. Answers when all calls have ended. */
+  async burst({ node, count, payload }) {
+    const bytes = Buffer.from(payload, 'base64')
+    const send = (member) => Array.from({ length: count }, () => member.sendReliable(node, bytes))
+    await Promise.all(members.flatMap(send))
+    return {}
+  },
+
+  /** Waits so long for so many messages, and answers how many have come since the last call. */
+  async received({ count, seconds }) {
+    const until = performance.now() + seconds * 1_000
+    while (received < count && performance.now() < until) await sleep(2)
+    const answer = { count: received }
+    received = 0
+    return answer
   },
 
   verdicts() {

@@ -2,5 +2,7 @@ export class Process {
   static go(threads?: number): Promise<Process>
   static node(options?: object): Promise<Process>
   call<Result = unknown>(operation: string, values?: object): Promise<Result>
+  cpuUs(): Promise<number>
+  stop(): Promise<void>
   kill(): void
 }
