@@ -20,6 +20,8 @@ import { add, outcome, root, run } from './commands.mjs'
 /** A server goes on for ever: one that has not failed by then is taken to work. */
 const ENOUGH_MS = 6_000
 const AT_ONCE = 4
+/** A wrong argument only causes a warning, and the program runs on. */
+const BAD_ARGUMENT = /^hearsay: (new )?[\w.]+: .*(ignore[sd]|must be of type|has no effect)/m
 
 const folder = join(root, 'node_modules/.cache/documents')
 const compiler = join(root, 'node_modules/typescript/bin/tsc')
@@ -100,7 +102,8 @@ function failureOf(name) {
     const enough = setTimeout(() => child.kill('SIGKILL'), ENOUGH_MS)
     child.on('close', (code, signal) => {
       clearTimeout(enough)
-      resolve(code === 0 || signal === 'SIGKILL' ? undefined : `${name} failed:\n${written}`)
+      const works = (code === 0 || signal === 'SIGKILL') && !BAD_ARGUMENT.test(written)
+      resolve(works ? undefined : `${name} failed:\n${written}`)
     })
   })
 }

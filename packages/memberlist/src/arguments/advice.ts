@@ -20,7 +20,7 @@ export const consequences = new Map([
   ['bind.host', 'Without a host, the member may bind every interface.'],
   ['label', 'Without a label, the member may join another cluster.'],
   ['cidrsAllowed', 'By default, every address is allowed.'],
-  ['storage', 'Without storage: await openStorage(directory), nothing is stored on disk.'],
+  ['storage', 'Without a storage from openStorage(directory), nothing is stored on disk.'],
   ['ttlMs', 'Without ttlMs, the key never expires.'],
   ['prefix', 'Without a prefix, every key is included.'],
   ['key', 'Without a key or a prefix, every key is included.'],
