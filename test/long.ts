@@ -29,7 +29,7 @@ export const simulations = [
   'packages/kv/test/convergence.test.ts',
   'packages/memberlist/test/core/{accuse-again,congestion,healing}.test.ts',
   'packages/memberlist/test/links/{memory,trial}.test.ts',
-  'packages/memberlist/test/{shell/rejoining,shell/seed-restart,wire/lzw}.test.ts',
+  'packages/memberlist/test/{shell/bursts,shell/rejoining,shell/seed-restart,wire/lzw}.test.ts',
   'packages/simulator/test/{simulate,scenarios/all,world/zones}.test.ts',
   'packages/toolkit/test/{busy-application,map-deploy,named,objects-life,objects-load,overview}.test.ts',
   'packages/toolkit/test/{objects-cycles,streams-large}.test.ts',

@@ -369,9 +369,10 @@ export class Memberlist implements AsyncDisposable {
   /**
    * Sends one message of up to 20 MiB to one member. If both have `MemberLinks`, it goes by the
    * connection that they keep, and this resolves when the other application has it. Else it takes a
-   * TCP connection of its own, and this resolves when the message was written. Go: `SendReliable`.
+   * TCP connection of its own, and this resolves when the member has read it. The messages of a burst
+   * wait for their turn, and may arrive in any order. Go: `SendReliable`.
    * @throws MemberlistError ERR_UNKNOWN_MEMBER, ERR_UNREACHABLE, ERR_TIMEOUT, ERR_TOO_LARGE,
-   * ERR_ABORTED, ERR_CLOSED, ERR_OVERLOAD (`limits.userStreams` connections are open for it)
+   * ERR_ABORTED, ERR_CLOSED, ERR_PROTOCOL (the member refused it), ERR_OVERLOAD (`limits.userStreams`)
    */
   async sendReliable(
     to: Target,

@@ -31,7 +31,7 @@ export interface MemoryNetworkOptions {
 }
 
 export interface MemoryTransportOptions {
-  /** How many streams peers may have open. Default 1,280, as for sockets. */
+  /** How many streams peers may have open. Default 5,120, as for sockets. */
   readonly maxStreams?: number | undefined
   /** The deadline that each stream starts with, in milliseconds. Default 10,000. */
   readonly streamTimeoutMs?: number | undefined
@@ -158,7 +158,7 @@ export class MemoryTransport implements Transport {
   private isClosed = false
 
   constructor(network: MemoryNetwork, local: Endpoint, options: MemoryTransportOptions) {
-    const { maxStreams = 1_280, streamTimeoutMs = 10_000 } = options
+    const { maxStreams = 5_120, streamTimeoutMs = 10_000 } = options
     this.network = network
     this.local = local
     this.maxPacketBytes = options.maxPacketBytes ?? 65_507

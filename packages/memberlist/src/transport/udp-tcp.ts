@@ -20,7 +20,7 @@ export interface UdpTcpOptions {
   /** 0: any port that is free for both UDP and TCP. */
   readonly port: number
   /**
-   * How many streams peers may have open. Further ones are closed at once. Default 1,280.
+   * How many streams peers may have open. Further ones are closed at once. Default 5,120.
    * `Memberlist` has a lower limit of its own, and chooses which stream to close.
    */
   readonly maxStreams?: number | undefined
@@ -139,7 +139,7 @@ async function openListener(
 
 /** @throws MemberlistError ERR_CONFIG */
 export function streamSettings(options: UdpTcpOptions): StreamSettings {
-  const { maxStreams = 1_280, streamTimeoutMs = 10_000 } = options
+  const { maxStreams = 5_120, streamTimeoutMs = 10_000 } = options
   checkPositive('maxStreams', maxStreams)
   checkPositive('streamTimeoutMs', streamTimeoutMs)
   return { maxStreams, streamTimeoutMs }

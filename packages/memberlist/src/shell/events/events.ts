@@ -36,8 +36,8 @@ export type MemberlistEvent =
       readonly bytes: Uint8Array
       readonly via: 'packet' | 'stream'
       /**
-       * The member at the address that it came from. A stream comes from any port, so its sender is
-       * known only if no other member is on that host.
+       * The member that sent it, if known. Go and releases before 0.8 do not name themselves on a
+       * stream, so there it is the only member at the IP address that the stream came from.
        */
       readonly from: Member | undefined
       readonly host: string
