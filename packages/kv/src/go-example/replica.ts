@@ -54,7 +54,7 @@ export class ExampleReplica implements Saved<Batch> {
       for (const entry of entries) {
         const item = decodeItem(entry)
         if (item === undefined) throw foreignError()
-        if (this.hasRoom(item.key, item.value)) this.items.set(item)
+        if (this.checkRoom(item.key, item.value)) this.items.set(item)
       }
     }
   }

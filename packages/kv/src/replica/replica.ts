@@ -98,6 +98,7 @@ export class Replica {
     this.core.name = name
     this.state.self = { id: this.state.self.id, name }
     this.enter(at)
+    this.state.checkLimit()
     this.core.effects.setTimer('round', 1 + this.core.random(ROUND_MS))
     this.armDeadline(LEAST_DEADLINE_MS)
   }

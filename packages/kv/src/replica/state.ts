@@ -259,6 +259,11 @@ export class ReplicaState {
     return this.isOld(write, time) && this.live(write.key, time) === undefined
   }
 
+  /** Stored entries are all loaded, even if the limit has been lowered since. */
+  checkLimit(): void {
+    if (this.bytes > this.settings.maxBytes && this.room === 0) this.refuse(1, undefined)
+  }
+
   /** Room can also come from the host. */
   checkRoom(): void {
     if (!this.isFull || this.missingRoom > (this.missingIn?.room ?? this.room)) return
