@@ -8,7 +8,7 @@ import { inTurns, mean } from './support/turns.ts'
 const TITLE = 'Bursts of messages'
 const KEY = randomBytes(32).toString('base64')
 const flags = readFlags(TITLE, {
-  turns: [4, 'bursts of each kind'],
+  turns: [3, 'bursts of each kind'],
   warmup: [3, 'bursts before the first that counts'],
   messages: [1_000, 'messages in a burst'],
 })
@@ -18,8 +18,7 @@ interface Pair {
   readonly receiver: Process
 }
 
-async function startPair(start: () => Promise<Process>): Promise<Pair> {
-  const [sender, receiver] = [await start(), await start()]
+async function connect(sender: Process, receiver: Process): Promise<Pair> {
   const common = { members: 1, key: KEY, compression: true, counting: true }
   await sender.call('start', { ...common, name: 'sender' })
   const { addresses } = await receiver.call<{ addresses: string[] }>('start', {
@@ -54,18 +53,22 @@ const payloads = {
   '20 kB of random bytes': randomBytes(20_000),
   '100 bytes of JSON': json(100),
 }
-const pairs = [await startPair(() => Process.go()), await startPair(() => Process.node(flags))]
+const pairs = [
+  await connect(await Process.go(), await Process.go()),
+  await connect(await Process.node(flags), await Process.node(flags)),
+  await connect(await Process.go(), await Process.node(flags)),
+]
 const rows: string[][] = []
 try {
   await inTurns('warming up', pairs, flags.warmup, (pair) => burst(pair, payloads['20 kB of JSON']))
   for (const [title, bytes] of Object.entries(payloads)) {
     const series = await inTurns(title, pairs, flags.turns, (pair) => burst(pair, bytes))
-    const [go, ours] = series.map((seconds) => flags.messages / mean(seconds))
-    report.keep(title, { go, ours })
-    rows.push([title, whole(go), whole(ours), ratio(ours / go)])
+    const [go, ours, mixed] = series.map((seconds) => flags.messages / mean(seconds))
+    report.keep(title, { go, ours, mixed })
+    rows.push([title, whole(go), whole(ours), ratio(ours / go), whole(mixed)])
   }
 } finally {
   await Promise.all(pairs.flatMap(({ sender, receiver }) => [sender.stop(), receiver.stop()]))
 }
-report.table(['Messages per second', 'Go', 'hearsay', 'hearsay ÷ Go'], rows)
+report.table(['Messages per second', 'Go', 'hearsay', 'hearsay ÷ Go', 'From Go to hearsay'], rows)
 report.finish()
