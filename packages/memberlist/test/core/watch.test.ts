@@ -71,7 +71,7 @@ const failures = (nodes: readonly WorldNode[]) =>
   nodes.flatMap(({ events }) => events.filter(({ event }) => event.type === 'fail'))
 
 describe('a member watches', () => {
-  it('five others and the next by name, so that each has five watchers after some come and go', () => {
+  it('four others and the next by name, so that each has four watchers after some come and go', () => {
     const ring = new Ring()
     const [a, b] = ring.start('abcdefghijk')
     ring.kill(b)
@@ -81,8 +81,8 @@ describe('a member watches', () => {
     for (const [index, name] of names.entries()) {
       // Releases before 0.8 count on this watch: they watch only the next two by name.
       expect(ring.watches).toContain(`${names.at(index - 1)}>${name}`)
-      expect(ring.watches.filter((each) => each[0] === name).length).toBeOneOf([5, 6])
-      expect(ring.watches.filter((each) => each[2] === name).length).toBeOneOf([5, 6])
+      expect(ring.watches.filter((each) => each[0] === name).length).toBeOneOf([4, 5])
+      expect(ring.watches.filter((each) => each[2] === name).length).toBeOneOf([4, 5])
     }
   })
 

@@ -1,13 +1,12 @@
 import { backoff } from '../../backoff.ts'
 import type { Core } from '../core.ts'
 import type { Task } from '../effects.ts'
-import { hashOfName } from '../sync/digest.ts'
 import type { Name, NodeRecord } from '../table/registry.ts'
 import { sameAddress } from '../verdicts/apply-alive.ts'
 import { Watch } from './watch.ts'
 import { WATCH_RENEWAL_MS, type WatchStreams } from './watch-streams.ts'
 
-const WATCHED_BY_HASH = 5
+const WATCHED_BY_HASH = 4
 /** Ours start from the clock and Go's from 1. A Go member would log the stream, and decline. */
 const LOWEST_INCARNATION = 2 ** 24
 /** Choosing reads the whole table, so it waits for 1 ms for each member, and at least this long. */
@@ -26,16 +25,16 @@ interface Pause {
 }
 
 /**
- * Keeps a `Watch` on the next five members by the hash of their names, and on the next one by name.
+ * Keeps a `Watch` on the next four members by the hash of their names, and on the next one by name.
  * Unlike Go. Similar names tend to share a host and to crash together, and the hash separates them.
- * Releases before 0.8 watch by name alone, so without the sixth watch a rolling upgrade would leave
+ * Releases before 0.8 watch by name alone, so without the fifth watch a rolling upgrade would leave
  * some members with no watcher.
  */
 export class Watches implements Task {
   isOver = false
   private readonly core: Core
   private readonly streams: WatchStreams
-  /** Bound: six, and those whose check is running. */
+  /** Bound: five, and those whose check is running. */
   private readonly watches = new Map<Name, Watch>()
   /** Members that are passed over for now. */
   private readonly pauses = new WeakMap<Name, Pause>()
@@ -110,13 +109,13 @@ export class Watches implements Task {
   /** The slots of the members that follow us most closely on either ring. One may occur twice. */
   private choose(): number[] {
     const { members, self, selfRecord } = this.core
-    const ownHash = hashOfName(selfRecord)
+    const ownHash = selfRecord.name.ringHash
     const byHash: { readonly slot: number; readonly distance: number }[] = []
     let byName: Name | undefined
     members.forEach((slot, record) => {
       if (slot === self || members.isGone(slot)) return
       const isNext = byName === undefined || isNearer(selfRecord.name, record.name, byName)
-      const distance = (hashOfName(record) - ownHash) >>> 0
+      const distance = (record.name.ringHash - ownHash) >>> 0
       let place = byHash.length
       while (place > 0 && distance < byHash[place - 1].distance) place--
       if ((place === WATCHED_BY_HASH && !isNext) || !this.mayWatch(slot, record)) return

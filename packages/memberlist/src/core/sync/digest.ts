@@ -84,13 +84,8 @@ export function isSamePart(ours: Uint8Array, theirs: Uint8Array, part: number): 
 
 /** @param parts a power of two */
 export function partOf(record: NodeRecord, parts: number): number {
-  return hashOfName(record) & (parts - 1)
-}
-
-/** The same on every member, unlike `Name.hash`. */
-export function hashOfName(record: NodeRecord): number {
   hashRecord(record)
-  return record.nameHash
+  return record.nameHash & (parts - 1)
 }
 
 function contentsHash(record: NodeRecord): number {

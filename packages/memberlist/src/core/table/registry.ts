@@ -134,6 +134,15 @@ export class Name {
     return this.is(bytes, start, end)
   }
 
+  /**
+   * Unlike `hash`, this is the same on every member, and must stay so between releases. The last byte
+   * moves it by the golden ratio, which spreads numbered names more evenly than chance would.
+   */
+  get ringHash(): number {
+    const { block, start, end } = this
+    return (hashOf(0, block, start, end - 1) + Math.imul(block[end - 1], 0x9e3779b1)) | 0
+  }
+
   /** In the order of their bytes. */
   isBefore({ block, start, end }: Name): boolean {
     const length = Math.min(this.end - this.start, end - start)
@@ -156,7 +165,7 @@ export class NodeRecord {
   readonly port: number
   /** pmin, pmax, pcur, dmin, dmax, dcur. All zero if the member sent none. */
   readonly versions: Uint8Array
-  /** Hashes of the name and of the whole record. 0 until they are needed (`digest.ts`). */
+  /** Hashes of the name and of the whole record. 0 until a digest needs them (`digest.ts`). */
   nameHash = 0
   contentsHash = 0
   private cachedHost: string | undefined
