@@ -1,6 +1,7 @@
 // On PostgreSQL: who ends a fenced transaction, and the transactions of the lighter libraries.
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { joinCluster } from 'hearsay'
 import { fence, postgres } from 'hearsay/postgres'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import type { LocalPostgres } from '../../scripts/local-postgres.ts'
@@ -63,8 +64,12 @@ async function holding(urls: { hearsay: string; application?: string; next?: str
       app,
       name,
     )
+  const grants = new Map()
+  const release = (name = 'lock') =>
+    leases.release({ name, holder: 'one', ...grants.get(name) }, never())
   const begin = async (name = 'lock', before = '', options = {}) => {
     const [grant] = await leases.acquire([{ name, holder: 'one' }], never())
+    grants.set(name, grant)
     await expireAt('2999-01-01', name)
     const client = await openClient(application)
     defer(() => client.end())
@@ -73,7 +78,7 @@ async function holding(urls: { hearsay: string; application?: string; next?: str
     return client
   }
   const expire = (name = 'lock') => expireAt(new Date().toISOString(), name)
-  return { app, begin, take, expire, warn }
+  return { app, begin, release, take, expire, warn }
 }
 
 async function timeoutOf(client: Awaited<ReturnType<typeof openClient>>) {
@@ -98,6 +103,59 @@ describe.concurrent('an idle transaction', () => {
     await expect(frozen.query('COMMIT')).rejects.toThrow()
     expect(await timeoutOf(living)).toBe('3s')
     expect([(await living.query('COMMIT')).command, warn.mock.calls]).toEqual(['COMMIT', []])
+  })
+
+  it('outlasts its released lease while its process lives, unless it is forgotten and in the way', async () => {
+    const { app, begin, release, take, warn } = await holding({ hearsay: server.url })
+    const { discovery } = await connect(postgres(server.url, { leaseMs: LEASE_MS }), app, warn)
+    const names = ['unwanted', 'wanted', 'forgotten']
+    const clients = []
+    for (const name of names) clients.push(await begin(name))
+    for (const name of names) await release(name)
+    const [unwanted, wanted, forgotten] = clients
+    // The warnings come after two leases, and so after the server's timeout.
+    await vi.waitUntil(
+      () => take('wanted', 'forgotten').then(() => warn.mock.calls.length === 2),
+      patiently,
+    )
+    expect((await wanted.query('COMMIT')).command).toBe('COMMIT')
+    const lookUp = () => discovery.lookup({ host: '127.0.0.1', port: 1, signal: never() })
+    await vi.waitUntil(() => lookUp().then(() => take('forgotten')), patiently)
+    await expect(forgotten.query('COMMIT')).rejects.toThrow()
+    expect([(await unwanted.query('COMMIT')).command, warn.mock.calls.length]).toEqual([
+      'COMMIT',
+      2,
+    ])
+  })
+
+  it('is ended after a release if its heartbeats no longer arrive', async () => {
+    const { begin, release } = await holding({ hearsay: server.url })
+    const client = await begin()
+    await release()
+    vi.spyOn(client, 'query').mockResolvedValue({})
+    expect(await once(client, 'error')).toMatchObject([{ code: '25P03' }])
+  })
+
+  it('is ended if its object is given up, although the process lives', async () => {
+    const coordinator = postgres(server.url, { leaseMs: LEASE_MS })
+    const logger = { info: vi.fn(), warn: vi.fn() }
+    const cluster = await joinCluster({
+      app: unique(),
+      join: [],
+      thread: false,
+      coordinator,
+      logger,
+    })
+    defer(() => cluster.leave())
+    const client = await openClient(server.url)
+    const ended = once(client, 'error')
+    await client.query('BEGIN')
+    const open = (_id, lease) => ({ save: () => fence(client, lease), hang: () => ended })
+    const cart = cluster.objects('cart', { open, stuckMs: LEASE_MS }).get('ann')
+    await cart.save()
+    await expect(cart.hang()).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
+    await ended
+    await expect(client.query('COMMIT')).rejects.toThrow()
   })
 
   it('is only reported while a statement runs, or with idleTimeoutMs: 0', async () => {

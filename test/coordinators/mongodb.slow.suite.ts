@@ -173,7 +173,7 @@ it('lets withTransaction repeat one of two transactions under one lease', async 
 })
 
 it.each(['a lookup', 'the next holder'])(
-  'lets %s abort the fence of a lease that is over, and no other',
+  'lets %s abort the fence of a lease that has expired, and no other',
   async (who) => {
     const actions = ['find', 'insert', 'update', 'remove', 'createIndex']
     const [url, app] = [await limitedUser(await server.newDatabase(), ...actions), unique()]
@@ -189,8 +189,14 @@ it.each(['a lookup', 'the next holder'])(
       await fence(session, lease)
       return { lease, session }
     }
+    const released = await begin('released')
+    await leases.release(released.lease, never())
     const [living, frozen] = [await begin('living'), await begin('frozen')]
-    await leases.release(frozen.lease, never())
+    const expire = { $set: { expiresAt: new Date() } }
+    await client
+      .db()
+      .collection('hearsay_leases')
+      .updateOne({ _id: `${app}\nfrozen` }, expire)
     const isEnded = async () => {
       if (who !== 'a lookup')
         return Boolean(
@@ -211,7 +217,7 @@ it.each(['a lookup', 'the next holder'])(
     // The server's own limit is a minute.
     await expect.poll(isEnded, { timeout: 45_000 }).toBe(true)
     await expect(frozen.session.commitTransaction()).rejects.toThrow()
-    await living.session.commitTransaction()
+    for (const { session } of [living, released]) await session.commitTransaction()
   },
 )
 

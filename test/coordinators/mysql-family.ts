@@ -149,6 +149,28 @@ export function testMysql(flavour: Flavour) {
     },
   )
 
+  it('confirms the transaction of a client that prepares every statement and has a hook', async () => {
+    const { leases, lease, take } = await holding(server.url)
+    const connection = await createConnection(server.url)
+    defer(() => connection.destroy())
+    const hooked = (hook: () => Promise<unknown>) => ({
+      query: (text) => hook().then(() => connection.execute(text)),
+    })
+    const client = hooked(() => connection.execute('SET @tenant = 1'))
+    for (const wrong of [client, hooked(() => connection.beginTransaction())]) {
+      await expect(fence(wrong, lease)).rejects.toThrow('needs an open transaction')
+    }
+    await connection.beginTransaction()
+    await fence(client, lease)
+    const passed = { ...lease, resource: lease.resource.replace('"watcher":"', '"watcher":"other') }
+    const outcome = await fence(client, passed).then(() => 'accepted', String)
+    expect(outcome).toContain(flavour === 'MySQL' ? 'cannot prepare the SAVEPOINT' : 'accepted')
+    await leases.release(lease, never())
+    expect(await take()).toBeUndefined()
+    await connection.beginTransaction()
+    await expect(fence(client, lease)).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
+  })
+
   it('warns of a process of the same application in another database', async () => {
     const [app, warn] = [unique(), vi.fn()]
     // hearsay reads only the first databases, and other tests leave many.

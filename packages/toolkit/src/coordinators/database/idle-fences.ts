@@ -4,7 +4,7 @@ const INTERVAL_MS = 1_000
 
 /** Why a fenced transaction whose lease is over was reported, and not ended. */
 export const STILL_AT_WORK =
-  'hearsay leaves it open because it still runs statements, or because of its `idleTimeoutMs`.'
+  'hearsay leaves it open because it still runs statements or heartbeats, or because of its `idleTimeoutMs`.'
 
 /** Looks for the fenced transactions of frozen holders, at most once a second. */
 export class IdleFences {

@@ -57,7 +57,8 @@ export class FencedTransactions {
           $first: { $filter: { input: '$fences', cond: { $eq: ['$$this.key', key] } } },
         }
         const hasMoved = { $ne: ['$token', { $let: { vars: { own }, in: '$$own.token' } }] }
-        const isOver = { $or: [{ $lte: ['$expiresAt', '$$NOW'] }, hasMoved] }
+        // A release is no sign of a frozen process, so it counts only once another wants the lease.
+        const isOver = { $or: [{ $and: ['$holder', { $lte: ['$expiresAt', '$$NOW'] }] }, hasMoved] }
         if ((await leases.findOne({ 'fences.key': key, $expr: isOver }, LIMITED)) === null) continue
         await db.admin().command({ killSessions: [{ id: lsid.id }] })
       }

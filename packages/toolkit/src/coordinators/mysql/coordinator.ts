@@ -6,6 +6,7 @@ import { DEFAULT_LEASE_MS, startDatabase } from '../database/start.ts'
 import { checkLeaseMs, storedName } from '../records.ts'
 import { type Driver, MysqlConnection } from './connection.ts'
 import { createDatabase } from './database.ts'
+import { watchers } from './fence.ts'
 import { endIdleFences } from './idle-fences.ts'
 import { MysqlLeases } from './leases.ts'
 import { membersOf } from './members.ts'
@@ -48,6 +49,7 @@ export function mysqlCoordinator(
       )
       const app = storedName(context.app)
       const leases = new MysqlLeases(database, app, leaseMs ?? context.leaseMs ?? DEFAULT_LEASE_MS)
+      watchers.set(leases.watcher, database)
       const endFences = (): Promise<void> =>
         endIdleFences(database, { app, leaseMs: leases.leaseMs })
       return startDatabase(
@@ -60,7 +62,10 @@ export function mysqlCoordinator(
           verify: (signal) => database.query(() => 'DO 0', signal),
           sweep: (signal) => sweep(database, signal),
           checkOtherStores: (signal) => checkOtherDatabases(database, app, signal),
-          close: () => database.close(),
+          close: () => {
+            watchers.delete(leases.watcher)
+            return database.close()
+          },
         },
         context,
       )

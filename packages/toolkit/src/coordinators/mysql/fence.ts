@@ -1,7 +1,13 @@
 import { calls } from '../../common/calls.generated.ts'
 import { checkOptionsOf } from '../../common/checks.ts'
 import type { Grant } from '../../leases/store/lease-store.ts'
-import { fenceNeeds, idleTimeoutOf, leaseLost, Resources } from '../database/fence.ts'
+import {
+  fenceNeeds,
+  idleTimeoutOf,
+  leaseLost,
+  localWatchers,
+  Resources,
+} from '../database/fence.ts'
 import {
   ask,
   codesOf,
@@ -9,7 +15,10 @@ import {
   type Session,
   sessionOf,
 } from '../database/libraries.ts'
-import { after, NOW } from './database.ts'
+import { after, type Database, microsecondsOf, NOW } from './database.ts'
+import { IS_OPEN } from './idle-fences.ts'
+
+export const watchers = /* @__PURE__ */ localWatchers<Database>('mysql')
 
 /** A connection of `mysql2/promise` with an open transaction. */
 export interface Transaction {
@@ -29,11 +38,15 @@ interface LeaseRow {
   readonly id: string
   readonly name: string
   readonly leaseMs: number
+  /** A lease from version 0.7 or earlier has none. */
+  readonly watcher?: string
 }
 
 const IN_TRANSACTION = 1
 const OPEN_TRANSACTION =
   "an open transaction: pass your library's transaction, or the connection after beginTransaction, and not a pool or a client that gives each call a transaction of its own"
+const UNPREPARED =
+  'a client that does not prepare every statement, or one without hooks, when the lease comes from another process or thread: MySQL cannot prepare the SAVEPOINT that confirms the transaction'
 const ER_CHECKREAD = '1020'
 const ER_TABLEACCESS_DENIED = '1142'
 const ER_NO_SUCH_TABLE = '1146'
@@ -42,7 +55,7 @@ const ER_NO_SUCH_SAVEPOINT = '1305'
 
 /** What the caller got wrong, by the server's error number. */
 const needs: Readonly<Record<string, string | undefined>> = {
-  [ER_UNSUPPORTED_PS]: OPEN_TRANSACTION,
+  [ER_UNSUPPORTED_PS]: UNPREPARED,
   [ER_NO_SUCH_SAVEPOINT]: OPEN_TRANSACTION,
   [ER_NO_SUCH_TABLE]: "a connection to the coordinator's server",
   [ER_TABLEACCESS_DENIED]:
@@ -70,7 +83,7 @@ export async function fence(
 ): Promise<void> {
   checkOptionsOf('fence()', options, 'idleTimeoutMs')
   calls.check('fence', arguments)
-  const { schema, id, name, leaseMs } = resources.rowOf(lease)
+  const { schema, id, name, leaseMs, watcher } = resources.rowOf(lease)
   const idleS = Math.ceil(idleTimeoutOf(options.idleTimeoutMs, leaseMs) / 1_000)
   const session = sessionOf(connection)
   const found = (part: string, rest: string): string => `COALESCE((
@@ -87,9 +100,15 @@ export async function fence(
       'ROW_COUNT()',
       found('guard', 'LOCK IN SHARE MODE'),
       found('lease', `AND holder IS NOT NULL AND expires_at > ${NOW}`),
+      'CONNECTION_ID()',
+      microsecondsOf(NOW),
     )
-    const [inserted, guard, held] = values
-    await checkTransaction(session, result, Number(inserted) > 0)
+    const [inserted, guard, held, connectionId, readAt] = values
+    await checkTransaction(session, result, Number(inserted) > 0).catch(async (error: unknown) => {
+      const database = watchers.get(watcher)
+      if (database === undefined || !codesOf(error).includes(ER_UNSUPPORTED_PS)) throw error
+      await checkFromOutside(database, id, BigInt(connectionId), BigInt(readAt))
+    })
     if (guard === 'guard' && held === 'lease') return
   } catch (error) {
     const codes = codesOf(error)
@@ -115,7 +134,25 @@ async function checkTransaction(
     serverStatus === undefined ? session.isTransaction : (serverStatus & IN_TRANSACTION) !== 0
   if (isOpen === false) throw fenceNeeds(OPEN_TRANSACTION)
   if (isOpen && isUnbroken) return
-  // A savepoint lasts as long as its transaction. It is the last resort, since MySQL cannot prepare it.
+  // A savepoint lasts as long as its transaction. MySQL cannot prepare it.
   await session.send('SAVEPOINT hearsay_fence')
   await session.send('RELEASE SAVEPOINT hearsay_fence')
+}
+
+/**
+ * Looks from hearsay's own connection. If the fence's row was written before the lease was read on the
+ * same connection, and is still locked, then one open transaction spans both.
+ */
+async function checkFromOutside(
+  database: Database,
+  id: string,
+  connectionId: bigint,
+  readAt: bigint,
+): Promise<void> {
+  const statement = `SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED;
+    SELECT 1 FROM hearsay_fences AS fence
+    WHERE id = x'${id}' AND connection_id = ${connectionId} AND ${IS_OPEN}
+      AND ${microsecondsOf('expires_at - INTERVAL idle_s SECOND')} <= ${readAt}`
+  const rows = await database.query(() => statement, new AbortController().signal)
+  if (rows.length === 0) throw fenceNeeds(OPEN_TRANSACTION)
 }

@@ -7,8 +7,12 @@ const SHARED = '/*!80000 FOR SHARE */ /*M! LOCK IN SHARE MODE */'
 const WAITS_FOR_CLIENT =
   "(process.command = 'Sleep' OR process.state IN ('Sending to client', 'Writing to net'))"
 
-// A fence's row is uncommitted and locked for as long as its transaction is open. A user sees the
-// connections of others only with the privilege PROCESS.
+/** A fence's row is uncommitted and locked for as long as its transaction is open. */
+export const IS_OPEN = `(SELECT 1 FROM hearsay_fences AS ended
+  WHERE ended.id = fence.id AND ended.connection_id = fence.connection_id
+  ${SHARED} SKIP LOCKED) IS NULL`
+
+// A user sees the connections of others only with the privilege PROCESS.
 const findSql = (which: string, leaseMs: number): string => `
   SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED;
   SELECT fence.connection_id, lease.expires_at < ${after(-2 * leaseMs)} AS is_overdue,
@@ -18,9 +22,7 @@ const findSql = (which: string, leaseMs: number): string => `
   STRAIGHT_JOIN hearsay_fences AS fence ON fence.id = lease.id
   LEFT JOIN information_schema.processlist AS process ON process.id = fence.connection_id
   WHERE lease.part = 'lease' AND ${which} AND (lease.holder IS NULL OR lease.expires_at <= ${NOW})
-    AND (SELECT 1 FROM hearsay_fences AS ended
-      WHERE ended.id = fence.id AND ended.connection_id = fence.connection_id
-      ${SHARED} SKIP LOCKED) IS NULL`
+    AND ${IS_OPEN}`
 
 /**
  * MySQL has no timeout for one idle transaction, so the fence of a frozen or vanished holder would keep

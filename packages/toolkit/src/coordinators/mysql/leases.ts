@@ -1,5 +1,6 @@
 // Each lease has two rows. InnoDB has no lock that keeps out a new holder and lets a renewal pass, so
 // `fence` locks the guard row, which only a new holder changes. Both rows have the same token.
+import { randomUUID } from 'node:crypto'
 import { systemClock } from '@hearsay/memberlist/internal'
 import type {
   ClaimRequest,
@@ -76,6 +77,8 @@ function renewSql(wanted: string, leaseMs: number): string {
  * clock decides what has expired. The outcome is read back, since counts of rows depend on a flag.
  */
 export class MysqlLeases implements LeaseStore {
+  /** Leads `fence` to this store's database. */
+  readonly watcher = randomUUID()
   readonly leaseMs: number
   private readonly database: Database
   private readonly app: string
@@ -123,7 +126,7 @@ export class MysqlLeases implements LeaseStore {
     return wanted.map(({ id, name }) => {
       const token = tokens.get(id)
       if (token === undefined) return undefined
-      return { token, resource: resources.of({ schema, id, name, leaseMs }) }
+      return { token, resource: resources.of({ schema, id, name, leaseMs, watcher: this.watcher }) }
     })
   }
 

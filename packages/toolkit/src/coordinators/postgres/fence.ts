@@ -23,7 +23,7 @@ export interface FenceOptions {
   /**
    * Makes PostgreSQL close the connection if the transaction is idle for this long, even while the
    * lease is held. 0 means that nobody ever closes it. Default: the connection stays open while the
-   * lease is held, and is closed within a lease and a half after the process has frozen.
+   * process lives, and is closed within a lease and a half after the process has frozen.
    */
   readonly idleTimeoutMs?: number | undefined
 }
@@ -103,8 +103,9 @@ export async function fence(
     if (state === 'held') {
       if (!isConfined) watcher?.warn(UNCONFINED)
       const outer = sessionOf(outermostOf(client))
+      const fenced = { session: outer, ownMs, canQueue: postgresJs === undefined }
       if (idleTimeoutMs !== undefined || isVisible !== 't') watcher?.forget(id)
-      else watcher?.add(id, row.name, { session: outer, ownMs, canQueue: postgresJs === undefined })
+      else watcher?.add(id, row.name, BigInt(lease.token), fenced)
       return
     }
   } catch (error) {

@@ -4,21 +4,19 @@
 import { AsyncResource } from 'node:async_hooks'
 import { randomUUID } from 'node:crypto'
 import { systemClock } from '@hearsay/memberlist/internal'
+import type { ReleasedLease } from '../../leases/store/lease-store.ts'
 import { localWatchers } from '../database/fence.ts'
 import type { Session } from '../database/libraries.ts'
 import type { Database, Statement } from './database.ts'
-import { fencesSql } from './idle-fences.ts'
+import { FORGOTTEN, FORGOTTEN_LEASES, fencesSql, HEARTBEAT } from './idle-fences.ts'
 
 export const watchers = /* @__PURE__ */ localWatchers<Heartbeats>('postgres')
 
-/** Unlike a SELECT, it also succeeds after an error within a savepoint. */
-const HEARTBEAT = '/* hearsay: the holder of this fence is alive */'
-
 const openSql = (schema: string): string => `
-  SELECT backend_xid AS id, bool_or(is_over) AS is_over, min(NULLIF(state, 'disabled')) AS state,
+  SELECT backend_xid AS id, bool_or(is_expired) AS is_expired, min(NULLIF(state, 'disabled')) AS state,
     min(1000 * extract(epoch FROM now() - state_change)) AS idle_ms, min(query) AS query
   FROM ${fencesSql(schema, 'name = ANY ($2)')} GROUP BY 1`
-type Column = 'id' | 'is_over' | 'idle_ms'
+type Column = 'id' | 'is_expired' | 'idle_ms'
 type Activity = Record<Column, string> & Partial<Record<'state' | 'query', string | null>>
 
 interface Fenced {
@@ -30,14 +28,15 @@ interface Fenced {
 }
 
 interface Watched extends Fenced {
-  readonly names: Set<string>
+  /** The token of each fenced lease, by its name. */
+  readonly tokens: Map<string, bigint>
   seenAt: number
   /** When the application's own last statement ended. */
   usedAt: number
   isSending?: boolean
 }
 
-/** Keeps this process's fenced transactions open while their leases are held. */
+/** Keeps this process's fenced transactions open, also after a release, until one of their leases is lost. */
 export class Heartbeats {
   readonly id = randomUUID()
   private readonly database: Database
@@ -54,19 +53,25 @@ export class Heartbeats {
     watchers.set(this.id, this)
   }
 
-  add(id: string, name: string, fenced: Fenced): void {
+  add(id: string, name: string, token: bigint, fenced: Fenced): void {
     const now = systemClock.now()
     // An application's own wrapper may find its transaction through an AsyncLocalStorage.
     const session = { send: AsyncResource.bind((text: string) => fenced.session.send(text)) }
-    const fresh = { ...fenced, session, names: new Set<string>(), seenAt: now, usedAt: now }
+    const fresh = { ...fenced, session, tokens: new Map(), seenAt: now, usedAt: now }
     const watched = this.watched.get(id) ?? fresh
-    watched.names.add(name)
+    watched.tokens.set(name, token)
     this.watched.set(id, watched)
     this.schedule()
   }
 
   forget(id: string): void {
     this.watched.delete(id)
+  }
+
+  /** In the database, a lease that was lost and given back looks like any other that was released. */
+  released({ name, token, isLost }: ReleasedLease): void {
+    if (isLost !== true) return
+    for (const [id, { tokens }] of this.watched) if (tokens.get(name) === token) this.forget(id)
   }
 
   warn(text: string): void {
@@ -91,7 +96,7 @@ export class Heartbeats {
 
   private async look(): Promise<void> {
     const asked = [...this.watched]
-    const values = [this.app, [...new Set(asked.flatMap(([, { names }]) => [...names]))]]
+    const values = [this.app, [...new Set(asked.flatMap(([, { tokens }]) => [...tokens.keys()]))]]
     const statement: Statement = (schema) => ({ text: openSql(schema), values })
     const { signal } = new AbortController()
     const rows = await this.database.query<Column>(statement, signal, true).catch(() => undefined)
@@ -104,16 +109,18 @@ export class Heartbeats {
     }
   }
 
-  private beat(watched: Watched, { is_over, state, idle_ms, query }: Activity): void {
+  private beat(watched: Watched, { is_expired, state, idle_ms, query }: Activity): void {
     const now = systemClock.now()
     watched.seenAt = now
     // The state of another role's session is hidden.
     if (state && !query?.includes(HEARTBEAT)) watched.usedAt = now - Number(idle_ms)
     const isIdle = state?.startsWith('idle in') && Number(idle_ms) >= this.leaseMs / 8
     const isAllowed = watched.ownMs === 0 || now - watched.usedAt + this.leaseMs < watched.ownMs
-    if (!(isIdle ?? watched.canQueue) || !isAllowed || is_over === 't' || watched.isSending) return
+    if (!(isIdle ?? watched.canQueue) || !isAllowed || is_expired === 't' || watched.isSending)
+      return
     watched.isSending = true
-    const send = async (): Promise<unknown> => await watched.session.send(HEARTBEAT)
+    const text = now - watched.usedAt > FORGOTTEN_LEASES * this.leaseMs ? FORGOTTEN : HEARTBEAT
+    const send = async (): Promise<unknown> => await watched.session.send(text)
     // The application learns of a broken connection from its own next statement.
     void Promise.allSettled([send()]).then(() => (watched.isSending = false))
   }

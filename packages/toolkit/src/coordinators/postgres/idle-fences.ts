@@ -12,6 +12,15 @@ const keySql = (seed: string): string => `hashtextextended(
 /** The first half of the key of a further advisory lock. Its second half is the option `idleTimeoutMs`. */
 const TIMEOUT_CLASS = 7947
 
+/** Unlike a SELECT, it also succeeds after an error within a savepoint. */
+export const HEARTBEAT = '/* hearsay: the holder of this fence is alive */'
+/**
+ * A transaction that the application never ends would keep its released lease for ever. So once it has
+ * been unused for this many leases, its heartbeats say so, and a process that wants the lease ends it.
+ */
+export const FORGOTTEN_LEASES = 8
+export const FORGOTTEN = `${HEARTBEAT} /* but has not used it for long */`
+
 /** A fence with a timeout of its own has another seed, or version 0.6 would end it after one lease. */
 export function markSql(timeoutMs: string | undefined): string {
   const lock = (key: string): string => `pg_try_advisory_xact_lock_shared(${key})`
@@ -49,7 +58,7 @@ const MARKS = "pg_locks WHERE locktype = 'advisory' AND objsubid = 1 AND mode = 
  * The planner expects one lock, and would compare each with every lease. It cannot do so in a FULL JOIN.
  */
 export const fencesSql = (schema: string, condition: string): string => `(
-  SELECT pid, seed, bool_or(${IS_OVER}) AS is_over, min(expires_at) AS expires_at
+  SELECT pid, seed, bool_or(holder IS NOT NULL AND ${IS_OVER}) AS is_expired, min(expires_at) AS expires_at
   FROM (SELECT holder, expires_at, seed, ${keySql('seed')} AS key
     FROM ${schema}.hearsay_leases AS lease, (VALUES (0), (1)) AS seeds (seed)
     WHERE app = $1 AND ${condition} AND EXISTS (SELECT FROM ${MARKS})) AS leases
@@ -64,9 +73,12 @@ export const fencesSql = (schema: string, condition: string): string => `(
 const endSql = (schema: string): string => `
   SELECT activity.pid, usename AS role, may_end, CASE WHEN may_end AND idle_ms > 0
       AND (state LIKE 'idle in transaction%' OR wait_event_type = 'Client')
-      AND state_change <= now() - idle_ms * interval '1 ms'
+      AND (state_change <= now() - idle_ms * interval '1 ms'
+        OR $2::text[] IS NOT NULL AND strpos(query, '${FORGOTTEN}') > 0
+          AND expires_at <= now() - ${FORGOTTEN_LEASES} * idle_ms * interval '1 ms')
     THEN pg_terminate_backend(activity.pid) ELSE false END AS is_ended,
-    expires_at < now() - 2 * $3::bigint * interval '1 ms' AS is_overdue
+    expires_at < now() - 2 * $3::bigint * interval '1 ms'
+      AND ($2::text[] IS NOT NULL OR strpos(query, '${HEARTBEAT}') = 0) AS is_overdue
   FROM ${fencesSql(schema, `($2::text[] IS NULL OR name = ANY ($2)) AND ${IS_OVER}`)},
   LATERAL (SELECT ${mayEndSql('current_user', 'usename')} AS may_end,
     CASE seed WHEN 0 THEN $3::bigint ELSE (SELECT max(objid::bigint) FROM pg_locks AS chosen

@@ -5,6 +5,7 @@ import type {
   HeldLease,
   LeaseRequest,
   LeaseStore,
+  ReleasedLease,
 } from '../../leases/store/lease-store.ts'
 import { IdleFences } from '../database/idle-fences.ts'
 import type { Database, Statement } from './database.ts'
@@ -131,7 +132,9 @@ export class PostgresLeases implements LeaseStore {
     return keys.map((key) => renewed.has(key))
   }
 
-  async release({ name, holder, token }: HeldLease, signal: AbortSignal): Promise<void> {
+  async release(lease: ReleasedLease, signal: AbortSignal): Promise<void> {
+    this.heartbeats.released(lease)
+    const { name, holder, token } = lease
     const values = [this.app, name, holder, String(token)]
     const which = 'app = $1 AND name = $2 AND holder = $3 AND token = $4'
     await this.database.query(
@@ -140,7 +143,8 @@ export class PostgresLeases implements LeaseStore {
     )
   }
 
-  async releaseAll(leases: readonly HeldLease[], signal: AbortSignal): Promise<void> {
+  async releaseAll(leases: readonly ReleasedLease[], signal: AbortSignal): Promise<void> {
+    for (const lease of leases) this.heartbeats.released(lease)
     const values = this.batchOf(leases)
     await this.database.query(
       (schema) => ({ text: releaseSql(schema, isHeldSql(schema)), values }),

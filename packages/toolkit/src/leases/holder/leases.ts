@@ -6,7 +6,7 @@ import type { SharedWrites } from '../../node/shared-writes.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
 import { ATTEMPT_MS } from '../store/attempt.ts'
 import type { HolderClock } from '../store/holder-clock.ts'
-import { type HeldLease, MAX_NAMES, SAFE_SHARE } from '../store/lease-store.ts'
+import { type HeldLease, MAX_NAMES, type ReleasedLease, SAFE_SHARE } from '../store/lease-store.ts'
 import type { Backend } from './backend.ts'
 import type { Grants } from './grants.ts'
 import { type Holder, Holding } from './holding.ts'
@@ -181,7 +181,9 @@ export class Leases implements Feature, Holder {
       await writes.passOn(holding.writeMark)
     }
     holding.end()
-    if (this.holdings.delete(holding)) await backend.release(holding.held)
+    const { held, lost } = holding
+    const released: ReleasedLease = lost === undefined ? held : { ...held, isLost: true }
+    if (this.holdings.delete(holding)) await backend.release(released)
   }
 
   /** The others take a goodbye as the release of all leases, so the work is aborted first. */

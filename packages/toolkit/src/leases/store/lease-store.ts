@@ -37,6 +37,9 @@ export interface Grant {
 
 export type HeldLease = LeaseRequest & Grant
 
+/** What a holder gives back. `isLost`: it has lost the lease, and its work may still be running. */
+export type ReleasedLease = HeldLease & { readonly isLost?: true }
+
 /**
  * Decides who holds a name. Each call is one attempt: it resolves with a decision, or rejects if the
  * store could not decide, with a message that tells an operator why. Waiting, retrying and giving up
