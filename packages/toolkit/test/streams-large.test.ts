@@ -122,3 +122,51 @@ describe('a large stream', () => {
     expect(all[1].cluster.stats().streams).toMatchObject({ count: 0, bytes: 0 })
   })
 })
+
+describe('slow readers', () => {
+  const lines = Array.from({ length: 2_000 }, (_, n) => `${n} ✓`.padEnd(200, '.'))
+
+  async function setUp(chunks: unknown[], count: number) {
+    const { world, all } = await join(4_096, 128)
+    await answers(all[0]).start('chat', () => chunks)
+    await world.advance(100)
+    const stream = await answers(all[1]).read('chat')
+    const readers = Array.from({ length: count }, () => stream[Symbol.asyncIterator]())
+    return { all, readers, heldBytes: () => all[1].cluster.stats().memory.shares.calls.bytes }
+  }
+
+  it('keep their pages within the budget, and still get each chunk once', async () => {
+    const { readers, heldBytes } = await setUp(lines, 20)
+    for (const each of readers) await each.next()
+    expect(Math.ceil(heldBytes() / MIB)).toBe(4)
+    for (const reader of [readers[0], readers[19]]) {
+      const rest = []
+      for await (const { data } of reader) rest.push(data)
+      expect(rest).toEqual(lines.slice(1))
+    }
+    for (const each of readers) await each.return()
+    expect(heldBytes()).toBe(0)
+  })
+
+  it('do not take an evicted last page for the end, and then ask for small pages', async () => {
+    const { readers, heldBytes } = await setUp(lines.slice(0, 1_000), 20)
+    for (const each of readers) await each.next()
+    for (const each of readers.slice(1)) await each.return()
+    for (const n of [1, 2]) expect((await readers[0].next()).value.data).toBe(lines[n])
+    expect(heldBytes()).toBeLessThan(2_000)
+  })
+
+  it('count a page that they share once', async () => {
+    const { readers, heldBytes } = await setUp(lines, 200)
+    await Promise.all(readers.map((each) => each.next()))
+    expect(Math.ceil(heldBytes() / MIB)).toBe(1)
+  })
+
+  it('are refused when their copies of a chunk fill the budget, unlike quick ones', async () => {
+    const { all, readers } = await setUp(['x'.repeat(100_000), 'y'], 300)
+    const quick = await Promise.all(readers.map(() => lengths(all[1])))
+    expect(quick).toEqual(Array(300).fill([100_000, 1]))
+    const results = await Promise.allSettled(readers.map((each) => each.next()))
+    expect([results[70].status, results[90].reason?.code]).toEqual(['fulfilled', 'ERR_OVERLOAD'])
+  })
+})

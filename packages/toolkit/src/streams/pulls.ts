@@ -20,7 +20,9 @@ export class Pulls {
     if (this.inFlight.has(idOf(member, pull))) return 0
     const roomBytes = LARGE_PAGES_SHARE * this.node.memory.shares.calls.maxBytes
     const { maxBytes = PAGE_BYTES } = pull
-    return this.inFlight.size * PAGE_BYTES < roomBytes ? maxBytes : SMALL_PAGE_BYTES
+    return this.inFlight.size * PAGE_BYTES < roomBytes
+      ? maxBytes
+      : Math.min(maxBytes, SMALL_PAGE_BYTES)
   }
 
   request(member: string, pull: Pull): Promise<unknown> {

@@ -5,6 +5,7 @@ import type { ClusterNode } from '../node/node.ts'
 import type { AskOptions } from '../node/requests/requests.ts'
 import { causeOf } from '../node/requests/responses.ts'
 import {
+  type Chunk,
   type Cursor,
   decodeChunk,
   type Failure,
@@ -13,6 +14,7 @@ import {
   isGeneration,
   isPage,
   LARGE_CHUNK_BYTES,
+  PAGE_BYTES,
   type Page,
   POLL_MS,
   type Pull,
@@ -21,6 +23,7 @@ import {
   streamLimits,
 } from './protocol.ts'
 import { Pulls, SMALL_PAGE_BYTES } from './pulls.ts'
+import { type Held, ReaderMemory } from './reader-memory.ts'
 import { REPLACED } from './stream-store.ts'
 
 /** One chunk of a stream. */
@@ -46,9 +49,10 @@ export interface Holder {
 /** A process that says it has a stream, and how many chunks that has. */
 export type Found = Holder & Cursor
 
-/** The memory that one reader has reserved. */
-interface Copy {
-  wait?: Wait | undefined
+/** A page without the chunks that can be evicted. A reader that kept the page itself would prevent that. */
+interface Pulled extends Omit<Page, 'chunks'> {
+  first: Chunk | undefined
+  readonly count: number
 }
 
 /** How long a call waits for a process of which nothing says that it has the stream. */
@@ -69,9 +73,9 @@ export class StreamClient {
   readonly waits: WaitBudget
   private readonly node: ClusterNode
   private readonly pulls: Pulls
-  /** The large chunks that readers have, since each decodes a copy of its own. */
-  private readonly copies: WaitBudget
-  private readonly dropped = new FinalizationRegistry<Wait>((wait) => wait.end())
+  private readonly memory: ReaderMemory
+  /** A reader that is dropped without being closed never gets to its `finally`. */
+  private readonly dropped = new FinalizationRegistry<Held>((held) => this.memory.release(held))
   private readers = 0
   private readAt = Number.NEGATIVE_INFINITY
 
@@ -79,7 +83,7 @@ export class StreamClient {
     this.node = node
     this.waits = new WaitBudget(node)
     this.pulls = new Pulls(node)
-    this.copies = new WaitBudget(node)
+    this.memory = new ReaderMemory(node)
   }
 
   /** Whether the application is reading a stream, so that a shutdown lets its responses end. */
@@ -185,33 +189,45 @@ export class StreamClient {
     const failure = ({ code, message, cause }: Failure): HearsayError =>
       new HearsayError(code, `The stream ${label} broke off. ${message}`, cause && causeOf(cause))
     let { member } = first
-    // A reader that has caught up waits for long and gets little, so it reserves less memory.
-    let size: Pick<Pull, 'maxBytes'> = {}
-    const copy: Copy = {}
+    let maxBytes = PAGE_BYTES
+    const { memory } = this
+    const held: Held = {}
+    const reader = {}
+    this.dropped.register(reader, held, reader)
     this.readers++
     try {
       for (let failures = 0; failures < MOST_FAILED_PULLS; ) {
         this.check(wanted)
-        let page = await this.pull(wanted, member, { key, generation, from, ...size })
-        if (isPage(page) && !this.reserve(copy, key, page)) page = tooManyCalls(label)
-        if (isPage(page)) {
-          failures = 0
-          size = page.isCurrent === true ? { maxBytes: SMALL_PAGE_BYTES } : {}
-          for (const chunk of page.chunks) {
+        const page = await this.pull(wanted, held, member, { key, generation, from, maxBytes })
+        if (typeof page === 'object') {
+          let [taken, takenBytes] = [0, 0]
+          for (let chunk = page.first; chunk !== undefined; taken++) {
             if (slices.hasTime) slices.countAsync()
             else await slices.call(() => undefined)
             if (signal?.aborted) this.check(wanted)
+            const bytes = sizeOf(chunk)
+            if (!memory.reserveCopy(held, key, bytes)) break
+            takenBytes += bytes
             this.readAt = this.node.clock.now()
             yield { id: formatCursor(generation, ++from), data: decodeChunk(chunk) }
+            // A loop may keep its last chunk until it gets the next, which matters for a large one.
+            if (bytes <= LARGE_CHUNK_BYTES) held.copy?.end()
+            chunk = held.unread?.chunks[taken]
           }
-          if (page.end === 'done') return
-          if (page.end !== undefined) throw failure(page.end)
-          // The generator would keep it while it waits for the next one.
-          page = undefined
-          continue
+          // The generator would keep it while it waits for the next page.
+          page.first = undefined
+          memory.releaseUnread(held)
+          const isWhole = taken === page.count
+          if (isWhole && page.end === 'done') return
+          if (isWhole && typeof page.end === 'object') throw failure(page.end)
+          if (isWhole || taken > 0) {
+            failures = 0
+            maxBytes = isWhole ? nextPageBytes(page, maxBytes) : Math.max(1, takenBytes)
+            continue
+          }
         }
         failures++
-        if (page instanceof HearsayError && page.code === 'ERR_OVERLOAD') {
+        if (page !== 'failed') {
           if (failures === MOST_FAILED_PULLS) throw tooManyCalls(`the stream ${label} at ${member}`)
           await this.node.keepAlive.during(sleep(this.node.clock, REFUSED_MS))
         }
@@ -226,34 +242,21 @@ export class StreamClient {
         member = found.member
       }
     } finally {
-      copy.wait?.end()
+      memory.release(held)
+      this.dropped.unregister(reader)
       this.readers--
       this.readAt = this.node.clock.now()
     }
     throw failure({ code: 'ERR_TIMEOUT', message: `${member} does not send its chunks in time.` })
   }
 
-  /** A reader keeps its last chunk until it gets the next. A large one is alone on its page. */
-  private reserve(copy: Copy, key: string, { chunks }: Page): boolean {
-    if (chunks.length === 0) return true
-    copy.wait?.end()
-    const bytes = sizeOf(chunks[0])
-    if (bytes <= LARGE_CHUNK_BYTES) return true
-    // A chunk leaves half of the room to other calls. One reader at a time can have any chunk.
-    const { calls } = this.node.memory.shares
-    const mostBytes = Math.floor(calls.room / 2)
-    if (bytes > mostBytes && this.copies.size > 0) return calls.refuse()
-    copy.wait = this.copies.begin(key, Math.min(bytes, mostBytes))
-    // A reader that is dropped without being closed never gets to its `finally`.
-    if (copy.wait !== undefined) this.dropped.register(copy, copy.wait)
-    return copy.wait !== undefined
-  }
-
-  /**
-   * Gives the page, the error of its request, or undefined if the reader has given up.
-   * @throws HearsayError ERR_OVERLOAD
-   */
-  private pull(wanted: Wanted, member: string, pull: Pull): Promise<unknown> {
+  /** @throws HearsayError ERR_OVERLOAD */
+  private async pull(
+    wanted: Wanted,
+    held: Held,
+    member: string,
+    pull: Pull,
+  ): Promise<Pulled | 'refused' | 'failed'> {
     const { pulls } = this
     const { signal } = wanted
     const work = (wait: Wait): Promise<unknown> =>
@@ -261,7 +264,12 @@ export class StreamClient {
         if (signal !== undefined) wait.watch(signal, () => resolve(undefined))
         pulls.request(member, pull).then(resolve, resolve)
       })
-    return this.admit(wanted, work, pulls.bytesOf(member, pull))
+    const page = await this.admit(wanted, work, pulls.bytesOf(member, pull))
+    if (page instanceof HearsayError && page.code === 'ERR_OVERLOAD') return 'refused'
+    if (!isPage(page)) return 'failed'
+    this.memory.keepUnread(held, page)
+    const { chunks, end, isCurrent } = page
+    return { first: chunks[0], count: chunks.length, end, isCurrent }
   }
 
   private check({ label, signal }: Wanted): void {
@@ -288,4 +296,13 @@ export class StreamClient {
       generation + (this.node.view.standingOf(member)?.isLeaving ? '0' : '1')
     return holders.sort((one, other) => (rank(one) < rank(other) ? 1 : -1))
   }
+}
+
+/**
+ * A reader that has caught up waits for long and gets little, so it reserves less memory. One whose
+ * chunks were evicted asks only for as much as it had read, and gets back to full pages by steps.
+ */
+function nextPageBytes({ isCurrent }: Pulled, lastBytes: number): number {
+  if (isCurrent === true) return SMALL_PAGE_BYTES
+  return lastBytes < SMALL_PAGE_BYTES ? 2 * lastBytes : PAGE_BYTES
 }
