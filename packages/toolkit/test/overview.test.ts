@@ -1,9 +1,10 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { createCoordinator } from '../src/adapters/node-cron.ts'
 import { internalsOf } from '../src/adapters/support/internals.ts'
 import { anything } from '../src/common/shapes.ts'
 import { Inspector } from '../src/diagnostics/inspector.ts'
 import { jobLimits } from '../src/diagnostics/job-runs.ts'
+import { Maps } from '../src/map/maps.ts'
 import { virtualCluster } from './adapters/virtual.ts'
 import { deploy, untilAborted } from './leases/support.ts'
 
@@ -326,6 +327,15 @@ describe('the runs of jobs', () => {
     expect(a.stats().maps.keys).toBe(jobLimits.records)
     const { jobs, truncated } = await a.overview()
     expect([jobs.length, jobs[0].name, truncated]).toEqual([1_000, 'tenant 10', ['jobs']])
+    // The oldest run's key goes to a new one, which must not be dropped in its place.
+    const history = internalsOf(a).node.use(Maps).get('hearsay:jobs')
+    const [key, oldest] = [...history].find(([, { job }]) => job === 'tenant 3')
+    await history.set(key, { ...oldest, scheduledAt: Date.parse(at(20_000)) })
+    const scans = vi.spyOn(history, Symbol.iterator)
+    for (let n = 0; n < 1_100; n++) await record(a, 30_000 + n, undefined, `later ${n}`)
+    expect([scans.mock.calls.length, history.size]).toEqual([1, jobLimits.records])
+    const kept = new Set([...history].map(([, { job }]) => job))
+    expect([3, 1_103, 1_104].map((n) => kept.has(`tenant ${n}`))).toEqual([true, false, true])
     await a.leave()
     let hasRun = false
     await record(a, 0, () => (hasRun = true))

@@ -55,6 +55,8 @@ export const jobLimits = {
 } as const
 /** How long a job waits until another process knows of its start, in case it crashes this one. */
 const CONFIRM_MS = 250
+/** One scan of a full history finds this many runs to drop. */
+const DROPS_PER_SCAN = 1_000
 
 /**
  * The last runs of the adapters' jobs, in a map of hearsay's own, so that they outlive each process.
@@ -67,6 +69,8 @@ export class JobRuns {
   private readonly node: ClusterNode
   private readonly claims: Claims
   private readonly maps: Maps
+  /** The runs to drop next, with the oldest last. */
+  private oldest: { readonly key: string; readonly at: number }[] = []
 
   constructor(node: ClusterNode, claims: Claims, maps: Maps) {
     this.node = node
@@ -176,11 +180,19 @@ export class JobRuns {
   }
 
   private async dropOldest(): Promise<void> {
-    let oldest = { key: '', at: Number.POSITIVE_INFINITY }
-    for (const [key, record] of this.map) {
-      if (timeOf(record) < oldest.at) oldest = { key, at: timeOf(record) }
+    const { map } = this
+    for (;;) {
+      if (this.oldest.length === 0) {
+        const all = Array.from(map, ([key, record]) => ({ key, at: timeOf(record) }))
+        this.oldest = all.sort((one, other) => other.at - one.at).slice(-DROPS_PER_SCAN)
+      }
+      const next = this.oldest.pop()
+      if (next === undefined) return
+      // Since the scan, any process may have dropped the run, or given its key to a new one.
+      if (!map.has(next.key) || timeOf(map.get(next.key)) !== next.at) continue
+      await map.delete(next.key, { acks: 0 })
+      return
     }
-    await this.map.delete(oldest.key, { acks: 0 })
   }
 }
 
