@@ -72,3 +72,78 @@ describe('objects under load', () => {
     expect(countOf(await Promise.all(calls), 'resolved')).toBeGreaterThanOrEqual(70)
   })
 })
+
+describe('600 objects of a process that leaves', () => {
+  const COUNT = 600
+
+  /** `save` gets the number of its object. `pooled` waits up to 2 s for one of ten connections. */
+  async function setUpCarts(save) {
+    const { world, host, caller } = await setUp()
+    const { clock } = host.node
+    const sleep = (ms) => new Promise((resolve) => clock.after(ms, resolve))
+    const saved = []
+    const freeAt = Array(10).fill(0)
+    const pooled = async (ms) => {
+      const waitMs = Math.max(0, freeAt[0] - clock.now())
+      if (waitMs > 2_000) throw new Error('no connection in time')
+      freeAt.shift()
+      freeAt.push(clock.now() + waitMs + ms)
+      await sleep(waitMs + ms)
+    }
+    const open = (id) => ({ id: Number(id), ping: () => 'pong' })
+    const close = async ({ id }) => {
+      await save(id, { sleep, pooled, carts })
+      saved.push({ id, afterMs: clock.now() - leftAt })
+    }
+    const carts = host.cluster.objects('cart', { open, close })
+    await Promise.all(upTo(COUNT).map((id) => carts.get(`${id}`).ping()))
+    const remote = caller.cluster.objects('cart', { open })
+    await world.advance(500)
+    const leftAt = clock.now()
+    return { world, saved, remote, stopped: host.stop() }
+  }
+
+  it.each([
+    ['share a pool', 6_500, (_, { pooled }) => pooled(100)],
+    ['share a pool, or have nothing to save', 6_500, (id, { pooled }) => id % 2 && pooled(200)],
+    ['are quick and independent', 1_000, (_, { sleep }) => sleep(200)],
+    ['are slow', 23_500, (_, { sleep }) => sleep(22_000)],
+    ['take up to 20 s', 21_500, (id, { sleep }) => sleep((id * 7_919) % 20_000)],
+    ['call the last object', 1_500, (id, { carts }) => id < 599 && carts.get('599').ping()],
+    ['call a later object', 4_000, (id, { carts }) => id < 500 && carts.get(`${id + 100}`).ping()],
+  ])('are all saved if their closes %s', async (_, withinMs, save) => {
+    const { saved, stopped } = await setUpCarts(save)
+    await stopped
+    expect(saved).toHaveLength(COUNT)
+    expect(saved.at(-1).afterMs).toBeLessThan(withinMs)
+  })
+
+  it('are saved through a pool behind closes that hang', async () => {
+    const { saved, stopped } = await setUpCarts((id, { sleep, pooled }) =>
+      id < 150 ? sleep(60_000) : pooled(50),
+    )
+    await stopped
+    expect(saved).toHaveLength(COUNT - 150)
+  })
+
+  it('have all begun to close after half of the drain time', async () => {
+    let begun = 0
+    const { world, stopped } = await setUpCarts((id, { sleep }) => {
+      begun++
+      return sleep(id < 64 ? 30 * id : 30 * 64)
+    })
+    await world.advance(12_000)
+    const before = begun
+    await world.advance(600)
+    expect([before < 500, begun]).toEqual([true, COUNT])
+    await stopped
+  })
+
+  it('close first if a call waits for them', async () => {
+    const { world, saved, remote, stopped } = await setUpCarts((_, { pooled }) => pooled(100))
+    await world.advance(100)
+    expect(await remote.get('599').ping()).toBe('pong')
+    expect(saved.length).toBeLessThan(150)
+    await stopped
+  })
+})

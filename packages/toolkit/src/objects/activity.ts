@@ -8,7 +8,7 @@ import type { Task, Tasks } from './tasks.ts'
 export interface Watcher {
   readonly timeoutMs: number
   readonly stuckMs: number
-  /** The oldest task has outlasted half of `timeoutMs`. With undefined, that task has ended. */
+  /** The oldest task has outlasted half of `timeoutMs`, or got an answer since. Undefined: it has ended. */
   slow(task: Task | undefined): void
   /** The task has outlasted `timeoutMs`, and is the only one of its name that has. */
   stuck(task: Task): void
@@ -90,8 +90,10 @@ export class Activity {
     }
     const slowAt = oldest.startedAt + watcher.timeoutMs / 2
     oldest.isSlow = slowAt <= now
-    if (oldest.isSlow) watcher.slow(oldest)
-    else dueAt = Math.min(dueAt, slowAt)
+    if (oldest.isSlow) {
+      oldest.onAnswer = () => watcher.slow(oldest)
+      watcher.slow(oldest)
+    } else dueAt = Math.min(dueAt, slowAt)
     const stuckNames = new Set<string>()
     for (const task of this.running) {
       if (now < task.startedAt + watcher.timeoutMs) {

@@ -1,10 +1,12 @@
 import { keyOf } from '../common/ids.ts'
+import { text } from '../common/shapes.ts'
 import { oncePerTurn } from '../common/timing.ts'
 import type { Feature } from '../node/feature.ts'
 import type { HealthReason } from '../node/health.ts'
 import { TaskQueue } from '../node/load/slices.ts'
 import { HANDLES } from '../node/members/view.ts'
 import type { ClusterNode } from '../node/node.ts'
+import { CloseQueue } from './close-queue.ts'
 import { type Definition, type HostParts, Instance } from './instance.ts'
 import {
   DEFINES,
@@ -14,6 +16,7 @@ import {
   type OpenRequest,
   type OpenResult,
   objectLimits,
+  WANTED,
 } from './protocol.ts'
 
 /** How long a process that leaves waits for a caller whose thread is blocked. */
@@ -47,6 +50,7 @@ export class ObjectHost implements Feature {
       node.logger.warn(`${causes.length} objects were dropped without \`close\`. ${causes[0]}`)
     })
     node.requests.handle(OPEN, isOpenRequest, (request, { from }) => this.open(request, from))
+    node.requests.handle(WANTED, text, (key) => this.instances.get(key)?.closeQueue?.prefer(key))
     node.keepAlive.hold()
   }
 
@@ -83,7 +87,7 @@ export class ObjectHost implements Feature {
     const cutAt = cutTime(startsAt, deadline)
     const update = (): void => {
       if (node.phase === 'leaving') return
-      for (const name of this.definitions.keys()) this.place(name, cutAt)
+      for (const name of this.definitions.keys()) this.place(name, cutAt, deadline)
     }
     node.view.changes.add(update)
     update()
@@ -99,7 +103,7 @@ export class ObjectHost implements Feature {
     tasks.isTracking = true
     // Otherwise a call that hangs would let the last process open objects until it has to drop them.
     tasks.guessUntil = Math.min(tasks.guessUntil, cutAt)
-    this.withdraw([...this.definitions.keys()], cutAt)
+    this.withdraw([...this.definitions.keys()], cutAt, deadline)
     return this.untilEmpty(deadline)
   }
 
@@ -141,26 +145,30 @@ export class ObjectHost implements Feature {
   }
 
   /** A name comes back for good, or processes that stop together would pass it to and fro. */
-  private place(name: string, cutAt: number): void {
+  private place(name: string, cutAt: number, deadline: number): void {
     const { node, vacated } = this
     const isTaker = (member: string): boolean => member !== node.self.name && node.canReach(member)
     const hasTaker = node.view.candidates(DEFINES + name).some(isTaker)
     if (hasTaker && !vacated.has(name)) {
       vacated.set(name, 'away')
-      this.withdraw([name], cutAt)
+      this.withdraw([name], cutAt, deadline)
     } else if (!hasTaker && this.isAway(name)) {
       vacated.set(name, 'back')
       node.state.set(HANDLES + DEFINES + name, true)
     }
   }
 
-  private withdraw(names: readonly string[], cutAt: number): void {
-    const { state, slices } = this.node
+  private withdraw(names: readonly string[], cutAt: number, deadline: number): void {
+    const { clock, state, slices } = this.node
     for (const name of names) state.set(HANDLES + DEFINES + name, undefined)
+    const queues = new Map(names.map((name) => [name, new CloseQueue(clock, deadline)]))
     // Each aborts a signal, whose listeners are the application's.
     const closings = new TaskQueue(slices)
     for (const instance of this.instances.values()) {
-      if (names.includes(instance.status.type)) closings.run(() => instance.close(cutAt))
+      const queue = queues.get(instance.status.type)
+      if (queue === undefined) continue
+      instance.closeQueue ??= queue
+      closings.run(() => instance.close(cutAt))
     }
   }
 

@@ -11,12 +11,13 @@ import type { ClusterNode } from '../node/node.ts'
 import type { CancelTimer } from '../runtime/runtime.ts'
 import { Activity } from './activity.ts'
 import { CallQueue, CUT_OFF, LEASE_LOST } from './call-queue.ts'
+import type { CloseQueue } from './close-queue.ts'
 import type { ObjectLeases } from './object-leases.ts'
 import type { OpenFailures } from './open-failures.ts'
 import { FINISHING, OBJECT, OPENING, type OpenResult, type Origin } from './protocol.ts'
 import type { ListedObject, ObjectCounts } from './stats.ts'
 import type { Task, Tasks } from './tasks.ts'
-import { explainWaits, WAITS, type Wait } from './waits.ts'
+import { explainWaits, WAITS, waitFor } from './waits.ts'
 
 /** An object's control over its own life. `open` gets it as its third argument. */
 export interface ObjectLife {
@@ -66,6 +67,8 @@ export class Instance {
   /** Set while the instance takes calls. */
   handler: string | undefined
   object: object | undefined
+  /** Set when all objects of this type close together. */
+  closeQueue: CloseQueue | undefined
   private readonly node: ClusterNode
   private readonly parts: HostParts
   private readonly definition: Definition
@@ -223,11 +226,19 @@ export class Instance {
   }
 
   private async serve(object: object, holding: Holding, lease: Lease): Promise<void> {
-    const { node, definition } = this
     const handler = RESERVED + holding.held.holder
     if (this.hasLease() && !this.isClosing) await this.takeCalls(object, handler)
     if (!this.hasLease()) return
     this.isDrained = true
+    const { closeQueue, key } = this
+    if (closeQueue !== undefined) await closeQueue.begin(key)
+    if (this.hasLease()) await this.runClose(object, handler, lease)
+    closeQueue?.end(key)
+    await this.release()
+  }
+
+  private async runClose(object: object, handler: string, lease: Lease): Promise<void> {
+    const { node, definition } = this
     const origin: Origin = [this.key, node.self.name, `${handler}:back`]
     const callsBack = definition.isConcurrent ? this.listen(object, origin[2]) : undefined
     try {
@@ -237,7 +248,6 @@ export class Instance {
       node.failed(`Closing ${labelOf(name, this.id)}`, error, { kind: 'object', name })
     }
     callsBack?.cut(CUT_OFF)
-    await this.release()
   }
 
   /** Resolves when the instance takes no more calls, and the last one has ended or been cut off. */
@@ -294,8 +304,8 @@ export class Instance {
   /** In a concurrent object, a task that waits keeps no other call from running. */
   private listWait(task: Task | undefined): void {
     if (this.definition.isConcurrent) return
-    const awaited = task && this.parts.tasks.findAwaited?.(task, this.key)
-    const wait: Wait | undefined = task && awaited && { ...awaited, task: this.labelOf(task) }
+    const called = task?.calledObject(this.node.clock.now())
+    const wait = task && called && waitFor(called, this.labelOf(task))
     this.node.state.set(WAITS + this.key, wait)
   }
 

@@ -3,7 +3,7 @@ import { labelOf } from '../common/ids.ts'
 import { ownerOf } from '../node/members/rendezvous.ts'
 import type { ClusterNode } from '../node/node.ts'
 import type { Directory, Entry } from './directory.ts'
-import { OPEN, type OpenRequest, type OpenResult } from './protocol.ts'
+import { OPEN, type OpenRequest, type OpenResult, WANTED } from './protocol.ts'
 
 /** One object, as a caller names it. */
 export interface ObjectId {
@@ -22,6 +22,8 @@ export class Attempts {
   readonly refusals = new Map<string, boolean>()
   /** The processes at which `open` has failed of late, and how often. They come last. */
   readonly declines = new Map<string, number>()
+  /** The leaving process that knows that calls wait for the object. */
+  notified: string | undefined
 }
 
 /** A slow `open` is waited for in several requests, so that a process that freezes is noticed. */
@@ -78,6 +80,7 @@ export class Placement {
     if (holder !== undefined) {
       const isOpening = holder.stage === 'opening' && hosts.includes(holder.member)
       attempts.problem = `It is still ${isOpening ? 'opening' : 'closing'} at ${holder.member}.`
+      this.notifyIfLeaving(holder.member, object, attempts)
       return isOpening && (await this.ask(holder.member, object, attempts, false))
     }
     if (entries.length > 0)
@@ -91,6 +94,14 @@ export class Placement {
     return await this.ask(member, object, attempts, mayDecline).finally(() =>
       this.count(member, -1),
     )
+  }
+
+  /** It closes that object first. If the request fails, the object merely waits for its turn. */
+  private notifyIfLeaving(member: string, object: ObjectId, attempts: Attempts): void {
+    if (attempts.notified === member || this.hostsOf(object).includes(member)) return
+    attempts.notified = member
+    const options = { timeoutMs: OPEN_MS }
+    this.node.requests.request(member, WANTED, object.key, options).catch(() => undefined)
   }
 
   private hostsOf({ defines }: ObjectId): string[] {

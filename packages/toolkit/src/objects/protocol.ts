@@ -29,6 +29,8 @@ import { fields, flag, optional, text } from '../common/shapes.ts'
 // The names of the requests, and the prefixes in the member state. They are part of the wire.
 export const OPEN = 'hearsay:object-open'
 export const LEAVING = 'hearsay:object-leaving'
+/** Says that a call waits for an object that is closing. Releases up to 0.7 have no handler for it. */
+export const WANTED = 'hearsay:object-wanted'
 /** With a name, it stands among the handlers of each process that defines such objects. */
 export const DEFINES = 'hearsay:objects:'
 /** With a key, it is the entry of an object. The value is its handler, or `OPENING`. */

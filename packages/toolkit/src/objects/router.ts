@@ -17,7 +17,7 @@ import { Attempts, type ObjectId, type Placement } from './placement.ts'
 import { type CallRequest, LEAVING, type Origin, objectLimits } from './protocol.ts'
 import type { ObjectCounts } from './stats.ts'
 import type { Task, Tasks } from './tasks.ts'
-import { type Awaited, explainWaits } from './waits.ts'
+import { explainWaits } from './waits.ts'
 
 interface Call {
   readonly number: number
@@ -72,8 +72,6 @@ const ORDER_MS = 1_000
 const LEAVING_POLL_MS = 5
 /** What the first call to an object that is not open takes in addition. */
 const SEARCH_BYTES = 4_096
-/** Thousands of objects can be slow at once, so each looks at only this many calls. */
-const MOST_CANDIDATES = 1_000
 
 /** Takes the calls of this process to wherever their objects live. */
 export class ObjectRouter implements Feature {
@@ -83,8 +81,6 @@ export class ObjectRouter implements Feature {
   private readonly tasks: Tasks
   private readonly canReopen: Parts['canReopen']
   private readonly routes = new Map<string, Route>()
-  /** The nested calls that have no answer yet, with the oldest first. */
-  private readonly nested = new Map<Call, ObjectId>()
   private readonly waits: WaitBudget
   private searches = 0
   private lastNumber = 0
@@ -97,7 +93,6 @@ export class ObjectRouter implements Feature {
     this.tasks = tasks
     this.canReopen = canReopen
     this.waits = new WaitBudget(node)
-    tasks.findAwaited = (task, key) => this.findAwaited(task, key)
     directory.changes.add((key) => {
       const route = this.routes.get(key)
       route?.search?.changed.notify()
@@ -147,8 +142,7 @@ export class ObjectRouter implements Feature {
         resolve,
         reject,
       }
-      task?.countCall(1, now)
-      if (isNested) this.nested.set(call, object)
+      task?.called(call, object)
       if (method !== undefined) counts.calls++
       if (counts.waiting++ === 0) node.keepAlive.began()
       routes.set(object.key, route)
@@ -173,25 +167,6 @@ export class ObjectRouter implements Feature {
     if (wait !== undefined && wait.callsOfName <= objectLimits.calls && !isFull) return wait
     wait?.end()
     throw tooManyCalls(isFull ? 'objects to open' : labelOf(name, id))
-  }
-
-  /**
-   * For a task that is not tracked, this is the oldest call that began after it. Calls to its own
-   * object do not count then, since they may simply be queued behind it.
-   */
-  private findAwaited(task: Task, ownKey: string): Awaited | undefined {
-    const { isTracked, startedAt } = task
-    // A call that has only just begun is not what has made the task slow.
-    const latest = (startedAt + this.node.clock.now()) / 2
-    let left = MOST_CANDIDATES
-    for (const [call, { key, name, id }] of this.nested) {
-      if (left-- === 0 || call.startedAt > latest) break
-      const mayBeOwn = call.task === undefined && call.startedAt >= startedAt && key !== ownKey
-      if (isTracked ? call.task === task : mayBeOwn) {
-        return { key, label: labelOf(name, id), isCertain: isTracked }
-      }
-    }
-    return undefined
   }
 
   private explained(error: HearsayError, { key }: ObjectId): HearsayError {
@@ -339,8 +314,7 @@ export class ObjectRouter implements Feature {
 
   private ended(route: Route, call: Call): void {
     call.wait.end()
-    if (call.isNested) this.nested.delete(call)
-    call.task?.countCall(-1, this.node.clock.now())
+    call.task?.answered(call, this.node.clock.now())
     this.forgetIfUnused(route)
     if (--this.counts.waiting > 0) return
     this.node.keepAlive.finished()

@@ -1,10 +1,16 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { ClusterNode } from '../node/node.ts'
 import type { Clock } from '../runtime/runtime.ts'
+import type { ObjectId } from './placement.ts'
 import type { Origin } from './protocol.ts'
-import type { Awaited } from './waits.ts'
 
 const storage = new AsyncLocalStorage<Task>()
+/** Up to its first `await`, a task is known without the storage. */
+let onStack: Task | undefined
+
+interface Call {
+  readonly startedAt: number
+}
 
 /** One `open`, call or `close` of an object. */
 export class Task {
@@ -16,8 +22,10 @@ export class Task {
   isStuck = false
   /** It has outlasted half of `timeoutMs`. */
   isSlow = false
-  /** Its calls of objects that have no answer yet, and when that number last changed. */
-  private unanswered = 0
+  /** Is called when one of its calls ends while it runs. */
+  onAnswer: (() => void) | undefined
+  /** Its known calls of objects that have no answer yet, oldest first, and when they last changed. */
+  private unanswered: Map<Call, ObjectId> | undefined
   private changedAt = 0
 
   constructor(name: string, startedAt: number, isTracked: boolean, origin: Origin | undefined) {
@@ -28,16 +36,39 @@ export class Task {
   }
 
   run<Result>(work: () => Result): Result {
-    return this.isTracked ? storage.run(this, work) : work()
+    return this.isTracked ? storage.run(this, work) : runOnStack(this, work)
   }
 
-  countCall(change: 1 | -1, now: number): void {
-    this.unanswered += change
+  called(call: Call, object: ObjectId): void {
+    this.unanswered ??= new Map()
+    this.unanswered.set(call, object)
+    this.changedAt = call.startedAt
+  }
+
+  answered(call: Call, now: number): void {
+    this.unanswered?.delete(call)
     this.changedAt = now
+    if (this.isRunning) this.onAnswer?.()
+  }
+
+  /** The object of its oldest unanswered call, unless that is too recent to have made the task slow. */
+  calledObject(now: number): ObjectId | undefined {
+    const [call, object] = this.unanswered?.entries().next().value ?? []
+    return call !== undefined && call.startedAt <= (this.startedAt + now) / 2 ? object : undefined
   }
 
   hasWaitedSince(time: number): boolean {
-    return this.unanswered > 0 && this.changedAt <= time
+    return (this.unanswered?.size ?? 0) > 0 && this.changedAt <= time
+  }
+}
+
+function runOnStack<Result>(task: Task, work: () => Result): Result {
+  const outer = onStack
+  onStack = task
+  try {
+    return work()
+  } finally {
+    onStack = outer
   }
 }
 
@@ -50,8 +81,6 @@ export class Tasks {
   isTracking = false
   /** Until then, any code may belong to a task that is not tracked. */
   guessUntil = Number.POSITIVE_INFINITY
-  /** Finds what a task of the object with this key waits for. The router sets it. */
-  findAwaited: ((task: Task, key: string) => Awaited | undefined) | undefined
   private readonly clock: Clock
   private untracked = 0
 
@@ -59,9 +88,9 @@ export class Tasks {
     this.clock = clock
   }
 
-  /** The task whose code runs now, if it is tracked. */
+  /** The task whose code runs now, if that is known. */
   get current(): Task | undefined {
-    const task = storage.getStore()
+    const task = storage.getStore() ?? onStack
     return task?.isRunning === true ? task : undefined
   }
 

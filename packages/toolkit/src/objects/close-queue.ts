@@ -1,0 +1,78 @@
+import type { Clock } from '../runtime/runtime.ts'
+
+const FIRST_LIMIT = 64
+const ROUND_MS = 250
+/** If a larger part of the running closes ends within a round, they hardly wait for each other. */
+const QUICK = 1 / 2
+/** If a smaller part does, they are slow, hang, or wait for an object that is still queued. */
+const STALLED = 1 / 10
+
+/**
+ * Paces the `close` functions of one type of object while the process leaves. Thousands at once would
+ * time out in the queue of the application's connection pool.
+ *
+ * Holding a `close` back costs it time. So the limit doubles after each round, unless the closes have
+ * ended at the steady pace of such a queue, and it is lifted halfway to the deadline.
+ */
+export class CloseQueue {
+  private readonly clock: Clock
+  private readonly liftAt: number
+  /** All three are by the key of the object. */
+  private readonly waiting = new Map<string, () => void>()
+  private readonly running = new Set<string>()
+  private readonly preferred = new Set<string>()
+  private limit = FIRST_LIMIT
+  private isInRound = false
+
+  constructor(clock: Clock, deadline: number) {
+    this.clock = clock
+    this.liftAt = (clock.now() + deadline) / 2
+  }
+
+  /** Resolves when the object may run its `close`. It has to call `end` afterwards. */
+  begin(key: string): Promise<void> {
+    return new Promise((start) => {
+      this.waiting.set(key, start)
+      this.advance()
+    })
+  }
+
+  end(key: string): void {
+    this.running.delete(key)
+    this.advance()
+  }
+
+  /** Moves an object to the front, also if it has yet to be queued. */
+  prefer(key: string): void {
+    if (!this.running.has(key)) this.preferred.add(key)
+  }
+
+  private advance(): void {
+    const { waiting, running, preferred } = this
+    for (const keys of [preferred, waiting.keys()]) {
+      for (const key of keys) {
+        if (running.size >= this.limit) break
+        waiting.get(key)?.()
+        if (!waiting.delete(key)) continue
+        preferred.delete(key)
+        running.add(key)
+      }
+    }
+    if (waiting.size === 0 || this.isInRound) return
+    this.isInRound = true
+    // Closes that have nothing to save end first, since they say nothing about the pace of the others.
+    this.clock.defer(() => this.beginRound())
+  }
+
+  private beginRound(): void {
+    const { clock, running, liftAt } = this
+    const before = [...running]
+    clock.after(Math.max(0, Math.min(ROUND_MS, liftAt - clock.now())), () => {
+      const ended = before.filter((key) => !running.has(key)).length / before.length
+      if (clock.now() >= liftAt) this.limit = Number.POSITIVE_INFINITY
+      else if (ended > QUICK || ended < STALLED) this.limit *= 2
+      this.isInRound = false
+      this.advance()
+    })
+  }
+}
