@@ -100,7 +100,7 @@ describe('600 objects of a process that leaves', () => {
     const remote = caller.cluster.objects('cart', { open })
     await world.advance(500)
     const leftAt = clock.now()
-    return { world, saved, remote, stopped: host.stop() }
+    return { world, host, saved, remote, stopped: host.stop() }
   }
 
   it.each([
@@ -124,6 +124,16 @@ describe('600 objects of a process that leaves', () => {
     )
     await stopped
     expect(saved).toHaveLength(COUNT - 150)
+  })
+
+  it('are not taken for quick ones because the process is blocked while they run', async () => {
+    const { world, host, saved, stopped } = await setUpCarts((_, { pooled }) => pooled(100))
+    for (const _ of upTo(4)) {
+      await world.advance(100)
+      await host.work(1_000)
+    }
+    await stopped
+    expect(saved).toHaveLength(COUNT)
   })
 
   it('have all begun to close after half of the drain time', async () => {

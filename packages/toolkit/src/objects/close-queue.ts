@@ -1,3 +1,4 @@
+import { nextTurn, sleep } from '../common/timing.ts'
 import type { Clock } from '../runtime/runtime.ts'
 
 const FIRST_LIMIT = 64
@@ -58,21 +59,24 @@ export class CloseQueue {
         running.add(key)
       }
     }
-    if (waiting.size === 0 || this.isInRound) return
-    this.isInRound = true
-    // Closes that have nothing to save end first, since they say nothing about the pace of the others.
-    this.clock.defer(() => this.beginRound())
+    if (waiting.size > 0 && !this.isInRound) void this.measureRound()
   }
 
-  private beginRound(): void {
+  private async measureRound(): Promise<void> {
     const { clock, running, liftAt } = this
-    const before = [...running]
-    clock.after(Math.max(0, Math.min(ROUND_MS, liftAt - clock.now())), () => {
-      const ended = before.filter((key) => !running.has(key)).length / before.length
-      if (clock.now() >= liftAt) this.limit = Number.POSITIVE_INFINITY
-      else if (ended > QUICK || ended < STALLED) this.limit *= 2
-      this.isInRound = false
-      this.advance()
-    })
+    this.isInRound = true
+    // Closes that have nothing to save end first, since they say nothing about the pace of the others.
+    await nextTurn(clock)
+    const [before, begunAt] = [[...running], clock.now()]
+    await sleep(clock, Math.max(0, Math.min(ROUND_MS, liftAt - begunAt)))
+    // If this thread was blocked, what the closes wait for may have come already.
+    await nextTurn(clock)
+    const ended = before.filter((key) => !running.has(key)).length / before.length
+    // A block may have given them more time or held them up, so a late round must be clear either way.
+    const rounds = (clock.now() - begunAt) / ROUND_MS
+    if (clock.now() >= liftAt) this.limit = Number.POSITIVE_INFINITY
+    else if (ended / rounds > QUICK || ended * rounds < STALLED) this.limit *= 2
+    this.isInRound = false
+    this.advance()
   }
 }
