@@ -36,8 +36,7 @@ export const EXCUSES = {
     'a doubted key is kept, when all members that had its deletion have lost their data',
   'earlier value':
     'a deleted value beats an earlier one, from a member that never saw it or had a slow clock',
-  'false report':
-    'beside the last release, a doubted key is kept',
+  'false report': 'beside the last release, a doubted key is kept',
   'evicted early': 'a full member has forgotten the deletion of a value that is under a day old',
   'many origins':
     'a full history has forgotten a deletion, after the writes of many processes went',

@@ -32,6 +32,7 @@ function plan(steps: readonly (Step | Step[])[], setting: Partial<Plan> = {}): P
     keys: 3,
     delayMs: 10,
     isInSmallParts: false,
+    hasLargeValues: false,
     firstWrites: [wait(8_000), put(a)],
     steps: steps.flat(),
     ...setting,
@@ -49,6 +50,29 @@ function staleCopy(version: Version, versions: Plan['versions'] = version): Plan
 }
 
 export const STALE_COPY = { today: staleCopy('today'), release: staleCopy('release') }
+
+const deploys = Array.from({ length: FEW_ORIGINS + 2 }, () => deploy).flat()
+const twenty = Array.from({ length: 20 }, (_, index) => put(a, `k${index}`))
+const empty = { disk: 'empty', version: 'today', isNoticed: false, diesAt: [], afterMs: 0 } as const
+
+/** Situations that few seeds reach. Each fails without the guard that is there for it. */
+// biome-ignore format: a line for each phase of a plan
+export const GUARDED: Readonly<Record<string, Plan>> = {
+  'the source of a copy restarts empty': plan([
+    twenty, skip(), stop(a), stop(c), wait(8_000),
+    { do: 'stop', member: b, how: 'kill', at: { event: 'message', count: 10 }, back: empty },
+    start(c), wait(20_000),
+  ], { ...three, keys: 20, isInSmallParts: true }),
+  'a member without room misses an overwrite and a new key': plan([
+    limit(b, 0), put(b, 'k1'), cut(b, a), put(a), put(a, 'k2'), wait(),
+  ]),
+  'a member without room misses only a new key': plan([
+    put(a, 'k1'), wait(), limit(b, 0), stop(b), put(a, 'k2'), wait(),
+  ], { isInSmallParts: true }),
+  'the clock of one of two members is set back': plan([
+    put(a, 'k0', 2_000), wait(), clock(a, -20_000), put(a),
+  ]),
+}
 
 /** An excuse stays in the checker only while a plan needs it. */
 // biome-ignore format: a line for each phase of a plan
@@ -80,8 +104,7 @@ export const EXCUSED: Readonly<Record<Excuse, Plan>> = {
   'false report': staleCopy('release', 'mixed'),
   'evicted early': plan([evict], { faults: ['eviction'] }),
   'many origins': plan([
-    stop(b), remove(a), skip(),
-    ...Array.from({ length: FEW_ORIGINS + 2 }, () => deploy),
+    stop(b), remove(a), skip(), deploys,
   ], { isInSmallParts: true }),
   'last release': plan([
     evict, stop(a), limit(a, Infinity), start(a, 'release'), start(b),

@@ -92,6 +92,8 @@ export interface Plan {
   readonly delayMs: number
   /** Lowers the store's limits, so that a few keys take as many messages and batches as millions. */
   readonly isInSmallParts: boolean
+  /** Whether values of 100 bytes count as large. A first copy then never ends in one comparison. */
+  readonly hasLargeValues: boolean
   readonly firstWrites: readonly Step[]
   readonly steps: readonly Step[]
 }
@@ -131,6 +133,7 @@ export function drawPlan(seed: number, options: PlanOptions = {}): Plan {
       ...draw.deploys(isOld ? FEW_ORIGINS : 0),
       ...draw.episodes(faults),
     ],
+    hasLargeValues: random.chance(0.4),
   }
 }
 
@@ -260,10 +263,13 @@ class StepDrawer {
             do: 'limit',
             member,
             tombstones: random.pick([0, 2]),
-            bytes: random.pick([1e9, 100 * this.keys, 150 * this.keys]),
+            bytes: random.pick([1e9, 0, 100 * this.keys, 150 * this.keys]),
           },
+          // What it misses here, it must get by comparing.
+          { do: 'cut', member, from: random.pick([[], others]) },
           this.write(),
           this.wait(),
+          { do: 'heal' },
           { do: 'skip', ms: random.pick([60_000, 3 * HOUR_MS]) },
           this.write(),
         ]

@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest'
 import { RELEASES } from '../upgrade/release.ts'
 import { type Builds, loadBuilds } from './builds.ts'
-import { EXCUSED, STALE_COPY } from './pinned.ts'
+import { EXCUSED, GUARDED, STALE_COPY } from './pinned.ts'
 import { drawPlan, type Fault } from './plan.ts'
 import { runPlan } from './run.ts'
 
@@ -38,10 +38,17 @@ it.for([
   },
 )
 
-it.for(Object.entries(EXCUSED))('needs the excuse "%s" for its pinned plan', async ([excuse, plan]) => {
-  const { excuses, violations } = await runPlan(plan, pinnedBuilds)
-  expect(violations).toEqual([])
-  expect(excuses).toContain(excuse)
+it.for(Object.entries(EXCUSED))(
+  'needs the excuse "%s" for its pinned plan',
+  async ([excuse, plan]) => {
+    const { excuses, violations } = await runPlan(plan, pinnedBuilds)
+    expect(violations).toEqual([])
+    expect(excuses).toContain(excuse)
+  },
+)
+
+it.for(Object.entries(GUARDED))('finds nothing wrong or to excuse if %s', async ([, plan]) => {
+  expect(await runPlan(plan, pinnedBuilds)).toMatchObject({ violations: [], excuses: [] })
 })
 
 it('finds that a newcomer of 0.7 brings back a key that a full member deleted, unlike one of today', async () => {

@@ -142,13 +142,12 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
 it('does not take the overwritten writes of a busy key for deletions', () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
-  loseKeys(peer, 5)
+  const { replica } = peer
+  const options = { ttlMs: 0, acks: 0, isTraced: false }
   peer.write('busy', value)
   world.run(30)
-  for (let turn = 0; turn < 20; turn++) {
-    for (let write = 0; write < 20; write++) peer.write('busy', value)
-    world.run(30)
-  }
+  replica.state.drop(replica.state.entries.get('k0'))
+  for (let write = 0; write < 20; write++) replica.write(peer.instant, 'busy', value, options)
   world.run(70_000)
   expect([counts(nodes), dropped(member)]).toEqual([[KEYS + 1, KEYS + 1], []])
 })
@@ -180,6 +179,9 @@ it('keeps a key deleted if a member returns with an earlier tombstone of it', ()
   world.run(2_000)
   witness.crash()
   holder.restart()
+  const writes = [holder.replica.state.entries.get('k0')]
+  early.receive(holder.name, encodeMessage({ type: 'push', toConfirm: [], writes }))
+  expect(early.replica.state.entries.get('k0').isDelete).toBe(true)
   world.run(2_000)
   witness.restart()
   world.run(70_000)
@@ -596,6 +598,7 @@ describe('A write that loses against an unstored one', () => {
     member.write('k0', Buffer.from('ours'))
     member.receive(peer.name, encodeMessage({ type: 'push', toConfirm: [], writes }))
     world.run(100)
+    expect(member.read('k0')).toBe('v')
     member.isFull = false
     world.heal()
     world.run(10_000)

@@ -29,10 +29,11 @@ function pair(keyCount = 50) {
       witness.replica.state.self = { id: idOf(++processes), name: witness.name }
       write(keyOf(processes), value)
     }
-    world.run(2_000)
+    world.run(10_000)
   }
   const deleteUnseen = (deleted = keys): void => {
     away.crash()
+    // This batch stores the history, which is then not due again for seconds.
     write('status', value)
     world.run(100)
     for (const key of deleted) write(key, undefined)
@@ -96,7 +97,7 @@ it('keeps keys deleted however many processes add keys during the absence', () =
 it('keeps scattered keys of an old import deleted', () => {
   const half = kvLimits.ranges + 50
   const { keys, deploy, deleteUnseen, keysAfterReturn } = pair(2 * half)
-  deploy(MANY)
+  deploy(2 * MANY)
   deleteUnseen(keys.filter((_, index) => index % 2 === 0))
   expect(keysAfterReturn()).toEqual([half, half])
 })
