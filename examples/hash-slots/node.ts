@@ -4,37 +4,66 @@ import { type Cluster, joinCluster, type Member } from 'hearsay'
 import { type Reply, serve } from './redis-protocol.ts'
 import { SLOTS, slotOf } from './slots.ts'
 
-/** For so long after members changed, a value may still be at the one that had its slot before. */
+/** For so long after members changed or a value arrived, a value may still be at its former owner. */
 const MOVING_MS = 2_000
+/** How many values are on their way at a time. All at once, they would time out together. */
+const AT_ONCE = 100
 
 class Node {
   private readonly cluster: Cluster
+  private readonly stopOwning: () => void
+  private moves: Promise<void> = Promise.resolve()
   private readonly values = new Map<string, string>()
-  private movingUntil = 0
+  /** Keys that were deleted during the last move, which a late copy must not bring back. */
+  private readonly deleted = new Set<string>()
+  private movingUntil = performance.now() + MOVING_MS
 
   constructor(cluster: Cluster) {
     this.cluster = cluster
-    cluster.handle('take', (entry: [string, string]) => this.take(entry))
+    this.stopOwning = cluster.handle('take', (entry: [string, string]) => this.take(entry))
     cluster.handle('find', (key: string) => this.values.get(key) ?? null)
-    cluster.on('rebalance', () => this.handOver())
+    cluster.on('rebalance', () => this.move())
   }
 
-  async answer([name, key = '', value = '']: readonly string[]): Promise<Reply> {
+  async leave(): Promise<void> {
+    this.stopOwning()
+    await this.move()
+    if (this.values.size > 0) console.error(`No member took ${this.values.size} values.`)
+    await this.cluster.leave()
+  }
+
+  async answer([name, ...given]: readonly string[]): Promise<Reply> {
     const command = name.toUpperCase()
-    if (command === 'PING') return 'PONG'
+    const [key = '', value = ''] = given
+    if (command === 'PING') return given.at(0) ?? { status: 'PONG' }
+    if (command === 'QUIT') return { status: 'OK' }
     if (command === 'INFO') return 'cluster_enabled:1\r\nloading:0'
     if (command === 'CLUSTER') return this.describe(key.toUpperCase(), value)
     if (!['GET', 'SET', 'DEL'].includes(command)) return new Error(`ERR unknown command '${name}'`)
-    const slot = slotOf(key)
+    // To ignore an option such as NX would overwrite what the client wants to keep.
+    if (given.length !== (command === 'SET' ? 2 : 1)) {
+      return new Error('ERR Only GET key, SET key value and DEL key work here, without options.')
+    }
+    const slot = slotOf(key, 'latin1')
     const owner = this.ownerOf(slot)
     if (owner === undefined) return new Error('CLUSTERDOWN Too few members are there.')
     if (!this.owns(slot)) {
       return new Error(`MOVED ${slot} 127.0.0.1:${owner.meta['redis']}`)
     }
-    if (command === 'GET') return this.values.get(key) ?? (await this.find(key))
-    if (command === 'DEL') return Number(this.values.delete(key))
-    this.values.set(key, value)
-    return 'OK'
+    if (command === 'SET') {
+      this.values.set(key, value)
+      this.deleted.delete(key)
+      return { status: 'OK' }
+    }
+    const found = this.values.get(key) ?? (await this.find(key))
+    if (command === 'GET') return found
+    this.values.delete(key)
+    if (this.isMoving) this.deleted.add(key)
+    return Number(found !== null)
+  }
+
+  private get isMoving(): boolean {
+    return performance.now() < this.movingUntil
   }
 
   private ownerOf(slot: number): Member | undefined {
@@ -45,38 +74,48 @@ class Node {
     return this.ownerOf(slot)?.name === this.cluster.self.name
   }
 
+  private move(): Promise<void> {
+    if (!this.isMoving) this.deleted.clear()
+    this.movingUntil = performance.now() + MOVING_MS
+    this.moves = this.moves.then(() => this.handOver())
+    return this.moves
+  }
+
   /** Gives what it no longer owns to who does. What was written there meanwhile is newer, and stays. */
   private async handOver(): Promise<void> {
-    this.movingUntil = performance.now() + MOVING_MS
-    const gifts = Array.from(this.values, async ([key, value]) => {
-      const slot = slotOf(key)
-      if (this.owns(slot)) return
-      // Asked by its slot, a member that does not own it yet, or no longer, refuses.
-      await this.cluster.ask({ owner: `slot ${slot}` }, 'take', [key, value])
-      if (!this.owns(slot)) this.values.delete(key)
-    })
+    const entries = this.values.entries()
+    const give = async (): Promise<void> => {
+      for (const [key, value] of entries) {
+        const slot = slotOf(key, 'latin1')
+        if (this.owns(slot)) continue
+        // Asked by its slot, a member that does not own it yet, or no longer, refuses.
+        await this.cluster.ask({ owner: `slot ${slot}` }, 'take', [key, value])
+        if (!this.owns(slot)) this.values.delete(key)
+      }
+    }
     // What could not be given stays here until the next change.
-    await Promise.allSettled(gifts)
+    await Promise.allSettled(Array.from({ length: AT_ONCE }, give))
   }
 
   private take([key, value]: readonly [string, string]): void {
-    if (!this.values.has(key)) this.values.set(key, value)
+    this.movingUntil = performance.now() + MOVING_MS
+    if (!this.values.has(key) && !this.deleted.has(key)) this.values.set(key, value)
   }
 
   private async find(key: string): Promise<string | null> {
-    if (performance.now() > this.movingUntil) return null
+    if (!this.isMoving || this.deleted.has(key)) return null
     const others = this.cluster.members.filter(({ name }) => name !== this.cluster.self.name)
     const answers = await Promise.allSettled(
       others.map((other) => this.cluster.ask<(key: string) => string | null>(other, 'find', key)),
     )
     for (const answer of answers)
-      if (answer.status === 'fulfilled' && answer.value) return answer.value
+      if (answer.status === 'fulfilled' && answer.value !== null) return answer.value
     return this.values.get(key) ?? null
   }
 
   /** What clients ask to learn who has which slots. */
   private describe(what: string, key: string): Reply {
-    if (what === 'KEYSLOT') return slotOf(key)
+    if (what === 'KEYSLOT') return slotOf(key, 'latin1')
     if (what === 'INFO') return 'cluster_state:ok'
     if (what !== 'SLOTS') return new Error(`ERR CLUSTER ${what} is not known here.`)
     const ranges: [number, number, Reply][] = []
@@ -93,15 +132,18 @@ const server = createServer()
 const clients = new Set<Socket>()
 server.listen(Number(process.argv[2] ?? 0), '127.0.0.1', async () => {
   const { port } = server.address() as AddressInfo
-  const node = new Node(await joinCluster({ meta: { redis: port } }))
+  // A client that connects during the join waits for it.
+  const node = joinCluster({ meta: { redis: port } }).then((cluster) => new Node(cluster))
   server.on('connection', (socket) => {
-    serve(socket, (command) => node.answer(command))
+    serve(socket, async (command) => (await node).answer(command))
     clients.add(socket)
     socket.once('close', () => clients.delete(socket))
   })
-  // On SIGTERM this member owns nothing any more, gives its values away, and the process ends after that.
-  process.once('SIGTERM', () => {
+  const joined = await node
+  process.once('SIGTERM', async () => {
     server.close()
     for (const socket of clients) socket.end()
+    await joined.leave()
+    process.exit()
   })
 })

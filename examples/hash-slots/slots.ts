@@ -8,9 +8,12 @@ const table = Uint16Array.from({ length: 256 }, (_, byte) => {
 })
 
 /** Keys with the same `{tag}` are in the same slot, so one member has them all. */
-export function slotOf(key: string): number {
-  const tag = /\{([^}]+)\}/.exec(key)
+export function slotOf(key: string, encoding: BufferEncoding = 'utf8'): number {
+  // Only the first pair of braces counts, and not if it is empty.
+  const tag = /^[^{]*\{([^}]+)\}/.exec(key)
   let sum = 0
-  for (const byte of Buffer.from(tag?.[1] ?? key)) sum = (sum << 8) ^ table[(sum >>> 8) ^ byte]
-  return (sum & 0xffff) % SLOTS
+  for (const byte of Buffer.from(tag?.[1] ?? key, encoding)) {
+    sum = ((sum << 8) & 0xffff) ^ table[(sum >>> 8) ^ byte]
+  }
+  return sum % SLOTS
 }
