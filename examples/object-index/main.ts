@@ -60,7 +60,7 @@ nodes[0].process.kill('SIGKILL')
 while (cluster.members.some(({ name }) => name === 'a')) await pause(50)
 await show('a was killed')
 
-const [photo] = await readdir(join(folder, 'b'))
+const [photo] = (await readdir(join(folder, 'b'))).filter((file) => !file.includes('#'))
 await writeFile(join(folder, 'b', photo), 'other pixels')
 while (look().whole === OBJECTS) await pause(20)
 await show(`${photo} was damaged at b`)

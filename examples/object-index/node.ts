@@ -1,8 +1,10 @@
 // A node: it keeps objects as files, says which ones it has, and repairs what is missing elsewhere.
+import { randomUUID } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { joinCluster } from 'hearsay'
-import { checksum, Objects } from './objects.ts'
+import { COPIES, checksum, Objects } from './objects.ts'
 
 const REPAIR_EVERY_MS = 1_000
 
@@ -16,7 +18,11 @@ const objects = new Objects(cluster)
 const kept = new Map<string, { readonly sha256: string; readonly forget: () => void }>()
 
 /** An id may contain any character, the name of a file may not. */
-const fileOf = (id: string): string => join(folder, encodeURIComponent(id))
+const fileOf = (id: string): string => join(folder, encodeURIComponent(id).replace(/^\./, '%2E'))
+/** An empty file beside the object, whose name records the checksum that the object was written with. */
+const recordOf = (id: string, sha256: string): string => `${fileOf(id)}#${sha256}`
+const read = (id: string): Promise<Buffer | undefined> =>
+  readFile(fileOf(id)).catch(() => undefined)
 
 function announce(id: string, sha256: string): void {
   const former = kept.get(id)
@@ -24,27 +30,40 @@ function announce(id: string, sha256: string): void {
   former?.forget()
 }
 
-async function drop(id: string): Promise<void> {
+function withdraw(id: string): void {
   kept.get(id)?.forget()
   kept.delete(id)
-  await rm(fileOf(id), { force: true })
+}
+
+// A file may have been damaged while this node was down, so only a recorded checksum counts.
+for (const file of await readdir(folder)) {
+  if (file.includes('#')) continue
+  const id = decodeURIComponent(file)
+  const bytes = await read(id)
+  const sha256 = bytes && checksum(bytes)
+  if (sha256 !== undefined && existsSync(recordOf(id, sha256))) announce(id, sha256)
 }
 
 cluster.handle('put', async ({ id, bytes }: { id: string; bytes: Uint8Array }) => {
+  const sha256 = checksum(bytes)
+  await writeFile(recordOf(id, sha256), '')
   // Renamed into place, so that a crash never leaves half an object.
-  await writeFile(`${fileOf(id)}.part`, bytes)
-  await rename(`${fileOf(id)}.part`, fileOf(id))
-  announce(id, checksum(bytes))
+  const part = join(folder, `#${randomUUID()}`)
+  await writeFile(part, bytes)
+  await rename(part, fileOf(id))
+  announce(id, sha256)
 })
 cluster.handle('get', (id: string) => readFile(fileOf(id)))
 
 /** Looks at all own objects: are they intact, and do the nodes that should have them have them? */
 async function repair(): Promise<void> {
   const copies = objects.copies()
-  for (const [id, { sha256 }] of kept) {
-    const bytes = await readFile(fileOf(id)).catch(() => new Uint8Array())
-    if (checksum(bytes) !== sha256) {
-      await drop(id)
+  for (const [id, copy] of kept) {
+    const bytes = await read(id)
+    // A put has replaced it meanwhile.
+    if (kept.get(id) !== copy) continue
+    if (bytes === undefined || checksum(bytes) !== copy.sha256) {
+      withdraw(id)
       continue
     }
     const holders = new Set((copies.get(id) ?? []).map(({ node }) => node))
@@ -53,14 +72,13 @@ async function repair(): Promise<void> {
     // One of the nodes that have it sends it, and one that should not have it drops it last.
     if (missing.length > 0 && name === [...holders].sort()[0]) {
       await Promise.allSettled(missing.map((node) => cluster.ask(node, 'put', { id, bytes })))
-    } else if (missing.length === 0 && wanted.length > 0 && !wanted.includes(name)) await drop(id)
+    } else if (missing.length === 0 && wanted.length === COPIES && !wanted.includes(name)) {
+      withdraw(id)
+      for (const file of [fileOf(id), recordOf(id, copy.sha256)]) await rm(file, { force: true })
+    }
   }
 }
 
-for (const file of await readdir(folder)) {
-  if (file.endsWith('.part')) continue
-  announce(decodeURIComponent(file), checksum(await readFile(join(folder, file))))
-}
 const again = async (): Promise<void> => {
   await repair()
   setTimeout(again, REPAIR_EVERY_MS)

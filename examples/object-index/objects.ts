@@ -29,9 +29,15 @@ export class Objects {
     return this.cluster.owners(id, COPIES, { handles: 'put' })
   }
 
-  /** Resolves when all of them have it. */
+  /** Resolves when it has all its copies. */
   async put(id: string, bytes: Uint8Array): Promise<void> {
-    await Promise.all(this.nodes(id).map((node) => this.cluster.ask(node, 'put', { id, bytes })))
+    const nodes = this.nodes(id)
+    if (nodes.length < COPIES) {
+      throw new Error(
+        `"${id}" was not stored: it needs ${COPIES} nodes, and found ${nodes.length}.`,
+      )
+    }
+    await Promise.all(nodes.map((node) => this.cluster.ask(node, 'put', { id, bytes })))
   }
 
   /** Reads it from any node that has it. A damaged copy is skipped. */
