@@ -21,9 +21,10 @@ const given = readArguments(usage, {
   tls: { type: 'string' },
 })
 
-function show({ matchers, endsAt, createdBy, comment }: Silence): void {
-  const until = endsAt.toISOString().slice(11, 16)
-  console.log(`silence ${matchers.join(' ')} until ${until} UTC, by ${createdBy}: ${comment}`)
+function show({ matchers, endsAt, createdBy, comment }: Silence, isExpired: boolean): void {
+  const time = endsAt.toISOString().slice(0, 16).replace('T', ' ')
+  const end = `${isExpired ? 'expired' : 'until'} ${time}`
+  console.log(`silence ${matchers.join(' ')} ${end} UTC, by ${createdBy}: ${comment}`)
 }
 
 if (given.peer !== undefined) {
@@ -32,7 +33,12 @@ if (given.peer !== undefined) {
   if (given.mute === undefined) {
     for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => watcher.leave())
   } else {
-    watcher.silence(given.mute, HOUR_MS, 'muted by a Node process')
+    try {
+      watcher.silence(given.mute, HOUR_MS, 'muted by a Node process')
+    } catch (error) {
+      console.error((error as Error).message)
+      process.exitCode = 2
+    }
     await watcher.leave()
   }
 } else {

@@ -7,28 +7,41 @@ import { MAX_BYTES, newSilence, type Silence, silencesIn, silencesInState } from
 
 export class SilenceWatcher {
   private readonly list: Memberlist
+  private readonly timer: NodeJS.Timeout
 
-  /** @param found is called for each silence, the existing ones included */
+  /** @param found is called for each existing or new silence, and again when it changes or expires */
   static async join(
     peer: string,
-    found: (silence: Silence) => void,
+    found: (silence: Silence, isExpired: boolean) => void,
     {
       bind,
       tls,
     }: { readonly bind?: string | undefined; readonly tls?: TlsOptions | undefined } = {},
   ): Promise<SilenceWatcher> {
-    const seen = new Set<string>()
+    const versions = new Map<string, number>()
+    const active = new Map<string, Silence>()
+    const report = (silence: Silence): void => {
+      const isExpired = hasEnded(silence)
+      if (isExpired) active.delete(silence.id)
+      else active.set(silence.id, silence)
+      found(silence, isExpired)
+    }
     const look = (silences: readonly Silence[]): void => {
       for (const silence of silences) {
-        if (seen.has(silence.id)) continue
-        seen.add(silence.id)
-        found(silence)
+        // Gossip brings each version several times, and in any order.
+        if (silence.updatedAt <= (versions.get(silence.id) ?? 0)) continue
+        versions.set(silence.id, silence.updatedAt)
+        report(silence)
       }
     }
-    return new SilenceWatcher(await joinAsGuest(peer, bind, (host) => open(host, tls, look)))
+    const list = await joinAsGuest(peer, bind, (host) => open(host, tls, look))
+    // No message comes when a silence simply runs out.
+    const timer = setInterval(() => [...active.values()].filter(hasEnded).forEach(report), 1_000)
+    return new SilenceWatcher(list, timer)
   }
 
-  private constructor(list: Memberlist) {
+  private constructor(list: Memberlist, timer: NodeJS.Timeout) {
+    this.timer = timer
     this.list = list
   }
 
@@ -39,8 +52,14 @@ export class SilenceWatcher {
 
   /** Sends what is still being gossiped, and leaves. */
   async leave(): Promise<void> {
+    clearInterval(this.timer)
     await this.list[Symbol.asyncDispose]()
   }
+}
+
+/** A silence that somebody expires ends at that update, even if our clock is behind. */
+function hasEnded({ endsAt, updatedAt }: Silence): boolean {
+  return endsAt.getTime() <= Math.max(Date.now(), updatedAt)
 }
 
 async function open(
