@@ -58,4 +58,10 @@ console.log(
   `A forged payment came to ${came} of ${others.length} others: taken by ${taken}, passed on by ${passedOn || 'none'}.`,
 )
 
+// Agreeing on a block is the job of a consensus protocol. Here, every node is simply given it.
+const block = [...nodes[0].waiting.keys()]
+for (const node of nodes) node.confirm(block)
+const left = Math.max(...nodes.map(({ waiting }) => waiting.size))
+console.log(`A block confirms ${block.length} payments, and ${left} still wait.`)
+
 await Promise.all(nodes.map((node) => node.stop()))

@@ -6,6 +6,8 @@ import { idOf, read, type Transaction } from './transaction.ts'
 
 /** How many ids a node remembers. An older transaction that comes again counts as new. */
 const REMEMBERED = 100_000
+/** A full node takes no more until the next block, and then gets them by comparing. */
+const MAX_WAITING = 5_000
 /** How often a node compares with another one, drawn at random. */
 const COMPARE_EVERY_MS = 2_000
 
@@ -55,21 +57,34 @@ export class Mempool {
     return (this.list?.members.length ?? 1) - 1
   }
 
-  /** A transaction of a user of this node, or from another node. */
-  take(bytes: Uint8Array): void {
+  /** Takes a transaction from a user or another node. False if it is known or invalid, or finds no room. */
+  take(bytes: Uint8Array): boolean {
     const id = idOf(bytes)
-    if (this.seen.has(id)) return
-    this.seen.add(id)
-    if (this.seen.size > REMEMBERED) this.seen.delete(this.seen.values().next().value ?? '')
+    if (this.seen.has(id) || this.waiting.has(id) || this.waiting.size >= MAX_WAITING) return false
+    this.remember(id)
     const transaction = read(bytes)
     if (transaction === undefined) {
       this.counts.refused++
-      return
+      return false
     }
     this.waiting.set(id, bytes)
     this.arrived(transaction)
     this.counts.passedOn++
     this.tell(bytes)
+    return true
+  }
+
+  /** These are in a block now. Nodes that get the block later must not bring them back. */
+  confirm(block: readonly string[]): void {
+    for (const id of block) {
+      this.waiting.delete(id)
+      this.remember(id)
+    }
+  }
+
+  private remember(id: string): void {
+    const [oldest] = this.seen.add(id)
+    if (this.seen.size > REMEMBERED) this.seen.delete(oldest)
   }
 
   /** Has other nodes hear it. An honest node does so only with what it has checked. */

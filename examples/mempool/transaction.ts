@@ -1,5 +1,5 @@
 // A payment, signed by whoever pays. Its id is the hash of all of it.
-import { createHash, createPublicKey, type KeyObject, sign, verify } from 'node:crypto'
+import { createHash, createPublicKey, type KeyObject, randomUUID, sign, verify } from 'node:crypto'
 
 export interface Transaction {
   readonly id: string
@@ -16,15 +16,19 @@ export interface Wallet {
 /** SPKI bytes of an Ed25519 key, then a signature, then the payment as JSON. */
 const KEY_BYTES = 44
 const SIGNATURE_BYTES = 64
+/** A transaction must fit into one packet. */
+const MAX_BYTES = 1_000
 
 export function pay(wallet: Wallet, to: string, amount: number): Uint8Array {
   const key = wallet.publicKey.export({ type: 'spki', format: 'der' })
-  const payment = Buffer.from(JSON.stringify({ to, amount }))
+  // Without the nonce, a second equal payment would have the same id, and be taken for a copy.
+  const payment = Buffer.from(JSON.stringify({ to, amount, nonce: randomUUID() }))
   return Buffer.concat([key, sign(null, payment, wallet.privateKey), payment])
 }
 
-/** Undefined unless the signature is right and the amount is one. */
+/** Undefined unless its size, signature and amount are valid. */
 export function read(bytes: Uint8Array): Transaction | undefined {
+  if (bytes.length > MAX_BYTES) return undefined
   const key = Buffer.from(bytes.subarray(0, KEY_BYTES))
   const payment = bytes.subarray(KEY_BYTES + SIGNATURE_BYTES)
   try {

@@ -4,7 +4,7 @@ import { add, outcome, run } from './commands.mjs'
 /** Each example as it is started by hand, and the lines without which it does not show what it is for. */
 const examples = {
   alertmanager: [
-    /^silence job="deploy" until \d\d:\d\d UTC, by Ann: we deploy$/,
+    /^silence job="deploy" until [\d-]{10} \d\d:\d\d UTC, by Ann: we deploy$/,
     /^An alert fires for job="backup": active$/,
     /^This process mutes it by gossip: {2}suppressed$/,
   ],
@@ -32,7 +32,11 @@ const examples = {
     /^photo-\d+ was damaged at b$/,
     /; 200 of 200 objects read$/,
   ],
-  mempool: [/^200 payments are at all nodes, each once\.$/, /taken by 0, passed on by none\.$/],
+  mempool: [
+    /^200 payments are at all nodes, each once\.$/,
+    /taken by 0, passed on by none\.$/,
+    /^A block confirms 200 payments, and 0 still wait\.$/,
+  ],
 }
 
 export async function runExamples() {
