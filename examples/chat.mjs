@@ -49,7 +49,11 @@ if (addresses.length > 0) await list.join(addresses).catch(quit)
 const lines = createInterface({ input: process.stdin })
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => lines.close())
 for await (const text of lines) {
-  hear(Buffer.from(JSON.stringify({ id: randomUUID(), from: name, text: text.slice(0, 500) })))
+  const bytes = Buffer.from(JSON.stringify({ id: randomUUID(), from: name, text }))
+  // A broadcast must fit into one packet, and a character can take several bytes.
+  const excess = bytes.length - list.packetBudget
+  if (excess > 0) console.log(`* not sent: that line is ${excess} bytes too long`)
+  else hear(bytes)
 }
 await list.leave()
 await list.shutdown()

@@ -5,6 +5,7 @@
 //
 // The state rides on the exchanges that members have anyway: when one joins, and from time to time
 // with one drawn at random (`localState`, `mergeRemoteState`).
+import { randomUUID } from 'node:crypto'
 import { Memberlist } from '@hearsay/memberlist'
 
 if (process.argv.includes('--help') || process.argv.includes('-h')) {
@@ -14,6 +15,9 @@ if (process.argv.includes('--help') || process.argv.includes('-h')) {
 
 class Counter {
   counts = new Map()
+  // Each start has a count of its own. Under the member's name, the larger count from before a
+  // restart would replace what it has counted since.
+  id = randomUUID()
 
   static async start(name, addresses = []) {
     const counter = new Counter()
@@ -40,12 +44,12 @@ class Counter {
   }
 
   increment(by = 1) {
-    this.counts.set(this.name, (this.counts.get(this.name) ?? 0) + by)
+    this.counts.set(this.id, (this.counts.get(this.id) ?? 0) + by)
   }
 
   merge(others) {
-    for (const [name, count] of others) {
-      this.counts.set(name, Math.max(count, this.counts.get(name) ?? 0))
+    for (const [id, count] of others) {
+      this.counts.set(id, Math.max(count, this.counts.get(id) ?? 0))
     }
   }
 }
@@ -63,4 +67,12 @@ while (counters.some(({ total }) => total !== 10)) {
   await new Promise((resolve) => setTimeout(resolve, 100))
 }
 for (const { name, total } of counters) console.log(`${name} counts ${total}`)
-for (const { list } of counters) await list.shutdown()
+
+await three.list.leave()
+await three.list.shutdown()
+const restarted = await Counter.start('three')
+restarted.increment()
+await restarted.list.join([one.address])
+console.log(`three restarts, counts 1 more, joins, and has ${restarted.total}`)
+
+for (const { list } of [one, two, restarted]) await list.shutdown()

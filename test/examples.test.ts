@@ -21,6 +21,7 @@ describe('the examples', () => {
       'one counts 10',
       'two counts 10',
       'three counts 10',
+      'three restarts, counts 1 more, joins, and has 11',
     ])
   })
 
@@ -33,6 +34,10 @@ describe('the examples', () => {
     await Promise.all(['bob', 'cid'].map((name) => ann.line((line) => line === `* ${name} came`)))
     await bob.line((line) => line === '* cid came')
     await cid.line((line) => line === '* bob came')
+    bob.child.stdin?.write(`${'好'.repeat(500)}\n${'好'.repeat(400)}\n${'x'.repeat(600)}\n`)
+    await bob.line((line) => line.startsWith('* not sent'))
+    for (const text of ['好'.repeat(400), 'x'.repeat(600)])
+      await ann.line((line) => line === `bob: ${text}`)
     bob.child.stdin?.write('hello\n')
     ann.child.stdin?.write('hello bob\n')
     for (const each of [ann, cid]) await each.line((line) => line === 'bob: hello')
