@@ -64,7 +64,8 @@ it.each([
 ])('the next process at a local port that %s listed %s joined', async (_by, _is, hasRegistry) => {
   const { world, all } = await deploy(1)
   const environment = all[0].runtime.hostEnvironment()
-  const create = () => world.during(environment.createMember({ label: 'shop', bind: { port: 8_000 } }))
+  const create = () =>
+    world.during(environment.createMember({ label: 'shop', bind: { port: 8_000 } }))
   const host = new MemberHost(() => undefined, false, undefined, environment)
   const request = { hosts: ['0.0.0.0'], otherThan: [], label: 'shop', keys: [], hasRegistry }
   await world.during(host.hear({ type: 'open', request }))
