@@ -27,8 +27,8 @@ export class SocketStream implements StreamConnection {
     socket.on('error', (error) => this.broke(error))
     socket.on('close', () => {
       clearTimeout(this.timer)
-      // Both sides have ended, unless it failed before.
-      this.fail(this.abandoned())
+      // Errors are costly, and nobody would see this one after an orderly `close`.
+      if (this.closing === undefined || !socket.writableFinished) this.fail(this.abandoned())
     })
     this.deadline(deadlineMs)
   }

@@ -188,9 +188,7 @@ export class Exchanges {
       this.traced('user', to, () =>
         this.overStream(to, signal, async (limited) => {
           connected()
-          const refusal = await this.ask(limited, message).catch((error: unknown) => {
-            if (!(error instanceof StreamRejection && error.reason === 'empty')) throw error
-          })
+          const refusal = await this.tell(limited, message)
           if (refusal) checkReply(refusal, USER, endpointText(to.host, to.port))
         }),
       )
@@ -230,17 +228,33 @@ export class Exchanges {
     }
   }
 
-  /** A peer that refuses us says why, perhaps while we are still writing. So always read. */
   private async ask(limited: LimitedStream, message: Uint8Array): Promise<StreamMessage> {
+    const answer = await this.tell(limited, message)
+    if (answer === undefined) throw new StreamRejection('empty', undefined)
+    return answer
+  }
+
+  /**
+   * Resolves with the answer, if there is one. A peer that refuses us says why, perhaps while we are
+   * still writing. So always read.
+   */
+  private async tell(
+    limited: LimitedStream,
+    message: Uint8Array,
+  ): Promise<StreamMessage | undefined> {
     let broken: unknown
     await this.write(limited.stream, message, 'request').catch((error: unknown) => {
       // Nothing was sent, so no answer will come.
       if (error instanceof MemberlistError && error.code === 'ERR_TOO_LARGE') throw error
       broken = error
     })
-    return this.read(limited, 'reply').catch((error: unknown) => {
+    try {
+      const first = await limited.stream.read()
+      if (first === undefined && broken === undefined) return undefined
+      return await this.read(limited, 'reply', first)
+    } catch (error) {
       throw broken ?? error
-    })
+    }
   }
 
   private async write(
@@ -252,13 +266,17 @@ export class Exchanges {
     this.counters.bytesSent += await writeMessage(this.parts.clock, stream, message, security, role)
   }
 
-  private read(limited: LimitedStream, role: 'request' | 'reply'): Promise<StreamMessage> {
+  private read(
+    limited: LimitedStream,
+    role: 'request' | 'reply',
+    first?: Uint8Array,
+  ): Promise<StreamMessage> {
     const { security } = this.parts.prepared
     const received = (bytes: number): void => {
       this.counters.bytesReceived += bytes
     }
     const read = (hold: Hold): Promise<StreamMessage> =>
-      readMessage(this.parts.clock, limited.stream, security, role, received, hold)
+      readMessage(this.parts.clock, limited.stream, security, role, received, hold, first)
     if (role === 'request') return this.pacer.request(limited, read)
     return read((bytes) => this.pacer.hold(limited, bytes))
   }

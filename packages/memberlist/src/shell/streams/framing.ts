@@ -7,6 +7,7 @@ import { ERR } from '../../wire/message-type.ts'
 import type { PacketSecurity } from '../../wire/packet-security.ts'
 import { Reader } from '../../wire/reader.ts'
 import type { RejectionReason } from '../../wire/rejection.ts'
+import { EMPTY } from '../../wire/span.ts'
 import type { StreamMessage, StreamRole } from '../../wire/stream.ts'
 import { StreamReader } from '../../wire/stream-reader.ts'
 import { StreamSealer } from '../../wire/stream-sealer.ts'
@@ -82,6 +83,7 @@ export class StreamRejection extends Error {
 /**
  * Reads the one message of a stream.
  * @param hold resolves when the stream may use this much memory
+ * @param first what the caller has read already
  * @throws StreamRejection, or MemberlistError as `StreamConnection.read`
  */
 export async function readMessage(
@@ -91,8 +93,11 @@ export async function readMessage(
   role: StreamRole,
   received: (bytes: number) => void,
   hold: (bytes: number) => Promise<void> | undefined,
+  first: Uint8Array = EMPTY,
 ): Promise<StreamMessage> {
   const reader = new StreamReader(security, role)
+  received(first.length)
+  reader.push(first)
   for (;;) {
     const waits = hold(reader.needs(READ_BYTES))
     if (waits !== undefined) await waits
