@@ -9,7 +9,7 @@ const TITLE = 'Bursts of messages'
 const KEY = randomBytes(32).toString('base64')
 const flags = readFlags(TITLE, {
   turns: [3, 'bursts of each kind'],
-  warmup: [3, 'bursts before the first that counts'],
+  warmup: [5, 'bursts before the first that counts'],
   messages: [1_000, 'messages in a burst'],
 })
 

@@ -16,13 +16,20 @@ export function buildGo() {
   return path
 }
 
+/** A build leaves unchanged files alone, so the sources can still look newer after it. */
+let isBuilt = false
+
 /** The folder with the built library, `packages/memberlist/dist` unless another is given. */
 export function buildLibrary(given) {
   if (given !== undefined) return given
   const library = join(root, 'packages/memberlist')
-  if (newest(join(library, 'src'), /\.ts$/) > modified(join(library, 'dist/index.js'))) {
+  if (
+    !isBuilt &&
+    newest(join(library, 'src'), /\.ts$/) > modified(join(library, 'dist/index.js'))
+  ) {
     execFileSync(process.execPath, [join(root, 'scripts/javascript.mjs')], { stdio: 'inherit' })
   }
+  isBuilt = true
   return join(library, 'dist')
 }
 
