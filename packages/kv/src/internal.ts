@@ -2,7 +2,13 @@
 export { EmbeddedStore } from './embedded-store.ts'
 export type { PackedEntry } from './entries.ts'
 export { kvLimits } from './limits.ts'
-export { getPacked, handOverKeys, listPacked, onSourceLost } from './native-store.ts'
+export {
+  getPacked,
+  handOverKeys,
+  hasCopiedPeers,
+  listPacked,
+  onSourceLost,
+} from './native-store.ts'
 export type { EncodedBatch, ReplicaBatch } from './replica/batches.ts'
 export type {
   Instant,

@@ -100,6 +100,12 @@ export async function handOverKeys(store: KeyValueStore, timeoutMs: number): Pro
   if (store instanceof NativeStore) await store.handOver(timeoutMs)
 }
 
+/** Whether it has caught up with each present member at least once. */
+export function hasCopiedPeers(store: KeyValueStore): boolean {
+  const peers = store instanceof NativeStore ? store.driver.replica.peers.speakers : []
+  return peers.every((peer) => peer.isCaughtUpWith || peer.wasCaughtUpWith)
+}
+
 /** Sets `ReplicaDriver.onSourceLost`. */
 export function onSourceLost(store: KeyValueStore, listener: (member: string) => void): void {
   if (store instanceof NativeStore) store.driver.onSourceLost = listener

@@ -1,4 +1,5 @@
 import type { KeyValueStore } from '@hearsay/kv'
+import { hasCopiedPeers } from '@hearsay/kv/internal'
 import type { FirstCopy } from '../agent/first-copy.ts'
 import { httpLimits } from '../http/limits.ts'
 
@@ -40,7 +41,8 @@ export class Completeness implements Disposable {
   /** A healthy store is also behind for a moment, whenever a member joins. So this waits for it. */
   async reasonAfterWaiting(signal: AbortSignal): Promise<string | undefined> {
     const until = performance.now() + httpLimits.exportWaitMs
-    while (this.reason === undefined && this.store.stats().peersAhead > 0) {
+    const { replicated } = this.store.stats()
+    while (this.reason === undefined && this.isBehind(replicated)) {
       if (performance.now() >= until || signal.aborted) return behind
       await new Promise((resolve) => setTimeout(resolve, POLL_MS))
     }
@@ -53,6 +55,13 @@ export class Completeness implements Disposable {
 
   [Symbol.dispose](): void {
     clearInterval(this.timer)
+  }
+
+  /** While large values keep being written, some are always on their way. That is only lag. */
+  private isBehind(replicatedBefore: number): boolean {
+    const { full: isFull, peersAhead, replicated } = this.store.stats()
+    const isLag = !isFull && replicated > replicatedBefore && hasCopiedPeers(this.store)
+    return peersAhead > 0 && !isLag
   }
 
   private check(): void {

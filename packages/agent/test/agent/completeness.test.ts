@@ -54,3 +54,12 @@ test.each([
   const { reason } = agentWith({ keys, peers: 0 }, { state: 'incomplete', hasLostSource }, wasLast)
   expect((await reason()) === undefined).toBe(isWhole)
 })
+
+test.each([
+  ['is whole', false],
+  ['may lack keys if it is full', true],
+])('A store that lags while writes keep arriving %s', async (_, full) => {
+  const { reason, stats } = agentWith({ full, peersAhead: 1, replicated: 0 })
+  setInterval(() => stats.replicated++, 100)
+  expect((await reason()) !== undefined).toBe(full)
+})

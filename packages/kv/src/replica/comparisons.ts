@@ -276,6 +276,7 @@ export class Comparisons {
     peer.pauseMs =
       taken > 0 ? 0 : Math.min(MOST_PAUSE_MS, Math.max(settings.compareMs, peer.pauseMs * 2))
     peer.nextComparisonAt = at.now + peer.pauseMs
+    peer.wasCaughtUpWith ||= peer.isCaughtUpWith
     peer.isCaughtUpWith = isWhole
   }
 

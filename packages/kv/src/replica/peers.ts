@@ -7,6 +7,8 @@ export class ReplicaPeer {
   clockLead: number | undefined
   /** Whether we have had everything that it had, at some time since it came. */
   isCaughtUpWith = false
+  /** Whether that was so before. A comparison that meets values still on their way resets only the above. */
+  wasCaughtUpWith = false
   /** How many times in a row its sum differed from ours. */
   differences = 0
   /** When the next comparison with it may begin, and how long to wait after that one. */
