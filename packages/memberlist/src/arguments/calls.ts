@@ -1,7 +1,7 @@
 import { realTimers } from '../clock.ts'
 import { printWarning } from '../user-errors.ts'
 import { mistakesIn, type Signature } from './mistakes.ts'
-import { testOf } from './shape.ts'
+import { bitOf, bitsOf, testOf } from './shape.ts'
 
 /** Where the warnings of one member, store or cluster go. It gets each text once. */
 export interface WarningSink {
@@ -130,8 +130,10 @@ function guarded(
   inspect: (self: unknown, given: unknown[]) => unknown,
 ): Method {
   const shapes = Object.values(signature)
-  const count = shapes.length
-  const [first, second, third, fourth] = [0, 1, 2, 3].map((at) => testOf(shapes[at] ?? 'any'))
+  const all = [0, 1, 2, 3].map((at) => shapes[at] ?? 'undefined')
+  const [first, second, third, fourth] = all.map(testOf)
+  // Calling a test costs as much as a hot method, so the usual arguments pass without one.
+  const [bits1, bits2, bits3, bits4] = all.map(bitsOf)
   /** Wording a mistake is slow, so a loop that repeats one is inspected less and less often. */
   const failures = new WeakMap<object, number>()
   const isDue = (self: object): boolean => {
@@ -139,9 +141,14 @@ function guarded(
     failures.set(self, times)
     return times <= MAX_WARNINGS || times % 1_009 === 0
   }
-  return function (a, b, c, d) {
-    const fits = arguments.length <= count && first(a) && second(b) && third(c) && fourth(d)
-    if (fits || !isDue(this ?? method)) return Reflect.apply(method, this, arguments) as unknown
-    return inspect(this, Reflect.apply(Array.of, Array, arguments) as unknown[])
+  return function (a, b, c, d, e) {
+    const fits =
+      (bitOf(a) & bits1 || first(a)) &&
+      (bitOf(b) & bits2 || second(b)) &&
+      (bitOf(c) & bits3 || third(c)) &&
+      (bitOf(d) & bits4 || fourth(d)) &&
+      e === undefined
+    if (fits || !isDue(this ?? method)) return method.call(this, a, b, c, d)
+    return inspect(this, [a, b, c, d, e])
   }
 }

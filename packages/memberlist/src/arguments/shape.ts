@@ -27,12 +27,19 @@ export function kindOf(given: unknown): string {
 
 export const isAbsent = (given: unknown): boolean => given === undefined || given === null
 
-/** Each is a function of its own, so that V8 can inline it into a hot call. */
+/** One bit for `undefined`, one for strings, and one for all other values. */
+export const bitOf = (given: unknown): number =>
+  given === undefined ? 1 : typeof given === 'string' ? 2 : 4
+
+/** The bits whose values all have the shape. */
+export function bitsOf(shape: Shape): number {
+  const test = testOf(shape)
+  return shape === 'any' ? 7 : (test(undefined) ? 1 : 0) | (test('') ? 2 : 0)
+}
+
 const tests: Readonly<Record<string, Test | undefined>> = {
   any: () => true,
   undefined: isAbsent,
-  string: (given) => typeof given === 'string',
-  number: (given) => typeof given === 'number' && !Number.isNaN(given),
   Uint8Array: (given) => given instanceof Uint8Array || kindOf(given) === 'Uint8Array',
   instance: (given) => Object(given) === given && !(given instanceof Promise),
 }
@@ -50,7 +57,7 @@ export function testOf(shape: Shape): Test {
     if (literal !== undefined) return (given) => given === literal
     return tests[kind] ?? ((given) => kindOf(given) === kind)
   })
-  return alternatives.reduce((one, other) => (given) => other(given) || one(given))
+  return alternatives.reduce((one, other) => (given) => one(given) || other(given))
 }
 
 function testOfFields(fields: Readonly<Record<string, Shape>>): Test {

@@ -29,7 +29,8 @@ export function checkOptionsOf(what: string, options: object, ...known: readonly
   const refuse = (text: string): never => {
     throw new HearsayError('ERR_CONFIG', `${what} ${text}`)
   }
-  for (const [name, given] of Object.entries(options) as [string, unknown][]) {
+  for (const name of Object.keys(options)) {
+    const given = (options as Record<string, unknown>)[name]
     if (!known.includes(name)) refuse(`has no option "${name}"; it has ${known.join(', ')}.`)
     if (given === undefined) continue
     if (name.endsWith('Ms') && typeof given === 'number' && given < 0) {
