@@ -18,7 +18,7 @@ const packages = [
  * Types that programs write out as literals, besides those whose fields are all optional. Any other
  * object, such as a member or a logger, may well have more fields than its type names.
  */
-const WRITTEN_OUT = /(Options|Definition|Scenario|ScenarioRequest|Sweep|Job)$/
+const WRITTEN_OUT = /(Options|Definition|Scenario|ScenarioRequest|Sweep)$/
 const BUILT_IN = ['Uint8Array', 'AbortSignal', 'Promise']
 /** Options, as FILE NAME, that the toolkit converts or warns of by itself, such as a port as text. */
 const CONVERTED = /toolkit\/src\/(config\/\S+ (\w*[pP]ort|minimum)|topics\/topic\.ts self)$/
