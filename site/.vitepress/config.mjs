@@ -102,8 +102,24 @@ export default defineConfig({
       },
     },
   },
-  vite: { plugins: [simulation(), vueForPages()] },
+  vite: { plugins: [simulation(), vueForPages(), unbundledTheme()] },
 })
+
+/**
+ * The development server would bundle VitePress's dependencies ahead of time, but looks for them in
+ * the repository's root. They are ES modules, so it can serve them as they are.
+ */
+function unbundledTheme() {
+  return {
+    name: 'unbundled-theme',
+    enforce: 'post',
+    config({ optimizeDeps }) {
+      optimizeDeps.include = optimizeDeps.include.filter((name) => !name.startsWith('vitepress >'))
+      // The repository's HTML files are not part of the site.
+      optimizeDeps.entries = []
+    },
+  }
+}
 
 /**
  * The documents are not below this folder, and so Vite does not find Vue for them. What it builds for
