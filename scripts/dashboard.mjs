@@ -8,6 +8,7 @@ const folder = fileURLToPath(new URL('../packages/dashboard', import.meta.url))
 /** What the page is made of; the lock file stands for the libraries in it. */
 const sources = [
   ...['src', 'public', 'index.html', 'vite.config.mjs', 'compressed.mjs'],
+  '../input/src',
   '../../package-lock.json',
 ]
 

@@ -60,8 +60,8 @@ beforeAll(async () => {
 it("inspects the replicas with the manual's command", async () => {
   const [command] = blockOf('guides/production.md', 'docker compose exec').split('\n')
   // It exits with 0 only if it finds nothing wrong.
-  const { members } = JSON.parse(await engine.shell(`${command} </dev/null`, project))
-  expect(members).toHaveLength(3)
+  const diagnosis = await engine.shell(`${command} -o table </dev/null`, project)
+  expect(diagnosis).toMatch(/\b3 members/)
 })
 
 it('keeps users and purchases when a replica is killed, and when all containers are', async () => {

@@ -87,6 +87,16 @@ describe('an agent that ends', () => {
     await page.getByText('live', { exact: true }).first().waitFor()
   })
 
+  it('is let go at once by a hidden page when another tab connects', async () => {
+    const page = await pages.open(first().url)
+    await row(page, 'node-2').waitFor()
+    await page.evaluate(() => void Object.defineProperty(document, 'hidden', { value: true }))
+    const other = await page.context().newPage()
+    await other.goto(page.url())
+    await page.getByText('no connection').waitFor()
+    await row(other, 'node-2').waitFor()
+  })
+
   it('was never there for a page that is loaded when it cannot be read', async () => {
     const agent = cluster.add(await Agent.start('mute'))
     const page = await pages.open(agent.url)

@@ -10,6 +10,7 @@ const carts = cluster.objects('cart', {
 })
 
 export const ready = (members) => cluster.ready({ members, timeoutMs: 60_000 })
+export const leave = () => cluster.leave()
 export const hold = (name) => new Promise((held) => void cluster.lock(name, () => forever(held())))
 export const wait = (name) => void cluster.lock(name, forever)
 export const singleton = (name) => void cluster.singleton(name, forever)
@@ -31,4 +32,10 @@ export async function runs(job, periodMs, outcomes) {
     await new Promise((resolve) => setTimeout(resolve, 40))
     if (outcome !== 'running') end(outcome)
   }
+}
+
+export function publishSteadily(name) {
+  const topic = cluster.topic(name)
+  topic.subscribe(() => {})
+  setInterval(() => topic.publish('paid').catch(() => {}), 200).unref()
 }

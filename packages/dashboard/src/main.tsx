@@ -1,6 +1,6 @@
 import { render } from 'preact'
 import { showWhatIsUnseen } from './parts/visible-text.ts'
-import { connect, restWhileHidden } from './state/connection.ts'
+import { connectWhileVisible } from './state/connection.ts'
 import { applyPreferences } from './state/preferences.ts'
 import { followAddress } from './state/route.ts'
 import { App } from './views/shell/app.tsx'
@@ -13,5 +13,4 @@ applyPreferences()
 followAddress()
 listenToKeys()
 render(<App />, root)
-restWhileHidden()
-connect()
+connectWhileVisible()

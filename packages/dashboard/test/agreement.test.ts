@@ -1,7 +1,7 @@
 import { describe, expect, expectTypeOf, it } from 'vitest'
 import { steps } from '../../agent/src/diagnosis/advice.ts'
 import { type ChangesJson, type ViewJson, verdictCodes } from '../../agent/src/diagnosis/schemas.ts'
-import type { KvChangeJson, KvEntryJson, KvListJson } from '../../agent/src/http/schemas/kv.ts'
+import type { KvEntryJson, KvListJson } from '../../agent/src/http/schemas/kv.ts'
 import type { LinksJson, OwnersJson, TopicsJson } from '../../agent/src/http/schemas/topics.ts'
 import type { OverviewJson } from '../../agent/src/http/schemas/work.ts'
 import type { MemberJson, AgentEvent as Told } from '../../agent/src/http/schemas.ts'
@@ -10,7 +10,6 @@ import type {
   AgentEvent,
   Changes,
   History,
-  KeyChange,
   KeyEntry,
   KeyPage,
   Links,
@@ -37,7 +36,6 @@ describe('what the page reads', () => {
     expectTypeOf<OverviewJson>().toExtend<Overview>()
     expectTypeOf<KvEntryJson>().toExtend<KeyEntry>()
     expectTypeOf<KvListJson>().toExtend<KeyPage>()
-    expectTypeOf<KvChangeJson>().toExtend<KeyChange>()
   })
 
   it('says every verdict in Chinese, too, with every step', () => {

@@ -1,3 +1,4 @@
+import { shortNames } from '@hearsay/input/short-names'
 import { type Hue, type Paint, plain } from './color.ts'
 import { fit, pad, printable, textWidth } from './printable.ts'
 
@@ -18,6 +19,8 @@ const gap = 2
 /** A column of fewer characters than its text has and than these tells nothing. */
 const readable = 8
 const more = ' …'
+/** These columns have names, which often differ only near their end. */
+const nameHeadings = ['NAME', 'MEMBER', 'HOLDER', 'FROM', 'RUNS AT']
 
 /** Lines of a table with a heading, columns aligned, nothing wider than the terminal. */
 export function tableLines(
@@ -35,6 +38,9 @@ export function tableLines(
   widths.length = shown.length
   const isCut = shown.length < headings.length
   shrink(widths, isCut ? width - more.length : width)
+  for (const [column, heading] of shown.entries()) {
+    if (nameHeadings.includes(heading)) shortenNames(texts, column, widths[column] ?? 0)
+  }
   const last = shown.length - 1
   const place = (text: string, column: number) => {
     const fitted = fit(text, widths[column] ?? 0)
@@ -54,6 +60,13 @@ export function tableLines(
     for (const text of others) lines.push(`${before}${place(text, last)}`)
   })
   return lines
+}
+
+function shortenNames(rows: readonly string[][], column: number, width: number): void {
+  const names = rows.map((row) => row[column] ?? '')
+  if (names.every((name) => textWidth(name) <= width)) return
+  const short = shortNames(names, width)
+  for (const row of rows) row[column] = short.get(row[column] ?? '') ?? ''
 }
 
 function cellText(cell: Cell): string {

@@ -142,3 +142,11 @@ test('An age has two units at the most', () => {
     '2 d',
   ])
 })
+
+test('keeps the part in which names differ, where their column is too narrow', () => {
+  const rows = ['x2k4p', 'm8zqt'].map((id) => [`checkout-service-7d9f8b6c5d-${id}-7946`, 'alive'])
+  expect(tableLines(['NAME', 'STATE'], rows, { width: 25 }).slice(1)).toEqual([
+    'checkout-se…x2k4p…  alive',
+    'checkout-se…m8zqt…  alive',
+  ])
+})

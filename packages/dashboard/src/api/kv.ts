@@ -1,4 +1,4 @@
-import type { CallOptions, Client } from './client.ts'
+import type { Client } from './client.ts'
 import type { KeyPage } from './types.ts'
 
 export interface KeyValue {
@@ -13,6 +13,8 @@ export interface WriteOptions {
   /** Write only if the key has this version. Null: only if it does not exist. */
   readonly ifVersion?: string | null | undefined
   readonly ttl?: string | undefined
+  /** In place of `ttl`: an ISO time. */
+  readonly expires?: string | undefined
   /** How many other members must have it before the agent answers. */
   readonly acks?: number | undefined
 }
@@ -25,9 +27,15 @@ export class KeyApi {
     this.client = client
   }
 
-  list(prefix: string, limit: number, after?: string): Promise<KeyPage> {
+  list(prefix: string, limit: number, signal?: AbortSignal, after?: string): Promise<KeyPage> {
     const query = { prefix, limit: String(limit), ...(after !== undefined && { after }) }
-    return this.client.json<KeyPage>(address('', query))
+    return this.client.json<KeyPage>(address('', query), { signal })
+  }
+
+  /** The version of a key, without its value. Undefined: there is no such key. */
+  async version(key: string, signal?: AbortSignal): Promise<string | undefined> {
+    const [first] = (await this.list(key, 1, signal)).entries
+    return first?.key === key ? first.version : undefined
   }
 
   async read(key: string, signal?: AbortSignal): Promise<KeyValue> {
@@ -47,8 +55,14 @@ export class KeyApi {
    * @returns the new version
    */
   async write(key: string, value: Uint8Array<ArrayBuffer>, options: WriteOptions): Promise<string> {
-    const { acks, ttl } = options
-    const query = { key, trace: '', ...(ttl && { ttl }), ...(acks && { acks: String(acks) }) }
+    const { acks, expires, ttl } = options
+    const query = {
+      key,
+      trace: '',
+      ...(ttl && { ttl }),
+      ...(expires && { expires }),
+      ...(acks && { acks: String(acks) }),
+    }
     const { version } = await this.client.json<{ version: string }>(address('/', query), {
       method: 'PUT',
       body: value,
@@ -60,10 +74,6 @@ export class KeyApi {
 
   async delete(key: string): Promise<void> {
     await this.client.call(address('/', { key }), { method: 'DELETE' })
-  }
-
-  watch(prefix: string, options: CallOptions): Promise<Response> {
-    return this.client.call(address('', { prefix, watch: '' }), options)
   }
 }
 

@@ -82,19 +82,6 @@ export interface KeyPage {
   readonly next?: string | undefined
 }
 
-/** A change of a key. After a `reset`, the whole state follows. */
-export type KeyChange =
-  | {
-      readonly type: 'put'
-      readonly key: string
-      readonly version: string
-      readonly origin: string
-      readonly bytes: number
-      readonly expiresAt?: string | undefined
-    }
-  | { readonly type: 'delete' | 'expire'; readonly key: string; readonly version: string }
-  | { readonly type: 'reset' }
-
 export interface GossipKey {
   readonly id: string
   readonly bytes: number

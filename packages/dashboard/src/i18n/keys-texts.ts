@@ -16,6 +16,7 @@ export const keysTexts = {
   keysShown: ['{count} keys', '{count} 个键'],
   keysShownMore: ['the first {count} keys', '前 {count} 个键'],
   keysMore: ['More keys', '更多键'],
+  foldersMore: ['Look for more folders', '查找更多目录'],
   keysNone: ['This agent has no key/value store.', '此 Agent 没有键值存储。'],
   keysEmpty: ['There are no keys yet.', '还没有键。'],
   keysEmptyHint: [
@@ -25,6 +26,10 @@ export const keysTexts = {
   keysNoneFound: ['No key begins with “{prefix}”.', '没有以“{prefix}”开头的键。'],
   keyLoading: ['Reading the value …', '正在读取值……'],
   keyGone: ['The key is not there any more.', '这个键已不存在。'],
+  keyCreatedAgain: [
+    'Saving creates it again, without an expiry.',
+    '保存会重新创建这个键，且永不过期。',
+  ],
   keyNew: ['New key', '新建键'],
   keyNewIntro: ['It is written here, and spreads to all members.', '在此写入，并传给所有成员。'],
   keyWritten: ['{key} is written.', '{key} 已写入。'],

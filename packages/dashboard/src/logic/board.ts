@@ -30,6 +30,9 @@ const places = ['zone', 'az', 'rack', 'datacenter', 'dc', 'region', 'role']
 const troubles = ['failed', 'hangs', 'cut-off', 'split', 'flaps']
 const maxTroubles = 6
 
+/** A Deployment's name, and the two random words without vowels that Kubernetes adds for a pod. */
+const podName = /^(.+)-[^\Waeiou]{6,10}-[^\Waeiou]{5}\b/
+
 const collator = new Intl.Collator('en', { numeric: true })
 type Members = ReadonlyMap<string, Member>
 
@@ -104,7 +107,7 @@ function placeOf(name: string, member: Member | undefined): string {
     const found = pairs.find(([key]) => key.toLowerCase() === wanted)
     if (found !== undefined) return `${found[0]} ${found[1]}`
   }
-  return /^(.+?)[-_.]?\d+$/.exec(name)?.[1] ?? '*'
+  return (podName.exec(name) ?? /^(.+?)[-_.]?\d+$/.exec(name))?.[1] ?? '*'
 }
 
 function pairsIn(member: Member | undefined): readonly (readonly [string, string])[] {

@@ -77,21 +77,36 @@ export class Past {
     return this.steps.has(member)
   }
 
-  /** Whether anybody lost it in the last hour. */
-  wasLost(member: string): boolean {
-    const all = [...(this.steps.get(member)?.values() ?? [])].flat()
-    return all.some(({ state }) => state === 'failed')
+  /** The members whose state changed in the last hour, including those that are gone. */
+  get members(): string[] {
+    return [...this.steps.keys()]
+  }
+
+  /** How often it failed in the last hour, according to the observer that counted the most. */
+  failures(member: string): number {
+    const counts = [...(this.steps.get(member)?.values() ?? [])].map(
+      (steps) => steps.filter(({ state }) => state === 'failed').length,
+    )
+    return Math.max(0, ...counts)
   }
 
   lastDoubt(member: string): Doubt | undefined {
+    // An observer can hear of a failure without having heard of the suspicion.
     const doubts = [...(this.steps.get(member)?.values() ?? [])].flatMap((steps) =>
-      steps.filter(({ state }) => state === 'suspect'),
+      steps.filter(
+        ({ state }, index) =>
+          state === 'suspect' || (state === 'failed' && steps[index - 1]?.state !== 'suspect'),
+      ),
     )
     const latest = Math.max(...doubts.map(({ at }) => at))
     const first = doubts.filter(({ at }) => at > latest - 30_000).sort((a, b) => a.at - b.at)[0]
     if (first === undefined) return undefined
-    const troubles = this.bands(member, first.at, this.now).filter(({ kind }) => kind !== 'heard')
-    return { at: first.at, by: first.by, until: troubles.at(-1)?.to ?? first.at }
+    const last = this.bands(member, first.at, this.now).findLast(
+      ({ kind }) => kind === 'doubted' || kind === 'lost',
+    )
+    // A member that was replaced or dismissed never recovers, so its trouble ends with its failure.
+    const isGone = last?.to === this.now && !this.view.members.includes(member)
+    return { at: first.at, by: first.by, until: (isGone ? last.from : last?.to) ?? first.at }
   }
 
   bands(member: string, from: number, to: number): Band[] {

@@ -55,15 +55,22 @@ const hiddenMs = 60_000
 
 /**
  * A browser opens at most six connections to an agent, for all tabs together. So hidden pages close
- * theirs, and continue when somebody looks at them.
+ * theirs, at once if another tab needs one, and continue when somebody looks at them.
  */
-export function restWhileHidden(): void {
+export function connectWhileVisible(): void {
   let timer: ReturnType<typeof setTimeout> | undefined
-  document.addEventListener('visibilitychange', () => {
+  const tabs = new BroadcastChannel('hearsay-connections')
+  tabs.onmessage = () => document.hidden && events.stop()
+  const follow = (): void => {
     clearTimeout(timer)
     if (document.hidden) timer = setTimeout(() => events.stop(), hiddenMs)
-    else if (stream.value.phase === 'stopped') connect()
-  })
+    else if (stream.value.phase === 'stopped') {
+      tabs.postMessage('connecting')
+      connect()
+    }
+  }
+  document.addEventListener('visibilitychange', follow)
+  follow()
 }
 
 let isCatchingUp = true

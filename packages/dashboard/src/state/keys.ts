@@ -1,16 +1,18 @@
+// The page polls the keys that it shows. A watch would send it every write of the cluster, and would
+// hold one of the six connections that a browser allows for all tabs together.
 import { batch, computed, signal } from '@preact/signals'
-import { EventStream } from '../api/event-stream.ts'
 import { KeyApi } from '../api/kv.ts'
-import type { KeyChange, KeyEntry } from '../api/types.ts'
-import { objectOf } from '../logic/json.ts'
-import { applyChange, foldersBelow } from '../logic/key-list.ts'
-import { browserClock } from './clock.ts'
+import type { KeyEntry } from '../api/types.ts'
+import { type Folders, foldersBelow } from '../logic/key-list.ts'
 import { client } from './session.ts'
 import { followWrite } from './spread.ts'
 
 const pageSize = 200
+/** The most keys that the agent lists in one answer. */
+const maxPageSize = 1_000
 /** The largest list. To see further keys, the reader enters a prefix. */
 const maxListed = 5_000
+const foldersAtOnce = 50
 
 export const keyApi = new KeyApi(client)
 
@@ -22,92 +24,64 @@ export async function writeKey(...write: Parameters<KeyApi['write']>): Promise<v
 export const prefix = signal('')
 /** Undefined until the first page has arrived. */
 export const entries = signal<readonly KeyEntry[] | undefined>(undefined)
-/** Where the next page begins. */
-const next = signal<string | undefined>(undefined)
-export const hasMore = computed(
-  () => next.value !== undefined && (entries.value?.length ?? 0) < maxListed,
-)
+/** Whether further keys follow the list. */
+export const hasMore = signal(false)
 /** The prefixes to open, if there are too many keys to list. */
-export const folders = signal<readonly string[]>([])
-export const listProblem = signal<unknown>(undefined)
-/** The versions of keys that changed while we watched. They are highlighted for a moment. */
+export const folders = signal<Folders | undefined>(undefined)
+/** The keys that changed between the last two reads. They are highlighted. */
 export const changed = signal<ReadonlySet<string>>(new Set())
 
-let latest = 0
-/** How many keys to show. Grows by a page when the reader asks for more. */
-let wanted = pageSize
-let wantedPrefix = ''
+/** How many to show. Both grow when the reader asks for more. */
+const wantedKeys = signal(pageSize)
+const wantedFolders = signal(foldersAtOnce)
+export const canListMore = computed(() => hasMore.value && wantedKeys.value < maxListed)
 
-/** Reads the keys with the prefix again, up to `wanted`. */
-async function listKeys(): Promise<void> {
-  const asked = ++latest
-  if (wantedPrefix !== prefix.value) {
-    wantedPrefix = prefix.value
-    wanted = pageSize
-  }
-  try {
-    const found: KeyEntry[] = []
-    let after: string | undefined
-    do {
-      const page = await keyApi.list(wantedPrefix, pageSize, after)
-      if (asked !== latest) return
-      found.push(...page.entries)
-      after = page.next
-    } while (after !== undefined && found.length < wanted)
-    batch(() => {
-      entries.value = found
-      next.value = after
-      listProblem.value = undefined
-    })
-    const keys = after === undefined ? [] : found.map(({ key }) => key)
-    const below = await foldersBelow(wantedPrefix, keys, async (last) => {
-      const { entries: next } = await keyApi.list(wantedPrefix, 1, last)
-      return next[0]?.key
-    })
-    if (asked === latest) folders.value = below
-  } catch (error) {
-    if (asked === latest) listProblem.value = error
-  }
+prefix.subscribe(() => {
+  wantedKeys.value = pageSize
+  wantedFolders.value = foldersAtOnce
+  folders.value = undefined
+})
+
+export function listMore(): void {
+  wantedKeys.value += pageSize
 }
 
-export async function listMore(): Promise<void> {
-  wanted += pageSize
-  await listKeys()
+export function findMoreFolders(): void {
+  wantedFolders.value += foldersAtOnce
 }
 
-/** Keeps the list up to date until it is stopped. */
-export function watchKeys(): () => void {
-  const watched = prefix.value
-  const stream = new EventStream({
-    clock: browserClock,
-    random: Math.random,
-    open: (headers, signal) => keyApi.watch(watched, { headers, signal }),
-    onState: (state) => {
-      if (state.phase === 'open') void listKeys()
-      if (state.phase === 'refused') listProblem.value = state.problem
-    },
-    onMessage: (data) => {
-      const told = objectOf(data) as KeyChange | undefined
-      if (told?.type !== undefined) change(told)
-    },
+/** A long list is read less often: a second for each request that it takes. */
+export const keysPauseMs = (): number => Math.ceil(wantedKeys.peek() / maxPageSize) * 1_000
+
+/** What the list was last read for. After another question, new rows are no changes. */
+let listed = ''
+
+export async function pollKeys(signal: AbortSignal): Promise<void> {
+  const [below, wanted] = [prefix.value, wantedKeys.value]
+  const found: KeyEntry[] = []
+  let after: string | undefined
+  do {
+    const limit = Math.min(maxPageSize, wanted - found.length)
+    const page = await keyApi.list(below, limit, signal, after)
+    found.push(...page.entries)
+    after = page.next
+  } while (after !== undefined && found.length < wanted)
+  const asked = `${wanted} ${below}`
+  const known = new Map(entries.value?.map(({ key, version }) => [key, version]))
+  const fresh = found.filter(({ key, version }) => asked === listed && known.get(key) !== version)
+  listed = asked
+  batch(() => {
+    entries.value = found
+    hasMore.value = after !== undefined
+    changed.value = new Set(fresh.map(({ key }) => key))
   })
-  stream.start()
-  return () => stream.stop()
 }
 
-function change(told: KeyChange): void {
-  if (told.type === 'reset') return void listKeys()
-  if (entries.value === undefined) return
-  const now = new Date().toISOString()
-  entries.value = applyChange(entries.value, told, next.value, now).slice(0, maxListed)
-  mark(told.version)
-}
-
-const markMs = 1_500
-
-function mark(version: string): void {
-  changed.value = new Set([...changed.value, version])
-  setTimeout(() => {
-    changed.value = new Set([...changed.value].filter((each) => each !== version))
-  }, markMs)
+export async function pollFolders(signal: AbortSignal): Promise<void> {
+  const below = prefix.value
+  folders.value = hasMore.value
+    ? await foldersBelow(below, wantedFolders.value, (after) =>
+        keyApi.list(below, pageSize, signal, after),
+      )
+    : undefined
 }

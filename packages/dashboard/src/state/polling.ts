@@ -8,7 +8,10 @@ const pollMs = 2_000
  * Reads again and again while the view is shown, and starts anew when a signal changes that `read`
  * has looked at before its first `await`. Returns the error of the last attempt, if it failed.
  */
-export function usePolling(read: (signal: AbortSignal) => Promise<void>): ReadonlySignal<unknown> {
+export function usePolling(
+  read: (signal: AbortSignal) => Promise<void>,
+  pauseMs = () => pollMs,
+): ReadonlySignal<unknown> {
   const problem = useSignal<unknown>(undefined)
   useSignalEffect(() => {
     if (!isLive.value) return undefined
@@ -20,7 +23,7 @@ export function usePolling(read: (signal: AbortSignal) => Promise<void>): Readon
     const failed = (error: unknown): void => {
       problem.value = error
     }
-    repeat(attempt, () => pollMs, looking.signal, failed)
+    repeat(attempt, pauseMs, looking.signal, failed)
     return () => looking.abort()
   })
   return problem

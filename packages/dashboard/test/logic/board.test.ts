@@ -24,6 +24,16 @@ describe('the board', () => {
     expect(columns).toBe(rows)
   })
 
+  it('puts the pods of a Deployment into one row', () => {
+    const podsOf = (set: string) => Array.from('bcdfg24', (each) => `${set}-x2k4${each}-7946`)
+    const members = ['cart-7d9f8b6c5d', 'cart-5c64bd97f8', 'web-api-66b6c48dd5'].flatMap(podsOf)
+    const board = boardOf({ members, sees: {}, roundTrips: {}, verdicts: [] }, new Map(), String)
+    expect(namesAndAbout(board)).toEqual([
+      ['cart', '14'],
+      ['web-api', '7'],
+    ])
+  })
+
   it('has a line for each of some dozens, within a row for their place', () => {
     const board = boardWith(61)
     expect(board.hasLines).toBe(true)

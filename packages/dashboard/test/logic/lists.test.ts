@@ -1,9 +1,8 @@
-import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { appendBounded } from '../../src/logic/bounded-list.ts'
 import { eventDetail, filterEvents, ndjson, withoutRepeats } from '../../src/logic/event-filter.ts'
 import { mergeHistory } from '../../src/logic/history.ts'
-import { applyChange, compareKeys, foldersBelow } from '../../src/logic/key-list.ts'
+import { foldersBelow } from '../../src/logic/key-list.ts'
 import { newerSpread, summarizeSpread } from '../../src/logic/spread.ts'
 
 const now = '2026-01-01T00:00:00.000Z'
@@ -15,50 +14,29 @@ describe('a bounded list', () => {
   })
 })
 
-describe('keys', () => {
+describe('the search for folders', () => {
   const entry = (key: string) => ({ key, version: '1', origin: 'n', bytes: 1, modifiedAt: now })
-  const put = (key: string, version = '2') =>
-    ({ type: 'put', key, version, origin: 'm', bytes: 9 }) as const
-  const keys = (list: readonly { key: string }[]) => list.map(({ key }) => key)
+  const search = (keys: string[], limit: number, prefix = '') =>
+    foldersBelow(prefix, limit, (after = '') => {
+      const rest = keys.filter((key) => key.startsWith(prefix) && key > after)
+      const next = rest.length > 2 ? rest[1] : undefined
+      return Promise.resolve({ entries: rest.slice(0, 2).map(entry), next })
+    })
+  const large = Array.from('abcdefghijkl', (letter) => `app/${letter}`)
+  const keys = [...large, 'flags/x', 'jobs/1/state', 'plain', 'users/7']
 
-  it('are in the order of the bytes of their UTF-8', () => {
-    fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), fc.string({ unit: 'binary' }), (a, b) => {
-        expect(Math.sign(compareKeys(a, b))).toBe(Buffer.compare(Buffer.from(a), Buffer.from(b)))
-      }),
-    )
+  it('skips the rest of each folder, and finds all', async () => {
+    const names = ['app/', 'flags/', 'jobs/', 'users/']
+    expect(await search(keys, 4)).toEqual({ names, mayHaveMore: false })
+    expect(await search(keys, 4, 'jobs/')).toEqual({ names: ['jobs/1/'], mayHaveMore: false })
   })
 
-  it('that are written take their place or that of the former', () => {
-    const list = [entry('a'), entry('c')]
-    expect(keys(applyChange(list, put('b'), undefined, now))).toEqual(['a', 'b', 'c'])
-    const [first] = applyChange(list, put('a'), undefined, now)
-    expect(first?.version).toBe('2')
-    expect(list[0]?.version).toBe('1')
+  it('says so when there are more than it may list', async () => {
+    expect(await search(keys, 3)).toEqual({ names: ['app/', 'flags/', 'jobs/'], mayHaveMore: true })
   })
 
-  it('beyond the pages that were read wait for their page', () => {
-    expect(keys(applyChange([entry('a'), entry('c')], put('d'), 'c', now))).toEqual(['a', 'c'])
-  })
-
-  it('are in folders, also those that were not read yet', async () => {
-    const all = ['app/a', 'app/b', 'flags/x', 'jobs/1/state', 'plain', 'users/7']
-    const keyAfter = (after: string) =>
-      Promise.resolve(all.find((key) => compareKeys(key, after) > 0))
-    expect(await foldersBelow('', all.slice(0, 2), keyAfter)).toEqual([
-      ...['app/', 'flags/', 'jobs/', 'users/'],
-    ])
-    expect(await foldersBelow('jobs/', all.slice(3, 4), () => Promise.resolve(undefined))).toEqual([
-      'jobs/1/',
-    ])
-    expect(await foldersBelow('', [], keyAfter)).toEqual([])
-  })
-
-  it('that are deleted or expire are gone', () => {
-    for (const type of ['delete', 'expire'] as const) {
-      const change = { type, key: 'a', version: '2' }
-      expect(applyChange([entry('a')], change, undefined, now)).toEqual([])
-    }
+  it('says so when it gives up among keys that are in no folder', async () => {
+    expect(await search([...'abcdefg', 'z/1'], 2)).toEqual({ names: [], mayHaveMore: true })
   })
 })
 

@@ -35,6 +35,21 @@ describe('the past of a member', () => {
     expect(past.lastDoubt('d')).toMatchObject({ at: now - 9_000, by: 'b' })
   })
 
+  it('has each failure once, however many observers saw it', () => {
+    const twice = (observer: string) => [
+      change(9_000, observer, 'failed'),
+      change(7_000, observer, 'alive'),
+      change(5_000, observer, 'failed'),
+    ]
+    expect(pastOf({ a: {}, b: {} }, ...twice('a'), ...twice('b')).failures('d')).toBe(2)
+  })
+
+  it('is kept when the member is gone, and its doubt ends with its failure', () => {
+    const past = pastOf({ a: {} }, { ...change(5_000, 'a', 'failed'), member: 'replaced' })
+    expect([past.members, past.failures('replaced')]).toEqual([['replaced'], 1])
+    expect(past.lastDoubt('replaced')?.until).toBe(now - 5_000)
+  })
+
   it('has a doubt that lasts until it is heard again', () => {
     const past = pastOf(
       { a: {} },

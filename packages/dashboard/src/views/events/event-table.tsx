@@ -3,6 +3,7 @@ import { eventSentence } from '../../i18n/event-sentence.ts'
 import { t } from '../../i18n/index.ts'
 import { momentText } from '../../i18n/moment-text.ts'
 import type { ListedEvent } from '../../logic/event-filter.ts'
+import { MemberName } from '../../parts/member-name.tsx'
 import type { TableColumn } from '../../parts/table-head.tsx'
 import { VirtualTable } from '../../parts/virtual-table.tsx'
 import { shownEvents } from '../../state/events.ts'
@@ -20,7 +21,11 @@ export function EventTable({ opened }: { readonly opened: Signal<ListedEvent | u
       header: t('whatHappened'),
       cell: ({ event }) => <span class={`said-${event.event}`}>{eventSentence(event)}</span>,
     },
-    { id: 'by', header: t('whoSaidSo'), cell: ({ event }) => sourceOf(event) },
+    {
+      id: 'by',
+      header: t('whoSaidSo'),
+      cell: ({ event }) => <MemberName name={sourceOf(event)} />,
+    },
   ]
   return (
     <VirtualTable

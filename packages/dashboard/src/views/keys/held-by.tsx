@@ -3,6 +3,7 @@ import type { Spread } from '../../api/types.ts'
 import { namesText, t } from '../../i18n/index.ts'
 import { formatMs } from '../../logic/format.ts'
 import { summarizeSpread } from '../../logic/spread.ts'
+import { MemberName, shortestName } from '../../parts/member-name.tsx'
 
 /** Names in a sentence. If there are more, we give their number. */
 const maxNames = 10
@@ -29,13 +30,17 @@ export function HeldBy({ spread }: { readonly spread: Spread | undefined }) {
             title={`${name}, ${formatMs(afterMs)}`}
             style={{ animationDelay: `${Math.round(afterMs * slower)}ms` }}
           >
-            <span>{name}</span>
+            <span>
+              <MemberName name={name} shorten={shortestName} />
+            </span>
             <small>{formatMs(afterMs)}</small>
           </li>
         ))}
         {spread.missing.map((name) => (
           <li key={name} title={name}>
-            <span>{name}</span>
+            <span>
+              <MemberName name={name} shorten={shortestName} />
+            </span>
           </li>
         ))}
       </ol>

@@ -1,4 +1,4 @@
-import { useSignal, useSignalEffect } from '@preact/signals'
+import { useSignal } from '@preact/signals'
 import type { KeyValue } from '../../api/kv.ts'
 import { ApiProblem } from '../../api/problem.ts'
 import { t } from '../../i18n/index.ts'
@@ -7,8 +7,8 @@ import { ActionDialog } from '../../parts/action-dialog.tsx'
 import { Age } from '../../parts/age.tsx'
 import { DetailsPane } from '../../parts/details-pane.tsx'
 import { Loading, Problem } from '../../parts/notice.tsx'
-import { isLive } from '../../state/connection.ts'
-import { entries, keyApi } from '../../state/keys.ts'
+import { keyApi } from '../../state/keys.ts'
+import { usePolling } from '../../state/polling.ts'
 import { look } from '../../state/route.ts'
 import { spreads } from '../../state/spread.ts'
 import { Expiry } from './expiry.tsx'
@@ -18,24 +18,16 @@ import { ValueEditor } from './value-editor.tsx'
 /** A key: its value, its origin, and actions. */
 export function KeyDetails({ name }: { readonly name: string }) {
   const value = useSignal<KeyValue | undefined>(undefined)
-  const problem = useSignal<unknown>(undefined)
+  const saves = useSignal(0)
   const isDeleting = useSignal(false)
-  const read = async (signal?: AbortSignal): Promise<void> => {
-    try {
-      value.value = await keyApi.read(name, signal)
-      problem.value = undefined
-    } catch (error) {
-      if (signal?.aborted !== true) problem.value = error
-    }
+  const read = async (signal: AbortSignal): Promise<void> => {
+    // Start anew after each attempt to save.
+    void saves.value
+    const shown = value.peek()?.version
+    if (shown !== undefined && shown === (await keyApi.version(name, signal))) return
+    value.value = await keyApi.read(name, signal)
   }
-  useSignalEffect(() => {
-    // Read the value again when the version in the list changes.
-    void entries.value?.find(({ key }) => key === name)?.version
-    if (!isLive.value) return
-    const reading = new AbortController()
-    void read(reading.signal)
-    return () => reading.abort()
-  })
+  const problem = usePolling(read, () => 1_000)
   const isGone = problem.value instanceof ApiProblem && problem.value.status === 404
   return (
     <DetailsPane title={name} onClose={() => look(undefined)}>
@@ -46,7 +38,12 @@ export function KeyDetails({ name }: { readonly name: string }) {
       )}
       {value.value !== undefined && (
         <>
-          <ValueEditor name={name} value={value.value} isGone={isGone} onWritten={read} />
+          <ValueEditor
+            name={name}
+            value={value.value}
+            isGone={isGone}
+            onSave={() => saves.value++}
+          />
           <section>
             <h3>{t('held')}</h3>
             <HeldBy spread={spreads.value.get(value.value.version)} />

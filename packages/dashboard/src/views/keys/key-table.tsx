@@ -2,6 +2,7 @@ import type { KeyEntry } from '../../api/types.ts'
 import { t } from '../../i18n/index.ts'
 import { formatBytes } from '../../logic/format.ts'
 import { Age } from '../../parts/age.tsx'
+import { MemberName } from '../../parts/member-name.tsx'
 import type { TableColumn } from '../../parts/table-head.tsx'
 import { VirtualTable } from '../../parts/virtual-table.tsx'
 import { changed, entries } from '../../state/keys.ts'
@@ -12,7 +13,7 @@ export function KeyTable() {
   const columns: TableColumn<KeyEntry>[] = [
     { id: 'key', header: t('key'), cell: ({ key }) => <span class="name">{key}</span> },
     { id: 'size', header: t('size'), cell: ({ bytes }) => formatBytes(bytes) },
-    { id: 'origin', header: t('origin'), cell: ({ origin }) => origin },
+    { id: 'origin', header: t('origin'), cell: ({ origin }) => <MemberName name={origin} /> },
     {
       id: 'modified',
       header: t('modified'),
@@ -29,7 +30,7 @@ export function KeyTable() {
       columns={columns}
       selected={detail.value}
       onOpen={({ key }) => look(key)}
-      rowClass={({ version }) => (changed.value.has(version) ? 'row-changed' : '')}
+      rowClass={({ key }) => (changed.value.has(key) ? 'row-changed' : '')}
     />
   )
 }

@@ -1,30 +1,32 @@
-import { useSignal, useSignalEffect } from '@preact/signals'
+import { useSignal } from '@preact/signals'
 import { ApiProblem } from '../../api/problem.ts'
 import { t } from '../../i18n/index.ts'
 import { Empty, Loading, Problem } from '../../parts/notice.tsx'
 import { SearchField } from '../../parts/search-field.tsx'
-import { isLive } from '../../state/connection.ts'
 import {
+  canListMore,
   entries,
+  findMoreFolders,
   folders,
   hasMore,
+  keysPauseMs,
   listMore,
-  listProblem,
+  pollFolders,
+  pollKeys,
   prefix,
-  watchKeys,
 } from '../../state/keys.ts'
+import { usePolling } from '../../state/polling.ts'
 import { detail } from '../../state/route.ts'
 import { KeyDetails } from './key-details.tsx'
 import { KeyDialog } from './key-dialog.tsx'
 import { KeyTable } from './key-table.tsx'
 
+/** Finding the folders takes a request for each. */
+const foldersPauseMs = 30_000
+
 export function KeysView() {
   const isNewOpen = useSignal(false)
-  useSignalEffect(() => {
-    // Run the effect again when the prefix changes, and when the agent is back.
-    void prefix.value
-    return isLive.value ? watchKeys() : undefined
-  })
+  const listProblem = usePolling(pollKeys, keysPauseMs)
   if (isWithoutStore(listProblem.value)) return <Empty title={t('keysNone')} />
   return (
     <div class={detail.value === undefined ? 'panes' : 'panes panes-two'}>
@@ -47,16 +49,16 @@ export function KeysView() {
             {t('keyNew')}
           </button>
         </div>
-        {folders.value.length > 1 && <Folders />}
         {listProblem.value !== undefined && <Problem error={listProblem.value} />}
         <List />
-        {hasMore.value && (
+        {canListMore.value && (
           <div class="table-foot">
-            <button type="button" onClick={() => void listMore()}>
+            <button type="button" onClick={listMore}>
               {t('keysMore')}
             </button>
           </div>
         )}
+        <Folders />
       </section>
       {detail.value !== undefined && <KeyDetails key={detail.value} name={detail.value} />}
       {isNewOpen.value && (
@@ -70,23 +72,35 @@ export function KeysView() {
   )
 }
 
+/** They arrive later than the keys, so above the list they would move it under the pointer. */
 function Folders() {
+  const problem = usePolling(pollFolders, () => foldersPauseMs)
+  if (problem.value !== undefined) return <Problem error={problem.value} />
+  const { names = [], mayHaveMore = false } = folders.value ?? {}
+  if (names.length === 0 && !mayHaveMore) return null
   return (
-    <ul class="names folders">
-      {folders.value.map((folder) => (
-        <li key={folder}>
-          <button
-            type="button"
-            class="link"
-            onClick={() => {
-              prefix.value = folder
-            }}
-          >
-            {folder}
-          </button>
-        </li>
-      ))}
-    </ul>
+    <div class="folders">
+      <ul class="names">
+        {names.map((folder) => (
+          <li key={folder}>
+            <button
+              type="button"
+              class="link"
+              onClick={() => {
+                prefix.value = folder
+              }}
+            >
+              {folder}
+            </button>
+          </li>
+        ))}
+      </ul>
+      {mayHaveMore && (
+        <button type="button" onClick={findMoreFolders}>
+          {t('foldersMore')}
+        </button>
+      )}
+    </div>
   )
 }
 

@@ -19,17 +19,18 @@ interface ValueEditorProps {
   readonly value: KeyValue
   /** The key was deleted meanwhile. Saving creates it again. */
   readonly isGone: boolean
-  readonly onWritten: () => Promise<void>
+  /** Called after each attempt to save, also one that failed. */
+  readonly onSave: () => void
 }
 
-export function ValueEditor({ name, value, isGone, onWritten }: ValueEditorProps) {
+export function ValueEditor({ name, value, isGone, onSave }: ValueEditorProps) {
   const text = value.bytes.length <= maxEditedBytes ? textOf(value.bytes) : undefined
   if (text === undefined) return <Dump name={name} value={value} />
-  return <TextEditor name={name} value={value} text={text} isGone={isGone} onWritten={onWritten} />
+  return <TextEditor name={name} value={value} text={text} isGone={isGone} onSave={onSave} />
 }
 
 function TextEditor(props: ValueEditorProps & { readonly text: string }) {
-  const { name, value, text, isGone, onWritten } = props
+  const { name, value, text, isGone, onSave } = props
   /** The edited text, and the version that it started from. */
   const draft = useSignal<{ readonly text: string; readonly over: string } | undefined>(undefined)
   const problem = useSignal<unknown>(undefined)
@@ -37,21 +38,23 @@ function TextEditor(props: ValueEditorProps & { readonly text: string }) {
   const write = async (isForced: boolean): Promise<void> => {
     if (draft.value === undefined || isBusy.value) return
     const ifVersion = isForced ? undefined : isGone ? null : draft.value.over
+    const expires = isGone ? undefined : value.expiresAt
     isBusy.value = true
     problem.value = undefined
     try {
-      await writeKey(name, new TextEncoder().encode(draft.value.text), { ifVersion })
+      await writeKey(name, new TextEncoder().encode(draft.value.text), { ifVersion, expires })
       draft.value = undefined
       say(t('keyWritten', { key: name }))
-      await onWritten()
     } catch (error) {
       problem.value = error
     } finally {
       isBusy.value = false
+      onSave()
     }
   }
   const isConflict = problem.value instanceof ApiProblem && problem.value.status === 412
   const isOutdated = draft.value !== undefined && draft.value.over !== value.version
+  const hint = isGone ? 'keyCreatedAgain' : isOutdated ? 'keyChangedMeanwhile' : undefined
   return (
     <form
       class="stack"
@@ -60,7 +63,7 @@ function TextEditor(props: ValueEditorProps & { readonly text: string }) {
         void write(false)
       }}
     >
-      <Field label={t('value')} hint={isOutdated ? t('keyChangedMeanwhile') : undefined}>
+      <Field label={t('value')} hint={hint && t(hint)}>
         {(ids) => (
           <textarea
             {...ids}

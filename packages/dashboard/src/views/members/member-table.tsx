@@ -6,6 +6,7 @@ import { metadataLine } from '../../logic/metadata.ts'
 import { Age } from '../../parts/age.tsx'
 import { Countdown } from '../../parts/countdown.tsx'
 import { StateBadge } from '../../parts/icons.tsx'
+import { MemberName, tableName } from '../../parts/member-name.tsx'
 import type { TableColumn } from '../../parts/table-head.tsx'
 import { VirtualTable } from '../../parts/virtual-table.tsx'
 import { matrix } from '../../state/matrix.ts'
@@ -16,7 +17,9 @@ const cells: Readonly<Record<MemberColumn, TableColumn<Member>['cell']>> = {
   state: ({ state }) => <StateBadge state={state} />,
   name: ({ name, local }) => (
     <>
-      <span class="name">{name}</span>
+      <span class="name">
+        <MemberName name={name} shorten={tableName} />
+      </span>
       {local && <span class="tag">{t('thisMember')}</span>}
     </>
   ),

@@ -1,6 +1,7 @@
 import { t } from '../../i18n/index.ts'
 import type { BoardRow } from '../../logic/board.ts'
 import { formatTime } from '../../logic/format.ts'
+import { shortestName, shortName } from '../../parts/member-name.tsx'
 import { eyes, matrix, seeThrough } from '../../state/matrix.ts'
 import {
   begin,
@@ -42,7 +43,7 @@ export function Axis({ columns, hasLines }: AxisProps) {
             class={column.members.some(speaks) ? '' : 'mute'}
             title={column.name}
           >
-            <bdi>{column.name}</bdi>
+            <bdi>{shortestName(column.name)}</bdi>
           </b>
         ))}
       </div>
@@ -62,7 +63,7 @@ function Eyes() {
       <option value="">{t('eyesAll')}</option>
       {names.map((name) => (
         <option key={name} value={name}>
-          {t('eyesOf', { name })}
+          {t('eyesOf', { name: shortName(name) })}
         </option>
       ))}
     </select>

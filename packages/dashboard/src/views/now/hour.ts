@@ -1,17 +1,17 @@
 import type { Doubt } from '../../logic/past.ts'
-import { matrix, past } from '../../state/matrix.ts'
+import { past } from '../../state/matrix.ts'
 
 /** The suspicion of the last hour that ended last. */
 export function lastDoubt(): (Doubt & { readonly name: string }) | undefined {
-  const doubts = (matrix.value?.members ?? []).flatMap((name) => {
+  const doubts = (past.value?.members ?? []).flatMap((name) => {
     const doubt = past.value?.lastDoubt(name)
     return doubt === undefined ? [] : [{ name, ...doubt }]
   })
   return doubts.sort((a, b) => b.until - a.until)[0]
 }
 
-/** How many members failed in the last hour and are back. */
+/** How often members failed in the last hour, whether they came back or were replaced. */
 export function failuresOfHour(): number {
-  const names = matrix.value?.members ?? []
-  return names.filter((name) => past.value?.wasLost(name)).length
+  const names = past.value?.members ?? []
+  return names.reduce((sum, name) => sum + (past.value?.failures(name) ?? 0), 0)
 }

@@ -4,6 +4,7 @@ import { t } from '../../i18n/index.ts'
 import { spanText } from '../../i18n/span.ts'
 import type { BoardRow } from '../../logic/board.ts'
 import type { Band } from '../../logic/past.ts'
+import { shortName } from '../../parts/member-name.tsx'
 import { past } from '../../state/matrix.ts'
 import { begin, end, moment } from '../../state/moment.ts'
 import { go } from '../../state/route.ts'
@@ -49,7 +50,9 @@ export function Lines({ row, columns }: LinesProps) {
       <th class="name" scope="row">
         <b>{name}</b>
         <small>
-          <span>{pointed.value ?? trouble ?? row.about}</span>
+          <span>
+            {pointed.value === undefined ? (trouble ?? row.about) : shortName(pointed.value)}
+          </span>
         </small>
         <span class="says">{trouble ?? row.about}</span>
       </th>

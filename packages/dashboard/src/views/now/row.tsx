@@ -1,6 +1,7 @@
 import { t } from '../../i18n/index.ts'
 import { momentText } from '../../i18n/moment-text.ts'
 import type { BoardRow } from '../../logic/board.ts'
+import { MemberName } from '../../parts/member-name.tsx'
 import { readAll } from '../../state/connection.ts'
 import { isCutOff, matrix, past } from '../../state/matrix.ts'
 import { localMember, members } from '../../state/members.ts'
@@ -30,7 +31,13 @@ export function Row({ row, columns }: RowProps) {
   return (
     <tr class={`row ${isBad ? 'bad' : isDoubted ? 'maybe' : ''}`}>
       <th class="name" scope="row">
-        {row.isMember ? <a href={routeHash('members', row.name)}>{row.name}</a> : <b>{row.name}</b>}
+        {row.isMember ? (
+          <a href={routeHash('members', row.name)}>
+            <MemberName name={row.name} />
+          </a>
+        ) : (
+          <b>{row.name}</b>
+        )}
         <small>
           <span>{row.about}</span>
           {member?.state === 'failed' && !isCutOff.value && <Dismiss name={row.name} />}

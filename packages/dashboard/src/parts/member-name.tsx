@@ -1,0 +1,35 @@
+import { shortNames } from '@hearsay/input/short-names'
+import { computed } from '@preact/signals'
+import { visible } from '../logic/visible.ts'
+import { past } from '../state/matrix.ts'
+import { allMembers } from '../state/members.ts'
+
+const names = computed(() => [
+  ...allMembers.value.map(({ name }) => name),
+  ...(past.value?.members ?? []),
+])
+/** The lengths are the characters that fit a narrow column, and the table of members. */
+const forColumn = computed(() => shortNames(names.value, 18))
+const forTable = computed(() => shortNames(names.value, innerWidth < 600 ? 12 : 27))
+
+export const shortName = (name: string): string => forColumn.value.get(name) ?? name
+export const tableName = (name: string): string => forTable.value.get(name) ?? name
+/** Only the part that differs from the other names. */
+export const shortestName = (name: string): string => shortName(name).replace(/^.+…(.+?)…?$/, '$1')
+
+interface MemberNameProps {
+  readonly name: string
+  readonly shorten?: (name: string) => string
+}
+
+/** A member's name where there is little room. The tooltip and screen readers have all of it. */
+export function MemberName({ name, shorten = shortName }: MemberNameProps) {
+  const short = shorten(name)
+  if (short === name) return name
+  return (
+    <bdi class="shortened" title={visible(name)}>
+      <bdi aria-hidden="true">{short}</bdi>
+      <bdi class="hidden">{name}</bdi>
+    </bdi>
+  )
+}

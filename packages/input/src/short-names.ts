@@ -1,0 +1,37 @@
+const separator = /[-_.:/ ]/
+/** The random end of a pod's name has this many characters. */
+const keptAfterDifference = 5
+
+/**
+ * Cuts each name to at most `length` characters, and keeps the part in which it differs from the
+ * most similar other name: `checkout-s…x2k4p…`.
+ */
+export function shortNames(names: Iterable<string>, length: number): Map<string, string> {
+  const sorted = [...new Set(names)].sort().map((name) => Array.from(name))
+  return new Map(
+    sorted.map((name, index) => {
+      const shared = Math.max(
+        sharedLength(name, sorted[index - 1]),
+        sharedLength(name, sorted[index + 1]),
+      )
+      return [name.join(''), shorten(name, shared, length).join('')]
+    }),
+  )
+}
+
+function sharedLength(name: readonly string[], other: readonly string[] = []): number {
+  const at = name.findIndex((character, index) => character !== other[index])
+  return at < 0 ? name.length : at
+}
+
+function shorten(name: readonly string[], shared: number, length: number): readonly string[] {
+  if (name.length <= length) return name
+  const wordEnd = name.findIndex((character, index) => index >= shared && separator.test(character))
+  const end = Math.min(wordEnd < 0 ? name.length : wordEnd, shared + keptAfterDifference)
+  if (end < length || length < keptAfterDifference + 2) return [...name.slice(0, length - 1), '…']
+  // The kept part gets up to half of the room, and begins with a word if it can.
+  const first = Math.min(shared, end - Math.floor(length / 2))
+  const start = first + name.slice(first, shared).findIndex((each) => separator.test(each)) + 1
+  const kept = ['…', ...name.slice(start, end), ...(end < name.length ? ['…'] : [])]
+  return [...name.slice(0, length - kept.length), ...kept]
+}
