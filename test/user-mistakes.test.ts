@@ -6,8 +6,8 @@ import { drawScenario, namedScenarios, scenarioFrom, sweepCandidates } from '@he
 import { createTestNetwork } from 'hearsay/testing'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 
-let printed
-let network
+let printed: string[]
+let network: MemoryNetwork
 beforeEach(() => {
   printed = []
   network = new MemoryNetwork()
@@ -62,7 +62,7 @@ describe('a listener that throws', () => {
     const other = vi.fn()
     source
       .on(event, buggy)
-      .on(event, () => Promise.reject(Object.create(null)))
+      .on(event, () => Promise.resolve().then(buggy))
       .on(event, other)
     await Promise.all([cause(), cause(), cause()]).then(turn)
     expect(other).toHaveBeenCalledTimes(3)

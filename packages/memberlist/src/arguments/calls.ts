@@ -4,7 +4,7 @@ import { mistakesIn, type Signature } from './mistakes.ts'
 import { bitOf, bitsOf, testOf } from './shape.ts'
 
 /** Where the warnings of one member, store or cluster go. It gets each text once. */
-export interface WarningSink {
+interface WarningSink {
   warn(text: string): void
 }
 

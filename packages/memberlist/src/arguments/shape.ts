@@ -10,7 +10,7 @@ export interface Structure {
   readonly hasMethods?: boolean
 }
 
-export type Test = (given: unknown) => boolean
+type Test = (given: unknown) => boolean
 
 export const structureOf = (shape: Shape): Structure =>
   typeof shape === 'string' ? { is: shape } : shape
