@@ -8,6 +8,8 @@ export interface File {
   syncedText: string
   /** The content of a log or table of LevelDB. */
   batches: readonly (readonly Change[])[]
+  /** How many of the last batches a loss of power takes. */
+  unsyncedBatches: number
   isUnreadable: boolean
 }
 
@@ -16,7 +18,14 @@ export type Folder = Map<string, File | Folder>
 export const DATA = '/data/kv'
 
 export function newFile(fields: Partial<File> = {}): File {
-  return { text: '', syncedText: '', batches: [], isUnreadable: false, ...fields }
+  return {
+    text: '',
+    syncedText: '',
+    batches: [],
+    unsyncedBatches: 0,
+    isUnreadable: false,
+    ...fields,
+  }
 }
 
 export function systemError(code: string, text: string, path: string): Error {
@@ -48,7 +57,11 @@ export class Disk {
   losePower(folder = this.root): void {
     for (const node of folder.values()) {
       if (node instanceof Map) this.losePower(node)
-      else node.text = node.syncedText
+      else {
+        node.text = node.syncedText
+        node.batches = node.batches.slice(0, node.batches.length - node.unsyncedBatches)
+        node.unsyncedBatches = 0
+      }
     }
   }
 

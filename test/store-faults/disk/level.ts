@@ -14,6 +14,10 @@ interface Operation {
   readonly value?: Buffer
 }
 
+interface WriteOptions {
+  readonly sync?: boolean
+}
+
 /** The content of `CURRENT`: the tables, oldest first, and the first log that is in none of them. */
 interface Manifest {
   readonly tables: readonly string[]
@@ -58,13 +62,13 @@ export class VirtualLevel {
     })
   }
 
-  batch(given?: readonly Operation[]): object {
-    if (given !== undefined) return this.write(given)
+  batch(given?: readonly Operation[], options?: WriteOptions): object {
+    if (given !== undefined) return this.write(given, options)
     const operations: Operation[] = []
     return {
       put: (key: Buffer, value: Buffer) => operations.push({ key, value }),
       del: (key: Buffer) => operations.push({ key }),
-      write: () => this.write(operations),
+      write: (chained?: WriteOptions) => this.write(operations, chained),
     }
   }
 
@@ -129,12 +133,13 @@ export class VirtualLevel {
     return { tables: kept, log: nameOf(2, '.log') }
   }
 
-  private write(operations: readonly Operation[]): Promise<void> {
+  private write(operations: readonly Operation[], options?: WriteOptions): Promise<void> {
     const { location, log, process } = this
     const changes = operations.map(({ key, value }): Change => [key.toString('latin1'), value])
     return process.operate(`write ${changes.length} records to ${location}`, () => {
       if (process.disk.failure !== 'full') log.batches = [...log.batches, changes]
       process.disk.checkWritable(location)
+      log.unsyncedBatches = options?.sync === true ? 0 : log.unsyncedBatches + 1
     })
   }
 }
