@@ -73,7 +73,7 @@ describe('a burst of messages by stream', () => {
 
   it.each([
     ['more streams than maxStreams', 300, 1],
-    ['more bytes than all streams may hold', 150, 1_000_000],
+    ['more bytes than all streams may hold', 600, 300_000],
   ])('arrives whole from Go, with %s', async (_what, count, length) => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 10_000 })
@@ -98,7 +98,7 @@ describe('a burst of messages by stream', () => {
     const [a] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 200 })
     await using frozen = await barePort(cluster)
     const codes: string[] = []
-    times(limits.userStreams, () =>
+    void times(limits.userStreams, () =>
       a.sendReliable(frozen.local, ONE).catch(({ code }) => codes.push(code)),
     )
     await a.sendReliable('b', ONE)
@@ -112,7 +112,7 @@ describe('a burst of messages by stream', () => {
     const a = await cluster.start('a', { ...quiet, tcpTimeoutMs: 100 })
     await using slow = await barePort(cluster)
     let sent = 0
-    times(60, () => a.sendReliable(slow.local, ONE).then(() => sent++))
+    void times(60, () => a.sendReliable(slow.local, ONE).then(() => sent++))
     for (let round = 0; round < 5; round++) {
       await cluster.elapse(60)
       for (const each of slow.accepted.splice(0)) void each.close()

@@ -5,8 +5,9 @@ import { StreamRejection, yieldToLoop } from './framing.ts'
 import { PeerQueues, type QueuedStream } from './peer-queues.ts'
 import type { LimitedStream, StreamLimiter } from './stream-limiter.ts'
 
-/** How often a stream that waits for memory looks again. */
+/** How often a stream that waits for memory looks again, with up to so many streams open. */
 const ROOM_POLL_MS = 20
+const POLLED_STREAMS = 256
 const READS_PER_HOST = 4
 /** With more open streams than this, small requests take turns too. */
 const MANY_STREAMS = 32
@@ -90,7 +91,9 @@ export class ReadPacer {
     const { clock, prepared } = this.parts
     const until = clock.now() + prepared.settings.tcpTimeoutMs
     do {
-      await new Promise<void>((resolve) => clock.after(ROOM_POLL_MS, resolve, true))
+      // Each look goes through all streams, so thousands that wait must look less often.
+      const pauseMs = ROOM_POLL_MS * Math.max(1, this.limiter.size / POLLED_STREAMS) ** 2
+      await new Promise<void>((resolve) => clock.after(pauseMs, resolve, true))
       if (this.parts.isClosed || limited.isEvicted || clock.now() > until) {
         throw new StreamRejection('overload', refusals.overloaded)
       }
