@@ -275,7 +275,7 @@ test('An import with a prefix writes no other key, and says how many it left out
   const { ask, file, store } = await agentWith(['other'])
   writeFileSync(file, exportOf({ key: '中/a' }, { key: 'other' }, { key: 'x中/' }))
   const { stderr } = await ask(['kv', 'import', file, '--prefix', '中/'])
-  const entries = store.list().entries.map(({ key }) => `${Buffer.from(store.get(key).value)}`)
+  const entries = store.list().entries.map(({ key }) => String(Buffer.from(store.get(key).value)))
   expect([entries, stderr]).toEqual([['of other', 'value'], expect.stringContaining('"中/": 2.')])
 })
 
