@@ -85,12 +85,15 @@ export const kvImport = clientCommand({
     ['hearsay kv import keys.ndjson --prefix config/', 'restore only these keys'],
     ['hearsay kv export | hearsay kv import --http 127.0.0.1:4002', 'from one cluster to another'],
   ],
-  run: async ({ client, operands: [file = '-'], output, surroundings, values }) => {
+  run: async ({ client, operands: [file = '-'], output, resolved, surroundings, values }) => {
     const { stdin, interrupted } = surroundings
     if (file === '-' && stdin.isTTY === true) {
       throw usageFailure('There is nothing to import. Give a file that `hearsay kv export` wrote.')
     }
-    const { prefix = '' } = values
+    // A script may have set the variable for its exports, and earlier releases imported all keys.
+    const { source, label } = resolved.origins.prefix
+    const prefix = source === 'flag' ? values.prefix : undefined
+    if (prefix !== values.prefix) output.narrate(`${label} does not limit an import. Use --prefix.`)
     const isWanted = (line: string): boolean => !prefix || decodeEntry(line).key.startsWith(prefix)
     let others = 0
     async function* read(isChecked: boolean): AsyncGenerator<string[]> {

@@ -33,7 +33,7 @@ function exportOf(...entries) {
 }
 
 /** Records the calls on their way to an agent. An older one lacks the routes for batches. */
-async function through({ answer }, { isOlder = false, onCall = () => {} } = {}) {
+async function through({ answer }, { isOlder = false, onCall = () => {}, variables = {} } = {}) {
   const calls = []
   const server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, (incoming, outgoing) => {
     calls.push(incoming.url)
@@ -41,7 +41,7 @@ async function through({ answer }, { isOlder = false, onCall = () => {} } = {}) 
     if (onCall(calls) !== 'hold') answer(incoming, outgoing)
   })
   onTestFinished(() => server[Symbol.asyncDispose]())
-  const environment = { HEARSAY_HTTP: `127.0.0.1:${server.bound.port}` }
+  const environment = { ...variables, HEARSAY_HTTP: `127.0.0.1:${server.bound.port}` }
   const ask = (words, more) => run(words, { ...fakeSurroundings({ environment }), ...more })
   return { ask, calls }
 }
@@ -277,6 +277,15 @@ test('An import with a prefix writes no other key, and says how many it left out
   const { stderr } = await ask(['kv', 'import', file, '--prefix', '中/'])
   const entries = store.list().entries.map(({ key }) => String(Buffer.from(store.get(key).value)))
   expect([entries, stderr]).toEqual([['of other', 'value'], expect.stringContaining('"中/": 2.')])
+})
+
+test('A prefix in the environment limits no import, as in earlier releases', async () => {
+  const agent = await agentWith()
+  writeFileSync(agent.file, exportOf({ key: 'a/1' }, { key: 'b/1' }))
+  const { ask } = await through(agent, { variables: { HEARSAY_PREFIX: 'a/' } })
+  const { stderr } = await ask(['kv', 'import', agent.file])
+  expect(agent.store.stats().keys).toBe(2)
+  expect(stderr).toContain('HEARSAY_PREFIX does not limit an import')
 })
 
 test('A gzipped backup imports from a file or pipe, unless it is cut off or damaged', async () => {
