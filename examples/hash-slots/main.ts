@@ -10,6 +10,7 @@ Four members share 16,384 slots; then one joins, one leaves and one is killed.`
 const given = readArguments(usage, {})
 
 const KEYS = 2_000
+const keys = Array.from({ length: KEYS }, (_, number) => `key-${number}`)
 
 // This process only watches: it handles no `take`, so it owns no slot.
 const cluster = await joinCluster({ name: 'watcher', logger: false })
@@ -19,8 +20,13 @@ const client = new Client(ports)
 
 async function startNode(name: string): Promise<Child> {
   const node = start(new URL('node.ts', import.meta.url), name)
-  while (!owners().includes(name)) await pause(200)
+  while (!hasSlots(name)) await pause(200)
   return node
+}
+
+function hasSlots(name: string): boolean {
+  const all = cluster.owners('any', cluster.members.length, { handles: 'take' })
+  return all.some((member) => member.name === name)
 }
 
 function owners(): (string | undefined)[] {
@@ -40,8 +46,8 @@ async function show(what: string): Promise<void> {
   for (const owner of now) counts.set(String(owner), (counts.get(String(owner)) ?? 0) + 1)
   const shares = [...counts].sort().map(([name, count]) => `${name} ${count}`)
   client.redirects = 0
-  let found = 0
-  for (let key = 0; key < KEYS; key++) if ((await client.run('GET', `key-${key}`)) !== null) found++
+  const values = await Promise.all(keys.map((key) => client.run('GET', key)))
+  const found = values.filter((value) => value !== null).length
   console.log(`${what}\n  ${shares.join('   ')}`)
   console.log(
     `  ${moved} slots moved; ${found} of ${KEYS} keys there; ${client.redirects} redirects\n`,
@@ -51,7 +57,7 @@ async function show(what: string): Promise<void> {
 
 const nodes = await Promise.all(['a', 'b', 'c', 'd'].map(startNode))
 before = owners()
-for (let key = 0; key < KEYS; key++) await client.run('SET', `key-${key}`, `value-${key}`)
+await Promise.all(keys.map((key) => client.run('SET', key, 'a value')))
 await show('Four members')
 
 await startNode('e')
@@ -62,7 +68,7 @@ await nodes[0].ended
 await show('a left in good order: it gave its values away first')
 
 nodes[1].process.kill('SIGKILL')
-while (owners().includes('b')) await pause(200)
+while (hasSlots('b')) await pause(200)
 await show('b was killed: its values are lost, as in a cache without replicas')
 
 if (given.once) process.exit()
