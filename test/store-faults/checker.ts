@@ -39,7 +39,7 @@ export const EXCUSES = {
   'false report': 'beside the last release, a doubted key is kept',
   'evicted early': 'a full member has forgotten the deletion of a value that is under a day old',
   'many origins':
-    'a full history has forgotten a deletion, after the writes of many processes went',
+    'a full history has forgotten a deletion, or has counted a forgotten write as missed',
   'last release': 'in a mixed cluster, a member of the last release has the faults of that release',
 } as const
 
@@ -464,6 +464,9 @@ export class Checker {
     // The acknowledgement of a write can come after its early end, when the clock is right again.
     if (account.endedEarly.has(written) || this.isExpired(written, member.clockAheadMs))
       this.excuse(member, 'own clock')
+    // A write that a full history has forgotten can count as missed, and so explain a lost entry.
+    else if (this.hasLostEntries && this.origins.size > this.world.builds.today.kvLimits.origins)
+      this.excuse(member, 'many origins')
     else
       this.reportAt(member, 'lost', `has lost ${written.name}, which nobody overwrote or deleted`)
   }
