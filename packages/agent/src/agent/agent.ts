@@ -208,6 +208,7 @@ export class Agent implements Disposable {
     this.store.on('full', tellFull)
     if (this.store.stats().full) tellFull(this.store.stats())
     onSourceLost(this.store, (name) => {
+      this.completeness.sourceLost()
       if (this.readiness.firstCopy.isSettled) return
       this.readiness.firstCopy.sourceLost()
       const text = `${name} went away before this agent had copied its keys. Keys that no other member has are missing until it returns with its data.`

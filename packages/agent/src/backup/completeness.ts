@@ -18,6 +18,7 @@ export class Completeness implements Disposable {
   /** It lasts until the store has caught up with a member, even if all members go away. */
   private loss: string | undefined
   private refusals = 0
+  private isSourceGone = false
 
   /** @param wasLast whether it was the last member and had all keys, before its restart */
   constructor(store: KeyValueStore, copy: FirstCopy, wasLast: boolean) {
@@ -49,6 +50,11 @@ export class Completeness implements Disposable {
     return this.reason
   }
 
+  /** The members that remain may have had no room for the same keys. */
+  sourceLost(): void {
+    this.isSourceGone ||= this.reason === full
+  }
+
   damaged(): void {
     this.loss = 'its files were damaged'
   }
@@ -66,10 +72,11 @@ export class Completeness implements Disposable {
 
   private check(): void {
     const { full: isFull, peers, peersAhead, refused } = this.store.stats()
+    this.isSourceGone &&= isFull
     // The Go example's protocol does not compare stores.
     const isBehind = this.store.wire === 'native' ? peersAhead > 0 : isFull
     if (refused.full > this.refusals) this.loss = full
-    else if (peers > 0 && !isBehind) this.loss = undefined
+    else if (peers > 0 && !isBehind && !this.isSourceGone) this.loss = undefined
     this.refusals = refused.full
   }
 }

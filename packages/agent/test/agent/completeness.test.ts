@@ -63,3 +63,21 @@ test.each([
   setInterval(() => stats.replicated++, 100)
   expect((await reason()) !== undefined).toBe(full)
 })
+
+test('A full store whose source has gone is not made whole by an equally full peer', async () => {
+  const { completeness, reason, stats } = agentWith({ full: true, refused: { full: 1 } })
+  completeness.sourceLost()
+  vi.advanceTimersByTime(60_000)
+  expect(await reason()).toContain('no room')
+  stats.full = false
+  vi.advanceTimersByTime(5_000)
+  expect(await reason()).toBeUndefined()
+})
+
+test('A full store that had all keys when a member went away can catch up later', async () => {
+  const { completeness, reason, stats } = agentWith({ full: true })
+  completeness.sourceLost()
+  stats.refused.full++
+  vi.advanceTimersByTime(10_000)
+  expect(await reason()).toBeUndefined()
+})
