@@ -78,7 +78,7 @@ async function holding(urls: { hearsay: string; application?: string; next?: str
     return client
   }
   const expire = (name = 'lock') => expireAt(new Date().toISOString(), name)
-  return { app, begin, release, take, expire, warn }
+  return { app, begin, release, take, expire, expireAt, warn }
 }
 
 async function timeoutOf(client: Awaited<ReturnType<typeof openClient>>) {
@@ -126,6 +126,18 @@ describe.concurrent('an idle transaction', () => {
       'COMMIT',
       2,
     ])
+  })
+
+  it('is left to the server long after a release, if no process may end it', async () => {
+    const urls = { hearsay: await newRole(), application: await newRole() }
+    const { begin, release, take, expireAt } = await holding(urls)
+    const [recent, forgotten] = [await begin('recent'), await begin('forgotten')]
+    for (const name of ['recent', 'forgotten']) await release(name)
+    await expireAt('2999-01-01', 'recent')
+    await expireAt(new Date(Date.now() - 7 * LEASE_MS).toISOString(), 'forgotten')
+    await vi.waitUntil(() => take('forgotten'), patiently)
+    await expect(forgotten.query('COMMIT')).rejects.toThrow()
+    expect((await recent.query('COMMIT')).command).toBe('COMMIT')
   })
 
   it('is ended after a release if its heartbeats no longer arrive', async () => {

@@ -8,12 +8,15 @@ import type { ReleasedLease } from '../../leases/store/lease-store.ts'
 import { localWatchers } from '../database/fence.ts'
 import type { Session } from '../database/libraries.ts'
 import type { Database, Statement } from './database.ts'
-import { FORGOTTEN, FORGOTTEN_LEASES, fencesSql, HEARTBEAT } from './idle-fences.ts'
+import { FORGOTTEN, FORGOTTEN_LEASES, fencesSql, HEARTBEAT, mayEndSql } from './idle-fences.ts'
 
 export const watchers = /* @__PURE__ */ localWatchers<Heartbeats>('postgres')
 
-const openSql = (schema: string): string => `
-  SELECT backend_xid AS id, bool_or(is_expired) AS is_expired, min(NULLIF(state, 'disabled')) AS state,
+// If hearsay's role may not end a forgotten transaction, only the server's timeout can free its lease.
+const openSql = (schema: string, leaseMs: number): string => `
+  SELECT backend_xid AS id, min(NULLIF(state, 'disabled')) AS state,
+    bool_or(is_expired OR expires_at <= now() - ${FORGOTTEN_LEASES * leaseMs} * interval '1 ms'
+      AND NOT ${mayEndSql('current_user', 'usename')}) AS is_expired,
     min(1000 * extract(epoch FROM now() - state_change)) AS idle_ms, min(query) AS query
   FROM ${fencesSql(schema, 'name = ANY ($2)')} GROUP BY 1`
 type Column = 'id' | 'is_expired' | 'idle_ms'
@@ -97,7 +100,7 @@ export class Heartbeats {
   private async look(): Promise<void> {
     const asked = [...this.watched]
     const values = [this.app, [...new Set(asked.flatMap(([, { tokens }]) => [...tokens.keys()]))]]
-    const statement: Statement = (schema) => ({ text: openSql(schema), values })
+    const statement: Statement = (schema) => ({ text: openSql(schema, this.leaseMs), values })
     const { signal } = new AbortController()
     const rows = await this.database.query<Column>(statement, signal, true).catch(() => undefined)
     const open = new Map(rows?.map((row) => [row.id, row]))
