@@ -182,7 +182,8 @@ export class Leases implements Feature, Holder {
     }
     holding.end()
     const { held, lost } = holding
-    const released: ReleasedLease = lost === undefined ? held : { ...held, isLost: true }
+    // It is not copied, because `Reservations` knows a lease by its identity.
+    const released: ReleasedLease = Object.assign(held, lost && ({ isLost: true } as const))
     if (this.holdings.delete(holding)) await backend.release(released)
   }
 
