@@ -1,4 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { Shutdown } from '../src/node/lifecycle/shutdown.ts'
 import { Deployment } from '../src/testing/deployment.ts'
 
 const MiB = 2 ** 20
@@ -77,7 +78,7 @@ describe('600 objects of a process that leaves', () => {
   const COUNT = 600
 
   /** `save` gets the number of its object. `pooled` waits up to 2 s for one of ten connections. */
-  async function setUpCarts(save) {
+  async function setUpCarts(save, sender = undefined) {
     const { world, host, caller } = await setUp()
     const { clock } = host.node
     const sleep = (ms) => new Promise((resolve) => clock.after(ms, resolve))
@@ -100,6 +101,7 @@ describe('600 objects of a process that leaves', () => {
     const remote = caller.cluster.objects('cart', { open })
     await world.advance(500)
     const leftAt = clock.now()
+    if (sender) host.node.use(Shutdown).signalled(false, false, sender)
     return { world, host, saved, remote, stopped: host.stop() }
   }
 
@@ -107,6 +109,11 @@ describe('600 objects of a process that leaves', () => {
     ['share a pool', 6_500, (_, { pooled }) => pooled(100)],
     ['share a pool, or have nothing to save', 6_500, (id, { pooled }) => id % 2 && pooled(200)],
     ['are quick and independent', 1_000, (_, { sleep }) => sleep(200)],
+    [
+      'are independent, and take up to 1.2 s',
+      4_500,
+      (id, { sleep }) => sleep((id * 7_919) % 1_200),
+    ],
     ['are slow', 23_500, (_, { sleep }) => sleep(22_000)],
     ['take up to 20 s', 21_500, (id, { sleep }) => sleep((id * 7_919) % 20_000)],
     ['call the last object', 1_500, (id, { carts }) => id < 599 && carts.get('599').ping()],
@@ -116,6 +123,16 @@ describe('600 objects of a process that leaves', () => {
     await stopped
     expect(saved).toHaveLength(COUNT)
     expect(saved.at(-1).afterMs).toBeLessThan(withinMs)
+  })
+
+  it.each([
+    [1_600, 1_200],
+    [8_000, 3_000],
+  ])('are saved before PM2 kills the process after %i ms', async (killTimeoutMs, longestMs) => {
+    const save = (id, { sleep }) => sleep((id * 7_919) % longestMs)
+    const { saved, stopped } = await setUpCarts(save, { killTimeoutMs })
+    await stopped
+    expect(saved.filter(({ afterMs }) => afterMs < killTimeoutMs).length).toBe(COUNT)
   })
 
   it('are saved through a pool behind closes that hang', async () => {

@@ -3,17 +3,17 @@ import type { Clock } from '../runtime/runtime.ts'
 
 const FIRST_LIMIT = 64
 const ROUND_MS = 250
-/** If a larger part of the running closes ends within a round, they hardly wait for each other. */
-const QUICK = 1 / 2
-/** If a smaller part does, they are slow, hang, or wait for an object that is still queued. */
+/** How long a close may wait in a pool's queue. */
+const QUEUED_MS = 1_000
+/** If a smaller part of them ends in a round, they are slow, hang, or wait for a queued object. */
 const STALLED = 1 / 10
 
 /**
  * Paces the `close` functions of one type of object while the process leaves. Thousands at once would
  * time out in the queue of the application's connection pool.
  *
- * Holding a `close` back costs it time. So the limit doubles after each round, unless the closes have
- * ended at the steady pace of such a queue, and it is lifted halfway to the deadline.
+ * Holding a `close` back costs it time. So the limit grows to the number that ends in `QUEUED_MS`, at
+ * most doubling in a round, and it is lifted halfway to the deadline.
  */
 export class CloseQueue {
   private readonly clock: Clock
@@ -28,6 +28,8 @@ export class CloseQueue {
   constructor(clock: Clock, deadline: number) {
     this.clock = clock
     this.liftAt = (clock.now() + deadline) / 2
+    // The deadline would come before a pool's timeout.
+    if (this.liftAt <= clock.now() + QUEUED_MS) this.limit = Number.POSITIVE_INFINITY
   }
 
   /** Resolves when the object may run its `close`. It has to call `end` afterwards. */
@@ -74,8 +76,10 @@ export class CloseQueue {
     const ended = before.filter((key) => !running.has(key)).length / before.length
     // A block may have given them more time or held them up, so a late round must be clear either way.
     const rounds = (clock.now() - begunAt) / ROUND_MS
+    const growth = (ended / rounds) * (QUEUED_MS / ROUND_MS)
     if (clock.now() >= liftAt) this.limit = Number.POSITIVE_INFINITY
-    else if (ended / rounds > QUICK || ended * rounds < STALLED) this.limit *= 2
+    else if (ended * rounds < STALLED) this.limit *= 2
+    else if (growth > 1) this.limit *= Math.min(2, growth)
     this.isInRound = false
     this.advance()
   }

@@ -159,9 +159,10 @@ export class ObjectHost implements Feature {
   }
 
   private withdraw(names: readonly string[], cutAt: number, deadline: number): void {
-    const { clock, state, slices } = this.node
+    const { clock, leaving, state, slices } = this.node
     for (const name of names) state.set(HANDLES + DEFINES + name, undefined)
-    const queues = new Map(names.map((name) => [name, new CloseQueue(clock, deadline)]))
+    const endsAt = Math.min(deadline, leaving.killedAt)
+    const queues = new Map(names.map((name) => [name, new CloseQueue(clock, endsAt)]))
     // Each aborts a signal, whose listeners are the application's.
     const closings = new TaskQueue(slices)
     for (const instance of this.instances.values()) {

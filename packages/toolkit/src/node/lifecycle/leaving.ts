@@ -18,6 +18,8 @@ export class Leaving {
   isRelaying = (): boolean => false
   /** The time by which all steps together have to end. */
   endsBy = Number.POSITIVE_INFINITY
+  /** When the platform kills the process, if it has said so. */
+  killedAt = Number.POSITIVE_INFINITY
   private readonly clock: Clock
   private readonly logger: Logger
   private readonly warned = new Set<string>()

@@ -161,6 +161,7 @@ export class Shutdown {
     this.sender = sender
     this.isHurried = isHurried
     this.node.leaving.isDeploy = !isHurried
+    this.node.leaving.killedAt = this.signalledAt + (sender.killTimeoutMs ?? Infinity)
   }
 
   /** Goes through the phases of this cause. It never rejects. */
