@@ -127,7 +127,7 @@ describe('600 objects of a process that leaves', () => {
 
   it.each([
     [1_600, 1_200],
-    [8_000, 3_000],
+    [4_000, 1_900],
   ])('are saved before PM2 kills the process after %i ms', async (killTimeoutMs, longestMs) => {
     const save = (id, { sleep }) => sleep((id * 7_919) % longestMs)
     const { saved, stopped } = await setUpCarts(save, { killTimeoutMs })
