@@ -146,7 +146,9 @@ describe('a member that cannot start', () => {
 
 describe('a member that is bound to all addresses', () => {
   it('does not take itself for somebody else, by whatever address it reaches itself', async () => {
-    await using list = await create({ bind: { host: '0.0.0.0', port: 0 } })
+    // A machine with only loopback has no address that the member would choose by itself.
+    const advertise = { host: '127.0.0.2' }
+    await using list = await create({ bind: { host: '0.0.0.0', port: 0 }, advertise })
     const { joined, outcomes } = await list.join([`127.0.0.1:${list.bound.port}`])
     expect(joined).toBe(0)
     expect(outcomes).toMatchObject([{ local: true, error: undefined }])
