@@ -39,6 +39,9 @@ jobs:
       # The Kubernetes suite needs this module, and changes nothing on the machine itself.
       - if: ${{ contains(inputs.flags, '--all') }}
         run: sudo modprobe br_netfilter
+      # The images are built from Debian's packages, whose signing keys Ubuntu does not have.
+      - if: ${{ contains(inputs.flags, '--all') }}
+        run: sudo apt-get update && sudo apt-get install --yes debian-archive-keyring
       # Hosts of its own and packages of Debian need root.
       - run: |
           downloads=$RUNNER_TEMP/downloads
