@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util'
 import { Runner, summarize } from './check/runner.ts'
 import { schedule } from './check/schedule.ts'
 import { table } from './check/table.mjs'
+import { lockVersions } from './check/versions.ts'
 
 const { values, positionals: names } = parseArgs({
   options: { all: { type: 'boolean' }, list: { type: 'boolean' }, run: { type: 'string' } },
@@ -39,6 +40,7 @@ async function runChosen() {
   const hasSlow = chosen(checks.filter(({ isSlow }) => isSlow)).length > 0
   if (hasSlow) process.env.CHECK_TIMEOUT_MINUTES ??= '120'
   if (hasSlow || values.all) process.env.CHECK_ALL = '1'
+  lockVersions()
   const plan = Object.entries(table).map(([list, some]) => [list, chosen(some)])
   await schedule(Object.fromEntries(plan), (name, niceness) => runner.run(name, niceness))
   summarize(runner.results)

@@ -4,7 +4,7 @@
 import { parseArgs } from 'node:util'
 import { NODE_RELEASES, nodeOf } from './check/node-release.mjs'
 import { publintFinds, wrongTypes } from './packages/linters.mjs'
-import { nodeWorks, programs } from './packages/programs.mjs'
+import { isolatedPrograms, nodeWorks } from './packages/programs.mjs'
 import { install } from './packages/project.mjs'
 import { pack, problemsOf } from './packages/tarballs.mjs'
 import { compilers, typesHold } from './packages/typescript.mjs'
@@ -42,7 +42,7 @@ for (const [version, resolutions] of Object.entries(compilersOf)) {
   )
   await Promise.all(checks)
 }
-for (const [what, program] of programs(project)) await expect(what, program)
+for (const [what, program] of isolatedPrograms(project)) await expect(what, program)
 
 if (!values.short) {
   for (const major of NODE_RELEASES) {

@@ -1,14 +1,27 @@
 // What a project does with the packages, run as it would be there.
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
 import { complaint, emptyProject } from './project.mjs'
 
 const WITHIN_MS = 90_000
 
+const self = fileURLToPath(import.meta.url)
+const OWN_NETWORK = ['--map-root-user', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
+
+/** The programs use the default ports, so each gets a network of its own where Linux allows it. */
+export function isolatedPrograms(folder) {
+  if (spawnSync('unshare', [...OWN_NETWORK, 'true']).status !== 0) return programs(folder)
+  return programs(folder).map(([what]) => [
+    what,
+    () => complaint(folder, 'unshare', [...OWN_NETWORK, process.execPath, self, what]),
+  ])
+}
+
 /** Each as what it shows, and a function that gives what is wrong. */
-export function programs(folder) {
+function programs(folder) {
   const node = process.execPath
   const bundle = (format, file) => async () => {
     const problem = await complaint(folder, node, ['bundle.cjs', format, file])
@@ -85,4 +98,10 @@ function start(folder, command, args) {
     closed.then(() => clearTimeout(timer))
   })
   return { child, closed, outcome }
+}
+
+if (process.argv[1] === self) {
+  const problem = await new Map(programs(process.cwd())).get(process.argv[2])()
+  process.stderr.write(problem)
+  process.exitCode = problem === '' ? 0 : 1
 }

@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
+import { pnpmLockFlags } from '../../scripts/check/versions.ts'
 import { manifest, published } from '../../scripts/javascript.mjs'
 import { emptyProject, npmInstall } from '../../scripts/packages/project.mjs'
 import { pack, root } from '../../scripts/packages/tarballs.mjs'
@@ -26,7 +27,7 @@ const tools = emptyProject()
 npmInstall(tools, ['pnpm@10'])
 const installers = {
   npm: ['npm', 'install', '--prefer-offline', '--no-audit', '--no-fund'],
-  pnpm: [join(tools, 'node_modules/.bin/pnpm'), 'add', '--prefer-offline'],
+  pnpm: [join(tools, 'node_modules/.bin/pnpm'), 'add', '--prefer-offline', ...pnpmLockFlags()],
 }
 
 // An empty registry stands for our scope, so an install that needs one fails whatever is published.

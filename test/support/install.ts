@@ -1,5 +1,5 @@
 // A suite has no route out, so whatever downloads runs outside its namespaces.
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { dirname, join } from 'node:path'
 import { json } from 'node:stream/consumers'
@@ -47,7 +47,12 @@ export async function installConda(name: string, ...packages: string[]): Promise
  * there imports them, and the built `hearsay`.
  */
 export function installNpm(name: string, ...packages: string[]): Promise<string> {
-  return cached(name, packages, (folder) => {
+  const asOf = process.env['npm_config_before'] ?? 'newest'
+  return cached(name, [...packages, asOf], (folder) => {
+    // npm would keep the versions of another date.
+    for (const old of ['node_modules', 'package-lock.json']) {
+      rmSync(join(folder, old), { recursive: true, force: true })
+    }
     mkdirSync(folder, { recursive: true })
     writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }')
     const quiet = ['--no-audit', '--no-fund', '--loglevel=error']

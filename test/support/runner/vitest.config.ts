@@ -1,11 +1,13 @@
 // The suites on real processes, one project each: npm run suite -- [FILE] [-t NAME]
 import { defineConfig } from 'vitest/config'
+import { lockVersions } from '../../../scripts/check/versions.ts'
 import unitTests from '../../../vitest.config.ts'
 import { root } from '../agent.ts'
 import { obstacle } from '../isolation.ts'
 import { isolatedPool } from './pool.ts'
 import { findSuites } from './suites.ts'
 
+lockVersions()
 const reason = await obstacle()
 if (reason !== undefined) console.warn(`${reason} Suites run on this machine's network.`)
 
