@@ -18,6 +18,9 @@ export default defineConfig({
     })),
   },
   test: {
+    // Node imports the sources through our loader, which is faster than Vite but has no `vi.mock`.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    execArgv: ['--import', new URL('scripts/typescript.mjs', import.meta.url).href],
     setupFiles: ['test/property-seed.ts'],
     testTimeout: 20_000,
     hookTimeout: 20_000,

@@ -11,13 +11,15 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { createRequire } from 'node:module'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 
 const require = createRequire(import.meta.url)
 const { version } = JSON.parse(readFileSync(require.resolve('rolldown/package.json'), 'utf8'))
+/** Tests have `using`, which the oldest supported Node cannot parse. */
+const TARGET = 'node20.19'
 /** Tests start hundreds of processes, and each would do the same again. */
 const cache = fileURLToPath(
-  new URL(`../node_modules/.cache/typescript/${version}`, import.meta.url),
+  new URL(`../node_modules/.cache/typescript/${version}-${TARGET}`, import.meta.url),
 )
 
 /** The source of every entry point, relative to this folder, by the name that imports it. */
@@ -52,7 +54,8 @@ export function resolve(specifier, context, next) {
 }
 
 export function load(url, context, next) {
-  if (!url.endsWith('.ts')) return next(url, context)
+  // A query loads another copy of a module.
+  if (!/\.ts(\?|$)/.test(url)) return next(url, context)
   return { format: 'module', source: withoutTypes(fileURLToPath(url)), shortCircuit: true }
 }
 
@@ -62,12 +65,17 @@ function withoutTypes(path) {
   const file = `${cache}/${name}.js`
   if (existsSync(file)) return readFileSync(file, 'utf8')
   const { transformSync } = require('rolldown/utils')
-  const { code, errors } = transformSync(path, readFileSync(path, 'utf8'))
+  const options = { sourceType: 'module', sourcemap: true, target: TARGET }
+  const { code, map, errors } = transformSync(path, readFileSync(path, 'utf8'), options)
   if (errors.length > 0) throw new SyntaxError(`${path}: ${errors[0].message}`)
+  // Vitest turns source maps on, so that a failure names the line as it was written.
+  const json = JSON.stringify({ ...map, sources: [pathToFileURL(path)], sourcesContent: undefined })
+  const mapUrl = `data:application/json;base64,${Buffer.from(json).toString('base64')}`
+  const mapped = `${code}//# sourceMappingURL=${mapUrl}\n`
   mkdirSync(cache, { recursive: true })
   // In one step: another process may read it now.
   const unfinished = `${file}.${randomUUID()}`
-  writeFileSync(unfinished, code)
+  writeFileSync(unfinished, mapped)
   renameSync(unfinished, file)
-  return code
+  return mapped
 }

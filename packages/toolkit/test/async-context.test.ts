@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { Channel } from '../src/adapters/channel/channel.ts'
 import { virtualCluster } from './adapters/virtual.ts'
 
@@ -74,8 +74,8 @@ it('the work of a lock runs in the context of its caller', async () => {
 })
 
 it('a module that is loaded within a request does not keep its context', async () => {
-  vi.resetModules()
-  const load = () => import('../../memberlist/src/context.ts')
+  // The query loads a copy, because test files share their modules.
+  const load = () => import('../../memberlist/src/context.ts?copy')
   const { attached, detached } = await request.run('first request', load)
   const read = () => request.getStore()
   expect(request.run('red', () => detached(read))).toBeUndefined()

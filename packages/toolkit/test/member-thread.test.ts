@@ -1,17 +1,26 @@
 import { EventEmitter } from 'node:events'
-import { afterAll, afterEach, expect, it, vi } from 'vitest'
+import { syncBuiltinESMExports } from 'node:module'
+import threads from 'node:worker_threads'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { onWorker } from '../src/runtime/member/member-thread.ts'
 
 const workers = []
-vi.doMock('node:worker_threads', () => ({
-  Worker: class extends EventEmitter {
-    unref() {
-      workers.push(this)
-    }
-  },
-}))
-// The query loads a copy, because test files share their modules.
-const { onWorker } = await import('../src/runtime/member/member-thread.ts?mocked')
-afterAll(() => vi.doUnmock('node:worker_threads'))
+class SilentWorker extends EventEmitter {
+  unref() {
+    workers.push(this)
+  }
+}
+
+function useWorker(Worker) {
+  threads.Worker = Worker
+  syncBuiltinESMExports()
+}
+
+beforeEach(() => {
+  const { Worker } = threads
+  useWorker(SilentWorker)
+  return () => useWorker(Worker)
+})
 afterEach(() => vi.useRealTimers())
 
 function start() {
