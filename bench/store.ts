@@ -95,7 +95,7 @@ await measure('warming up', loads, flags.warmup)
 const busy = await measure('rates', loads, flags.turns)
 const times = (load: Load, other: Load | undefined): string =>
   other === undefined || other === load ? '' : ratio(perCpu(busy(load)) / perCpu(busy(other)))
-report.keep('reads', { ours: perCpu(busy(read)), go: perCpu(busy(goRead)) })
+report.keep('reads', { ours: perCpu(busy(kvRead)), go: perCpu(busy(goRead)) })
 report.keep('durable', { ours: perCpu(busy(diskWrite)), etcd: perCpu(busy(etcdWrite)) })
 report.plainTable(
   ['Answers', 'Per second', 'Per CPU second', 'Times Go or etcd', 'Times the bare handler'],
@@ -159,5 +159,10 @@ report.plainTable(
 )
 
 for (const server of [memory, disk, etcd, bare]) await server.stop()
-report.plainTable(...(await backupTable(folder, [Math.ceil(flags.backup / 10), flags.backup])))
+const [head, rows] = await backupTable(folder, [Math.ceil(flags.backup / 10), flags.backup])
+report.plainTable(head, rows)
+for (const [place, name] of ['backup', 'restore'].entries()) {
+  const [ours, theirs] = rows[place].slice(-2).map(Number)
+  report.keep(`${name} of ${flags.backup}`, { ours, etcd: theirs })
+}
 report.finish()

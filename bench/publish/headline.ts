@@ -12,9 +12,6 @@ interface Headline extends Record<Language, string> {
   readonly unit?: string
 }
 
-/** Two identical Redis servers have differed by this factor. */
-const NOISE = 1.28
-
 const headlines: readonly Headline[] = [
   {
     benchmark: 'crash',
@@ -41,6 +38,20 @@ const headlines: readonly Headline[] = [
     id: 'durable',
     en: 'Writes of a key to two disks, per CPU second',
     zh: '每 CPU 秒写入两块磁盘的次数',
+  },
+  {
+    benchmark: 'store',
+    id: 'backup of 1000000',
+    unit: 's',
+    en: 'CPU time to back up a million keys',
+    zh: '备份一百万个键的 CPU 时间',
+  },
+  {
+    benchmark: 'store',
+    id: 'restore of 1000000',
+    unit: 's',
+    en: 'CPU time to restore them',
+    zh: '恢复这些键的 CPU 时间',
   },
   {
     benchmark: 'memory',
@@ -78,13 +89,11 @@ const headlines: readonly Headline[] = [
 const words = {
   en: {
     head: ['Measured', 'hearsay', 'Compared with', 'hearsay is'],
-    level: 'level',
     better: (times: string) => `${times}× better`,
     worse: (times: string) => `**${times}× worse**`,
   },
   zh: {
     head: ['指标', 'hearsay', '对比对象', '结果'],
-    level: '持平',
     better: (times: string) => `领先 ${times}×`,
     worse: (times: string) => `**落后 ${times}×**`,
   },
@@ -118,8 +127,7 @@ function cellsOf(pair: Pair, { unit }: Headline, language: Language): string[] {
   const rounded = (value: number): string => (value < 10 ? value.toPrecision(2) : whole(value))
   const amount = (value: number): string => rounded(value) + (unit === undefined ? '' : ` ${unit}`)
   const lead = unit === undefined ? pair.ours / theirs : theirs / pair.ours
-  const { level, better, worse } = words[language]
+  const { better, worse } = words[language]
   const verdict = lead >= 1 ? better(rounded(lead)) : worse(rounded(1 / lead))
-  const isLevel = Math.max(lead, 1 / lead) < NOISE
-  return [amount(pair.ours), `${rival}: ${amount(theirs)}`, isLevel ? level : verdict]
+  return [amount(pair.ours), `${rival}: ${amount(theirs)}`, verdict]
 }
