@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
 import { sources } from './scripts/typescript-hooks.mjs'
-import { long, simulations } from './test/long.ts'
+import { tags, testsOf } from './test/support/runner/tags.ts'
 
 const source = (path: string) => fileURLToPath(new URL(path, import.meta.url))
 
@@ -19,9 +19,16 @@ export default defineConfig({
   },
   test: {
     // Node imports the sources through our loader, which is faster than Vite but has no `vi.mock`.
-    experimental: { viteModuleRunner: false, nodeLoader: false },
+    // On Node 20, Vitest can measure coverage only through Vite.
+    experimental: { viteModuleRunner: process.argv.includes('--coverage'), nodeLoader: false },
     execArgv: ['--import', new URL('scripts/typescript.mjs', import.meta.url).href],
     setupFiles: ['test/property-seed.ts'],
+    tags,
+    coverage: {
+      include: ['packages/*/src/**/*.{ts,tsx}'],
+      reporter: ['text-summary', 'json-summary', 'html'],
+      reportOnFailure: true,
+    },
     testTimeout: 20_000,
     hookTimeout: 20_000,
     // Two cores would otherwise have one worker, and many tests wait for processes of their own.
@@ -31,8 +38,8 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'together',
-          include: ['packages/*/test/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: [...measuresMemory, ...long, ...simulations],
+          ...testsOf('quick'),
+          exclude: measuresMemory,
           // Most of what a file costs is loading what it tests: once for all of them. So each test
           // closes what it opens and undoes what it replaces.
           isolate: false,
@@ -42,13 +49,13 @@ export default defineConfig({
       // CI runs these beside other suites, where a simulation can take many times as long as alone.
       {
         extends: true,
-        test: { name: 'long', include: long, isolate: false, testTimeout: 120_000 },
+        test: { name: 'long', ...testsOf('slow'), isolate: false, testTimeout: 120_000 },
       },
       {
         extends: true,
         test: {
           name: 'simulations',
-          include: simulations,
+          ...testsOf('simulation'),
           isolate: false,
           testTimeout: 1_800_000,
           hookTimeout: 1_800_000,

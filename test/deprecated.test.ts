@@ -58,7 +58,7 @@ describe('a program of the first release', () => {
     expect(calls.map(([text]) => /\w+Ms/.exec(text)[0])).toEqual(['pushMs', 'pullMs'])
   })
 
-  it('runs scenarios with the old rules, with one warning', () => {
+  it('runs scenarios with the old rules, with one warning', { tags: 'slow' }, () => {
     const calls = warnings()
     const all = (value) => Object.fromEntries(deprecatedRules.map((name) => [name, value]))
     expect(scenarioFrom({ rules: all(false) }, 'file').rules).toEqual(ruleSetOf('go'))

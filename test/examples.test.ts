@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { runProgram as example } from '../packages/memberlist/test/shell/programs.ts'
 

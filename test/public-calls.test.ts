@@ -1,3 +1,4 @@
+// @module-tag slow
 // Walks the calls in surface.txt. A new one fails here until it checks its arguments or is exempted.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -44,7 +44,7 @@ it.each(
     set: (cluster, options) => cluster.map('a').set('b', 1, options),
     delete: (cluster, options) => cluster.map('a').delete('b', options),
   }),
-)('%s does the same with undefined options as with none', async (_name, call) => {
+)('%s does the same with undefined options as with none', { tags: 'slow' }, async (_name, call) => {
   const outcomeWith = async (options) => {
     await using network = createTestNetwork()
     const calling = Promise.resolve(call(await network.join(), options, network))

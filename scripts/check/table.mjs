@@ -63,7 +63,7 @@ const storeFaults = (...flags) => typeScriptTool('test/store-faults/main.ts', ..
 /** Each night gets seeds that no earlier night had. A failure prints how to replay its seed. */
 const firstSeedOfToday = (perDay = 1_000) => perDay * Math.floor(Date.now() / 86_400_000) + 1
 
-/** It has the machine to itself, since it is timed. */
+/** It has the machine to itself, as it has for a contributor. */
 const first = [check('unit', unitTests)]
 
 /** All later lists wait for these two, except `onSources`. */

@@ -2,28 +2,33 @@ import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { ensureChromium, howToGetChromium } from '../../packages/dashboard/browser/chromium.mjs'
 import { obstacle } from '../../test/support/isolation.ts'
-import { root, run, skip } from './commands.mjs'
+import { tierOf } from '../../test/support/runner/tags.ts'
+import { add, root, run, skip } from './commands.mjs'
 import { NODE_RELEASES, nodeOf } from './node-release.mjs'
-import { timed } from './quick.ts'
+import { printSlowest } from './quick.ts'
 
 const MESSAGE_LINES = 8
 const runVitest = [process.execPath, 'node_modules/vitest/vitest.mjs', 'run']
 
-export async function unitTests() {
-  const { result, problem } = await timed(() => vitest('unit', ['npm', 'test', '--']))
-  if (problem === undefined) return result
-  return { ...result, failed: result.failed + 1, failures: [...result.failures, problem] }
-}
+export const unitTests = () => vitest('unit', ['npm', 'test', '--'], { tier: 'quick' })
+export const longUnitTests = () =>
+  vitest('unit-long', [...runVitest, '--project=long'], { tier: 'slow' })
+export const simulations = () =>
+  vitest('simulations', [...runVitest, '--project=simulations'], { tier: 'simulation' })
 
-export const longUnitTests = () => vitest('unit-long', [...runVitest, '--project=long'])
-export const simulations = () => vitest('simulations', [...runVitest, '--project=simulations'])
+const PROJECTS = { quick: ['together', 'alone'], slow: ['long'], simulation: ['simulations'] }
 
 /** The unit tests on another release of Node. Only the newest also runs the simulations. */
 export async function unitTestsOn(major) {
   const node = await nodeOf(major)
   if (node === undefined) return skip(`Node ${major} cannot be installed on this machine.`)
-  const projects = major === NODE_RELEASES.at(-1) ? [] : ['--project=!simulations']
-  return vitest(`node-${major}`, [node, ...runVitest.slice(1), ...projects])
+  const results = []
+  for (const [tier, projects] of Object.entries(PROJECTS)) {
+    if (tier === 'simulation' && major !== NODE_RELEASES.at(-1)) continue
+    const flags = projects.map((project) => `--project=${project}`)
+    results.push(await vitest(`node-${major}`, [node, ...runVitest.slice(1), ...flags], { tier }))
+  }
+  return add(...results)
 }
 
 /** Files of a suite on real processes. */
@@ -31,7 +36,7 @@ export async function suite(name, files, ...options) {
   const reason = process.getuid?.() === 0 ? await obstacle() : 'This suite needs root on Linux.'
   if (reason !== undefined) return skip(reason)
   const config = '--config=test/support/runner/vitest.config.ts'
-  return vitest(name, [...runVitest, config, ...options, ...files], 'verbose')
+  return vitest(name, [...runVitest, config, ...options, ...files], { reporter: 'verbose' })
 }
 
 /** The page of that package, in a real browser. */
@@ -47,7 +52,7 @@ export async function sitePages() {
 }
 
 /** Runs a command that takes the options of Vitest, and counts its tests. */
-async function vitest(name, [command, ...args], reporter = 'default') {
+async function vitest(name, [command, ...args], { reporter = 'default', tier } = {}) {
   const file = join(root, `.cache/check/${name}.json`)
   rmSync(file, { force: true })
   const reporters = [`--reporter=${reporter}`, '--reporter=json', `--outputFile.json=${file}`]
@@ -60,12 +65,14 @@ async function vitest(name, [command, ...args], reporter = 'default') {
     (each) => hasFailed(each) && !each.assertionResults.some(hasFailed),
   ).length
   const isUnexplained = (code !== 0 || !report.success) && failed + broken === 0
+  const skips = report.testResults.flatMap((each) => skipsIn(each, tier))
+  if (tier === 'quick') printSlowest(report.testResults)
   return {
     passed: report.numPassedTests,
     failed: failed + broken + (isUnexplained ? 1 : 0),
-    skipped: report.numPendingTests + report.numTodoTests,
+    skipped: skips.length,
     failures: report.testResults.filter(hasFailed).flatMap(failuresIn),
-    skips: report.testResults.flatMap(skipsIn),
+    skips,
   }
 }
 
@@ -84,8 +91,10 @@ function startOf(message = '') {
   return lines.map((line) => `\n  ${line.slice(0, 300)}`).join('')
 }
 
-function skipsIn({ name, assertionResults }) {
+/** Vitest also lists the tests of other tiers as skipped, which other checks run. */
+function skipsIn({ name, assertionResults }, tier) {
   return assertionResults
+    .filter(({ tags }) => tier === undefined || tierOf(tags) === tier)
     .filter(({ status }) => status !== 'passed' && status !== 'failed')
     .map(({ fullName }) => `${relative(root, name)}: ${fullName}`)
 }

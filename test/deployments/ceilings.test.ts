@@ -1,3 +1,4 @@
+// @module-tag slow
 import { Generator } from '@hearsay/virtual'
 import { afterEach, expect, it, vi } from 'vitest'
 import { excessesOfSeed, Tally } from './ceilings.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { sleep } from '../../packages/toolkit/src/common/timing.ts'
 import { Acceptor } from '../../packages/toolkit/src/leases/peers/machine/acceptor.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterEach, expect, it, vi } from 'vitest'
 import { LastSeen } from '../../packages/toolkit/src/limiter/seen/last-seen.ts'
 import { drawPlan } from './draw-plan.ts'

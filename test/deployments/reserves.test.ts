@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterEach, expect, it, vi } from 'vitest'
 import { Reserves } from '../../packages/toolkit/src/limiter/reserves.ts'
 import { drawPlan } from './draw-plan.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { drawCoordinatorPlan } from './draw-coordinator-plan.ts'
 import { Excuses } from './excuses.ts'

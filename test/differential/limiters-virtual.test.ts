@@ -1,3 +1,4 @@
+// @module-tag simulation
 // The programs of limiters.suite.ts in virtual time, on hosts whose clocks are hours apart. A single
 // process stands in for Redis: that suite shows that it gives the same answers.
 import { afterAll, expect, it } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Link } from '../../packages/memberlist/src/links/link.ts'
 import { Links } from '../../packages/memberlist/src/links/links.ts'

@@ -58,6 +58,7 @@ describe('the key/value example', () => {
   })
 
   it('takes an unencoded key, and refuses a large value and a bad path', {
+    tags: 'slow',
     timeout: 120_000,
   }, async () => {
     const program = runOnSources('examples/key-value/main.ts', '--port', '0')

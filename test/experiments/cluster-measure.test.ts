@@ -11,7 +11,7 @@ const bootstrap = {
 } as const
 
 describe('a measured cluster', () => {
-  it('says when all first knew all, at whatever moment that was', () => {
+  it('says when all first knew all, at whatever moment that was', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 40; seed++) {
       const task = { ...bootstrap, seed, safetyMs: 20_000 }
       const stopped = measureCluster({ ...task, onlyBootstrap: true })

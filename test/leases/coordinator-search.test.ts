@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Backend } from '../../packages/toolkit/src/leases/holder/backend.ts'
 import { Holding } from '../../packages/toolkit/src/leases/holder/holding.ts'

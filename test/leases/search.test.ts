@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Machine } from '../../packages/toolkit/src/leases/peers/machine/machine.ts'
 import { safeguards } from './safeguards.ts'

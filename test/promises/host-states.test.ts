@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { Deployment } from '../../packages/toolkit/src/testing/deployment.ts'
 import { nextHolder } from './next-holder.ts'

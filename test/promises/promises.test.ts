@@ -4,7 +4,7 @@ import { promises } from './promises.ts'
 import { STORES, settingIn } from './virtual.ts'
 
 describe.each(STORES)('on %s', (store) => {
-  it.each(Object.entries(promises))('%s', async (_name, check) => {
+  it.each(Object.entries(promises))('%s', { tags: 'slow' }, async (_name, check) => {
     await using world = new Deployment(1)
     await world.during(check(settingIn(world, store)))
   })

@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { beforeAll, expect, it } from 'vitest'
 import { RELEASES } from '../upgrade/release.ts'
 import { type Builds, loadBuilds } from './builds.ts'

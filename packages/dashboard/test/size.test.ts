@@ -29,7 +29,7 @@ describe('the built page', async () => {
   const total = (compress: (bytes: Buffer) => Buffer) =>
     originals.reduce((sum, { bytes }) => sum + compress(bytes).length, 0)
 
-  it('is under 60 kB in all, compressed as a browser asks for it', () => {
+  it('is under 60 kB in all, compressed as a browser asks for it', { tags: 'slow' }, () => {
     expect(total((bytes) => brotliCompressSync(bytes))).toBeLessThan(60_000)
   })
 

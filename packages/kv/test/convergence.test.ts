@@ -1,3 +1,4 @@
+// @module-tag simulation
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { KvSettings } from '../src/settings.ts'

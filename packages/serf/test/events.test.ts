@@ -49,7 +49,7 @@ async function oldCluster() {
 }
 
 describe('a burst of events', () => {
-  test('arrives whole, each event once', async () => {
+  test('arrives whole, each event once', { tags: 'slow' }, async () => {
     const [a, b] = await pair()
     for (const name of numbers(1_000)) a.userEvent(name)
     await cluster.until(() => b.heard.length >= 1_000)
@@ -58,7 +58,7 @@ describe('a burst of events', () => {
     expect([a.stats().dropped, b.stats().dropped]).toEqual([{}, {}])
   })
 
-  test('is refused where the queue ends', async () => {
+  test('is refused where the queue ends', { tags: 'slow' }, async () => {
     const [a] = await pair()
     for (const name of numbers(serfLimits.gossipedTicks + serfLimits.waitingEvents))
       a.userEvent(name)
@@ -67,7 +67,7 @@ describe('a burst of events', () => {
     expect(a.heard).not.toContain('more')
   })
 
-  test('is not refused by a member that is alone, or has become so', async () => {
+  test('is not refused by a member that is alone, or has become so', { tags: 'slow' }, async () => {
     const [a, b] = await pair()
     await cluster.finish(b[Symbol.asyncDispose]())
     for (const lone of [a, await member('c')]) {
@@ -101,7 +101,7 @@ describe('an event that is sent before the first sync', () => {
   test.each([
     ['before the join', (send, join) => [send(), join()]],
     ['during the join', (send, join) => [join(), send()]],
-  ])('arrives once: %s', async (_, order) => {
+  ])('arrives once: %s', { tags: 'slow' }, async (_, order) => {
     const [a, b] = [await oldCluster(), await member('b', { pushPullIntervalMs: 100 })]
     await Promise.all(
       order(
@@ -148,14 +148,16 @@ describe('an event that is sent before the first sync', () => {
 })
 
 describe('leaving', () => {
-  test('gossips the events that wait first', async () => {
+  test('gossips the events that wait first', { tags: 'slow' }, async () => {
     const [a, b] = await pair()
     for (const name of numbers(300)) a.userEvent(name)
     await cluster.finish(a[Symbol.asyncDispose]())
     expect([b.heard.length, b.member('a').status, a.warnings]).toEqual([300, 'left', []])
   })
 
-  test('ends in time, and reports at least the events that did not arrive', async () => {
+  test('ends in time, and reports at least the events that did not arrive', {
+    tags: 'slow',
+  }, async () => {
     const [a, b] = await pair()
     for (const name of numbers(4_000)) a.userEvent(name, 'x'.repeat(400))
     const start = performance.now()

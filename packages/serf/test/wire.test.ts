@@ -73,15 +73,19 @@ test.each([
     encodeKeyResponse,
     decodeKeyResponse,
   ],
-])('%s are read as they were written, and refused when cut off', (_name, values, write, read) => {
-  fc.assert(
-    fc.property(values, fc.nat(), (value, cut) => {
-      const bytes = write(value)
-      expect(read(bytes)).toEqual(value)
-      expect(read(bytes.subarray(0, 1 + (cut % (bytes.length - 1))))).toBeUndefined()
-    }),
-  )
-})
+])(
+  '%s are read as they were written, and refused when cut off',
+  { tags: 'slow' },
+  (_name, values, write, read) => {
+    fc.assert(
+      fc.property(values, fc.nat(), (value, cut) => {
+        const bytes = write(value)
+        expect(read(bytes)).toEqual(value)
+        expect(read(bytes.subarray(0, 1 + (cut % (bytes.length - 1))))).toBeUndefined()
+      }),
+    )
+  },
+)
 
 test('a query is read as Serf wrote it', () => {
   const captured =
@@ -102,6 +106,6 @@ test('promised lengths, deep nesting and times beyond exact numbers are refused'
   expect(decodeMessage(encode(1, { LTime: 2 ** 64, Node: 'a' }))).toBeUndefined()
 })
 
-test('damaged input never throws in the protocol', () => {
+test('damaged input never throws in the protocol', { tags: 'slow' }, () => {
   expect(fuzzTarget(serfTarget, 1, 1_000)).toBeUndefined()
 })

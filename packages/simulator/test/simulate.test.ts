@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import type { RunEvent } from '../src/run.ts'
 import { Run, simulate } from '../src/simulate.ts'

@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { deploy } from './leases/support.ts'
 import { keepBusy, watchStalls } from './steps.ts'

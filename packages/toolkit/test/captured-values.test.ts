@@ -9,30 +9,34 @@ it.each([
   ['an object', () => ({ rooms: ['a'] }), (value) => value.rooms.push(new Set())],
   ['bytes', () => Uint8Array.of(1), (value) => value.fill(2)],
   ['nested bytes', () => ({ bytes: Uint8Array.of(1) }), (value) => value.bytes.fill(2)],
-])('%s can be changed right after any call that takes it', async (_, make, change) => {
-  const { network, members } = await virtualCluster(2)
-  const got = []
-  for (const each of members) {
-    each.topic('t').subscribe((value) => got.push(value))
-    each.handle('h', (value) => void got.push(value))
-  }
-  await network.advance(100)
-  const [here] = members
-  const value = make()
-  const calls = [
-    here.topic('t').publish(value),
-    here.topic('t').publish(value),
-    here.map('m').set('key', value),
-    ...members.map(({ self }) => here.ask(self, 'h', value)),
-  ]
-  here.presence('p').track('key', value)
-  change(value)
-  await Promise.all(calls)
-  for (const each of [...members, await network.join()]) {
-    got.push(each.map('m').get('key'), each.presence('p').list()[0].metas[0])
-  }
-  expect(got).toEqual(Array(12).fill(make()))
-})
+])(
+  '%s can be changed right after any call that takes it',
+  { tags: 'slow' },
+  async (_, make, change) => {
+    const { network, members } = await virtualCluster(2)
+    const got = []
+    for (const each of members) {
+      each.topic('t').subscribe((value) => got.push(value))
+      each.handle('h', (value) => void got.push(value))
+    }
+    await network.advance(100)
+    const [here] = members
+    const value = make()
+    const calls = [
+      here.topic('t').publish(value),
+      here.topic('t').publish(value),
+      here.map('m').set('key', value),
+      ...members.map(({ self }) => here.ask(self, 'h', value)),
+    ]
+    here.presence('p').track('key', value)
+    change(value)
+    await Promise.all(calls)
+    for (const each of [...members, await network.join()]) {
+      got.push(each.map('m').get('key'), each.presence('p').list()[0].metas[0])
+    }
+    expect(got).toEqual(Array(12).fill(make()))
+  },
+)
 
 it('the options of joinCluster are those at the call', async () => {
   const meta = { zone: { name: 'a' } }

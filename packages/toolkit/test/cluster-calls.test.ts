@@ -1,3 +1,4 @@
+// @module-tag slow
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { JoinClusterOptions } from '../src/index.ts'
 import { Deployment } from '../src/testing/deployment.ts'

@@ -158,7 +158,9 @@ describe('a host whose process is on a fallback port', () => {
     expect(outcomes).toMatchObject([{ result }])
   })
 
-  it('is found by a process that has a neighbour already, which looks every 30 s', async () => {
+  it('is found by a process that has a neighbour already, which looks every 30 s', {
+    tags: 'slow',
+  }, async () => {
     const network = new MemoryNetwork()
     const start = async (host, port) =>
       Memberlist.create({ name: host + port, transport: await network.transport({ host, port }) })

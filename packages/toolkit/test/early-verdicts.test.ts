@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it, vi } from 'vitest'
 import type { VirtualProcess } from '../src/testing/virtual-process.ts'
 import {

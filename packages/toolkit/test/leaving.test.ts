@@ -52,7 +52,9 @@ describe('the wait of a leaving process', () => {
 })
 
 describe('the successors', () => {
-  it('are the processes that stay, by age, and then one that is still joining', async () => {
+  it('are the processes that stay, by age, and then one that is still joining', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(3)
     const [oldest, middle, youngest] = all
     const newcomer = world.start()
@@ -68,7 +70,9 @@ describe('the successors', () => {
     expect(view.successors()).toEqual([youngest.name])
   })
 
-  it('are none when all leave at once, which is quick and no reason to warn', async () => {
+  it('are none when all leave at once, which is quick and no reason to warn', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(3)
     for (const { cluster, name } of all) {
       await cluster.claim(name, anHour)

@@ -61,7 +61,7 @@ describe('the memory budget', () => {
 })
 
 describe('a map in a small heap', () => {
-  it('takes expiring keys for ever, and stays healthy', async () => {
+  it('takes expiring keys for ever, and stays healthy', { tags: 'slow' }, async () => {
     const { world, all } = await withHeaps(8, 8)
     for (const round of range(40)) {
       const set = (key) =>
@@ -90,7 +90,9 @@ describe('a map in a small heap', () => {
     expect(internalsOf(other).map('jobs').size).toBe(11)
   })
 
-  it('gives a listener that is far behind the latest value of each key', async () => {
+  it('gives a listener that is far behind the latest value of each key', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await withHeaps(8)
     const [{ cluster, runtime }] = all
     const [map, copy] = [cluster.map('prices'), new Map()]
@@ -111,7 +113,9 @@ describe('a map in a small heap', () => {
   })
 })
 
-it('a process leaves out the presence keys that do not fit, and fetches them when they do', async () => {
+it('a process leaves out the presence keys that do not fit, and fetches them when they do', {
+  tags: 'slow',
+}, async () => {
   const { world, all } = await withHeaps(8, 4_096)
   const [small, large] = all.map(({ cluster }) => cluster.presence('users', { graceMs: 0 }))
   const stops = range(3_000).map((user) => large.track(`user ${user}`, null))
@@ -123,7 +127,9 @@ it('a process leaves out the presence keys that do not fit, and fetches them whe
   expect([small.list().length, codesOf(all[0])]).toEqual([100, []])
 })
 
-it('a limiter that is flooded with new keys leaves the counts of another alone', async () => {
+it('a limiter that is flooded with new keys leaves the counts of another alone', {
+  tags: 'slow',
+}, async () => {
   const { world, all } = await withHeaps(8)
   const limiter = (name) => all[0].cluster.limiter(name, { limit: 1, windowMs: 60_000 })
   const logIn = () => Promise.all(range(100).map((user) => limiter('logins').take(`user ${user}`)))
@@ -148,7 +154,9 @@ it('a request to the owner of a key waits while a killed process restarts in its
   expect(await world.during(Promise.all(asking))).toEqual(range(30))
 })
 
-it('a call that gives up does not pass its place in the queue to a much later one', async () => {
+it('a call that gives up does not pass its place in the queue to a much later one', {
+  tags: 'slow',
+}, async () => {
   const { world, all } = await deploy(3)
   const order = []
   const lock = (process, name, options) =>

@@ -80,7 +80,9 @@ function* damaged(value) {
 }
 
 describe.each(['the peers', 'a coordinator'])('with %s', (store) => {
-  it('every internal handler counts and refuses a request of the wrong type', async () => {
+  it('every internal handler counts and refuses a request of the wrong type', {
+    tags: 'slow',
+  }, async () => {
     const { world, all, send } = await setUp(store)
     const accepted = []
     for (const to of all) {
@@ -100,7 +102,9 @@ describe.each(['the peers', 'a coordinator'])('with %s', (store) => {
     expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('no internal handler fails on a real request with one wrong part', async () => {
+  it('no internal handler fails on a real request with one wrong part', {
+    tags: 'slow',
+  }, async () => {
     const { all, samples, send } = await setUp(store)
     const failures = []
     expect(samples[0].size).toBeGreaterThan(12)
@@ -117,7 +121,7 @@ describe.each(['the peers', 'a coordinator'])('with %s', (store) => {
     )
   })
 
-  it('no watcher of the member state fails on a wrong value', async () => {
+  it('no watcher of the member state fails on a wrong value', { tags: 'slow' }, async () => {
     const { world, all } = await setUp(store)
     const [from, to] = all
     for (const { member, id, value } of from.node.state.list('')) {

@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { SegmentedMap } from '@hearsay/memberlist/internal'
 import { describe, expect, test } from 'vitest'
 import { Deployment } from '../src/testing/deployment.ts'

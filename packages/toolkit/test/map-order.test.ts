@@ -34,7 +34,7 @@ describe.each(Object.entries(channels))('a write comes before a %s', (_name, con
     ['that was confirmed', {}, 0],
     ['that does not wait', { acks: 0 }, 0],
     ['of 64 KiB', {}, 65_536],
-  ])('%s, also at a busy reader', async (_kind, options, length) => {
+  ])('%s, also at a busy reader', { tags: 'slow' }, async (_kind, options, length) => {
     const { world, writer, reader, map } = await setUp()
     const seen = []
     const read = (round) => {
@@ -56,7 +56,9 @@ describe.each(Object.entries(channels))('a write comes before a %s', (_name, con
   })
 })
 
-it('sends more writes than it would keep for a slow peer before the news of them', async () => {
+it('sends more writes than it would keep for a slow peer before the news of them', {
+  tags: 'slow',
+}, async () => {
   const { world, writer, reader, map } = await setUp()
   const size = new Promise((resolve) => {
     reader.cluster.topic('t').subscribe(() => resolve(reader.cluster.map('m').size))

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { needsSignals } from '../../../test/platform.ts'
 import { type Cluster, joinCluster, type MapChange, type ReplicatedMap } from '../src/index.ts'

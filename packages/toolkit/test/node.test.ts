@@ -4,7 +4,9 @@ import { codesOf, deploy, winners } from './leases/support.ts'
 const keys = Array.from({ length: 50 }, (_, index) => `key ${index}`)
 
 describe('a process', () => {
-  it('is joining while DNS fails, and goes on alone with a warning after the timeout', async () => {
+  it('is joining while DNS fails, and goes on alone with a warning after the timeout', {
+    tags: 'slow',
+  }, async () => {
     const { world } = await deploy(0)
     world.dns.failure = 'ETIMEOUT'
     const since = world.now
@@ -28,7 +30,9 @@ describe('a process', () => {
     expect([...new Set(statuses)].slice(-3)).toEqual(['degraded', 'healthy', 'leaving'])
   })
 
-  it('does not take another newcomer for the cluster while an address times out', async () => {
+  it('does not take another newcomer for the cluster while an address times out', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(1)
     world.partition(all)
     const newcomers = [await world.join(), await world.join()]

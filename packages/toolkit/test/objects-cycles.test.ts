@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { keyOf } from '../src/common/ids.ts'
 import { WAITS } from '../src/objects/waits.ts'

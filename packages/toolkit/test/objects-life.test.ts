@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { codesOf, deploy } from './leases/support.ts'
 

@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Shutdown } from '../src/node/lifecycle/shutdown.ts'
 import { Deployment } from '../src/testing/deployment.ts'

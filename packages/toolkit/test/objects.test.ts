@@ -111,7 +111,9 @@ describe('an object', () => {
     expect(await Promise.all([room.think('a', 50), room.think('b', 10)])).toEqual([1, 1])
   })
 
-  it('opens at the least loaded process that defines it, and stays there', async () => {
+  it('opens at the least loaded process that defines it, and stays there', {
+    tags: 'slow',
+  }, async () => {
     const { world, all, define } = await setUp(2)
     const caller = await world.join()
     const homes = (ids) =>
@@ -163,7 +165,9 @@ describe('an object', () => {
     expect([far.signal.aborted, events.length]).toEqual([true, 2])
   })
 
-  it('rejects the waiting calls if open throws, and tries again at the next', async () => {
+  it('rejects the waiting calls if open throws, and tries again at the next', {
+    tags: 'slow',
+  }, async () => {
     let opens = 0
     const { world, rooms } = await setUp(3, {
       open: async () => {
@@ -229,32 +233,38 @@ describe('an object', () => {
 })
 
 describe('objects under faults', () => {
-  it.each([1, 2, 3])('lose and reorder no call in a rolling deploy (%i)', async (seed) => {
-    const { world, all, define, events } = await setUp(3)
-    const caller = await world.join()
-    const room = caller.cluster.objects('room').get('r')
-    const calls = []
-    let isOver = false
-    const calling = (async () => {
-      for (let move = 0; !isOver; move++) {
-        calls.push(move % 7 === 0 ? room.think(move, 30) : room.move(move))
-        await world.advance(3 * seed + 2)
+  it.each([1, 2, 3])(
+    'lose and reorder no call in a rolling deploy (%i)',
+    { tags: 'slow' },
+    async (seed) => {
+      const { world, all, define, events } = await setUp(3)
+      const caller = await world.join()
+      const room = caller.cluster.objects('room').get('r')
+      const calls = []
+      let isOver = false
+      const calling = (async () => {
+        for (let move = 0; !isOver; move++) {
+          calls.push(move % 7 === 0 ? room.think(move, 30) : room.move(move))
+          await world.advance(3 * seed + 2)
+        }
+      })()
+      for (const old of all) {
+        await world.advance(200)
+        await old.stop()
+        define(await world.join())
       }
-    })()
-    for (const old of all) {
-      await world.advance(200)
-      await old.stop()
-      define(await world.join())
-    }
-    isOver = true
-    await calling
-    expect(await Promise.all(calls)).toEqual(upTo(calls.length + 1).slice(1))
-    expect(await room.list()).toEqual(upTo(calls.length))
-    expect(events.map((event) => event.split(' ')[0]).join(' ')).toMatch(/^(open closed )+open$/)
-    expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
-  })
+      isOver = true
+      await calling
+      expect(await Promise.all(calls)).toEqual(upTo(calls.length + 1).slice(1))
+      expect(await room.list()).toEqual(upTo(calls.length))
+      expect(events.map((event) => event.split(' ')[0]).join(' ')).toMatch(/^(open closed )+open$/)
+      expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
+    },
+  )
 
-  it('lose no call of a busy caller that is still joining while their process leaves', async () => {
+  it('lose no call of a busy caller that is still joining while their process leaves', {
+    tags: 'slow',
+  }, async () => {
     const { world, open } = await setUp(2)
     const { home, away } = await open()
     const caller = world.start()
@@ -281,22 +291,26 @@ describe('objects under faults', () => {
     expect(await room.move('next')).toBe(1)
   })
 
-  it.each(['block', 'pause', 'suspend'])('give no answer or close after a long %s', async (how) => {
-    const { world, open, events, leases } = await setUp(3)
-    const { home, remote, local } = await open()
-    const near = await local.locate('r')
-    const running = errorOf(local.get('r').think('stale', 22_000))
-    const queued = local.get('r').move('queued')
-    await world.advance(10)
-    home[how](20_000)
-    await world.advance(4_000)
-    expect(await remote.get('r').move('fresh')).toBe(1)
-    expect(await running).toMatchObject({ code: 'ERR_LEASE_LOST', mayHaveRun: true })
-    expect([await queued, leases[0].signal.aborted, near.signal.aborted]).toEqual([2, true, true])
-    expect(events).not.toContain(`closed ${home.name}`)
-    expect(home.cluster.stats().objects.lost).toBe(1)
-    expect(home.warnings).toContainEqual(expect.stringContaining('without `close`'))
-  })
+  it.each(['block', 'pause', 'suspend'])(
+    'give no answer or close after a long %s',
+    { tags: 'slow' },
+    async (how) => {
+      const { world, open, events, leases } = await setUp(3)
+      const { home, remote, local } = await open()
+      const near = await local.locate('r')
+      const running = errorOf(local.get('r').think('stale', 22_000))
+      const queued = local.get('r').move('queued')
+      await world.advance(10)
+      home[how](20_000)
+      await world.advance(4_000)
+      expect(await remote.get('r').move('fresh')).toBe(1)
+      expect(await running).toMatchObject({ code: 'ERR_LEASE_LOST', mayHaveRun: true })
+      expect([await queued, leases[0].signal.aborted, near.signal.aborted]).toEqual([2, true, true])
+      expect(events).not.toContain(`closed ${home.name}`)
+      expect(home.cluster.stats().objects.lost).toBe(1)
+      expect(home.warnings).toContainEqual(expect.stringContaining('without `close`'))
+    },
+  )
 
   it('stay where they are when all processes block together', async () => {
     const { all, open, events } = await setUp(3)

@@ -45,7 +45,9 @@ it('the first message of a turn goes to the others at once', () => {
   expect(theirs).toEqual([1])
 })
 
-it('messages of any topic, form and size keep their order, and reach this process in a later turn', async () => {
+it('messages of any topic, form and size keep their order, and reach this process in a later turn', {
+  tags: 'slow',
+}, async () => {
   const value = fc.oneof(
     fc.nat(),
     fc.bigInt(),
@@ -90,6 +92,7 @@ it('what listeners publish while the process exits goes to the others', () => {
 
 it.each([1, 32_768])(
   '%i bytes are sent as they were at the call, and arrive in a buffer of their own',
+  { tags: 'slow' },
   async (size) => {
     const { outbox, theirs, ours } = open()
     const bytes = new Uint8Array(size)

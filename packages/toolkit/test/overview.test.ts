@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it, vi } from 'vitest'
 import { createCoordinator } from '../src/adapters/node-cron.ts'
 import { internalsOf } from '../src/adapters/support/internals.ts'

@@ -105,7 +105,9 @@ describe.each([false, true])('metadata, with onDemand %s,', (onDemand) => {
     expect(events.slice(2)).toEqual([[['ann'], ['away']]])
   })
 
-  it('is left alone by an update that is too large, or comes after the end', async () => {
+  it('is left alone by an update that is too large, or comes after the end', {
+    tags: 'slow',
+  }, async () => {
     const { reader, events, first } = await open()
     expect(() => first.update('x'.repeat(9_000))).toThrow('may have 8192')
     first()
@@ -115,43 +117,47 @@ describe.each([false, true])('metadata, with onDemand %s,', (onDemand) => {
     expect([events, reader.list()]).toEqual([[{ joined: [], left: ['ann'] }], []])
   })
 
-  it.each(['message', 'request', 'response'])('arrives before the next %s', async (news) => {
-    const cluster = await network.join()
-    const [writer, reader] = [other, cluster].map((each) =>
-      each.presence('users', { onDemand, graceMs: 0 }),
-    )
-    const seen = []
-    const look = () => void seen.push(reader.list().flatMap(({ metas }) => metas))
-    let tracking = writer.track('resident', 0)
-    const steps = [
-      () => (tracking = writer.track('ann', 1)),
-      () => tracking.update(2),
-      () => tracking(),
-    ]
-    cluster.topic('news').subscribe(look)
-    cluster.handle('news', look)
-    other.handle('step', (index) => void steps[index]())
-    await network.advance(10)
-    for (const [index, step] of steps.entries()) {
-      if (news === 'response') await cluster.ask(other.self.name, 'step', index).then(look)
-      else {
-        // Only the first message of a turn leaves at once.
-        for (const text of ['one', 'two']) void other.topic('unrelated').publish(text)
-        step()
-        if (news === 'message') void other.topic('news').publish(index)
-        else void other.ask(cluster.self.name, 'news')
-      }
+  it.each(['message', 'request', 'response'])(
+    'arrives before the next %s',
+    { tags: 'slow' },
+    async (news) => {
+      const cluster = await network.join()
+      const [writer, reader] = [other, cluster].map((each) =>
+        each.presence('users', { onDemand, graceMs: 0 }),
+      )
+      const seen = []
+      const look = () => void seen.push(reader.list().flatMap(({ metas }) => metas))
+      let tracking = writer.track('resident', 0)
+      const steps = [
+        () => (tracking = writer.track('ann', 1)),
+        () => tracking.update(2),
+        () => tracking(),
+      ]
+      cluster.topic('news').subscribe(look)
+      cluster.handle('news', look)
+      other.handle('step', (index) => void steps[index]())
       await network.advance(10)
-    }
-    expect(seen).toEqual([[0, 1], [0, 2], [0]])
-  })
+      for (const [index, step] of steps.entries()) {
+        if (news === 'response') await cluster.ask(other.self.name, 'step', index).then(look)
+        else {
+          // Only the first message of a turn leaves at once.
+          for (const text of ['one', 'two']) void other.topic('unrelated').publish(text)
+          step()
+          if (news === 'message') void other.topic('news').publish(index)
+          else void other.ask(cluster.self.name, 'news')
+        }
+        await network.advance(10)
+      }
+      expect(seen).toEqual([[0, 1], [0, 2], [0]])
+    },
+  )
 })
 
 describe('keys that are tracked on demand', () => {
   const keysOf = (presence: Presence) => presence.list().map(({ key }) => key)
   const onDemand = { onDemand: true, graceMs: 0 }
 
-  it('go only to the processes that have opened the presence', async () => {
+  it('go only to the processes that have opened the presence', { tags: 'slow' }, async () => {
     await using world = new Deployment(1)
     const all = []
     while (all.length < 6) all.push(await world.join())
@@ -186,7 +192,9 @@ describe('keys that are tracked on demand', () => {
     expect(keysOf(read)).toEqual([])
   })
 
-  it('arrive although the reader was blocked for longer than a request waits', async () => {
+  it('arrive although the reader was blocked for longer than a request waits', {
+    tags: 'slow',
+  }, async () => {
     const lobby = other.presence('lobby', onDemand)
     const reader = await network.join()
     const read = reader.presence('lobby', onDemand)

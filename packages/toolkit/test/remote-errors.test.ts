@@ -36,7 +36,9 @@ const cases = {
 }
 
 describe.each(Object.entries(cases))('the cause of ERR_HANDLER for %s', (_, [make, expected]) => {
-  it('is the same directly, and through further requests and objects', async () => {
+  it('is the same directly, and through further requests and objects', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(2)
     const [{ cluster: caller }, { cluster }] = all
     const fail = () => {

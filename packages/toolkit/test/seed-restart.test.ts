@@ -24,6 +24,7 @@ describe('With only the first of two processes in `join`', () => {
     ['crash', [SEED], { settings: { reconnectIntervalMs: 0 } }],
   ])(
     'maps and claims survive a %s of a seed that joins %j, with %j',
+    { tags: 'slow' },
     async (end, join, options) => {
       await using deployment = new Deployment(1)
       const seed = await ready(deployment, 0, join, options)
@@ -46,18 +47,22 @@ describe('With only the first of two processes in `join`', () => {
     },
   )
 
-  test.each(['stop', 'crash'])('a seed is not ready and empty after a %s', async (end) => {
-    await using deployment = new Deployment(1)
-    const seed = await ready(deployment, 0)
-    await ready(deployment, 1)
-    await seed.cluster.map('m').set('k', 'real', { acks: 1 })
-    expect(await claim(seed)).toBe(true)
-    await deployment.advance(1_000)
-    await seed[end]()
-    await deployment.advance(3_100)
-    const newSeed = await ready(deployment, 0)
-    expect([newSeed.cluster.map('m').get('k'), await claim(newSeed)]).toEqual(['real', false])
-  })
+  test.each(['stop', 'crash'])(
+    'a seed is not ready and empty after a %s',
+    { tags: 'slow' },
+    async (end) => {
+      await using deployment = new Deployment(1)
+      const seed = await ready(deployment, 0)
+      await ready(deployment, 1)
+      await seed.cluster.map('m').set('k', 'real', { acks: 1 })
+      expect(await claim(seed)).toBe(true)
+      await deployment.advance(1_000)
+      await seed[end]()
+      await deployment.advance(3_100)
+      const newSeed = await ready(deployment, 0)
+      expect([newSeed.cluster.map('m').get('k'), await claim(newSeed)]).toEqual(['real', false])
+    },
+  )
 
   test('the last one hands over to a seed that has restarted on another port', async () => {
     await using deployment = new Deployment(1)
@@ -131,7 +136,7 @@ describe('When the last process leaves, and another one runs where a member was'
   test.each([
     ['stranger', 'theirs'],
     ['second', 'ours'],
-  ])('a lone process called %s ends up with %s', async (name, value) => {
+  ])('a lone process called %s ends up with %s', { tags: 'slow' }, async (name, value) => {
     await using deployment = new Deployment(1)
     expect(await leaveLast(deployment, () => ready(deployment, 1, [], { name }))).toBe(value)
   })

@@ -104,7 +104,9 @@ describe('during the delay, objects', () => {
     expect(all[0].node.phase).toBe('ready')
   })
 
-  it('keep their lease for a call that needs drainTimeoutMs after the delay', async () => {
+  it('keep their lease for a call that needs drainTimeoutMs after the delay', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(2, { drainTimeoutMs: 5_000 })
     const [old, stays] = all
     const steps = []
@@ -130,16 +132,20 @@ describe('during the delay, objects', () => {
     expect(opened).toHaveLength(6)
   })
 
-  it.each([0, 1_000])('are still served if the other process stops %i ms later', async (gapMs) => {
-    const { world, all, addToAll } = await withCounters(2)
-    const first = signal(all[0], { delayMs: 10_000 })
-    if (gapMs > 0) await world.advance(gapMs)
-    const second = signal(all[1], { delayMs: 10_000 })
-    await world.advance(1_000)
-    expect(await addToAll()).toEqual(Array(6).fill(2))
-    await world.during(Promise.all([first, second]))
-    expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
-  })
+  it.each([0, 1_000])(
+    'are still served if the other process stops %i ms later',
+    { tags: 'slow' },
+    async (gapMs) => {
+      const { world, all, addToAll } = await withCounters(2)
+      const first = signal(all[0], { delayMs: 10_000 })
+      if (gapMs > 0) await world.advance(gapMs)
+      const second = signal(all[1], { delayMs: 10_000 })
+      await world.advance(1_000)
+      expect(await addToAll()).toEqual(Array(6).fill(2))
+      await world.during(Promise.all([first, second]))
+      expect(all.flatMap(({ warnings }) => warnings)).toEqual([])
+    },
+  )
 })
 
 describe('the last copy', () => {
@@ -152,11 +158,15 @@ describe('the last copy', () => {
   }
   const stopAll = (all) => Promise.all(all.map((each) => signal(each)))
 
-  it.each([1, 3])('is named when all of %i processes get a signal', async (count) => {
-    const warnings = await warningsOf(await deploy(count, options), stopAll)
-    expect(warnings).toContainEqual(expect.stringMatching(/last copy of .*the maps "carts"/))
-    expect(warnings).toContainEqual(expect.stringMatching(/last copy of .*the claims/))
-  })
+  it.each([1, 3])(
+    'is named when all of %i processes get a signal',
+    { tags: 'slow' },
+    async (count) => {
+      const warnings = await warningsOf(await deploy(count, options), stopAll)
+      expect(warnings).toContainEqual(expect.stringMatching(/last copy of .*the maps "carts"/))
+      expect(warnings).toContainEqual(expect.stringMatching(/last copy of .*the claims/))
+    },
+  )
 
   it('has no claims if a coordinator keeps them', async () => {
     const warnings = await warningsOf(await deployWithCoordinator(1, options), stopAll)
@@ -167,7 +177,7 @@ describe('the last copy', () => {
     ['another process stays', 2, (all) => signal(all[0])],
     ['a developer presses Ctrl-C', 1, (all) => signal(all[0], {}, true)],
     ['a script leaves', 1, (all) => all[0].cluster.leave()],
-  ])('is not mentioned if %s', async (_, count, stop) => {
+  ])('is not mentioned if %s', { tags: 'slow' }, async (_, count, stop) => {
     expect(await warningsOf(await deploy(count, options), stop)).toEqual([])
   })
 })

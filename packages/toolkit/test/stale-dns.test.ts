@@ -15,7 +15,7 @@ describe('When DNS is out of date', () => {
     ['lists a dead address', undefined, 10_500],
     ['does not know the name', 'ENOTFOUND', 6_500],
     ['does not answer', 'ETIMEOUT', 10_500],
-  ])("and %s, the coordinator's list is enough", async (_, failure, readyMs) => {
+  ])("and %s, the coordinator's list is enough", { tags: 'slow' }, async (_, failure, readyMs) => {
     await using deployment = new Deployment(1)
     const coordinator = deployment.coordinator()
     await afterReplacement(deployment, { coordinator })
@@ -46,18 +46,22 @@ describe("A coordinator's list is not enough", () => {
     expect(cluster.health().ready).toBe(false)
   })
 
-  test.each([5_000, 15_000])('while DNS of %i ms may lead to the only maps', async (delayMs) => {
-    await using deployment = new Deployment(1)
-    const coordinator = deployment.coordinator()
-    const unlisted = await deployment.join({ coordinator, join: [] })
-    await afterReplacement(deployment, { coordinator })
-    await unlisted.cluster.map('m').set('k', 'real')
-    await deployment.advance(2_000)
-    deployment.dns.delayMs = delayMs
-    const { cluster } = await deployment.join({ coordinator })
-    while (!cluster.health().ready) await deployment.advance(10)
-    expect(cluster.map('m').get('k')).toBe('real')
-  })
+  test.each([5_000, 15_000])(
+    'while DNS of %i ms may lead to the only maps',
+    { tags: 'slow' },
+    async (delayMs) => {
+      await using deployment = new Deployment(1)
+      const coordinator = deployment.coordinator()
+      const unlisted = await deployment.join({ coordinator, join: [] })
+      await afterReplacement(deployment, { coordinator })
+      await unlisted.cluster.map('m').set('k', 'real')
+      await deployment.advance(2_000)
+      deployment.dns.delayMs = delayMs
+      const { cluster } = await deployment.join({ coordinator })
+      while (!cluster.health().ready) await deployment.advance(10)
+      expect(cluster.map('m').get('k')).toBe('real')
+    },
+  )
 
   test('while one of its own addresses is silent', async () => {
     await using deployment = new Deployment(1)

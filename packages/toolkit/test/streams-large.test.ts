@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { anything } from '../src/common/shapes.ts'
 import { COPY, streamLimits } from '../src/streams/protocol.ts'

@@ -35,7 +35,9 @@ const readAll = async (process, id, options = {}) =>
   collect(await answers(process).read(id, options))
 
 describe('a stream', () => {
-  it('gives early, late and resumed readers at any process the same chunks', async () => {
+  it('gives early, late and resumed readers at any process the same chunks', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(3)
     await answers(all[0]).start('chat', counting(world, 20))
     const early = readAll(all[1], 'chat')
@@ -51,7 +53,9 @@ describe('a stream', () => {
     expect(all[0].cluster.stats().streams).toMatchObject({ count: 1, producing: 0, started: 1 })
   })
 
-  it('is found at once over a slow network, also beside a process that has crashed', async () => {
+  it('is found at once over a slow network, also beside a process that has crashed', {
+    tags: 'slow',
+  }, async () => {
     await using network = createTestNetwork({ latencyMs: 100 })
     const [a, b, c] = [await network.join(), await network.join(), await network.join()]
     await network.advance(3_000)
@@ -76,7 +80,9 @@ describe('a stream', () => {
     expect((await readAll(all[1], 'many')).data).toEqual(upTo(5_000))
   })
 
-  it('goes on when a reader leaves or stalls, and through a long silence', async () => {
+  it('goes on when a reader leaves or stalls, and through a long silence', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(2)
     await answers(all[0]).start('chat', counting(world, 3, 20_000))
     const leaving = new AbortController()
@@ -169,7 +175,7 @@ describe('a stream', () => {
 })
 
 describe('streams under faults', () => {
-  it('finish and move in a deploy that replaces every process', async () => {
+  it('finish and move in a deploy that replaces every process', { tags: 'slow' }, async () => {
     const { world, all } = await deploy(3)
     await answers(all[0], { keepMs: 600_000 }).start('chat', counting(world, 50))
     const reading = readAll(all[2], 'chat')
@@ -206,7 +212,7 @@ describe('streams under faults', () => {
     ['a power cut', (_, holder) => holder.powerOff()],
     ['a split', (world, holder) => world.partition([holder])],
     ['a blocked thread', (_, holder) => holder.block(60_000)],
-  ])('give readers an error within 20 s of %s', async (_, hit) => {
+  ])('give readers an error within 20 s of %s', { tags: 'slow' }, async (_, hit) => {
     const { world, all } = await deploy(3)
     await answers(all[0]).start('chat', counting(world, 20))
     const reading = readAll(all[1], 'chat')
@@ -294,7 +300,7 @@ describe('the limits of streams', () => {
     expect([data.length, end, given.aborted]).toEqual([count, code, true])
   })
 
-  it('spare the other streams of a process that is full', async () => {
+  it('spare the other streams of a process that is full', { tags: 'slow' }, async () => {
     const { world } = await deploy(0)
     const all = [await world.join({}, { heapBytes: 2 ** 23 })]
     await answers(all[0]).start('small', () => ['x'])
@@ -304,7 +310,7 @@ describe('the limits of streams', () => {
     expect(await readAll(all[0], 'small')).toMatchObject({ data: ['x'], end: 'done' })
   })
 
-  it('refuse new streams in time for the running ones to finish', async () => {
+  it('refuse new streams in time for the running ones to finish', { tags: 'slow' }, async () => {
     const { world } = await deploy(0)
     const process = await world.join({}, { heapBytes: 2 ** 24 })
     const streams = answers(process, { keepMs: 5_000 })
@@ -323,7 +329,9 @@ describe('the limits of streams', () => {
     expect(process.cluster.stats().streams).toMatchObject({ count: 0, bytes: 0 })
   })
 
-  it('serve other streams and cancel while one has too many readers', async () => {
+  it('serve other streams and cancel while one has too many readers', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(2)
     await answers(all[0]).start('hot', () => new Promise(() => undefined))
     await answers(all[0]).start('quiet', () => ['x'])

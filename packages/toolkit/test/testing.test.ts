@@ -26,25 +26,29 @@ function runSingleton(clusters) {
 const sizes = (clusters) => clusters.map(({ members }) => members.length)
 
 describe('a test network', () => {
-  it.each([1, 2, 3, 4, 5])('needs no advance for simple calls, with seed %i', async (seed) => {
-    await using network = createTestNetwork({ seed })
-    const [a, b, c] = await three(network)
-    expect(sizes([a, b, c])).toEqual([3, 3, 3])
-    c.handle('double', (number) => 2 * number)
-    expect(await a.ask({ any: true }, 'double', 2)).toBe(4)
-    const got = []
-    const stop = b.topic('t').subscribe((data) => got.push(data))
-    expect(await c.topic('t').publish('tea')).toEqual({ receivers: 1 })
-    expect(got).toEqual(['tea'])
-    stop()
-    expect(await c.topic('t').publish('tea')).toEqual({ receivers: 0 })
-    await a.map('m').set('k', 1)
-    expect([b, c].map((each) => each.map('m').get('k'))).toEqual([1, 1])
-    const claims = await Promise.all([a, b, c].map((each) => each.claim('k', { ttlMs: 60_000 })))
-    expect(claims.sort()).toEqual([false, false, true])
-    await c.leave()
-    expect(sizes([a, b])).toEqual([2, 2])
-  })
+  it.each([1, 2, 3, 4, 5])(
+    'needs no advance for simple calls, with seed %i',
+    { tags: 'slow' },
+    async (seed) => {
+      await using network = createTestNetwork({ seed })
+      const [a, b, c] = await three(network)
+      expect(sizes([a, b, c])).toEqual([3, 3, 3])
+      c.handle('double', (number) => 2 * number)
+      expect(await a.ask({ any: true }, 'double', 2)).toBe(4)
+      const got = []
+      const stop = b.topic('t').subscribe((data) => got.push(data))
+      expect(await c.topic('t').publish('tea')).toEqual({ receivers: 1 })
+      expect(got).toEqual(['tea'])
+      stop()
+      expect(await c.topic('t').publish('tea')).toEqual({ receivers: 0 })
+      await a.map('m').set('k', 1)
+      expect([b, c].map((each) => each.map('m').get('k'))).toEqual([1, 1])
+      const claims = await Promise.all([a, b, c].map((each) => each.claim('k', { ttlMs: 60_000 })))
+      expect(claims.sort()).toEqual([false, false, true])
+      await c.leave()
+      expect(sizes([a, b])).toEqual([2, 2])
+    },
+  )
 
   it('moves time as far as a call needs, and not at all while the test does other things', async () => {
     await using network = createTestNetwork()
@@ -58,7 +62,9 @@ describe('a test network', () => {
     expect(network.now).toBe(after)
   })
 
-  it('ends the singleton of a crashed process, which the others see fail', async () => {
+  it('ends the singleton of a crashed process, which the others see fail', {
+    tags: 'slow',
+  }, async () => {
     await using network = createTestNetwork()
     const all = await three(network)
     const running = runSingleton(all)
@@ -76,7 +82,9 @@ describe('a test network', () => {
     expect(running.size).toBe(0)
   })
 
-  it('aborts the lock of a crashed process at once, and gives it to another', async () => {
+  it('aborts the lock of a crashed process at once, and gives it to another', {
+    tags: 'slow',
+  }, async () => {
     await using network = createTestNetwork()
     const [a, b] = await three(network)
     let abortedAfterMs = Infinity
@@ -91,7 +99,7 @@ describe('a test network', () => {
     expect(await b.lock('invoice', () => 'sent')).toBe('sent')
   })
 
-  it('splits and heals', async () => {
+  it('splits and heals', { tags: 'slow' }, async () => {
     await using network = createTestNetwork()
     const [a, b, c] = await three(network)
     network.partition([a], [b, c])
@@ -114,7 +122,7 @@ describe('a test network', () => {
     expect(got).toEqual([1])
   })
 
-  it('delays every message by the latency, also behind another one', async () => {
+  it('delays every message by the latency, also behind another one', { tags: 'slow' }, async () => {
     await using network = createTestNetwork({ latencyMs: 100 })
     const [a, b] = await three(network)
     const delays = []
@@ -144,7 +152,7 @@ describe('a test network', () => {
     expect(fired).toEqual([1_000, 7_000])
   })
 
-  it('takes a suspended process off the network until it wakes', async () => {
+  it('takes a suspended process off the network until it wakes', { tags: 'slow' }, async () => {
     await using network = createTestNetwork()
     const [a, b, c] = await three(network)
     network.suspend(c, 30_000)
@@ -167,7 +175,9 @@ describe('a test network', () => {
     expect(got).toEqual([1])
   })
 
-  it('has a coordinator that decides across a split, and that can be cut off', async () => {
+  it('has a coordinator that decides across a split, and that can be cut off', {
+    tags: 'slow',
+  }, async () => {
     await using network = createTestNetwork()
     const coordinator = network.coordinator()
     const [a, b, c] = await three(network, { coordinator })
@@ -209,7 +219,9 @@ describe('a test network', () => {
     expect(sizes([...shop, await network.join({ app: 'blog' })])).toEqual([3, 3, 3, 1])
   })
 
-  it('gives the same run for the same seed, with or without fake timers', async () => {
+  it('gives the same run for the same seed, with or without fake timers', {
+    tags: 'slow',
+  }, async () => {
     const failedAt = async (seed) => {
       await using network = createTestNetwork({ seed })
       const [a, b] = await three(network)

@@ -56,7 +56,9 @@ it('a topic keeps nothing for listeners after a subscription has ended or was re
   expect(heard).toEqual([1])
 })
 
-it('a message is counted once for all loops, and only the loop that is behind loses any', async () => {
+it('a message is counted once for all loops, and only the loop that is behind loses any', {
+  tags: 'slow',
+}, async () => {
   await using world = new Deployment(1)
   const [a, b] = await pair(world)
   const topic = b.cluster.topic('t')
@@ -78,7 +80,9 @@ it('a message is counted once for all loops, and only the loop that is behind lo
   expect(used()).toBe(0)
 })
 
-it('a loop that blocks holds back the queue, as a listener does, and loses nothing', async () => {
+it('a loop that blocks holds back the queue, as a listener does, and loses nothing', {
+  tags: 'slow',
+}, async () => {
   await using world = new Deployment(1)
   const [a, b] = await pair(world)
   const rows = b.cluster.topic('rows')
@@ -108,7 +112,7 @@ it('ready resolves at once without a subscription, and after 2 s if a process do
   expect(world.now - since).toBeCloseTo(2_000, -1)
 })
 
-it('ready resolves when the process leaves meanwhile', async () => {
+it('ready resolves when the process leaves meanwhile', { tags: 'slow' }, async () => {
   await using world = new Deployment(1)
   const [a, b] = await pair(world)
   const topic = b.cluster.topic('t')

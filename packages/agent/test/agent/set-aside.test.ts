@@ -48,7 +48,9 @@ describe('Dropped keys', () => {
     expect(logged).toHaveLength(1)
   })
 
-  test('with large values are written in parts, since a string has a limit', async () => {
+  test('with large values are written in parts, since a string has a limit', {
+    tags: 'slow',
+  }, async () => {
     const { read, save } = setAside()
     const value = Buffer.alloc(2 ** 21, 'v')
     const writeSync = spyOnWrites()

@@ -50,7 +50,7 @@ test.each([
   ['HEARSAY_JOIN', '127.0.0.1:23000'],
   ['HEARSAY_JOIN', '10.0.0.6'],
   ['HEARSAY_COORDINATOR', 'postgres://agent:secret@db/staging'],
-])('an agent that differs only in %s does not match %s', async (name, value) => {
+])('an agent that differs only in %s does not match %s', { tags: 'slow' }, async (name, value) => {
   const mismatch = await mismatchOf(production, { ...production, [name]: value })
   expect(mismatch).toContain(name)
   expect(mismatch).not.toMatch(/secret|=/)

@@ -35,13 +35,13 @@ describe.each(['utf8', 'utf16le'] as const)('%s with a byte order mark', (encodi
     ['agent --check --keyring-file', `["${KEY}"]`],
     ['sim replay 1 --scenario', '{"name":"café","nodes":2,"safetyMs":1000}'],
     ['inspect', '0082a44e6f6465a16ba55365714e6f01'],
-  ])('gives `%s` the result of the plain file', async (command, text) => {
+  ])('gives `%s` the result of the plain file', { tags: 'slow' }, async (command, text) => {
     const plain = await run([...command.split(' '), write('file', text)])
     expect(plain.exitCode).toBe(0)
     expect(await run([...command.split(' '), write('file', saved(text))])).toEqual(plain)
   })
 
-  it('is published line by line', async () => {
+  it('is published line by line', { tags: 'slow' }, async () => {
     const { ask, cluster } = await listening()
     await ask(['pub', 'a'], saved('{"id":1}\r\ncafé'))
     expect(cluster.published.map(([, data]) => data)).toEqual([{ id: 1 }, 'café'])
@@ -72,7 +72,7 @@ it.each(['agent --check --config', 'agent --check --keyring-file', 'sim --scenar
   },
 )
 
-it('publishes nothing that is too deep, too large or in Latin-1', async () => {
+it('publishes nothing that is too deep, too large or in Latin-1', { tags: 'slow' }, async () => {
   const { ask, cluster } = await listening()
   const refusal = async (stdin: string | Buffer, ...flags: string[]) =>
     (await ask(['pub', 'a', ...flags], stdin)).failure?.message

@@ -53,6 +53,7 @@ test.each([
   ['an earlier release', true],
 ])(
   'Export and import keep every key, byte and expiry time with agents of %s',
+  { tags: 'slow' },
   async (_, isOlder) => {
     const keys = [
       '.env',
@@ -80,7 +81,9 @@ test.each([
   },
 )
 
-test('Thousands of keys take a few calls, and a prefix holds across pages', async () => {
+test('Thousands of keys take a few calls, and a prefix holds across pages', {
+  tags: 'slow',
+}, async () => {
   const [from, to] = [await agentWith([...numbered(2_500), 'other']), await agentWith()]
   const [source, target] = [await through(from), await through(to)]
   await source.ask(['kv', 'export', from.file, '--prefix', 'k'])
@@ -89,7 +92,9 @@ test('Thousands of keys take a few calls, and a prefix holds across pages', asyn
   expect(source.calls.length + target.calls.length).toBeLessThan(15)
 })
 
-test('Batches stay within the limits of the API with the largest values and longest keys', async () => {
+test('Batches stay within the limits of the API with the largest values and longest keys', {
+  tags: 'slow',
+}, async () => {
   const from = await agentWith(numbered(600).map((key) => key.padEnd(512, '\x01')))
   const to = await agentWith()
   for (const key of numbered(20)) {
@@ -123,7 +128,9 @@ test('An import into a store that fills up says how many keys it wrote', async (
   ])
 })
 
-test('An import that is interrupted says how far it came, and can be repeated', async () => {
+test('An import that is interrupted says how far it came, and can be repeated', {
+  tags: 'slow',
+}, async () => {
   const agent = await agentWith()
   writeFileSync(agent.file, exportOf(...numbered(2_500).map((key) => ({ key }))))
   const signal = new AbortController()
@@ -193,6 +200,7 @@ test('A batch asks the application once whether it uses a map, and erases none o
 
 test.each([false, true])(
   'A line that changes after the check is not written (an older agent: %s)',
+  { tags: 'slow' },
   async (isOlder) => {
     const agent = await agentWith()
     // Long enough that its end is read after the first call.

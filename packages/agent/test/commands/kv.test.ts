@@ -104,7 +104,7 @@ describe('hearsay kv put', () => {
     [['a', '--file', '/nowhere/at/all'], '--file got /nowhere/at/all, which cannot be read'],
     [['a', 'x', '--if-absent', '--if-version', 'v1'], 'use one of them'],
     [['a', 'x', '--ttl', 'soon'], '--ttl is "soon"; expected a time'],
-  ])('refuses %j before it asks', async (words, message) => {
+  ])('refuses %j before it asks', { tags: 'slow' }, async (words, message) => {
     const { exitCode, failure } = await run(['kv', 'put', ...words])
     expect(exitCode).toBe(2)
     expect(failure?.message).toContain(message)
@@ -112,6 +112,7 @@ describe('hearsay kv put', () => {
 
   test.each(['.', '..', 'a/../b/', '//', '%2F', 'a\nb\r\u2028', '?a=b#c', '\\', ' ', '--', '钥'])(
     'writes, lists, reads and deletes %j like any other key',
+    { tags: 'slow' },
     async (key) => {
       const { ask, store } = await listening()
       expect((await ask(['kv', 'put', '--ttl', '1h', '--', key, 'x'])).exitCode).toBe(0)
@@ -124,7 +125,9 @@ describe('hearsay kv put', () => {
     },
   )
 
-  test('sends nothing of a value over 16 MiB, wherever it comes from', async () => {
+  test('sends nothing of a value over 16 MiB, wherever it comes from', {
+    tags: 'slow',
+  }, async () => {
     const { ask, store } = await listening()
     const path = fileOf('')
     truncateSync(path, 16_777_217)
@@ -215,7 +218,7 @@ describe('hearsay kv list', () => {
       .split('\n')
       .map((line) => (JSON.parse(line) as { key: string }).key)
 
-  test('has all keys, over as many pages as it takes', async () => {
+  test('has all keys, over as many pages as it takes', { tags: 'slow' }, async () => {
     const { ask } = await withKeys(1_100)
     const keys = keysOf((await ask(['kv', 'list', '-o', 'ndjson'])).stdout)
     expect(keys).toHaveLength(1_100)

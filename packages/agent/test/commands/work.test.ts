@@ -131,7 +131,7 @@ test('limit says why a key is refused, and which limiters there are', async () =
   })
 })
 
-test('map takes names as the program writes them, and only JSON', async () => {
+test('map takes names as the program writes them, and only JSON', { tags: 'slow' }, async () => {
   const { ask, askOnTerminal, inspector } = await listening()
   for (const value of ['slow', '', '{"a":', "'x'"]) {
     expect(await ask(['map', 'set', 'flags', 'mode', value])).toMatchObject({ exitCode: 2 })

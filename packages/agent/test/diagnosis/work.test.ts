@@ -43,6 +43,7 @@ test('a lock with waiters, a stuck object and a failed job each get a verdict wi
 
 test.skipIf(process.platform === 'win32').each(['a\nb', "it's\t\\n", '锁\u202e\u001bf', 'a b;c'])(
   'a suggested command gives the shell the name %j, also through ssh',
+  { tags: 'slow' },
   (name) => {
     const stubs =
       'hearsay() { printf %s "$2"; }; df() { printf %s "$2"; }; ssh() { shift; eval "$*"; }'

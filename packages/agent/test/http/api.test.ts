@@ -327,7 +327,9 @@ describe('What is wrong is told', () => {
     expect(stderr.text).toContain('secret particulars')
   })
 
-  test('where a body is over the limit, also when its length is not announced', async () => {
+  test('where a body is over the limit, also when its length is not announced', {
+    tags: 'slow',
+  }, async () => {
     const { call, list } = apiOf()
     const endless = new ReadableStream({
       pull: (controller) => controller.enqueue(new Uint8Array(1_000)),

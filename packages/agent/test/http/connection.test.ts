@@ -143,7 +143,7 @@ describe('Pipelined requests take effect in order', () => {
     expect(slow).toHaveBeenCalledTimes(2)
   })
 
-  test('and are not read without limit while the first one waits', async () => {
+  test('and are not read without limit while the first one waits', { tags: 'slow' }, async () => {
     const { agent, answer, store } = apiOf()
     store.counters = { peers: 1, peersAhead: 1 }
     agent.readiness.firstCopy.begin(0)

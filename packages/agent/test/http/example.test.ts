@@ -83,11 +83,15 @@ describe('A GET that writes', () => {
     { 'user-agent': 'Go-http-client/1.1' },
     { 'user-agent': browser, 'sec-fetch-site': 'none' },
     { 'user-agent': browser, 'sec-fetch-site': 'same-origin' },
-  ])('is taken from a program, the address bar and our own page: %j', async (headers) => {
-    const api = apiOf()
-    await get(api, '/add?key=a&val=x', headers)
-    expect(api.store.entries.size).toBe(1)
-  })
+  ])(
+    'is taken from a program, the address bar and our own page: %j',
+    { tags: 'slow' },
+    async (headers) => {
+      const api = apiOf()
+      await get(api, '/add?key=a&val=x', headers)
+      expect(api.store.entries.size).toBe(1)
+    },
+  )
 
   test('wants the token as every call does', async () => {
     const api = apiOf({ token: 'sesame' })

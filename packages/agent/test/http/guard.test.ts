@@ -36,13 +36,17 @@ describe('Without a token, whatever the address', () => {
     '',
     'a@127.0.0.1',
     'local.example',
-  ])('a page that made its name "%s" point here does not, not even to read', async (host) => {
-    const api = apiOf()
-    expect(await statusOf(api, 'POST', '/v1/broadcast', { host })).toBe(403)
-    expect(await statusOf(api, 'GET', '/v1/members', { host })).toBe(403)
-    expect(await statusOf(api, 'GET', '/healthz', { host })).toBe(403)
-    expect(api.list.asked).toEqual([])
-  })
+  ])(
+    'a page that made its name "%s" point here does not, not even to read',
+    { tags: 'slow' },
+    async (host) => {
+      const api = apiOf()
+      expect(await statusOf(api, 'POST', '/v1/broadcast', { host })).toBe(403)
+      expect(await statusOf(api, 'GET', '/v1/members', { host })).toBe(403)
+      expect(await statusOf(api, 'GET', '/healthz', { host })).toBe(403)
+      expect(api.list.asked).toEqual([])
+    },
+  )
 })
 
 describe('A web page', () => {
@@ -87,7 +91,7 @@ describe('A web page', () => {
 describe('With a token', () => {
   const api = () => apiOf({ token: 'sesame' })
 
-  test('nobody without it gets in', async () => {
+  test('nobody without it gets in', { tags: 'slow' }, async () => {
     for (const authorization of [
       '',
       'Bearer',
@@ -108,7 +112,9 @@ describe('With a token', () => {
     expect(await statusOf(api(), 'GET', '/v1/members', headers)).toBe(200)
   })
 
-  test('only health, the description and the page without data need none', async () => {
+  test('only health, the description and the page without data need none', {
+    tags: 'slow',
+  }, async () => {
     for (const path of ['/healthz', '/readyz', '/openapi.json', '/']) {
       expect(await statusOf(api(), 'GET', path, {})).toBe(200)
     }

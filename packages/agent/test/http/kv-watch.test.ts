@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type Change, KvError } from '@hearsay/kv'
 import { describe, expect, test } from 'vitest'
 import { httpLimits } from '../../src/http/limits.ts'

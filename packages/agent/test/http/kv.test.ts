@@ -16,7 +16,7 @@ async function problemOf(response: Response) {
 }
 
 describe('A key', () => {
-  test('is written and read as bytes, with its version as ETag', async () => {
+  test('is written and read as bytes, with its version as ETag', { tags: 'slow' }, async () => {
     const api = apiOf()
     const bytes = new Uint8Array([0, 255, 10, 13])
     const written = await put(api, 'a', bytes)
@@ -368,7 +368,9 @@ describe('Large writes', () => {
     expect(Buffer.from(api.store.entries.get('a')?.value ?? []).equals(large)).toBe(true)
   })
 
-  test('wait for each other where memory for their bodies is short, and hold up nothing small', async () => {
+  test('wait for each other where memory for their bodies is short, and hold up nothing small', {
+    tags: 'slow',
+  }, async () => {
     const api = apiOf()
     let open = () => {}
     const gate = new Promise<void>((resolve) => {

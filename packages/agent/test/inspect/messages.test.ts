@@ -333,22 +333,28 @@ describe('an inspection', () => {
     expect(count).toBeGreaterThan(300)
   })
 
-  it.each(['v0.1.5', 'v0.2.2', 'v0.5.4', 'v0.7.0'])('decodes all that Go %s sends', (version) => {
-    for (const { channel, hex, key, label } of readGolden<Capture>(version)) {
-      const keys = key === undefined ? [] : [Buffer.from(key, 'base64')]
-      const found = inspect(fromHex(hex), { channel, keys, label })
-      expect([hex, found.messages.filter(({ type }) => type === 'error')]).toEqual([hex, []])
-      const encrypted = found.layers.some(({ type }) => type === 'encrypt')
-      expect([hex, encrypted]).toEqual([hex, key !== undefined])
-    }
-  })
+  it.each(['v0.1.5', 'v0.2.2', 'v0.5.4', 'v0.7.0'])(
+    'decodes all that Go %s sends',
+    { tags: 'slow' },
+    (version) => {
+      for (const { channel, hex, key, label } of readGolden<Capture>(version)) {
+        const keys = key === undefined ? [] : [Buffer.from(key, 'base64')]
+        const found = inspect(fromHex(hex), { channel, keys, label })
+        expect([hex, found.messages.filter(({ type }) => type === 'error')]).toEqual([hex, []])
+        const encrypted = found.layers.some(({ type }) => type === 'encrypt')
+        expect([hex, encrypted]).toEqual([hex, key !== undefined])
+      }
+    },
+  )
 
   it.each(nestings)('finds in a packet what a member finds: %s', (_, packet) => {
     const found = inspect(packet).messages.map((m) => (m.type === 'error' ? m.reason : ''))
     expect(found).toEqual(taken(packet))
   })
 
-  it('finds in a packet what a member finds, whatever became of the bytes', () => {
+  it('finds in a packet what a member finds, whatever became of the bytes', {
+    tags: 'slow',
+  }, () => {
     const captures = readGolden<Capture>('v0.7.0').filter(
       ({ channel, key, label }) => channel === 'packet' && key === undefined && label === undefined,
     )
@@ -377,7 +383,7 @@ describe('an inspection', () => {
     )
   })
 
-  it('never throws, and gives a reason of the closed set', () => {
+  it('never throws, and gives a reason of the closed set', { tags: 'slow' }, () => {
     const channel = fc.constantFrom<Capture['channel'][]>(
       'packet',
       'stream-request',

@@ -109,7 +109,7 @@ describe('a capture file', () => {
     expect(readCapture(bytesOf('0082a44e6f6465'))).toBeUndefined()
   })
 
-  it('never throws, whatever became of it', () => {
+  it('never throws, whatever became of it', { tags: 'slow' }, () => {
     const frames = [
       linked(1, ipv4(17, udp(there, bytesOf('one')))),
       linked(1, ipv6(6, tcp(there, 7, flags.SYN))),

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest'
 import { needsSignals } from '../../../../test/platform.ts'
 import type { SharedKey } from '../../src/cluster/shared-keys.ts'

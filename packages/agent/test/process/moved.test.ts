@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest'
 import { hasManyLoopbackAddresses } from '../../../../test/platform.ts'
 import type { MemberJson } from '../../src/http/schemas.ts'

@@ -83,7 +83,7 @@ describe('a write', () => {
     expect(oneList.sent.at(-1)?.by).toBe('packet')
   })
 
-  test('is refused while gossip does not get away', async () => {
+  test('is refused while gossip does not get away', { tags: 'slow' }, async () => {
     const { one, oneList } = await cluster('one', 'two')
     oneList.isGossiping = false
     for (let index = 0; index < 2_048; index++) await put(one, `key-${index}`, 'x')

@@ -43,22 +43,28 @@ describe('keys with a time to live survive a clock that is wrong for some second
   const cases = [1, 2, 3, 5].flatMap((members) =>
     [HOUR, DAY, 30 * DAY, -DAY].map((aheadMs) => ({ members, aheadMs, hours: aheadMs / HOUR })),
   )
-  it.each(cases)('$members members, one $hours h ahead', ({ members, aheadMs }) => {
-    const { world, nodes } = cluster(members)
-    writeLeases(nodes[0], 54 * 60 * SECOND)
-    world.run(SECOND)
-    nodes[members - 1].clockOffsetMs = aheadMs
-    for (let second = 0; second < 12; second++) {
-      nodes[second % members].write('traffic', text(`${second}`))
+  it.each(cases)(
+    '$members members, one $hours h ahead',
+    { tags: 'slow' },
+    ({ members, aheadMs }) => {
+      const { world, nodes } = cluster(members)
+      writeLeases(nodes[0], 54 * 60 * SECOND)
       world.run(SECOND)
-    }
-    nodes[members - 1].clockOffsetMs = 0
-    world.run(5 * SECOND)
-    restartInTurn(world, nodes)
-    expect(nodes.map(leases)).toEqual(nodes.map(() => 50))
-  })
+      nodes[members - 1].clockOffsetMs = aheadMs
+      for (let second = 0; second < 12; second++) {
+        nodes[second % members].write('traffic', text(`${second}`))
+        world.run(SECOND)
+      }
+      nodes[members - 1].clockOffsetMs = 0
+      world.run(5 * SECOND)
+      restartInTurn(world, nodes)
+      expect(nodes.map(leases)).toEqual(nodes.map(() => 50))
+    },
+  )
 
-  it('also where it is wrong for hours, the member is restarted meanwhile, and is cut off at times', () => {
+  it('also where it is wrong for hours, the member is restarted meanwhile, and is cut off at times', {
+    tags: 'slow',
+  }, () => {
     const { world, nodes } = cluster(3)
     const [one, , wrong] = nodes
     writeLeases(one, 100 * HOUR)

@@ -19,7 +19,7 @@ function cluster(count) {
 }
 
 describe('In a full store, expired keys', () => {
-  test('make room at once, and all replicas forget the same ones', () => {
+  test('make room at once, and all replicas forget the same ones', { tags: 'slow' }, () => {
     const { world, nodes, churn } = cluster(3)
     nodes[1].write('stays', Buffer.from('v'))
     nodes[1].write('deleted', undefined)
@@ -33,7 +33,9 @@ describe('In a full store, expired keys', () => {
     }
   })
 
-  test('are not taken for lost by a member whose clock is a little behind', () => {
+  test('are not taken for lost by a member whose clock is a little behind', {
+    tags: 'slow',
+  }, () => {
     const { world, nodes } = cluster(2)
     nodes[1].clockOffsetMs = 1_000
     nodes[1].replica.state.memory = { room: Infinity, tombstones: 0 }
@@ -46,6 +48,7 @@ describe('In a full store, expired keys', () => {
 
   test.each(['runs on', 'restarts', 'is replaced'])(
     'bring no older value back, while the member that forgot them %s',
+    { tags: 'slow' },
     (fate) => {
       const { world, nodes, churn } = cluster(3)
       const [writer, successor, away] = nodes

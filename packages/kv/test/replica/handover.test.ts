@@ -28,6 +28,7 @@ describe('A handover', () => {
     [60, 70_000],
   ])(
     'of %i values of %i bytes ends only when all have arrived, also under writes and loss',
+    { tags: 'slow' },
     (keys, bytes) => {
       const { world, from, to, handOver } = onlyCopy(keys, bytes)
       world.heal()

@@ -8,7 +8,7 @@ import { World } from '../world.ts'
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 
-it('a member that sends anything that the grammar allows breaks nothing', () => {
+it('a member that sends anything that the grammar allows breaks nothing', { tags: 'slow' }, () => {
   const sent = fc.array(fc.record({ message: anyMessage, pauseMs: fc.nat(300) }), { maxLength: 40 })
   fc.assert(
     fc.property(fc.integer(), sent, (seed, messages) => {

@@ -2,7 +2,9 @@ import { expect, it } from 'vitest'
 import { defaultKvSettings } from '../../src/settings.ts'
 import { World } from '../world.ts'
 
-it('a hundred large values at once are everywhere within seconds, also at a member that was away', () => {
+it('a hundred large values at once are everywhere within seconds, also at a member that was away', {
+  tags: 'slow',
+}, () => {
   const world = new World(7, defaultKvSettings)
   const [writer, reader, away] = world.cluster(3)
   world.run(1_000)

@@ -104,7 +104,7 @@ describe('no lie makes a later honest write impossible', () => {
       })),
   }
 
-  it.each(Object.entries(lies))('%s', (_name, make) => {
+  it.each(Object.entries(lies))('%s', { tags: 'slow' }, (_name, make) => {
     const { world, nodes } = cluster()
     const [one, two, three, liar] = nodes
     const honest = [one, two, three]

@@ -77,6 +77,7 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
 
   it.each([1, KEYS])(
     'a member that missed nothing keeps the %i keys that the peer lost',
+    { tags: 'slow' },
     (lost) => {
       const { world, nodes, member, peer } = pair()
       loseKeys(peer, lost)
@@ -87,7 +88,9 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
     },
   )
 
-  it('a member that was away drops what was deleted, and hands the values to its host', () => {
+  it('a member that was away drops what was deleted, and hands the values to its host', {
+    tags: 'slow',
+  }, () => {
     const { world, nodes, member, peer } = pair()
     deleteWithout(world, [member], peer, 200)
     member.restart()
@@ -129,7 +132,9 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
     expect(nodes.map((node) => node.read(key))).toEqual([undefined, undefined])
   })
 
-  it('a member drops nothing if the peer lacks more keys than it has missed writes', () => {
+  it('a member drops nothing if the peer lacks more keys than it has missed writes', {
+    tags: 'slow',
+  }, () => {
     const { world, nodes, member, peer } = pair()
     deleteWithout(world, [member], peer, 50)
     loseKeys(peer, 1)
@@ -196,18 +201,22 @@ describe('A member whose clock is set back by a year', () => {
     node.restart()
   }
 
-  it.each([3, 4])('beats a value whose deletion is forgotten (%i members)', (size) => {
-    const { world, nodes } = cluster(size)
-    const [writer, away] = nodes
-    deleteWithout(world, [away], writer, 1)
-    world.run(20_000)
-    writer.clockOffsetMs = -YEAR_MS
-    writer.write(key, Buffer.from('new'))
-    world.run(1_000)
-    away.restart()
-    world.run(70_000)
-    expect(nodes.map((node) => node.read(key))).toEqual(nodes.map(() => 'new'))
-  })
+  it.each([3, 4])(
+    'beats a value whose deletion is forgotten (%i members)',
+    { tags: 'slow' },
+    (size) => {
+      const { world, nodes } = cluster(size)
+      const [writer, away] = nodes
+      deleteWithout(world, [away], writer, 1)
+      world.run(20_000)
+      writer.clockOffsetMs = -YEAR_MS
+      writer.write(key, Buffer.from('new'))
+      world.run(1_000)
+      away.restart()
+      world.run(70_000)
+      expect(nodes.map((node) => node.read(key))).toEqual(nodes.map(() => 'new'))
+    },
+  )
 
   it.each([1, 2, 3])('stamps by it again if it was ahead before (%i members)', (size) => {
     const { world, nodes } = cluster(size)
@@ -440,7 +449,7 @@ it('beats an expired value if the clock of one of two members is set back a litt
   expect(nodes.map((node) => node.read('key'))).toEqual(['new', 'new'])
 })
 
-it('keeps keys deleted while clients write all the time', () => {
+it('keeps keys deleted while clients write all the time', { tags: 'slow' }, () => {
   const { world, nodes } = cluster(2)
   const [member, peer] = nodes
   deleteWithout(world, [member], peer, 200)

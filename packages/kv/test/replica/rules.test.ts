@@ -60,14 +60,14 @@ describe('a write', () => {
     expect(nodes.map((node) => node.read('k'))).toEqual(['v', 'v', 'v'])
   })
 
-  it('reaches more members than are pushed to', () => {
+  it('reaches more members than are pushed to', { tags: 'slow' }, () => {
     const { world, nodes } = cluster(20)
     for (let index = 0; index < 200; index++) nodes[0].write(`k${index}`, new Uint8Array(100))
     world.run(3_000)
     for (const node of nodes) expect(node.replica.state.keyCount).toBe(200)
   })
 
-  it('of many in a row leaves as few messages, and none is lost', () => {
+  it('of many in a row leaves as few messages, and none is lost', { tags: 'slow' }, () => {
     const { world, nodes } = cluster(3, { maxBytes: 16 * 1_024 * 1_024 })
     const before = nodes[0].replica.counters.messagesSent
     for (let index = 0; index < 10_000; index++) nodes[0].write(`k${index}`, new Uint8Array(100))
@@ -76,7 +76,7 @@ describe('a write', () => {
     expect(nodes[0].replica.counters.messagesSent - before).toBeLessThan(100)
   })
 
-  it('of 16 MiB comes whole, and in spite of streams that fail', () => {
+  it('of 16 MiB comes whole, and in spite of streams that fail', { tags: 'slow' }, () => {
     const { world, nodes } = cluster(3, { maxBytes: 64 * 1_024 * 1_024 })
     const value = new Uint8Array(kvLimits.valueBytes).map((_byte, index) => index % 251)
     world.network.change({ loss: 0.3, duplication: 0, delayMs: [0, 5] })
@@ -88,7 +88,9 @@ describe('a write', () => {
     }
   })
 
-  it('whose value is large is fetched once, though all the others have it', () => {
+  it('whose value is large is fetched once, though all the others have it', {
+    tags: 'slow',
+  }, () => {
     const { world, nodes } = cluster(5, { maxBytes: 64 * 1_024 * 1_024 })
     const [late] = nodes
     late.crash()
@@ -136,18 +138,22 @@ describe('a member that was away for longer than a tombstone lives', () => {
     expect(canonicalBytes(away)).toBe(canonicalBytes(one))
   })
 
-  it.each([2, 3])('brings nothing back if only one of %i members saw the deletions', (count) => {
-    const { world, nodes } = cluster(count)
-    const [stays, ...away] = nodes
-    for (let index = 0; index < 600; index++) stays.write(`k${index}`, text('old'))
-    world.run(500)
-    for (const node of away) node.crash()
-    for (let index = 0; index < 500; index++) stays.write(`k${index}`, undefined)
-    world.run(3 * LIFE_MS)
-    for (const node of away) node.restart()
-    world.run(60_000)
-    for (const node of nodes) expect(node.replica.state.keyCount).toBe(100)
-  })
+  it.each([2, 3])(
+    'brings nothing back if only one of %i members saw the deletions',
+    { tags: 'slow' },
+    (count) => {
+      const { world, nodes } = cluster(count)
+      const [stays, ...away] = nodes
+      for (let index = 0; index < 600; index++) stays.write(`k${index}`, text('old'))
+      world.run(500)
+      for (const node of away) node.crash()
+      for (let index = 0; index < 500; index++) stays.write(`k${index}`, undefined)
+      world.run(3 * LIFE_MS)
+      for (const node of away) node.restart()
+      world.run(60_000)
+      for (const node of nodes) expect(node.replica.state.keyCount).toBe(100)
+    },
+  )
 
   it('brings nothing back of which the others only ever had a later version', () => {
     const { world, nodes } = cluster(3)
@@ -281,7 +287,7 @@ describe('a full store', () => {
     }).flat()
   }
 
-  it('forgets what expired hours ago before it refuses what is new', () => {
+  it('forgets what expired hours ago before it refuses what is new', { tags: 'slow' }, () => {
     const { world, nodes } = cluster(3, { maxBytes: 22_000, tombstoneLifeMs: 24_000 })
     nodes[1].write('stays', text('v'))
     expect(churn(world, nodes[0])).not.toContain(undefined)
@@ -416,7 +422,9 @@ describe('a data directory', () => {
     expect(canonicalBytes(back)).toBe(canonicalBytes(one))
   })
 
-  it('that is restored to several members loses nothing that they write from then on', () => {
+  it('that is restored to several members loses nothing that they write from then on', {
+    tags: 'slow',
+  }, () => {
     const { world, nodes } = cluster(3, { maxBytes: 16 * 1_024 * 1_024 })
     nodes[0].write('old', text('from the backup'))
     world.run(1_000)

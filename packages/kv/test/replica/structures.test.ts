@@ -32,7 +32,7 @@ describe('ranges of numbers', () => {
     return { ranges, model }
   }
 
-  it('are the set of what was added, as few ranges as can be', () => {
+  it('are the set of what was added, as few ranges as can be', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(fc.array(range), (added) => {
         const { ranges, model } = made(added)

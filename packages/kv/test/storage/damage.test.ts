@@ -99,33 +99,38 @@ describe('a store that was damaged', () => {
     ['a broken pointer to the manifest', () => 'entries/CURRENT', garbage, 100],
     ['no pointer to the manifest', () => 'entries/CURRENT', remove, 100],
     ['a count of writes that is garbage', () => 'confirmed', garbage, 100],
-  ])('by %s is told, moved aside, and keeps what can be read', async (_, file, harm, kept) => {
-    const directory = copyOfOriginal()
-    const path = join(directory, file())
-    harm(path)
-    const broken = existsSync(path) ? readFileSync(path) : undefined
-    const { damage, found } = await openTwice(directory)
+  ])(
+    'by %s is told, moved aside, and keeps what can be read',
+    { tags: 'slow' },
+    async (_, file, harm, kept) => {
+      const directory = copyOfOriginal()
+      const path = join(directory, file())
+      harm(path)
+      const broken = existsSync(path) ? readFileSync(path) : undefined
+      const { damage, found } = await openTwice(directory)
 
-    if (damage === undefined) throw new Error('not noticed')
-    expect(damage.text).toMatch(
-      /entries is damaged \(.+\)\. It was moved to .+entries\.damaged-[-\dTZ.]+; \d+ of its entries could be read/,
-    )
-    expect(damage.text).toContain(damage.movedTo)
-    expect(damage.kept).toBe(Object.keys(found).length)
-    expect(damage.kept).toBeGreaterThanOrEqual(kept)
-    if (path.includes('entries')) {
-      const moved = path.replace('entries', damage.movedTo.slice(directory.length + 1))
-      expect(existsSync(moved) ? readFileSync(moved) : undefined).toEqual(broken)
-    }
-    expect(
-      readdirSync(directory)
-        .filter((name) => !name.includes('damaged'))
-        .sort(),
-    ).toEqual(['confirmed', 'entries', 'format'])
-  })
+      if (damage === undefined) throw new Error('not noticed')
+      expect(damage.text).toMatch(
+        /entries is damaged \(.+\)\. It was moved to .+entries\.damaged-[-\dTZ.]+; \d+ of its entries could be read/,
+      )
+      expect(damage.text).toContain(damage.movedTo)
+      expect(damage.kept).toBe(Object.keys(found).length)
+      expect(damage.kept).toBeGreaterThanOrEqual(kept)
+      if (path.includes('entries')) {
+        const moved = path.replace('entries', damage.movedTo.slice(directory.length + 1))
+        expect(existsSync(moved) ? readFileSync(moved) : undefined).toEqual(broken)
+      }
+      expect(
+        readdirSync(directory)
+          .filter((name) => !name.includes('damaged'))
+          .sort(),
+      ).toEqual(['confirmed', 'entries', 'format'])
+    },
+  )
 
   test.each([0, 1, 2])(
     'by zeros in sector %i of a table keeps the other blocks',
+    { tags: 'slow' },
     async (sector) => {
       const directory = temporaryDirectory()
       const storage = await openStorage(directory)
@@ -152,12 +157,16 @@ describe('a store that was damaged', () => {
     ['its index', 70],
     ['the checksum of its index', 50],
     ['its footer', 48],
-  ])('by a flipped bit in a table keeps all entries if the bit is in %s', async (_, fromEnd) => {
-    const directory = copyOfOriginal()
-    const path = join(directory, files().table)
-    flip(path, statSync(path).size - fromEnd)
-    expect((await openTwice(directory)).damage.kept).toBe(keys.length)
-  })
+  ])(
+    'by a flipped bit in a table keeps all entries if the bit is in %s',
+    { tags: 'slow' },
+    async (_, fromEnd) => {
+      const directory = copyOfOriginal()
+      const path = join(directory, files().table)
+      flip(path, statSync(path).size - fromEnd)
+      expect((await openTwice(directory)).damage.kept).toBe(keys.length)
+    },
+  )
 
   test('by a flipped bit beside a deletion does not bring the deleted entry back', async () => {
     const directory = temporaryDirectory()
@@ -174,7 +183,9 @@ describe('a store that was damaged', () => {
     expect([damage.kept, found]).toEqual([0, {}])
   })
 
-  test('by the loss of its manifest keeps a long log, of which LevelDB makes a compressed table', async () => {
+  test('by the loss of its manifest keeps a long log, of which LevelDB makes a compressed table', {
+    tags: 'slow',
+  }, async () => {
     const directory = temporaryDirectory()
     const many = Array.from({ length: 2_000 }, (_, index) => `a-long-common-prefix-${index}`)
     const storage = await openStorage(directory)
@@ -184,7 +195,7 @@ describe('a store that was damaged', () => {
     expect((await openTwice(directory)).damage.kept).toBe(many.length)
   })
 
-  test('while it is in use is not repaired by a second user', async () => {
+  test('while it is in use is not repaired by a second user', { tags: 'slow' }, async () => {
     const directory = copyOfOriginal()
     const first = await openStorage(directory)
     flipMiddle(join(directory, files().table))
@@ -244,7 +255,9 @@ describe('a store that was damaged', () => {
     expect(await told).toEqual({ code: 'damaged', text: storage.damage?.text })
   })
 
-  test('never loses a write without saying so, whatever bit of whatever file flips', async () => {
+  test('never loses a write without saying so, whatever bit of whatever file flips', {
+    tags: 'slow',
+  }, async () => {
     const names = readdirSync(join(original, 'entries')).filter(
       (name) => !['LOG', 'LOG.old', 'LOCK'].includes(name),
     )

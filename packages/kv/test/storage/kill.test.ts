@@ -1,3 +1,4 @@
+// @module-tag slow
 import { Buffer } from 'node:buffer'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'

@@ -11,7 +11,9 @@ async function stored(entries) {
   return directory
 }
 
-test('Opening and loading report a progress that only grows, and give every entry', async () => {
+test('Opening and loading report a progress that only grows, and give every entry', {
+  tags: 'slow',
+}, async () => {
   const entries = Object.fromEntries(Array.from({ length: 5_000 }, (_, n) => [`k${n}`, `${n}`]))
   const shares = []
   await using storage = await openStorageWithProgress(await stored(entries), (share) =>

@@ -29,7 +29,7 @@ describe.each([
   ['memory', () => onMemory()],
   ['disk', () => onDisk()],
 ])('a storage in %s', (_, open) => {
-  test('is empty at first', async () => {
+  test('is empty at first', { tags: 'slow' }, async () => {
     const { storage } = await open()
     expect(await contents(storage)).toEqual({})
     expect(storage.readMeta('clock')).toBeUndefined()
@@ -78,7 +78,7 @@ describe.each([
     expect(Object.keys(found)).toHaveLength(301)
   })
 
-  test('keeps any bytes, and large ones', async () => {
+  test('keeps any bytes, and large ones', { tags: 'slow' }, async () => {
     const { storage, reopen } = await open()
     const key = Buffer.from([0, 255, 128, 10, 101])
     const record = Buffer.alloc(9_000_000, 'large')
@@ -112,7 +112,9 @@ describe.each([
   })
 })
 
-test('holds what a map would hold, over any course of writes and restarts', async () => {
+test('holds what a map would hold, over any course of writes and restarts', {
+  tags: 'slow',
+}, async () => {
   const word = fc.constantFrom('a', 'b', 'c', 'd', 'e')
   const step = fc.oneof(
     { weight: 8, arbitrary: fc.dictionary(word, fc.option(fc.string(), { nil: undefined })) },

@@ -21,7 +21,9 @@ async function peers(store: KeyValueStore, list: Memberlist, count: number): Pro
   while (store.stats().peers < count) await new Promise((resolve) => list.once('event', resolve))
 }
 
-test('Stores on real members have what one of them is told, and the application hears none of it', async () => {
+test('Stores on real members have what one of them is told, and the application hears none of it', {
+  tags: 'slow',
+}, async () => {
   const [a, b, outsider] = [await member('a'), await member('b'), await member('outsider')]
   const messages: MemberlistEvent[] = []
   for (const { list } of [a, b, outsider]) list.on('message', (event) => messages.push(event))

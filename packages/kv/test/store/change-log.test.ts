@@ -6,7 +6,7 @@ const put = (bytes: number) =>
   ({ type: 'put', key: 'k', version: 'v', origin: 'o', value: new Uint8Array(bytes) }) as const
 
 describe('the log of changes', () => {
-  it('lets values go at its bound in bytes, however few they are', () => {
+  it('lets values go at its bound in bytes, however few they are', { tags: 'slow' }, () => {
     const log = new ChangeLog('a')
     const size = kvLimits.changeBytes / 4
     for (let turn = 0; turn < 20; turn++) log.append(put(size))
@@ -30,7 +30,7 @@ describe('the log of changes', () => {
     expect(log.place('a-1')).toBe(1)
   })
 
-  it('has exactly the last changes after it was full twice', () => {
+  it('has exactly the last changes after it was full twice', { tags: 'slow' }, () => {
     const log = new ChangeLog('a')
     const keys = Array.from({ length: 2.5 * kvLimits.changes }, (_, number) => `${number}`)
     for (const key of keys) log.append({ ...put(0), key })

@@ -56,7 +56,7 @@ describe.each([1, 2, '2-0.2.0'])('A data directory of format %s', (format) => {
     expect(readFileSync(join(directory, 'format'), 'utf8')).toBe('2\n')
   })
 
-  test('converges with two others, and no deleted key comes back', async () => {
+  test('converges with two others, and no deleted key comes back', { tags: 'slow' }, async () => {
     const storages = new Map()
     for (const name of ['away', 'a', 'b']) {
       const directory = copyOf(format, name)

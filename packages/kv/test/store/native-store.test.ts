@@ -113,7 +113,7 @@ describe('a store by itself', () => {
     expect(store.list({ limit: 1 }).entries[0]).toMatchObject({ key: 'a', bytes: 1 })
   })
 
-  it('lists a page of many keys without going through them all', async () => {
+  it('lists a page of many keys without going through them all', { tags: 'slow' }, async () => {
     await using store = await openNativeStore()
     const writes: Promise<unknown>[] = []
     for (let index = 0; index < 30_000; index++) {
@@ -127,7 +127,9 @@ describe('a store by itself', () => {
     expect(user / 1_000, 'milliseconds for a thousand pages').toBeLessThan(2_000)
   })
 
-  it('refuses more than can wait to be stored, and loses none that it took', async () => {
+  it('refuses more than can wait to be stored, and loses none that it took', {
+    tags: 'slow',
+  }, async () => {
     await using store = await openNativeStore({ storage: new MemoryStorage() })
     const count = kvLimits.waitingWrites + 100
     const writes = Array.from({ length: count }, (_none, index) =>

@@ -66,7 +66,9 @@ describe('watching', () => {
     expect((await take(whole, 1)).map(brief)).toEqual(['delete k0'])
   })
 
-  it('of a slow one costs nothing, and begins anew when it falls too far behind', async () => {
+  it('of a slow one costs nothing, and begins anew when it falls too far behind', {
+    tags: 'slow',
+  }, async () => {
     await using store = await openNativeStore()
     const slow = store.watch()
     for (let turn = 0; turn < kvLimits.changes + 10; turn++) void store.put('k', bytes(`${turn}`))

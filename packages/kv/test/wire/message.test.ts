@@ -16,7 +16,7 @@ function plain(thing: unknown): unknown {
 }
 
 describe('messages', () => {
-  it('come out as they went in', () => {
+  it('come out as they went in', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(anyMessage, (sent) => {
         const decoded = decodeMessage(encodeMessage(sent))
@@ -48,7 +48,9 @@ describe('messages', () => {
     )
   })
 
-  it('that were spoiled or cut off are refused, or are another message within the limits', () => {
+  it('that were spoiled or cut off are refused, or are another message within the limits', {
+    tags: 'slow',
+  }, () => {
     const spoil = fc.record({ at: fc.nat(), byte: fc.nat(255), cut: fc.boolean() })
     fc.assert(
       fc.property(anyMessage, spoil, (sent, { at, byte, cut }) => {

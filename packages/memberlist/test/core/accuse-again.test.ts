@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { columnOf, lossyMembers } from '@hearsay/virtual'
 import { describe, expect, it } from 'vitest'
 import { goRules, type Rules } from '../../src/core/rules.ts'

@@ -133,7 +133,9 @@ describe('invented members', () => {
     expect(me.core.registry.size).toBe(1)
   })
 
-  it('get in by a handful, whatever their number, and those are suspected within seconds', () => {
+  it('get in by a handful, whatever their number, and those are suspected within seconds', {
+    tags: 'slow',
+  }, () => {
     const { world, me } = wary()
     for (let packet = 0; packet < 1_000; packet++) {
       me.hearPacket(packetOf(invented(20, packet * 20)))

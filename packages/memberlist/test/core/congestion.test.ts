@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { goRules, ourRules, type Rules } from '../../src/core/rules.ts'
 import { alive, type Message, suspect } from './messages.ts'

@@ -150,7 +150,10 @@ function check(live: WorldNode): void {
 }
 
 describe('after any interleaving of faults, and then healing', () => {
-  it('all live members agree within bounded time, and nothing is leaked', () => {
+  it('all live members agree within bounded time, and nothing is leaked', {
+    tags: 'slow',
+    timeout: 60_000,
+  }, () => {
     fc.assert(
       fc.property(
         fc.integer(),
@@ -176,5 +179,5 @@ describe('after any interleaving of faults, and then healing', () => {
       ),
       { numRuns: 40, seed: 20_260_101 },
     )
-  }, 60_000)
+  })
 })

@@ -168,8 +168,12 @@ describe('a split of five members that heals', () => {
     [2, 12_000],
     [1, 26_000],
     [1, 45_000],
-  ])('makes none of the others fail after %i were cut off for %i ms', (cutOff, durationMs) => {
-    const seeds = Array.from({ length: 60 }, (_, index) => index + 1)
-    expect(seeds.flatMap((seed) => heal(seed, cutOff, durationMs))).toEqual([])
-  })
+  ])(
+    'makes none of the others fail after %i were cut off for %i ms',
+    { tags: 'slow' },
+    (cutOff, durationMs) => {
+      const seeds = Array.from({ length: 60 }, (_, index) => index + 1)
+      expect(seeds.flatMap((seed) => heal(seed, cutOff, durationMs))).toEqual([])
+    },
+  )
 })

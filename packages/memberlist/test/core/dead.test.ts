@@ -89,7 +89,7 @@ describe('a suspicion that nobody refutes', () => {
     expect(me.told()).toEqual(['suspect a by b', 'fail a by me'])
   })
 
-  it('is passed on as dead, from us', () => {
+  it('is passed on as dead, from us', { tags: 'slow' }, () => {
     const { world, me } = withA()
     me.hear([suspect('a', 5, 'b')])
     world.runUntil(() => me.state('a') === 'dead', 2 * LONGEST_MS, 10)

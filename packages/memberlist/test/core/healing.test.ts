@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { World } from './world.ts'
 import type { WorldNode } from './world-node.ts'

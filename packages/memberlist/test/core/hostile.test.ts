@@ -89,7 +89,7 @@ function known(options: Parameters<typeof solo>[0] = {}) {
 }
 
 describe('hostile packets', () => {
-  it('never throw, and leave a member that goes on', () => {
+  it('never throw, and leave a member that goes on', { tags: 'slow' }, () => {
     const bits = bitsOf(1)
     const { me, world } = known({ settings: { probeIntervalMs: 1_000 } })
     for (let round = 0; round < 6_000; round++) {
@@ -150,7 +150,7 @@ describe('hostile packets', () => {
 })
 
 describe('hostile push/pull states', () => {
-  it('never throw, and take nothing that was not verified', () => {
+  it('never throw, and take nothing that was not verified', { tags: 'slow' }, () => {
     const bits = bitsOf(3)
     const { me } = known({ settings: { maxMembers: 64 } })
     let failed = 0
@@ -183,7 +183,7 @@ describe('hostile push/pull states', () => {
 })
 
 describe('a flood', () => {
-  it('of new names fills the table to its bound, and forgets them again', () => {
+  it('of new names fills the table to its bound, and forgets them again', { tags: 'slow' }, () => {
     const { me, world } = known({
       settings: {
         maxMembers: 500,

@@ -255,7 +255,9 @@ describe('an indirect ping', () => {
     expect(answers(me).map((text) => text.endsWith('+'))).toEqual([false, false])
   })
 
-  it('is not made for more than the stated number at a time; later ones are made again', () => {
+  it('is not made for more than the stated number at a time; later ones are made again', {
+    tags: 'slow',
+  }, () => {
     const { me, world } = knowing({ settings: { probeIntervalMs: 1_000 } }, { gossip: false })
     for (let index = 0; index < limits.relayedPings + 5; index++) {
       me.hear([indirectPing(index, 'z', { host: STRANGER, ...source })], A)
@@ -269,7 +271,7 @@ describe('an indirect ping', () => {
     expect(me.rejectedFor('overload')).toBe(5)
   })
 
-  it('gives its place back when it was answered', () => {
+  it('gives its place back when it was answered', { tags: 'slow' }, () => {
     const { me, world } = knowing({ settings: { probeIntervalMs: 1_000 } }, { gossip: false })
     for (let round = 0; round < 2; round++) {
       for (let index = 0; index < limits.relayedPings; index++) {

@@ -217,7 +217,7 @@ describe('the outcome for what either knew of others', () => {
       }),
     )
 
-  it('is that of telling all', () => {
+  it('is that of telling all', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(views, views, (mine, theirs) => {
         const compared = pair()

@@ -325,7 +325,9 @@ describe('the push/pull task', () => {
 })
 
 describe('members that join at once', () => {
-  it('learn of each other within seconds, since each passes on what is news to it', () => {
+  it('learn of each other within seconds, since each passes on what is news to it', {
+    tags: 'slow',
+  }, () => {
     for (const seed of [1, 3, 4]) {
       const world = new World(seed)
       // No push/pull but that of joining.

@@ -75,6 +75,7 @@ describe('a member that was restarted', () => {
 
   it.each([8, 60])(
     'is back at all of %i members within 5 s when it crashed and comes at another address',
+    { tags: 'slow' },
     (size) => {
       const world = new World(9)
       const nodes = world.cluster(Array.from({ length: size }, (_, index) => `n${index}`))

@@ -36,7 +36,7 @@ describe('a direct frame', () => {
     expect(send('frame')).toBe(false)
   })
 
-  it('is refused once the peer has stopped reading', () => {
+  it('is refused once the peer has stopped reading', { tags: 'slow' }, () => {
     const { network, send } = linked()
     network.setCut('a', 'b', true)
     const data = Buffer.alloc(1024 * 1024)

@@ -14,7 +14,7 @@ function linked(limits, version = 3) {
   return { network, a, b }
 }
 
-it('no call makes a frame that the peer refuses', () => {
+it('no call makes a frame that the peer refuses', { tags: 'slow' }, () => {
   const unit = fc.constantFrom('a', 'é', '€', '😀', '\0', '\ud800')
   const name = fc
     .tuple(unit, fc.constantFrom(0, 1, 63, 64, 85, 86, 127, 128, 255, 256, 70_000))

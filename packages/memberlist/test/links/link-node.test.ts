@@ -1,3 +1,4 @@
+// @module-tag slow
 import { Buffer } from 'node:buffer'
 import { afterEach, describe, expect, it } from 'vitest'
 import { LinkNode, linkPorts } from '../../src/links/sockets/link-node.ts'

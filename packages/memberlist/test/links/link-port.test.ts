@@ -1,3 +1,4 @@
+// @module-tag slow
 import { Buffer } from 'node:buffer'
 import { execFile } from 'node:child_process'
 import { connect, Socket } from 'node:net'

@@ -73,7 +73,9 @@ describe('a link', () => {
 })
 
 describe('a peer whose packets are dropped', () => {
-  it('is unreachable within 2.5 s, lost within 4.5, reported within 10, and comes back', () => {
+  it('is unreachable within 2.5 s, lost within 4.5, reported within 10, and comes back', {
+    tags: 'slow',
+  }, () => {
     for (const seed of seeds) {
       const { network, a, state } = linked(seed)
       network.setCut('a', 'b', true)

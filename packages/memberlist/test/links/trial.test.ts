@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Lanes } from '../../src/links/lanes.ts'
 import { Link } from '../../src/links/link.ts'

@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it, vi } from 'vitest'
 import { limits, type Memberlist } from '../../src/index.ts'
 import type { StreamConnection } from '../../src/transport/transport.ts'

@@ -8,7 +8,9 @@ function metaOf(event: MemberlistEvent | undefined): string | undefined {
 }
 
 describe('events', () => {
-  it('tell a life from join to forget, in order, each with the member as it was then', async () => {
+  it('tell a life from join to forget, in order, each with the member as it was then', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const seen: string[] = []
@@ -139,7 +141,7 @@ describe('a listener that misbehaves', () => {
     expect(warnings).toEqual(['A listener for "update" failed: later. The member goes on.'])
   })
 
-  it('is told of once in an interval, not for each event', async () => {
+  it('is told of once in an interval, not for each event', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const warnings: string[] = []
@@ -271,7 +273,9 @@ describe('iterating over events', () => {
     expect(await events.next()).toEqual({ done: true, value: undefined })
   })
 
-  it('drops the oldest for a reader that is too far behind, and tells it how many', async () => {
+  it('drops the oldest for a reader that is too far behind, and tells it how many', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = new VirtualCluster()
     const [a] = await cluster.startAll(['a'])
     const events = a.events()

@@ -23,7 +23,7 @@ function warningsOf(list: Memberlist): string[] {
 }
 
 describe('leaving with queued broadcasts', () => {
-  it('sends all of them before the goodbye', async () => {
+  it('sends all of them before the goodbye', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const { a, b, heard, outcomes, warnings } = await withBacklog(cluster, 500)
     let heardAtGoodbye = 0
@@ -34,7 +34,9 @@ describe('leaving with queued broadcasts', () => {
     expect(warnings).toEqual([])
   })
 
-  it('keeps its deadline, still says goodbye, and reports what is left', async () => {
+  it('keeps its deadline, still says goodbye, and reports what is left', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = new VirtualCluster()
     const { a, b, outcomes, warnings } = await withBacklog(cluster, 3_000)
     const startedAt = performance.now()

@@ -89,28 +89,35 @@ describe('joining', () => {
     [0, 64],
     [64, 64],
     [500, 500],
-  ])('finds a member at place %i among %i silent addresses in seconds', async (place, count) => {
-    await using cluster = new VirtualCluster()
-    const a = await cluster.start('a')
-    const silent = Array.from({ length: count }, (_, index) => `10.9.${index >> 8}.${index & 255}`)
-    const resolver = tableResolver({ pods: silent.toSpliced(place, 0, a.local.host) })
-    const localState = vi.fn(() => bytes('state'))
-    const b = await cluster.start('b', { resolver, delegate: { localState } })
-    cluster.network.partition(
-      silent.map((host) => ({ host, port: 7946 })),
-      [b.local],
-    )
-    const startedAt = performance.now()
-    const joining = b.join(['pods'], { retry: false })
-    await cluster.until(() => a.members.length === 2, 1_500)
-    const { joined, errors } = await cluster.finish(joining)
-    expect(performance.now() - startedAt).toBeLessThan(4_000)
-    expect(joined).toBe(1)
-    expect(localState.mock.calls.filter(([join]) => join)).toHaveLength(1)
-    expect(errors.map(({ error }) => error?.code)).toEqual(Array(count).fill('ERR_TIMEOUT'))
-  })
+  ])(
+    'finds a member at place %i among %i silent addresses in seconds',
+    { tags: 'slow' },
+    async (place, count) => {
+      await using cluster = new VirtualCluster()
+      const a = await cluster.start('a')
+      const silent = Array.from(
+        { length: count },
+        (_, index) => `10.9.${index >> 8}.${index & 255}`,
+      )
+      const resolver = tableResolver({ pods: silent.toSpliced(place, 0, a.local.host) })
+      const localState = vi.fn(() => bytes('state'))
+      const b = await cluster.start('b', { resolver, delegate: { localState } })
+      cluster.network.partition(
+        silent.map((host) => ({ host, port: 7946 })),
+        [b.local],
+      )
+      const startedAt = performance.now()
+      const joining = b.join(['pods'], { retry: false })
+      await cluster.until(() => a.members.length === 2, 1_500)
+      const { joined, errors } = await cluster.finish(joining)
+      expect(performance.now() - startedAt).toBeLessThan(4_000)
+      expect(joined).toBe(1)
+      expect(localState.mock.calls.filter(([join]) => join)).toHaveLength(1)
+      expect(errors.map(({ error }) => error?.code)).toEqual(Array(count).fill('ERR_TIMEOUT'))
+    },
+  )
 
-  it('waits for at most 512 silent addresses at a time', async () => {
+  it('waits for at most 512 silent addresses at a time', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const silent = Array.from({ length: 600 }, (_, index) => `10.9.${index >> 8}.${index & 255}`)
     const a = await cluster.start('a', { resolver: tableResolver({ pods: silent }) })
@@ -297,7 +304,7 @@ describe('trying again in the background', () => {
     expect(told[1]).toEqual([1, undefined])
   })
 
-  it('is left out where it is not wanted', async () => {
+  it('is left out where it is not wanted', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     await failure('ERR_JOIN', cluster.finish(a.join(['10.0.0.9'], { retry: false })))

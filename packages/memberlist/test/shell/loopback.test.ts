@@ -1,3 +1,4 @@
+// @module-tag slow
 import { networkInterfaces } from 'node:os'
 import { afterEach, describe, expect, it } from 'vitest'
 import { hasManyLoopbackAddresses } from '../../../../test/platform.ts'

@@ -76,7 +76,9 @@ describe('links of members', () => {
     expect(uncaught[0]).toThrow('of the application')
   })
 
-  it('carry messages that must arrive: thousands at once in order, and large ones', async () => {
+  it('carry messages that must arrive: thousands at once in order, and large ones', {
+    tags: 'slow',
+  }, async () => {
     const [a, b] = [await member('a'), await member('b')]
     for (const each of [a, b]) await linked(each)
     await a.join([`127.0.0.1:${b.bound.port}`])

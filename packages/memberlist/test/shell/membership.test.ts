@@ -74,7 +74,9 @@ describe('a cluster', () => {
     expect(view(a).b).toBe('alive')
   })
 
-  it('learns by push/pulls alone what either side knows, and then has nothing more to tell', async () => {
+  it('learns by push/pulls alone what either side knows, and then has nothing more to tell', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = new VirtualCluster()
     const silent = { probeIntervalMs: 0, gossipIntervalMs: 0, reconnectIntervalMs: 0 }
     const passive = { ...silent, pushPullIntervalMs: 0 }
@@ -97,7 +99,9 @@ describe('a cluster', () => {
     expect((streams.bytesReceived - spent.bytesReceived) / 20).toBeLessThan(100)
   })
 
-  it('finds together by itself when a partition heals, also long after', async () => {
+  it('finds together by itself when a partition heals, also long after', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = new VirtualCluster()
     const lists = await cluster.startAll(['a', 'b', 'c', 'd'])
     const [a, b, c, d] = lists
@@ -108,7 +112,9 @@ describe('a cluster', () => {
     await cluster.until(() => lists.every((list) => list.members.length === 4), 20_000)
   })
 
-  it('does not heal by itself where reconnecting is turned off, as in Go', async () => {
+  it('does not heal by itself where reconnecting is turned off, as in Go', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = new VirtualCluster()
     const off = { reconnectIntervalMs: 0, gossipToTheDeadMs: 0 }
     const [a, b] = await cluster.startAll(['a', 'b'], off)

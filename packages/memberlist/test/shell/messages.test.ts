@@ -190,7 +190,7 @@ describe('a message to one member', () => {
     expect(received.map(({ word }) => word).sort()).toEqual(['packet', 'stream'])
   })
 
-  it('may be up to the limit by stream', async () => {
+  it('may be up to the limit by stream', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { enableCompression: false })
     const received = inbox(b)
@@ -203,7 +203,7 @@ describe('a message to one member', () => {
     expect(error.data).toEqual({ bytes: more.length, limit: limits.userMessageBytes })
   })
 
-  it('is refused while as many as may be are under way', async () => {
+  it('is refused while as many as may be are under way', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a')
     const to = { host: '10.0.0.99', port: 7946 }
@@ -373,7 +373,7 @@ describe('a ping', () => {
     await failure('ERR_CLOSED', () => a.ping('b'))
   })
 
-  it('is refused while as many as may be wait for an answer', async () => {
+  it('is refused while as many as may be wait for an answer', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'])
     cluster.network.partition([a.local], [b.local])

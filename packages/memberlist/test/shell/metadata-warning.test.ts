@@ -12,6 +12,7 @@ it.each([
   ['never beside Serf', { meta, ...serf }, 1, 0],
 ])(
   'a member warns of the record in its metadata %s',
+  { tags: 'slow' },
   async (_when, options, withRecord, expected) => {
     const cluster = new VirtualCluster()
     onTestFinished(() => cluster[Symbol.asyncDispose]())

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, it } from 'vitest'
 import { hasSignals } from '../../../../test/platform.ts'
 import { Memberlist } from '../../src/index.ts'

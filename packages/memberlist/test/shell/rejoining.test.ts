@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { Recorder } from '../../src/checks/recorder.ts'
 import { type Delegate, lan, type Memberlist, type MemberlistOptions } from '../../src/index.ts'

@@ -32,7 +32,7 @@ describe('a whole cluster that restarts from saved members is one again', () => 
     ['under new names, with one address left', ['x', 'y', 'z'], [7, 8, 2]],
     ['under swapped names', ['b', 'c', 'a'], [1, 2, 0]],
     ['with one name left', ['a', 'y', 'z'], [0, 1, 2]],
-  ])('%s, and its join address is dead', async (_, after, places) => {
+  ])('%s, and its join address is dead', { tags: 'slow' }, async (_, after, places) => {
     await using cluster = new VirtualCluster()
     const lists = []
     for (const [index, name] of after.entries()) {
@@ -50,26 +50,34 @@ describe('a member that restarts from saved members', () => {
     expect(names(await restart(cluster, 0, 'a'))).toEqual(['a', 'b', 'x'])
   })
 
-  it.each([[['x']], [['x', 'y']]])('leaves %j alone, also later and at its end', async (others) => {
-    await using cluster = new VirtualCluster()
-    const stranger = await atAddressOfB(cluster, others)
-    const a = await restart(cluster, 0, 'a')
-    await cluster.elapse(5_000)
-    await cluster.finish(a.search())
-    expect([names(a), names(stranger)]).toEqual([['a'], others])
-  })
+  it.each([[['x']], [['x', 'y']]])(
+    'leaves %j alone, also later and at its end',
+    { tags: 'slow' },
+    async (others) => {
+      await using cluster = new VirtualCluster()
+      const stranger = await atAddressOfB(cluster, others)
+      const a = await restart(cluster, 0, 'a')
+      await cluster.elapse(5_000)
+      await cluster.finish(a.search())
+      expect([names(a), names(stranger)]).toEqual([['a'], others])
+    },
+  )
 
   it.each([
     ['renamed', ['x']],
     ['a', ['c', 'x']],
-  ])('as %s leaves %j alone if a join address leads to its cluster', async (name, others) => {
-    await using cluster = new VirtualCluster()
-    const stranger = await atAddressOfB(cluster, others)
-    const seed = await cluster.start('seed')
-    const list = await restart(cluster, 0, name, { join: [addressOf(seed)] })
-    await cluster.elapse(5_000)
-    expect([names(list), names(stranger)]).toEqual([[name, 'seed'], others])
-  })
+  ])(
+    'as %s leaves %j alone if a join address leads to its cluster',
+    { tags: 'slow' },
+    async (name, others) => {
+      await using cluster = new VirtualCluster()
+      const stranger = await atAddressOfB(cluster, others)
+      const seed = await cluster.start('seed')
+      const list = await restart(cluster, 0, name, { join: [addressOf(seed)] })
+      await cluster.elapse(5_000)
+      expect([names(list), names(stranger)]).toEqual([[name, 'seed'], others])
+    },
+  )
 
   it('joins whoever is at a saved address that is a join address too', async () => {
     await using cluster = new VirtualCluster()

@@ -33,6 +33,7 @@ describe.each([{}, { label: 'shop' }])('a search with %j', (options) => {
 
   it.each([[['x']], [['x', 'y']], [['b', 'x']], [['c', 'b']], [['b', 'c', 'x']]])(
     'leaves %j alone at the addresses of b and c',
+    { tags: 'slow' },
     async (heirs) => {
       await using cluster = new VirtualCluster()
       const { a, heir } = await replaced(cluster, heirs, options)

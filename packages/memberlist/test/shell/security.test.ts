@@ -16,24 +16,28 @@ function warningsOf(list: Memberlist): MemberlistWarning[] {
 const quiet = { pushPullIntervalMs: 0, reconnectIntervalMs: 0 }
 
 describe('encryption', () => {
-  it.each([16, 24, 32])('works with keys of %i bytes, for packets and streams', async (length) => {
-    await using cluster = new VirtualCluster()
-    const clear: string[] = []
-    cluster.network.packetFate = (_from, _to, packet) => {
-      clear.push(text(packet))
-      return 0
-    }
-    const [a, b] = await cluster.startAll(['alpha-1', 'beta-2'], { secretKey: key(1, length) })
-    const seen: string[] = []
-    b.on('message', (event) => seen.push(`${text(event.bytes).slice(0, 6)} ${event.via}`))
-    await a.send('beta-2', bytes('packet'))
-    await cluster.finish(a.sendReliable('beta-2', bytes('stream')))
-    await settle()
-    expect(seen.sort()).toEqual(['packet packet', 'stream stream'])
-    await cluster.elapse(1_000)
-    expect(clear.length).toBeGreaterThan(0)
-    expect(clear.join()).not.toContain('alpha-1')
-  })
+  it.each([16, 24, 32])(
+    'works with keys of %i bytes, for packets and streams',
+    { tags: 'slow' },
+    async (length) => {
+      await using cluster = new VirtualCluster()
+      const clear: string[] = []
+      cluster.network.packetFate = (_from, _to, packet) => {
+        clear.push(text(packet))
+        return 0
+      }
+      const [a, b] = await cluster.startAll(['alpha-1', 'beta-2'], { secretKey: key(1, length) })
+      const seen: string[] = []
+      b.on('message', (event) => seen.push(`${text(event.bytes).slice(0, 6)} ${event.via}`))
+      await a.send('beta-2', bytes('packet'))
+      await cluster.finish(a.sendReliable('beta-2', bytes('stream')))
+      await settle()
+      expect(seen.sort()).toEqual(['packet packet', 'stream stream'])
+      await cluster.elapse(1_000)
+      expect(clear.length).toBeGreaterThan(0)
+      expect(clear.join()).not.toContain('alpha-1')
+    },
+  )
 
   it('rotates its key while the cluster runs, without losing anybody', async () => {
     await using cluster = new VirtualCluster()
@@ -71,7 +75,9 @@ describe('encryption', () => {
     expect((await cluster.startAll(['c']))[0].keyring).toBeUndefined()
   })
 
-  it('names a wrong key once per peer and interval, and counts each packet', async () => {
+  it('names a wrong key once per peer and interval, and counts each packet', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = new VirtualCluster()
     const logged: [object, string][] = []
     const warn = (data: object, message: string): void => void logged.push([data, message])

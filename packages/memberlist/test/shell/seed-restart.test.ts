@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { lan, type Memberlist } from '../../src/index.ts'
 import { bytes, text } from './bytes.ts'

@@ -12,7 +12,7 @@ function withoutUdp() {
 }
 
 describe('without UDP', () => {
-  it('a leave is known within a second, and a crash within 15', async () => {
+  it('a leave is known within a second, and a crash within 15', { tags: 'slow' }, async () => {
     await using cluster = withoutUdp()
     const [a, b, c, d, e] = await cluster.startAll(['a', 'b', 'c', 'd', 'e'], options)
     void e[Symbol.asyncDispose]()
@@ -36,7 +36,7 @@ describe('without UDP', () => {
     await expect(joining).rejects.toMatchObject({ code: 'ERR_NAME_TAKEN' })
   })
 
-  it('members stop opening streams once UDP works again', async () => {
+  it('members stop opening streams once UDP works again', { tags: 'slow' }, async () => {
     await using cluster = withoutUdp()
     const [a] = await cluster.startAll(['a', 'b', 'c'], { ...options, pushPullIntervalMs: 0 })
     await cluster.elapse(5_000)
@@ -57,20 +57,24 @@ describe('an advertised address that leads nowhere', () => {
     ['the joiner', options, wrong('10.9.9.2'), ['b']],
     ['the seed', wrong('10.9.9.1'), options, ['a']],
     ['both', wrong('10.9.9.1'), wrong('10.9.9.2'), ['b']],
-  ])('at %s is reported within 10 s, with the setting', async (_, seed, joiner, expected) => {
-    await using cluster = new VirtualCluster()
-    const [a, b] = [await cluster.start('a', seed), await cluster.start('b', joiner)]
-    const warned = []
-    for (const list of [a, b]) {
-      list.on(
-        'warning',
-        ({ text }) => text.includes('HEARSAY_ADVERTISE') && warned.push(list.local.name),
-      )
-    }
-    await cluster.finish(b.join([a.bound.host]))
-    await cluster.elapse(10_000)
-    expect(warned).toEqual(expected)
-  })
+  ])(
+    'at %s is reported within 10 s, with the setting',
+    { tags: 'slow' },
+    async (_, seed, joiner, expected) => {
+      await using cluster = new VirtualCluster()
+      const [a, b] = [await cluster.start('a', seed), await cluster.start('b', joiner)]
+      const warned = []
+      for (const list of [a, b]) {
+        list.on(
+          'warning',
+          ({ text }) => text.includes('HEARSAY_ADVERTISE') && warned.push(list.local.name),
+        )
+      }
+      await cluster.finish(b.join([a.bound.host]))
+      await cluster.elapse(10_000)
+      expect(warned).toEqual(expected)
+    },
+  )
 })
 
 it('a tunnelled packet is dropped if it is cut off or too large', () => {

@@ -38,7 +38,9 @@ describe('the allow list', () => {
     expect(new Networks(['0.0.0.0/0', '::/0']).has(host)).toBe(false)
   })
 
-  it('has every address that differs from the network only behind the prefix', () => {
+  it('has every address that differs from the network only behind the prefix', {
+    tags: 'slow',
+  }, () => {
     const network = fc.oneof(
       fc.tuple(fc.ipV4(), fc.integer({ min: 0, max: 32 })),
       fc.tuple(

@@ -41,7 +41,9 @@ describe('the transport over TCP alone', () => {
 })
 
 describe.each(Object.entries(framings))('%s', (_name, framing) => {
-  it('reads packets however they are split, and replaces a wildcard sender', () => {
+  it('reads packets however they are split, and replaces a wildcard sender', {
+    tags: 'slow',
+  }, () => {
     const packets = fc.array(fc.uint8Array({ maxLength: 200, size: 'max' }), {
       minLength: 1,
       maxLength: framing.reusesConnections ? 3 : 1,

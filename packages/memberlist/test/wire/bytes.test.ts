@@ -9,7 +9,9 @@ const piece = fc.record({
   bytes: fc.uint8Array({ maxLength: 300, size: 'max' }),
 })
 
-it('pieces of one writer are read as they were written, whatever it wrote after them', () => {
+it('pieces of one writer are read as they were written, whatever it wrote after them', {
+  tags: 'slow',
+}, () => {
   fc.assert(
     fc.property(fc.nat(1_000), fc.array(piece), (capacity, pieces) => {
       const writer = new ByteWriter(capacity)

@@ -18,7 +18,7 @@ describe('a compress message', () => {
     ['letters', 20, 'b9'],
     ['letters', 4_095, 'da08e9'],
     ['noise', 65_536, 'db00015dfb'],
-  ])('has the old raw header for %s of %i bytes', (name, length, rawHeader) => {
+  ])('has the old raw header for %s of %i bytes', { tags: 'slow' }, (name, length, rawHeader) => {
     const message = compress(samples[name](length))
     expect(Buffer.from(message.subarray(12, 12 + rawHeader.length / 2)).toString('hex')).toBe(
       rawHeader,

@@ -7,7 +7,9 @@ const SEED = 20_261_122
 const ROUNDS = 4_000
 
 describe('whatever comes', () => {
-  it('is read or refused with a reason, within bounds, and the same in pieces as whole', () => {
+  it('is read or refused with a reason, within bounds, and the same in pieces as whole', {
+    tags: 'slow',
+  }, () => {
     const fuzzer = new Fuzzer(SEED, fuzzSamples())
     for (let round = 0; round < ROUNDS; round++) {
       const finding = fuzzer.round()

@@ -202,7 +202,7 @@ describe.each(VERSIONS)('what memberlist %s writes', (version) => {
   const packets = captures.filter(({ channel }) => channel === 'packet')
   const streams = captures.filter(({ channel }) => channel !== 'packet')
 
-  test('in packets, encodes back to the same bytes from what was decoded', () => {
+  test('in packets, encodes back to the same bytes from what was decoded', { tags: 'slow' }, () => {
     expect(packets.length).toBeGreaterThan(500)
     for (const capture of packets) {
       const { label } = securityOf(capture)
@@ -212,7 +212,9 @@ describe.each(VERSIONS)('what memberlist %s writes', (version) => {
     }
   })
 
-  test('in packets, comes from the builder when it is given the same messages', () => {
+  test('in packets, comes from the builder when it is given the same messages', {
+    tags: 'slow',
+  }, () => {
     for (const capture of packets) {
       const security = securityOf(capture)
       const original = bytesOf(capture.hex)
@@ -229,7 +231,7 @@ describe.each(VERSIONS)('what memberlist %s writes', (version) => {
     }
   })
 
-  test('on streams, encodes back to the same bytes from what was decoded', () => {
+  test('on streams, encodes back to the same bytes from what was decoded', { tags: 'slow' }, () => {
     const signed = version >= 'v0.5.4'
     const kinds = new Set<string>()
     expect(streams.length).toBeGreaterThan(200)

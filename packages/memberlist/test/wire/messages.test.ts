@@ -195,7 +195,9 @@ describe.each(codecs.map((codec) => [codec.name, codec] as const))('%s', (_, cod
     )
   })
 
-  it('is read in any order and form, past unknown keys, the last of a key counting', () => {
+  it('is read in any order and form, past unknown keys, the last of a key counting', {
+    tags: 'slow',
+  }, () => {
     fc.assert(
       fc.property(anySpelling(codec), ({ values, bytes }) => {
         expect(shown(decode(codec, bytes))).toEqual(shown(values))
@@ -235,7 +237,7 @@ describe.each(codecs.map((codec) => [codec.name, codec] as const))('%s', (_, cod
     )
   })
 
-  it('is truncated, and nothing else, wherever it is cut off', () => {
+  it('is truncated, and nothing else, wherever it is cut off', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(anySpelling(codec), ({ bytes }) => {
         // Every place in what is short, and some three hundred in what is long.

@@ -6,7 +6,7 @@ import { writePing } from '../../src/wire/ping.ts'
 import { Writer } from '../../src/wire/writer.ts'
 
 describe('the lower bound of a compressed size', () => {
-  it('is never above what compression gives', () => {
+  it('is never above what compression gives', { tags: 'slow' }, () => {
     const noise = fc.uint8Array({ minLength: 1, maxLength: 600, size: 'max' })
     const letters = fc.array(fc.constantFrom(65, 66, 67), {
       minLength: 1,

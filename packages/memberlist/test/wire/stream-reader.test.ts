@@ -298,7 +298,9 @@ describe('a stream reader', () => {
     }
   })
 
-  it('says before each step what it may hold: little for a small message, all for a large one', () => {
+  it('says before each step what it may hold: little for a small message, all for a large one', {
+    tags: 'slow',
+  }, () => {
     const most = (message: Uint8Array, security: PacketSecurity): number => {
       const reader = new StreamReader(security, 'request')
       const bytes = seal(message, security)
@@ -348,7 +350,7 @@ describe.each(['v0.1.5', 'v0.2.2', 'v0.5.4', 'v0.7.0'])(
   (version) => {
     const captures = readGolden<Capture>(version).filter(({ channel }) => channel !== 'packet')
 
-    it('are read, a byte at a time and at once', () => {
+    it('are read, a byte at a time and at once', { tags: 'slow' }, () => {
       for (const { channel, hex, key, label } of captures) {
         const keyring = key === undefined ? undefined : new Keyring([Buffer.from(key, 'base64')])
         // One of the settings has a key and sends in the clear.

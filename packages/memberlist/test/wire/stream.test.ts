@@ -104,6 +104,7 @@ function payloadLength(message: Uint8Array): number {
 describe('a stream', () => {
   it.each(messages)(
     'carries a %s %s under every security, however it is cut',
+    { tags: 'slow' },
     (_, role, message) => {
       fc.assert(
         fc.property(
@@ -130,7 +131,7 @@ describe('a stream', () => {
     }
   })
 
-  it('has one result whatever the bytes and wherever they are cut', () => {
+  it('has one result whatever the bytes and wherever they are cut', { tags: 'slow' }, () => {
     const mutation = fc.record({ at: fc.nat(), value: fc.integer({ min: 0, max: 255 }) })
     fc.assert(
       fc.property(
@@ -188,7 +189,9 @@ describe('a large message, with compression on', () => {
     expect(seal(message, security).length).toBeLessThan(message.length / 2)
   })
 
-  it('is compressed if it would not fit otherwise, whatever the samples say', () => {
+  it('is compressed if it would not fit otherwise, whatever the samples say', {
+    tags: 'slow',
+  }, () => {
     const payload = new Uint8Array(limits.encryptedStreamBytes)
     for (let eighth = 0.5; eighth < 8; eighth++) {
       payload.set(noise(16_384), (eighth * payload.length) / 8 - 8_192)

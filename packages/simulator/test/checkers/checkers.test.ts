@@ -100,9 +100,13 @@ const broken: Partial<Record<CheckerName, () => string[]>> = {
 }
 
 describe('a checker', () => {
-  it.each(checkerNames)('%s says so when its rule is broken, and no other does', (name) => {
-    expect(broken[name]?.()).toEqual([name])
-  })
+  it.each(checkerNames)(
+    '%s says so when its rule is broken, and no other does',
+    { tags: 'slow' },
+    (name) => {
+      expect(broken[name]?.()).toEqual([name])
+    },
+  )
 
   it('has nothing to say of a run in which all goes well', () => {
     const steps = [

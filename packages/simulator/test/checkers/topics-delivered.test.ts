@@ -27,18 +27,22 @@ afterEach(() => {
 })
 
 describe('a topic on top of gossip', () => {
-  it('brings every message to every other member, without a gap, while all is well', () => {
+  it('brings every message to every other member, without a gap, while all is well', {
+    tags: 'slow',
+  }, () => {
     expect(run([])).toMatchObject({ delivered: 4 * 102, gaps: 0, problem: undefined })
   })
 
-  it('tells no gap when its publisher leaves', () => {
+  it('tells no gap when its publisher leaves', { tags: 'slow' }, () => {
     expect(run([{ at: 5_000, do: 'leave', who: [0] }])).toMatchObject({
       gaps: 0,
       problem: undefined,
     })
   })
 
-  it('loses nothing between two that meet late, with clocks of different speed', () => {
+  it('loses nothing between two that meet late, with clocks of different speed', {
+    tags: 'slow',
+  }, () => {
     const all = { at: 0, do: 'publish', who: 'all', everyMs: 5_000 } as const
     expect(run([cutOff(0, 20_000), all], { clockDrift: 0.01 }).problem).toBeUndefined()
   })
@@ -51,14 +55,14 @@ describe('the checker of topics is green, and turns red when', () => {
     expect(run(faults).problem).toMatch(problem)
   }
 
-  it('nobody is told that a publisher was lost', () => {
+  it('nobody is told that a publisher was lost', { tags: 'slow' }, () => {
     const faults = [cutOff(2_000, 9_000), { at: 4_000, do: 'crash', who: [0] } as const]
     expectRed(faults, /missed the last message/, () => {
       vi.spyOn(Subscriber.prototype, 'lost').mockReturnValue()
     })
   })
 
-  it('nobody is told that the log has moved on', () => {
+  it('nobody is told that the log has moved on', { tags: 'slow' }, () => {
     const { gap } = TopicMember.prototype
     expectRed([cutOff(1_000, 49_000)], /missed message \d+/, () => {
       vi.spyOn(TopicMember.prototype, 'gap').mockImplementation(function (
@@ -84,7 +88,7 @@ describe('the checker of topics is green, and turns red when', () => {
     })
   })
 
-  it('the links do not hear who is there', () => {
+  it('the links do not hear who is there', { tags: 'slow' }, () => {
     expectRed([], /does not get the messages/, () => {
       vi.spyOn(Links.prototype, 'present').mockReturnValue()
     })

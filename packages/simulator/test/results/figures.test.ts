@@ -32,7 +32,7 @@ describe('The figures of a run', () => {
     return summarize(simulate(scenario, 3), scenario)
   }
 
-  test('of a crash are when the first knew, and when all did', () => {
+  test('of a crash are when the first knew, and when all did', { tags: 'slow' }, () => {
     const { figures, firstDetectionsMs } = figuresOf('crash', 8)
     expect(firstDetectionsMs).toHaveLength(1)
     expect(figures.firstDetectionMs).toBe(firstDetectionsMs[0])

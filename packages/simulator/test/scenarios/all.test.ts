@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, test } from 'vitest'
 import { scenarioText } from '../../src/report/settings-section.ts'
 import { readScenario } from '../../src/scenario-file/read.ts'

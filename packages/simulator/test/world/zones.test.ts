@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { simulate } from '../../src/simulate.ts'
 import { smallScenario } from '../small-scenario.ts'

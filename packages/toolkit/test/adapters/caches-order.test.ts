@@ -47,26 +47,34 @@ describe('cacheable', () => {
     [undefined, 2],
   ]
 
-  it.each(pairs)('keeps the later of %s and %s everywhere', async (first, second) => {
-    const { all, overtake } = await start()
-    const caches = all.map(open)
-    await overtake(
-      () => change(caches[0], first),
-      () => change(caches[1], second),
-    )
-    expect(await read(caches)).toEqual([second, second, second])
-  })
+  it.each(pairs)(
+    'keeps the later of %s and %s everywhere',
+    { tags: 'slow' },
+    async (first, second) => {
+      const { all, overtake } = await start()
+      const caches = all.map(open)
+      await overtake(
+        () => change(caches[0], first),
+        () => change(caches[1], second),
+      )
+      expect(await read(caches)).toEqual([second, second, second])
+    },
+  )
 
-  it.each(pairs)('never lets %s undo %s if one of them has no stamp', async (first, second) => {
-    for (const old of [0, 1]) {
-      const { all, overtake } = await start(500)
-      const caches = all.map((each, index) => index !== old && open(each))
-      const make = (index, value) => () =>
-        index === old ? changeAsOld(all[index], value) : change(caches[index], value)
-      await overtake(make(0, first), make(1, second))
-      expect([second, undefined]).toContain(await caches[2].get('price'))
-    }
-  })
+  it.each(pairs)(
+    'never lets %s undo %s if one of them has no stamp',
+    { tags: 'slow' },
+    async (first, second) => {
+      for (const old of [0, 1]) {
+        const { all, overtake } = await start(500)
+        const caches = all.map((each, index) => index !== old && open(each))
+        const make = (index, value) => () =>
+          index === old ? changeAsOld(all[index], value) : change(caches[index], value)
+        await overtake(make(0, first), make(1, second))
+        expect([second, undefined]).toContain(await caches[2].get('price'))
+      }
+    },
+  )
 
   it('agrees on one of two concurrent writes', async () => {
     const { world, all, run } = await start(0)
@@ -88,7 +96,9 @@ describe('cacheable', () => {
     expect(await read(caches)).toEqual([undefined, undefined, undefined])
   })
 
-  it('deletes a key for a change that is older than the stamps that it keeps', async () => {
+  it('deletes a key for a change that is older than the stamps that it keeps', {
+    tags: 'slow',
+  }, async () => {
     const { world, all, run } = await start()
     const caches = all.map(open)
     await world.advance(1_000)
@@ -108,7 +118,9 @@ describe('cacheable', () => {
   })
 })
 
-it('bentocache records a bounded number of namespaces, and still clears all at a gap', async () => {
+it('bentocache records a bounded number of namespaces, and still clears all at a gap', {
+  tags: 'slow',
+}, async () => {
   const { world, all, run } = await start()
   const [one, other] = all.slice(1).map(({ cluster }) => {
     const store = bentostore().useL1Layer(memoryDriver()).useBus(hearsayBusDriver({ cluster }))

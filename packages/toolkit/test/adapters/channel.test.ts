@@ -28,7 +28,9 @@ const value = fc.oneof(
   fc.constantFrom(...unsendable),
 )
 
-it('no name or value throws, breaks a link, or is lost without a warning', async () => {
+it('no name or value throws, breaks a link, or is lost without a warning', {
+  tags: 'slow',
+}, async () => {
   const { network, members, warnings } = await virtualCluster(2)
   await fc.assert(
     fc.asyncProperty(name, value, async (name, value) => {

@@ -15,7 +15,9 @@ const alone = { app: 'leaving', thread: false, logger: false, join: [] } as cons
 const KEY = 'report:2026-01-01T03:00:00.000Z'
 
 describe('node-cron', () => {
-  it('lets leave() wait for a running job, and records the run as done', async () => {
+  it('lets leave() wait for a running job, and records the run as done', {
+    tags: 'slow',
+  }, async () => {
     const { network, members, warnings } = await virtualCluster(2)
     const [old, stays] = members
     const coordinator = createCoordinator({ cluster: old })
@@ -42,7 +44,7 @@ describe('node-cron', () => {
     expect(warnings).toEqual([expect.stringContaining('The job "report" is still running')])
   })
 
-  it('takes a run during delayMs only if no other process does', async () => {
+  it('takes a run during delayMs only if no other process does', { tags: 'slow' }, async () => {
     const { network, members } = await virtualCluster(2)
     const [old, stays] = members.map((cluster) => createCoordinator({ cluster }))
     members[0].shutDownOnSignal([], { delayMs: 10_000 })
@@ -62,7 +64,9 @@ describe('node-cron', () => {
 })
 
 describe('Socket.IO', () => {
-  it('sends an open acknowledgement before it closes the connection', async () => {
+  it('sends an open acknowledgement before it closes the connection', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await joinCluster(alone)
     const servers = new Servers()
     onTestFinished(() => servers.close())

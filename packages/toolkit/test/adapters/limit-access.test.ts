@@ -100,7 +100,9 @@ it("names Fastify's limits by their registration and route", async () => {
   expect(await status('/login')).toBe(200)
 })
 
-it("finds a client of Nest's throttler by its address, at every route and after a deploy", async () => {
+it("finds a client of Nest's throttler by its address, at every route and after a deploy", {
+  tags: 'slow',
+}, async () => {
   class Base {
     list() {}
   }

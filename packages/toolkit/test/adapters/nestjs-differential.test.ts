@@ -1,3 +1,4 @@
+// @module-tag slow
 import { ThrottlerStorageService } from '@nestjs/throttler'
 import fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'

@@ -54,7 +54,9 @@ it('repeats a move that got no answer, and counts no hit twice', async () => {
   expect(await hitLater()).toEqual([2])
 })
 
-it('counts long logs in the memory budget, moves them, and sweeps them', async () => {
+it('counts long logs in the memory budget, moves them, and sweeps them', {
+  tags: 'slow',
+}, async () => {
   const { network, members, hits } = await start(2)
   await Promise.all(Array.from({ length: 208 }, hits[0]))
   await members[0].leave()

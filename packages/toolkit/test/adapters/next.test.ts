@@ -28,7 +28,9 @@ async function start(count) {
   return { world, join, all }
 }
 
-it('tells a running process of ever new tags one by one, in bounded memory', async () => {
+it('tells a running process of ever new tags one by one, in bounded memory', {
+  tags: 'slow',
+}, async () => {
   const { all, join } = await start(2)
   const [one, other] = all
   await one.revalidate(tags('order', 300))
@@ -49,20 +51,28 @@ it('tells a new process of a few tags exactly, also of those that release 0.4 wr
 it.each([
   [5, tags('order', 5)],
   [50, [EVERYTHING]],
-])('makes up for %i tags that a process missed while it was cut off', async (count, expected) => {
-  const { world, all } = await start(2)
-  const [one, other] = all
-  const heal = world.partition([one.process], [other.process])
-  await Promise.all(tags('order', count).map((tag) => world.during(one.log.add([tag], undefined))))
-  await world.advance(60_000)
-  await other.revalidate(['price'])
-  heal()
-  await world.advance(120_000)
-  expect(other.applied).toEqual(expect.arrayContaining(expected))
-  expect([one.applied, other.applied.includes(EVERYTHING)]).toEqual([['price'], count > 5])
-})
+])(
+  'makes up for %i tags that a process missed while it was cut off',
+  { tags: 'slow' },
+  async (count, expected) => {
+    const { world, all } = await start(2)
+    const [one, other] = all
+    const heal = world.partition([one.process], [other.process])
+    await Promise.all(
+      tags('order', count).map((tag) => world.during(one.log.add([tag], undefined))),
+    )
+    await world.advance(60_000)
+    await other.revalidate(['price'])
+    heal()
+    await world.advance(120_000)
+    expect(other.applied).toEqual(expect.arrayContaining(expected))
+    expect([one.applied, other.applied.includes(EVERYTHING)]).toEqual([['price'], count > 5])
+  },
+)
 
-it('folds the records of processes that have gone, and revalidates everything then', async () => {
+it('folds the records of processes that have gone, and revalidates everything then', {
+  tags: 'slow',
+}, async () => {
   const { world, all, join } = await start(1)
   for (let deploy = 0; deploy < 6; deploy++) {
     const visitor = await join()

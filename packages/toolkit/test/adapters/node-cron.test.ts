@@ -4,7 +4,9 @@ import { coordinator, createCoordinator } from '../../src/adapters/node-cron.ts'
 import { joinCluster } from '../../src/index.ts'
 import { virtualCluster } from './virtual.ts'
 
-it('with noOverlap, no replica starts a job while another still runs it', async () => {
+it('with noOverlap, no replica starts a job while another still runs it', {
+  tags: 'slow',
+}, async () => {
   const { network, members } = await virtualCluster(3)
   const replicas = members.map((cluster) => createCoordinator({ cluster, noOverlap: true }))
   const key = (minute: number, job = '文'.repeat(300)) =>

@@ -88,7 +88,7 @@ describe('tracing changes no behaviour', () => {
     expect(await cluster.ask(cluster.self, 'h', 1)).toBe('answer')
   })
 
-  it('the largest message and request still arrive', async () => {
+  it('the largest message and request still arrive', { tags: 'slow' }, async () => {
     await using network = createTestNetwork()
     const [a, b] = [await network.join(), await network.join()]
     const sizes = []
@@ -111,7 +111,7 @@ describe('tracing changes no behaviour', () => {
   })
 })
 
-it('no counter falls when what it counted is forgotten', async () => {
+it('no counter falls when what it counted is forgotten', { tags: 'slow' }, async () => {
   await using network = createTestNetwork()
   const [a, b] = [await network.join(), await network.join()]
   let observe: (result: object) => void

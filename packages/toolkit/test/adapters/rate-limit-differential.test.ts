@@ -1,3 +1,4 @@
+// @module-tag slow
 import fastifyRateLimit from '@fastify/rate-limit'
 import { MemoryStore } from 'express-rate-limit'
 import fc from 'fast-check'

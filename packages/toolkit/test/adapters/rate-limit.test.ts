@@ -42,7 +42,7 @@ const statuses = (responses: readonly { readonly status: number }[]) =>
   responses.map(({ status }) => status)
 
 describe('express-rate-limit', () => {
-  it('counts over all servers whose stores have one name', async () => {
+  it('counts over all servers whose stores have one name', { tags: 'slow' }, async () => {
     const one = await expressServer({ max: 3, store: new ExpressStore('api') })
     const two = await expressServer({ max: 3, store: new ExpressStore('api') })
     const other = await expressServer({ max: 3, store: new ExpressStore('other') })
@@ -70,7 +70,9 @@ describe('express-rate-limit', () => {
 })
 
 describe('@fastify/rate-limit', () => {
-  it('counts over all servers, and apart where a route has a limit of its own', async () => {
+  it('counts over all servers, and apart where a route has a limit of its own', {
+    tags: 'slow',
+  }, async () => {
     const start = async () => {
       const app = fastify()
       ends.push(() => app.close())
@@ -87,6 +89,7 @@ describe('@fastify/rate-limit', () => {
 
   it.each(['tenant', 'request'])(
     'counts in limiters that are created for each %s',
+    { tags: 'slow' },
     async (each) => {
       const tenants = ['a', 'b', 'c']
       const start = async () => {

@@ -1,3 +1,4 @@
+// @module-tag slow
 import fc from 'fast-check'
 import type { Namespace, Socket } from 'socket.io'
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'

@@ -8,6 +8,7 @@ export default defineConfig({
     include: ['test/{adapters,limiter}/*.test.ts', 'test/host-versions/*.check.ts'],
     setupFiles: [`${import.meta.dirname}/../../../../test/property-seed.ts`],
     env: { DIFFERENTIAL_FACTOR: process.env['DIFFERENTIAL_FACTOR'] ?? '5' },
+    tags: base.test.tags,
     isolate: false,
     maxWorkers: 1,
     testTimeout: 300_000,

@@ -10,40 +10,48 @@ describe('processes that block at the same moment', () => {
     [3, 9_000],
     [3, 30_000],
     [7, 6_000],
-  ])('have one winner and one holder among %i after %i ms', async (count, busyMs) => {
-    const { world, all } = await deploy(count)
-    let inside = 0
-    for (const tick of [0, 1, 2]) {
-      const ticks = all.map(async (each, index) => {
-        await each.work(busyMs + ((index + tick) % count) * 150 * tick)
-        const isWon = await winners([each], `report ${tick}`)
-        const company = await each.cluster.lock('one', async () => {
-          inside++
-          await world.advance(300)
-          return --inside
+  ])(
+    'have one winner and one holder among %i after %i ms',
+    { tags: 'simulation' },
+    async (count, busyMs) => {
+      const { world, all } = await deploy(count)
+      let inside = 0
+      for (const tick of [0, 1, 2]) {
+        const ticks = all.map(async (each, index) => {
+          await each.work(busyMs + ((index + tick) % count) * 150 * tick)
+          const isWon = await winners([each], `report ${tick}`)
+          const company = await each.cluster.lock('one', async () => {
+            inside++
+            await world.advance(300)
+            return --inside
+          })
+          return isWon + company
         })
-        return isWon + company
-      })
-      const results = await world.during(Promise.all(ticks))
-      expect(results.reduce((sum, each) => sum + each)).toBe(1)
-    }
-    expect(all.flatMap(recoveriesOf)).toEqual([])
-  })
+        const results = await world.during(Promise.all(ticks))
+        expect(results.reduce((sum, each) => sum + each)).toBe(1)
+      }
+      expect(all.flatMap(recoveriesOf)).toEqual([])
+    },
+  )
 
-  it.each([2, 3])('learn what the only one of %i that was awake has won', async (count) => {
-    const { world, all } = await deploy(count)
-    const [awake, ...busy] = all.toReversed()
-    const atWaking = busy.map((each) => each.work(20_000).then(() => winners([each], 'report')))
-    const since = world.now
-    expect(await winners([awake], 'report')).toBe(1)
-    expect(world.now - since).toBeGreaterThan(9_000)
-    expect(world.now - since).toBeLessThan(11_500)
-    expect(recoveriesOf(awake)).toHaveLength(1)
-    expect(codesOf(awake)).toContain('claims-incomplete')
-    expect(await world.during(Promise.all(atWaking))).not.toContain(1)
-    await world.advance(60_000)
-    expect(all.flatMap(codesOf)).toEqual([])
-  })
+  it.each([2, 3])(
+    'learn what the only one of %i that was awake has won',
+    { tags: 'simulation' },
+    async (count) => {
+      const { world, all } = await deploy(count)
+      const [awake, ...busy] = all.toReversed()
+      const atWaking = busy.map((each) => each.work(20_000).then(() => winners([each], 'report')))
+      const since = world.now
+      expect(await winners([awake], 'report')).toBe(1)
+      expect(world.now - since).toBeGreaterThan(9_000)
+      expect(world.now - since).toBeLessThan(11_500)
+      expect(recoveriesOf(awake)).toHaveLength(1)
+      expect(codesOf(awake)).toContain('claims-incomplete')
+      expect(await world.during(Promise.all(atWaking))).not.toContain(1)
+      await world.advance(60_000)
+      expect(all.flatMap(codesOf)).toEqual([])
+    },
+  )
 
   it('keep a singleton through steps of 3 s, also with a minimum', async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
@@ -77,6 +85,7 @@ describe('a holder', () => {
 
   it.each(places)(
     'among %i, at %i, keeps its lock through steps of 2.5 s',
+    { tags: 'simulation' },
     async (count, index) => {
       const { all } = await deploy(count)
       expect(await codeOf(busyLock(all[index], 2_500))).toBe('held')
@@ -89,7 +98,9 @@ describe('a holder', () => {
     expect(await codeOf(busyLock(holder, 2_500))).toBe('held')
   })
 
-  it('with a longer lease than the others keeps its lock through longer steps', async () => {
+  it('with a longer lease than the others keeps its lock through longer steps', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(3)
     const holder = await world.join({ leaseMs: 30_000 })
     const holding = codeOf(busyLock(holder, 9_000))
@@ -107,6 +118,7 @@ describe('a holder', () => {
     [3, 1, 0],
   ])(
     'among %i keeps its lock while %i is blocked, and claims wait 10 s at most',
+    { tags: 'simulation' },
     async (count, blocked, index) => {
       const { world, all } = await deploy(count)
       const holding = all[index].cluster.lock('job', async ({ signal }) => {
@@ -121,7 +133,7 @@ describe('a holder', () => {
     },
   )
 
-  it('is aborted when its machine wakes from suspension', async () => {
+  it('is aborted when its machine wakes from suspension', { tags: 'simulation' }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     const runs = new Runs()
     for (const each of all) runs.add(each)
@@ -136,7 +148,9 @@ describe('a holder', () => {
     expect([runs.running.length, runs.started.length]).toEqual([1, 2])
   })
 
-  it('keeps lock and singleton while it leaves, until their work has ended', async () => {
+  it('keeps lock and singleton while it leaves, until their work has ended', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(3)
     const events: string[] = []
     const work = (what: string, durationMs: number) => async () => {

@@ -13,7 +13,7 @@ describe('the peers as a lease store', () => {
     advance: (ms) => deployed.world.advance(ms),
     close: () => undefined,
   }))
-  it.each(checks)('$name', async ({ run }) => {
+  it.each(checks)('$name', { tags: 'simulation' }, async ({ run }) => {
     deployed = await deploy(4)
     await deployed.world.during(run())
   })
@@ -28,32 +28,46 @@ describe('a claim has one winner', () => {
     [1, 10_000],
     [2, 10_000],
     [1, 45_000],
-  ])('at a cold start with minimum %i while DNS lags %i ms', async (minimum, dnsLagMs) => {
-    const { world } = await deploy(0)
-    const claims = startThree(world, minimum, dnsLagMs).map(async (each) => {
-      await each.started
-      return await winners([each], 'report')
-    })
-    expect((await Promise.all(claims)).sort()).toEqual([0, 0, 1])
-  })
+  ])(
+    'at a cold start with minimum %i while DNS lags %i ms',
+    { tags: 'simulation' },
+    async (minimum, dnsLagMs) => {
+      const { world } = await deploy(0)
+      const claims = startThree(world, minimum, dnsLagMs).map(async (each) => {
+        await each.started
+        return await winners([each], 'report')
+      })
+      expect((await Promise.all(claims)).sort()).toEqual([0, 0, 1])
+    },
+  )
 
-  it.each([0, 1, 2])('when a firewall forgets the connections of process %i', async (index) => {
-    const { all } = await deploy(3)
-    all[index].machine.forgetConnections()
-    for (const job of ['a', 'b', 'c']) expect(await winners(all, job)).toBe(1)
-  })
+  it.each([0, 1, 2])(
+    'when a firewall forgets the connections of process %i',
+    { tags: 'simulation' },
+    async (index) => {
+      const { all } = await deploy(3)
+      all[index].machine.forgetConnections()
+      for (const job of ['a', 'b', 'c']) expect(await winners(all, job)).toBe(1)
+    },
+  )
 
-  it.each([2, 3, 5])('while the oldest of %i is blocked, and after that', async (count) => {
-    const { world, all } = await deploy(count)
-    all[0].block(8_000)
-    expect(await winners(all.slice(1), 'report')).toBe(1)
-    const atWaking = new Promise((resolve) =>
-      all[0].node.clock.after(0, () => resolve(winners([all[0]], 'report'))),
-    )
-    expect(await world.during(atWaking)).toBe(0)
-  })
+  it.each([2, 3, 5])(
+    'while the oldest of %i is blocked, and after that',
+    { tags: 'simulation' },
+    async (count) => {
+      const { world, all } = await deploy(count)
+      all[0].block(8_000)
+      expect(await winners(all.slice(1), 'report')).toBe(1)
+      const atWaking = new Promise((resolve) =>
+        all[0].node.clock.after(0, () => resolve(winners([all[0]], 'report'))),
+      )
+      expect(await world.during(atWaking)).toBe(0)
+    },
+  )
 
-  it('when the oldest is cut off from the links while more processes start', async () => {
+  it('when the oldest is cut off from the links while more processes start', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(2)
     for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
     all[0].machine.resetConnections()
@@ -61,7 +75,7 @@ describe('a claim has one winner', () => {
     expect(await winners(all, 'report', { ttlMs: 20_000 })).toBe(1)
   })
 
-  it('at most, if no link port is open, and health says why', async () => {
+  it('at most, if no link port is open, and health says why', { tags: 'simulation' }, async () => {
     const { world } = await deploy(0)
     const all = startThree(world, 1, 0)
     for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
@@ -73,6 +87,7 @@ describe('a claim has one winner', () => {
 
   it.each([[[0]], [[2]], [[0, 1, 2]]])(
     'at most, if processes %j advertise a wrong address',
+    { tags: 'simulation' },
     async (wrong) => {
       const { world, all } = await deploy(0)
       for (const index of [0, 1, 2]) {
@@ -100,7 +115,7 @@ describe('a claim has one winner', () => {
     expect([await claim, next.cluster.stats().claims.lost]).toEqual([0, 1])
   })
 
-  it('in a long split, with a minimum above half', async () => {
+  it('in a long split, with a minimum above half', { tags: 'simulation' }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     world.partition([all[0]])
     expect(await winners(all, 'report', { ttlMs: 40_000 })).toBe(1)
@@ -110,17 +125,21 @@ describe('a claim has one winner', () => {
 })
 
 describe('a claim stays taken', () => {
-  it.each([1, 3])('when all %i processes are replaced at once', async (count) => {
-    const { world, all } = await deploy(count)
-    const keys = Array.from({ length: 1_200 }, (_, index) => `job ${index}`)
-    await Promise.all(keys.map((key) => all[0].cluster.claim(key, anHour)))
-    const next = await Promise.all(all.map(() => world.join()))
-    await Promise.all(all.map((each) => each.stop()))
-    for (const key of [keys[0], keys[1_199]]) expect(await winners(next, key)).toBe(0)
-    expect([await winners(all, 'new'), await winners(next, 'new')]).toEqual([0, 1])
-  })
+  it.each([1, 3])(
+    'when all %i processes are replaced at once',
+    { tags: 'simulation' },
+    async (count) => {
+      const { world, all } = await deploy(count)
+      const keys = Array.from({ length: 1_200 }, (_, index) => `job ${index}`)
+      await Promise.all(keys.map((key) => all[0].cluster.claim(key, anHour)))
+      const next = await Promise.all(all.map(() => world.join()))
+      await Promise.all(all.map((each) => each.stop()))
+      for (const key of [keys[0], keys[1_199]]) expect(await winners(next, key)).toBe(0)
+      expect([await winners(all, 'new'), await winners(next, 'new')]).toEqual([0, 1])
+    },
+  )
 
-  it('when the processes crash one after the other', async () => {
+  it('when the processes crash one after the other', { tags: 'simulation' }, async () => {
     const { world, all } = await deploy(5)
     await winners(all, 'report')
     for (const each of all.slice(0, 4)) {
@@ -140,7 +159,9 @@ describe('a claim stays taken', () => {
     expect(await winners([all[1]], 'report')).toBe(0)
   })
 
-  it('when all that know it leave together, while their links are cut for a while', async () => {
+  it('when all that know it leave together, while their links are cut for a while', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(3)
     await winners(all, 'report')
     await world.advance(1_000)
@@ -215,7 +236,9 @@ it('a claim that outlasts the drain time gives false, with a warning, before lea
   expect(all[2].warnings).toContainEqual(expect.stringMatching(/"job".*has left the cluster/))
 })
 
-it('by default, claims outlast a joining that a retired host holds up', async () => {
+it('by default, claims outlast a joining that a retired host holds up', {
+  tags: 'simulation',
+}, async () => {
   const { world, all } = await deploy(1)
   all[0].powerOff()
   const { cluster } = await world.join({ join: [all[0].machine.host] })

@@ -38,7 +38,9 @@ function engineIn(world: Deployment) {
   return { coordinator, state }
 }
 
-it('switching a coordinator on by a rolling deploy doubles nothing, and keeps the claims', async () => {
+it('switching a coordinator on by a rolling deploy doubles nothing, and keeps the claims', {
+  tags: 'slow',
+}, async () => {
   const { world, all } = await deploy(3)
   const { coordinator } = engineIn(world)
   const runs = new Runs()
@@ -61,7 +63,9 @@ it('switching a coordinator on by a rolling deploy doubles nothing, and keeps th
   expect(await winners([next], 'after')).toBe(1)
 })
 
-it('nobody wins while the coordinator is away, and a split doubles nothing', async () => {
+it('nobody wins while the coordinator is away, and a split doubles nothing', {
+  tags: 'slow',
+}, async () => {
   const { world } = await deploy(0)
   const { coordinator, state } = engineIn(world)
   const all = [await world.join({ coordinator }), await world.join({ coordinator })]
@@ -78,7 +82,9 @@ it('nobody wins while the coordinator is away, and a split doubles nothing', asy
   expect(codesOf(all[0])).not.toContain('coordinator-unavailable')
 })
 
-it('two idle processes with 100 singletons make less than one query a second together', async () => {
+it('two idle processes with 100 singletons make less than one query a second together', {
+  tags: 'slow',
+}, async () => {
   const { world } = await deploy(0)
   const { coordinator, state } = engineIn(world)
   for (const _ of [1, 2]) {

@@ -34,7 +34,9 @@ function nameOf(first: VirtualCoordinator) {
 }
 
 describe('a copy of a store', () => {
-  it('wins nothing beside its original, from the first claim on, and takes over afterwards', async () => {
+  it('wins nothing beside its original, from the first claim on, and takes over afterwards', {
+    tags: 'slow',
+  }, async () => {
     const { world, original, copy } = await inUse()
     const runs = new Runs()
     const old = await world.join({ coordinator: original })
@@ -95,6 +97,7 @@ describe('a copy of a store', () => {
 
   it.each([0, 1])(
     'is noticed at once when process %i moves to it, which then gives way',
+    { tags: 'slow' },
     async (moving) => {
       const { world, original, copy } = await inUse()
       const names = [nameOf(original), nameOf(original)]
@@ -113,7 +116,7 @@ describe('a copy of a store', () => {
     },
   )
 
-  it('says why it waits while only processes on the copy are left', async () => {
+  it('says why it waits while only processes on the copy are left', { tags: 'slow' }, async () => {
     const { world, original, copy } = await inUse()
     const old = await world.join({ coordinator: original })
     const options = { coordinator: copy(), join: [old.machine.host] }
@@ -137,7 +140,7 @@ describe('a copy of a store', () => {
 })
 
 describe('one store', () => {
-  it('stays one through a failover that loses the claim of a trial', async () => {
+  it('stays one through a failover that loses the claim of a trial', { tags: 'slow' }, async () => {
     const { world, original, copy } = await inUse()
     const name = nameOf(original)
     const both = [await world.join({ coordinator: name.coordinator })]

@@ -37,6 +37,7 @@ describe('an old goodbye, and a namesake whose clock is behind', () => {
   const links = ['intact', 'cut before', 'reset after']
   it.each(links.flatMap((link) => [0, 1].map((waiter) => ({ link, waiter }))))(
     'its lock is not given away: links $link, waiter $waiter',
+    { tags: 'simulation' },
     async ({ link, waiter }) => {
       const { world, all } = await deploy(4)
       const { holder, leases, goodbyes } = await withNamesake({ world, all })
@@ -54,7 +55,9 @@ describe('an old goodbye, and a namesake whose clock is behind', () => {
     },
   )
 
-  it('if it leads two and its links are cut, the other does not recover without it', async () => {
+  it('if it leads two and its links are cut, the other does not recover without it', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(3)
     const [first, paused, former] = all
     const wakesAt = world.now + 53_000
@@ -81,7 +84,9 @@ describe('an old goodbye, and a namesake whose clock is behind', () => {
     expect(overlaps).toBe(0)
   })
 
-  it('has time to refute it, even if its links have been cut for long', async () => {
+  it('has time to refute it, even if its links have been cut for long', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(2)
     const [leader, other] = all
     cutLinks(leader)
@@ -96,7 +101,7 @@ describe('an old goodbye, and a namesake whose clock is behind', () => {
     expect(recoveriesOf(other)).toEqual([])
   })
 
-  it('it counts towards the minimum again', async () => {
+  it('it counts towards the minimum again', { tags: 'simulation' }, async () => {
     const options = { minimum: 2 }
     const { world, all } = await deploy(4, options)
     const { paused, holder, goodbyes } = await withNamesake({ world, all }, options)
@@ -128,11 +133,15 @@ describe.each(['stop', 'exit'])('a holder whose links are cut, at its %s', (end)
     [2, 1],
     [3, 0],
     [3, 1],
-  ])('frees its lock with its goodbye: %i processes, holder %i', async (count, index) => {
-    expect(await waitAfterEnd(count, index)).toBeLessThan(end === 'stop' ? 500 : 2_000)
-  })
+  ])(
+    'frees its lock with its goodbye: %i processes, holder %i',
+    { tags: 'simulation' },
+    async (count, index) => {
+      expect(await waitAfterEnd(count, index)).toBeLessThan(end === 'stop' ? 500 : 2_000)
+    },
+  )
 
-  it('does so if its first packet is lost', async () => {
+  it('does so if its first packet is lost', { tags: 'simulation' }, async () => {
     const loseFirst = (all) => {
       for (const { node } of all) vi.spyOn(node.membership.byes, 'emit').mockReturnValueOnce()
     }
@@ -157,20 +166,26 @@ describe('a holder that exits', () => {
   it.each([
     ['the peers', deploy],
     ['a coordinator', deployWithCoordinator],
-  ])('keeps its lock at %s if the network resets its link before its end', async (_, start) => {
-    const { world, all } = await start(3)
-    const [waiter, , holder] = all
-    holder.cluster.lock('x', forever).catch(() => undefined)
-    await world.advance(2_000)
-    const ran = waiter.cluster.lock('x', () => world.now)
-    world.after(300, () => waiter.machine.resetConnections())
-    await holder.exit(2_000)
-    const endedAt = world.now
-    expect((await ran) - endedAt).toBeGreaterThanOrEqual(1_000)
-    expect((await ran) - endedAt).toBeLessThan(2_000)
-  })
+  ])(
+    'keeps its lock at %s if the network resets its link before its end',
+    { tags: 'simulation' },
+    async (_, start) => {
+      const { world, all } = await start(3)
+      const [waiter, , holder] = all
+      holder.cluster.lock('x', forever).catch(() => undefined)
+      await world.advance(2_000)
+      const ran = waiter.cluster.lock('x', () => world.now)
+      world.after(300, () => waiter.machine.resetConnections())
+      await holder.exit(2_000)
+      const endedAt = world.now
+      expect((await ran) - endedAt).toBeGreaterThanOrEqual(1_000)
+      expect((await ran) - endedAt).toBeLessThan(2_000)
+    },
+  )
 
-  it('is not mistaken for its restart, which answers a late ping', async () => {
+  it('is not mistaken for its restart, which answers a late ping', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(3, { leaseMs: 60_000 })
     const [leader, other, holder] = all
     holder.cluster.lock('x', forever).catch(() => undefined)
@@ -210,14 +225,18 @@ describe('a holder that exits', () => {
     [2, 0],
     [3, 0],
     [3, 1],
-  ])('frees its lock within 2 s: %i processes, holder %i', async (count, index) => {
-    const { world, all } = await deploy(count)
-    all[index].cluster.lock('x', forever).catch(() => undefined)
-    await world.advance(2_000)
-    const since = world.now
-    void all[index].exit()
-    expect((await all[1 - index].cluster.lock('x', () => world.now)) - since).toBeLessThan(2_000)
-  })
+  ])(
+    'frees its lock within 2 s: %i processes, holder %i',
+    { tags: 'simulation' },
+    async (count, index) => {
+      const { world, all } = await deploy(count)
+      all[index].cluster.lock('x', forever).catch(() => undefined)
+      await world.advance(2_000)
+      const since = world.now
+      void all[index].exit()
+      expect((await all[1 - index].cluster.lock('x', () => world.now)) - since).toBeLessThan(2_000)
+    },
+  )
 
   it.each([
     ['frees its lock when the news of its end is late', 1_000, 2_000, 3_000],

@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { anHour, deploy, Runs, untilAborted } from './support.ts'
 

@@ -12,7 +12,9 @@ async function withInvoice(count: number) {
   return deployed
 }
 
-it('a newcomer waits for the maps of a blocked process, but its claims do not', async () => {
+it('a newcomer waits for the maps of a blocked process, but its claims do not', {
+  tags: 'slow',
+}, async () => {
   const { world, coordinator, all } = await withInvoice(1)
   all[0].block(8_000)
   const newcomer = await world.join({ coordinator })
@@ -44,7 +46,9 @@ it('a newcomer that reaches nobody does not wait', async () => {
   expect(await read(newcomer, { timeoutMs: 100 })).toBeUndefined()
 })
 
-it('a newcomer does not wait out a blocked process once another has supplied the maps', async () => {
+it('a newcomer does not wait out a blocked process once another has supplied the maps', {
+  tags: 'slow',
+}, async () => {
   const { world, coordinator, all } = await withInvoice(2)
   all[0].block(30_000)
   const newcomer = await world.join({ coordinator })

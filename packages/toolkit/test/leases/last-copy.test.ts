@@ -29,25 +29,31 @@ describe.each(['addresses', 'DNS'])('With %s, a refused newcomer gets the claims
     ),
   )
 
-  it.each(cases)('of processes that stop at once: %j', async ({ size, outageMs, switches }) => {
-    const { world } = await deploy(0)
-    const options = discovery === 'DNS' ? {} : { join: listOf(size + 1) }
-    const old = await start(world, size, options)
-    expect(await winners(old, 'job')).toBe(1)
-    const coordinator = switches ? world.coordinator() : undefined
-    const newcomer = world.start({ ...options, coordinator }, { host: HOSTS[size] })
-    refuse(world, size === 1 ? old[0] : newcomer, outageMs)
-    await world.during(newcomer.started)
-    expect(newcomer.cluster.health().ready).toBe(true)
-    const early = newcomer.cluster.claim('job', anHour)
-    await timeToStop(world, old)
-    await world.advance(10_000)
-    expect([await early, await winners([newcomer], 'job')]).toEqual([false, 0])
-    expect(await winners([newcomer], 'next')).toBe(1)
-  })
+  it.each(cases)(
+    'of processes that stop at once: %j',
+    { tags: 'simulation' },
+    async ({ size, outageMs, switches }) => {
+      const { world } = await deploy(0)
+      const options = discovery === 'DNS' ? {} : { join: listOf(size + 1) }
+      const old = await start(world, size, options)
+      expect(await winners(old, 'job')).toBe(1)
+      const coordinator = switches ? world.coordinator() : undefined
+      const newcomer = world.start({ ...options, coordinator }, { host: HOSTS[size] })
+      refuse(world, size === 1 ? old[0] : newcomer, outageMs)
+      await world.during(newcomer.started)
+      expect(newcomer.cluster.health().ready).toBe(true)
+      const early = newcomer.cluster.claim('job', anHour)
+      await timeToStop(world, old)
+      await world.advance(10_000)
+      expect([await early, await winners([newcomer], 'job')]).toEqual([false, 0])
+      expect(await winners([newcomer], 'next')).toBe(1)
+    },
+  )
 })
 
-it('A refused newcomer gets the claims at the address of a process that has just left', async () => {
+it('A refused newcomer gets the claims at the address of a process that has just left', {
+  tags: 'simulation',
+}, async () => {
   const { world } = await deploy(0)
   const options = { join: listOf(3) }
   const former = await world.join(options, { host: HOSTS[2] })
@@ -101,7 +107,7 @@ describe('The wait for a hidden newcomer', () => {
     expect(world.now - startedAt).toBeLessThan(3_500)
   })
 
-  it('is skipped once the claims have moved to a coordinator', async () => {
+  it('is skipped once the claims have moved to a coordinator', { tags: 'simulation' }, async () => {
     const { world } = await deploy(0)
     const [old] = await start(world, 1, { join: listOf(2) })
     expect(await winners([old], 'job')).toBe(1)

@@ -69,6 +69,7 @@ const cases = Object.keys(kinds).flatMap((kind) =>
 
 it.each(cases)(
   'a $kind starts soon after a request that was $fate, and keeps its lease (same token: $keepsToken)',
+  { tags: 'slow' },
   async ({ kind, fate, keepsToken }) => {
     const { world } = await deploy(0)
     const store = storeIn(world, keepsToken)
@@ -85,7 +86,9 @@ it.each(cases)(
   },
 )
 
-it('a late release of a grant that came out of turn does not free the next one', async () => {
+it('a late release of a grant that came out of turn does not free the next one', {
+  tags: 'slow',
+}, async () => {
   const { world } = await deploy(0)
   const store = storeIn(world, true)
   let isRefused = false

@@ -58,7 +58,7 @@ describe('a lock frame', () => {
 })
 
 describe('locks on the peers', () => {
-  it('travel as frames', async () => {
+  it('travel as frames', { tags: 'slow' }, async () => {
     const { world, all } = await deploy(3)
     await world.advance(5_000)
     const sends = all.map(({ node }) => vi.spyOn(node.requests, 'send'))

@@ -4,7 +4,9 @@ import { anHour, deploy, untilAborted } from './support.ts'
 const codeOf = (promise: Promise<unknown>) => promise.catch((error: { code: string }) => error.code)
 
 describe('a lock', () => {
-  it('excludes all other calls, goes round fairly, and has growing tokens despite wrong clocks', async () => {
+  it('excludes all other calls, goes round fairly, and has growing tokens despite wrong clocks', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(3)
     all.push(await world.join({}, { wallOffsetMs: -3_600_000 }))
     const turns: { name: string; token: bigint }[] = []
@@ -31,7 +33,7 @@ describe('a lock', () => {
     expect(world.now - since).toBeLessThan(3_000)
   })
 
-  it('is renewed through a replacement of all acceptors', async () => {
+  it('is renewed through a replacement of all acceptors', { tags: 'slow' }, async () => {
     const { world, all } = await deploy(6)
     const result = await all[5].cluster.lock('job', async () => {
       await Promise.all(all.slice(0, 3).map((each) => each.stop()))
@@ -72,7 +74,7 @@ describe('a lock', () => {
     expect(await all[1].cluster.lock('job', () => 1, { ifAvailable: true })).toBe(1)
   })
 
-  it('is lost by a holder that is cut off, before another gets it', async () => {
+  it('is lost by a holder that is cut off, before another gets it', { tags: 'slow' }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     let wasAborted: Promise<boolean> | undefined
     const holding = all[0].cluster.lock('job', (lease) => {
@@ -83,7 +85,7 @@ describe('a lock', () => {
     expect([await codeOf(holding), await wasAborted]).toEqual(['ERR_LEASE_LOST', true])
   })
 
-  it('ends for holder and waiters when their process leaves', async () => {
+  it('ends for holder and waiters when their process leaves', { tags: 'slow' }, async () => {
     const { world, all } = await deploy(2)
     const lock = () => codeOf(all[0].cluster.lock('job', untilAborted))
     const calls = [lock(), lock()]
@@ -97,7 +99,9 @@ describe('a lock', () => {
     expect(await all[1].cluster.lock('job', () => 1, { timeoutMs: 1_000 })).toBe(1)
   })
 
-  it('that is granted while its process leaves is held until its work ends', async () => {
+  it('that is granted while its process leaves is held until its work ends', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(3)
     // With a claim to hand over and blocked successors, the leader takes a while to leave.
     await all[0].cluster.claim('key', anHour)
@@ -109,7 +113,9 @@ describe('a lock', () => {
     await stopping
   })
 
-  it('reaches a waiter although another process keeps taking it if available', async () => {
+  it('reaches a waiter although another process keeps taking it if available', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(3)
     const take = () => all[0].cluster.lock('job', () => world.advance(50), { ifAvailable: true })
     const taking = (async () => {
@@ -119,7 +125,7 @@ describe('a lock', () => {
     await taking
   })
 
-  it('is not held up by work that goes on after its lease was lost', async () => {
+  it('is not held up by work that goes on after its lease was lost', { tags: 'slow' }, async () => {
     const { world, all } = await deploy(3)
     await all[2].cluster
       .lock('job', async () => {
@@ -133,7 +139,9 @@ describe('a lock', () => {
   })
 })
 
-it('one lock or singleton beyond 5,000 is refused, and the others go on', async () => {
+it('one lock or singleton beyond 5,000 is refused, and the others go on', {
+  tags: 'slow',
+}, async () => {
   const { cluster } = (await deploy(1)).all[0]
   const names = Array.from({ length: 5_001 }, (_, index) => `job ${index}`)
   const results = await Promise.all(names.map((name) => codeOf(cluster.lock(name, () => 'ran'))))
@@ -146,6 +154,7 @@ it('one lock or singleton beyond 5,000 is refused, and the others go on', async 
 
 it.each([1, 40, 150])(
   'waiters %i ms apart get a lock in order, also from a new leader',
+  { tags: 'slow' },
   async (delayMs) => {
     const { world, all } = await deploy(6)
     world.network.change({ delayMs: [delayMs, delayMs] })
@@ -166,7 +175,7 @@ it.each([1, 40, 150])(
   },
 )
 
-it('a free lock takes four socket writes, and a hand-over three', async () => {
+it('a free lock takes four socket writes, and a hand-over three', { tags: 'slow' }, async () => {
   const { all } = await deploy(5)
   const writes = () => all.reduce((sum, { traffic }) => sum + traffic.writes, 0)
   const writesPerTurn = async (contenders) => {

@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Deployment } from '../../src/testing/deployment.ts'
 import { untilAborted } from './support.ts'

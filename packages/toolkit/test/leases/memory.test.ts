@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it } from 'vitest'
 import { Leasing } from '../../src/leases/leasing.ts'
 import type { VirtualProcess } from '../../src/testing/virtual-process.ts'

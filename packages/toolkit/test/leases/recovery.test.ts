@@ -18,7 +18,9 @@ function firewall({ machine }) {
 }
 
 describe('among nine processes', () => {
-  it('the loss of the two oldest costs no lock and needs no recovery', async () => {
+  it('the loss of the two oldest costs no lock and needs no recovery', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(9)
     const healthy = all.slice(2)
     for (const { cluster, name } of healthy) cluster.lock(name, untilAborted).catch(() => undefined)
@@ -33,7 +35,9 @@ describe('among nine processes', () => {
     expect(warnings.filter((text) => !unreachable.test(text))).toEqual([])
   })
 
-  it('claims outlast all five acceptors through their winners, with one warning', async () => {
+  it('claims outlast all five acceptors through their winners, with one warning', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(9)
     const rest = all.slice(5)
     for (const each of rest) expect(await winners([each], each.name)).toBe(1)
@@ -46,7 +50,7 @@ describe('among nine processes', () => {
   })
 })
 
-it('acceptors are on different hosts where possible', async () => {
+it('acceptors are on different hosts where possible', { tags: 'simulation' }, async () => {
   const { world } = await deploy(0)
   const all = []
   for (const host of [1, 1, 1, 2, 3]) {
@@ -77,24 +81,28 @@ describe('with a minimum, a process that restarts on the other side of a split',
     return { world, all }
   }
 
-  it.each([0, 500, 3_000])('makes no second holder %i ms after the crash', async (delayMs) => {
-    const { world, all } = await split()
-    const first = await new Promise((resolve) => {
-      all[1].cluster
-        .lock('ledger', (lease) => {
-          resolve(lease)
-          return untilAborted(lease)
-        })
-        .catch(() => undefined)
-    })
-    const second = all[2].cluster.lock('ledger', () => first.signal.aborted)
-    all[0].crash()
-    await world.advance(delayMs)
-    world.start({ minimum: 2 })
-    expect(await second).toBe(true)
-  })
+  it.each([0, 500, 3_000])(
+    'makes no second holder %i ms after the crash',
+    { tags: 'simulation' },
+    async (delayMs) => {
+      const { world, all } = await split()
+      const first = await new Promise((resolve) => {
+        all[1].cluster
+          .lock('ledger', (lease) => {
+            resolve(lease)
+            return untilAborted(lease)
+          })
+          .catch(() => undefined)
+      })
+      const second = all[2].cluster.lock('ledger', () => first.signal.aborted)
+      all[0].crash()
+      await world.advance(delayMs)
+      world.start({ minimum: 2 })
+      expect(await second).toBe(true)
+    },
+  )
 
-  it('reports that claims may be won again', async () => {
+  it('reports that claims may be won again', { tags: 'simulation' }, async () => {
     const { world, all } = await split()
     all[0].crash()
     const next = await world.join({ minimum: 2 })
@@ -104,7 +112,9 @@ describe('with a minimum, a process that restarts on the other side of a split',
   })
 })
 
-it('with a minimum, newcomers that never met the others wait for their holder to stop', async () => {
+it('with a minimum, newcomers that never met the others wait for their holder to stop', {
+  tags: 'simulation',
+}, async () => {
   const { world, all } = await deploy(2, { minimum: 2 })
   world.drop((from, to) => all.includes(from) !== all.includes(to))
   const stranger = world.start({ minimum: 2 })
@@ -145,12 +155,14 @@ describe('newcomers that have heard of no epoch warn, and wait out a lease,', ()
     return { world, last: all[2], newcomers }
   }
 
-  it('if the last acceptor is out of reach, and has no claims', async () => {
+  it('if the last acceptor is out of reach, and has no claims', {
+    tags: 'simulation',
+  }, async () => {
     const { world, newcomers } = await besideUnknown({ hasClaims: false })
     await expectRecovery(world, [...newcomers, world.start(options)])
   })
 
-  it('but not before it is gone, if it has claims', async () => {
+  it('but not before it is gone, if it has claims', { tags: 'simulation' }, async () => {
     const { world, last, newcomers } = await besideUnknown()
     newcomers.push(world.start(options))
     await world.advance(80_000)
@@ -163,14 +175,14 @@ describe('newcomers that have heard of no epoch warn, and wait out a lease,', ()
     expect(newcomers.flatMap(recoveriesOf)).toHaveLength(1)
   })
 
-  it('if it failed before its state arrived', async () => {
+  it('if it failed before its state arrived', { tags: 'simulation' }, async () => {
     const { world, last, newcomers } = await besideUnknown()
     last.crash()
     await world.advance(70_000)
     await expectRecovery(world, [...newcomers, world.start(options)])
   })
 
-  it('if the one that proposes came after that', async () => {
+  it('if the one that proposes came after that', { tags: 'simulation' }, async () => {
     const { world, last, newcomers } = await besideUnknown()
     last.crash()
     await world.advance(70_000)
@@ -179,7 +191,9 @@ describe('newcomers that have heard of no epoch warn, and wait out a lease,', ()
   })
 })
 
-it('when a split heals, both sides keep their claims and the locks that only one side holds', async () => {
+it('when a split heals, both sides keep their claims and the locks that only one side holds', {
+  tags: 'simulation',
+}, async () => {
   const { world, all } = await deploy(3)
   world.partition([all[2]])
   await world.advance(20_000)
@@ -197,7 +211,9 @@ it('when a split heals, both sides keep their claims and the locks that only one
   expect([locks[0].held + locks[1].held, locks[0].lost + locks[1].lost]).toEqual([3, 1])
 })
 
-it('cut links never shrink a majority, however long they last', async () => {
+it('cut links never shrink a majority, however long they last', {
+  tags: 'simulation',
+}, async () => {
   const { world, all } = await deploy(3)
   for (const { machine } of all) machine.filteredPorts.add(LINK_PORT)
   for (const { machine } of all) machine.resetConnections()
@@ -217,24 +233,36 @@ describe('a process that no link reaches', () => {
       return { world, all: all.slice(0, 2) }
     }
 
-    it.each([0, 1])('stops no decision after the one at %i is replaced', async (index) => {
-      const { world, all } = await walled()
-      all[index].crash()
-      const since = world.now
-      world.start()
-      const survivor = [all[1 - index]]
-      expect([await winners(survivor, 'after'), await winners(survivor, 'before')]).toEqual([1, 0])
-      expect(world.now - since).toBeLessThan(20_000)
-    })
+    it.each([0, 1])(
+      'stops no decision after the one at %i is replaced',
+      { tags: 'simulation' },
+      async (index) => {
+        const { world, all } = await walled()
+        all[index].crash()
+        const since = world.now
+        world.start()
+        const survivor = [all[1 - index]]
+        expect([await winners(survivor, 'after'), await winners(survivor, 'before')]).toEqual([
+          1, 0,
+        ])
+        expect(world.now - since).toBeLessThan(20_000)
+      },
+    )
 
-    it.each([1, 2])('stops no decision after %i of the others were blocked', async (count) => {
-      const { world, all } = await walled()
-      await world.during(Promise.all(all.slice(0, count).map((each) => each.work(6_000))))
-      expect(await winners(all, 'after', { ttlMs: 15_000 })).toBe(1)
-    })
+    it.each([1, 2])(
+      'stops no decision after %i of the others were blocked',
+      { tags: 'simulation' },
+      async (count) => {
+        const { world, all } = await walled()
+        await world.during(Promise.all(all.slice(0, count).map((each) => each.work(6_000))))
+        expect(await winners(all, 'after', { ttlMs: 15_000 })).toBe(1)
+      },
+    )
   })
 
-  it('is waited for if it may have the last copy of a claim, also with a minimum', async () => {
+  it('is waited for if it may have the last copy of a claim, also with a minimum', {
+    tags: 'simulation',
+  }, async () => {
     const { world } = await deploy(0)
     const all = [1, 2, 3].map(() => world.start({ minimum: 2 }))
     await world.advance(10_000)
@@ -254,7 +282,9 @@ describe('a process that no link reaches', () => {
     expect(await winners(newcomers, 'report')).toBe(0)
   })
 
-  it('is waited for if it is the winner of a claim whose acceptors are lost', async () => {
+  it('is waited for if it is the winner of a claim whose acceptors are lost', {
+    tags: 'simulation',
+  }, async () => {
     const { world } = await deploy(0)
     const acceptors = [1, 2, 3].map(() => world.start({ minimum: 2 }))
     await world.advance(10_000)
@@ -269,7 +299,9 @@ describe('a process that no link reaches', () => {
     expect(await winners(others, 'next report')).toBe(1)
   })
 
-  it('is waited for by newcomers, because it may be deciding alone', async () => {
+  it('is waited for by newcomers, because it may be deciding alone', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deploy(1)
     expect(await winners(all, 'report')).toBe(1)
     firewall(all[0])
@@ -291,13 +323,15 @@ describe('after the acceptors have left', () => {
     return { world, walled }
   }
 
-  it('a process that they could not reach warns that it lacks their claims', async () => {
+  it('a process that they could not reach warns that it lacks their claims', {
+    tags: 'simulation',
+  }, async () => {
     const { walled } = await besideWalled()
     expect(await winners([walled], 'next report')).toBe(1)
     expect(recoveriesOf(walled)).toHaveLength(1)
   })
 
-  it('so does a newcomer that hears of it from that process', async () => {
+  it('so does a newcomer that hears of it from that process', { tags: 'simulation' }, async () => {
     const { world, walled } = await besideWalled()
     vi.spyOn(walled.node.use(Leasing).driver.machine.succession, 'advance').mockReturnValue()
     walled.machine.filteredPorts.clear()
@@ -323,7 +357,9 @@ describe('after the acceptors have left', () => {
   })
 })
 
-it('a survivor whose clock is behind gets no lower token than it has had', async () => {
+it('a survivor whose clock is behind gets no lower token than it has had', {
+  tags: 'simulation',
+}, async () => {
   const { world, all } = await deploy(3)
   const { cluster } = await world.join({}, { wallOffsetMs: -600_000 })
   const before = await cluster.lock('ledger', ({ token }) => token)
@@ -358,7 +394,9 @@ it('the survivor of two is healthy again before an alert of a minute fires', asy
   expect(codesOf(all[1])).toEqual([])
 })
 
-it('a process that cannot reach the leader decides by way of another acceptor', async () => {
+it('a process that cannot reach the leader decides by way of another acceptor', {
+  tags: 'simulation',
+}, async () => {
   const { world, all } = await deploy(4)
   const pair = [all[0], all[3]]
   world.drop((from, to) => pair.includes(from) && pair.includes(to))
@@ -367,7 +405,7 @@ it('a process that cannot reach the leader decides by way of another acceptor', 
   expect(await all[3].cluster.lock('job', () => 'ran', { timeoutMs: 10_000 })).toBe('ran')
 })
 
-it('idle acceptors send no more than other processes', async () => {
+it('idle acceptors send no more than other processes', { tags: 'simulation' }, async () => {
   const { world, all } = await deploy(9, { minimum: 3 })
   await winners(all, 'report')
   await world.advance(5_000)
@@ -377,7 +415,9 @@ it('idle acceptors send no more than other processes', async () => {
   expect(Math.max(...sent)).toBeLessThan(2_000)
 })
 
-it('a deploy that stops first and reuses the names needs no recovery', async () => {
+it('a deploy that stops first and reuses the names needs no recovery', {
+  tags: 'simulation',
+}, async () => {
   const { world, all } = await deploy(3, { minimum: 3 })
   expect(await winners(all, 'report')).toBe(1)
   for (const [index, old] of [...all].entries()) {

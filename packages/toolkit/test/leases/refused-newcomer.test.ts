@@ -26,7 +26,7 @@ async function startFirst(options: JoinClusterOptions = {}) {
 }
 
 describe('a newcomer that running processes refuse for under 5 s', () => {
-  it.each([1, 3])('wins nothing that %i of them have', async (size) => {
+  it.each([1, 3])('wins nothing that %i of them have', { tags: 'slow' }, async (size) => {
     const { world, all } = await deploy(size)
     const runs = new Runs()
     for (const each of all) runs.add(each)
@@ -78,19 +78,23 @@ describe('a newcomer that running processes refuse for under 5 s', () => {
   })
 })
 
-it.each([0, 7_000])('`minimum` protects a holder that refuses, DNS lag %i', async (dnsLagMs) => {
-  const options = { minimum: 2, leaseMs: 20_000 }
-  const { world, all } = await deploy(2, options)
-  const lease = await new Promise<Lease>((got) => {
-    const hold = (held: Lease) => [got(held), untilAborted(held)][1]
-    all[0].cluster.lock('x', hold).catch(() => undefined)
-  })
-  all[0].machine.rejects = 'all'
-  all[1].crash()
-  const [{ cluster }] = [1, 2].map(() => world.start(options, { dnsLagMs }))
-  await world.advance(1_000)
-  expect(await cluster.lock('x', () => lease.signal.aborted)).toBe(true)
-})
+it.each([0, 7_000])(
+  '`minimum` protects a holder that refuses, DNS lag %i',
+  { tags: 'slow' },
+  async (dnsLagMs) => {
+    const options = { minimum: 2, leaseMs: 20_000 }
+    const { world, all } = await deploy(2, options)
+    const lease = await new Promise<Lease>((got) => {
+      const hold = (held: Lease) => [got(held), untilAborted(held)][1]
+      all[0].cluster.lock('x', hold).catch(() => undefined)
+    })
+    all[0].machine.rejects = 'all'
+    all[1].crash()
+    const [{ cluster }] = [1, 2].map(() => world.start(options, { dnsLagMs }))
+    await world.advance(1_000)
+    expect(await cluster.lock('x', () => lease.signal.aborted)).toBe(true)
+  },
+)
 
 describe('the first process, beside an address that refuses', () => {
   it('is ready at once, and owns keys', async () => {

@@ -14,7 +14,9 @@ async function running(count: number, minimum = 1, work?: (lease: Lease) => unkn
 }
 
 describe('a singleton', () => {
-  it('moves once in a rolling deploy, without delay and with a larger token', async () => {
+  it('moves once in a rolling deploy, without delay and with a larger token', {
+    tags: 'slow',
+  }, async () => {
     const { world, all, runs } = await running(3)
     for (const old of all) {
       runs.add(await world.join())
@@ -30,21 +32,27 @@ describe('a singleton', () => {
     ])
   })
 
-  it.each([2, 3, 7])('moves to the oldest within 10 s of a power loss among %i', async (count) => {
-    const { world, all, runs } = await running(count)
-    all[0].powerOff()
-    await world.advance(10_000)
-    expect([runs.running, runs.overlaps]).toEqual([[all[1].name], 0])
-  })
+  it.each([2, 3, 7])(
+    'moves to the oldest within 10 s of a power loss among %i',
+    { tags: 'slow' },
+    async (count) => {
+      const { world, all, runs } = await running(count)
+      all[0].powerOff()
+      await world.advance(10_000)
+      expect([runs.running, runs.overlaps]).toEqual([[all[1].name], 0])
+    },
+  )
 
-  it('is aborted on the smaller side of a split before the larger one starts it', async () => {
+  it('is aborted on the smaller side of a split before the larger one starts it', {
+    tags: 'slow',
+  }, async () => {
     const { world, all, runs } = await running(5, 3)
     world.partition([all[0], all[4]])
     await world.advance(15_000)
     expect([runs.running, runs.overlaps]).toEqual([[all[1].name], 0])
   })
 
-  it('stays where it is when a newcomer cannot reach the holder', async () => {
+  it('stays where it is when a newcomer cannot reach the holder', { tags: 'slow' }, async () => {
     const { world, all, runs } = await running(2, 2)
     const newcomer = world.start({ minimum: 2 })
     world.partition([all[0]], [newcomer])
@@ -55,7 +63,7 @@ describe('a singleton', () => {
     expect(newcomer.cluster.health().ready).toBe(true)
   })
 
-  it('runs once again after a split without a minimum has healed', async () => {
+  it('runs once again after a split without a minimum has healed', { tags: 'slow' }, async () => {
     const { world, all, runs } = await running(3)
     world.partition([all[0]])
     await world.advance(40_000)
@@ -85,7 +93,9 @@ describe('a singleton', () => {
     expect(all[0].warnings).toEqual([expect.stringMatching(/"outbox".*did not end within 25000/)])
   })
 
-  it('settles on a healthy process while the youngest is in a crash loop', async () => {
+  it('settles on a healthy process while the youngest is in a crash loop', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(4)
     const runs = new Runs()
     let sick = await world.join()
@@ -109,7 +119,7 @@ describe('a singleton', () => {
     expect(pauses).toEqual([1, 2, 4, 8, 16, 30, 30])
   })
 
-  it('is done when it returns, until another process takes over', async () => {
+  it('is done when it returns, until another process takes over', { tags: 'slow' }, async () => {
     const { world, all, runs } = await running(2, 1, () => undefined)
     await world.advance(30_000)
     await all[0].stop()

@@ -20,6 +20,7 @@ function workInSteps(process: VirtualProcess, stepMs: number) {
 
 it.each([0, 700, 1_400, 2_100])(
   'a holder keeps a lease of 12 s in steps of 40 percent, which begin after %i ms',
+  { tags: 'simulation' },
   async (delayMs) => {
     const { world, all } = await deploy(3, { leaseMs: 12_000 })
     const isAborted = await all[1].cluster.lock('batch', async ({ signal }) => {
@@ -35,6 +36,7 @@ it.each([0, 700, 1_400, 2_100])(
 
 it.each([0, 1])(
   'a holder keeps its lease in steps of 2.4 s while the acceptor at %i leaves',
+  { tags: 'simulation' },
   async (index) => {
     const { world, all } = await deploy(7)
     const isAborted = await all[6].cluster.lock('batch', async ({ signal }) => {
@@ -52,22 +54,26 @@ it.each([0, 1])(
 describe('a holder with a lease of a minute', () => {
   const options = { leaseMs: 60_000 }
 
-  it.each([0, 1])('at %i of two never runs beside the other in steps of 25 s', async (index) => {
-    const { world, all } = await deploy(2, options)
-    const holder = all[index]
-    let intactAt = 0
-    const holding = holder.cluster.lock('batch', async ({ signal }) => {
-      while (!signal.aborted && world.now < 200_000) {
-        intactAt = world.now
-        await holder.work(25_000)
-        await holder.turn()
-      }
-    })
-    await world.advance(100)
-    const next = all[1 - index].cluster.lock('batch', () => world.now)
-    await holding.catch(() => undefined)
-    expect(await next).toBeGreaterThan(intactAt)
-  })
+  it.each([0, 1])(
+    'at %i of two never runs beside the other in steps of 25 s',
+    { tags: 'simulation' },
+    async (index) => {
+      const { world, all } = await deploy(2, options)
+      const holder = all[index]
+      let intactAt = 0
+      const holding = holder.cluster.lock('batch', async ({ signal }) => {
+        while (!signal.aborted && world.now < 200_000) {
+          intactAt = world.now
+          await holder.work(25_000)
+          await holder.turn()
+        }
+      })
+      await world.advance(100)
+      const next = all[1 - index].cluster.lock('batch', () => world.now)
+      await holding.catch(() => undefined)
+      expect(await next).toBeGreaterThan(intactAt)
+    },
+  )
 
   it.each([
     [1, 1],
@@ -75,18 +81,22 @@ describe('a holder with a lease of a minute', () => {
     [2, 2],
     [3, 1],
     [3, 2],
-  ])('keeps it while all of %i take steps of 8 s, with a minimum of %i', async (count, minimum) => {
-    const { world, all } = await deploy(0)
-    all.push(...Array.from({ length: count }, () => world.start({ ...options, minimum })))
-    await world.advance(10_000)
-    const isAborted = await all.at(-1).cluster.lock('batch', async ({ signal }) => {
-      const ends = all.map((each) => workInSteps(each, 8_000))
-      await world.advance(150_000)
-      for (const end of ends) end()
-      return signal.aborted
-    })
-    expect(isAborted).toBe(false)
-  })
+  ])(
+    'keeps it while all of %i take steps of 8 s, with a minimum of %i',
+    { tags: 'simulation' },
+    async (count, minimum) => {
+      const { world, all } = await deploy(0)
+      all.push(...Array.from({ length: count }, () => world.start({ ...options, minimum })))
+      await world.advance(10_000)
+      const isAborted = await all.at(-1).cluster.lock('batch', async ({ signal }) => {
+        const ends = all.map((each) => workInSteps(each, 8_000))
+        await world.advance(150_000)
+        for (const end of ends) end()
+        return signal.aborted
+      })
+      expect(isAborted).toBe(false)
+    },
+  )
 })
 
 describe.each([
@@ -97,6 +107,7 @@ describe.each([
 ])('among %i, the process at %i', (count, index) => {
   it.each([2_400, 2_900, 4_000, 5_500, 8_000])(
     'holds up the others for 10 s at most in steps of %i ms, and costs them no lease',
+    { tags: 'simulation' },
     async (stepMs) => {
       const { world, all } = await deploy(count)
       const [busy, idle] = [all[index], all[index === 1 ? 0 : 1]]
@@ -115,7 +126,7 @@ describe.each([
     },
   )
 
-  it('gets and keeps a lock in steps of 2.4 s', async () => {
+  it('gets and keeps a lock in steps of 2.4 s', { tags: 'simulation' }, async () => {
     const { world, all } = await deploy(count)
     const end = workInSteps(all[index], 2_400)
     await all[index].turn()
@@ -147,22 +158,26 @@ describe.each([
     [2, 3, 5].flatMap((count) => [true, false].map((surges) => ({ prefix, count, surges }))),
   )
 
-  it.each(cases)('keeps its lease while all others are replaced: %o', async (given) => {
-    const { world, all } = await deploy(given.count, options)
-    const holder = all.pop()
-    const isAborted = await holder.cluster.lock('batch', async ({ signal }) => {
-      const stop = workInSteps(holder, stepMs)
-      for (const [index, old] of all.entries()) {
-        if (!given.surges) await old.stop()
-        await world.join({ ...options, name: `${given.prefix}${index}` })
-        if (given.surges) await old.stop()
-      }
-      await world.advance(3 * leaseMs)
-      stop()
-      return signal.aborted
-    })
-    expect(isAborted).toBe(false)
-  })
+  it.each(cases)(
+    'keeps its lease while all others are replaced: %o',
+    { tags: 'simulation' },
+    async (given) => {
+      const { world, all } = await deploy(given.count, options)
+      const holder = all.pop()
+      const isAborted = await holder.cluster.lock('batch', async ({ signal }) => {
+        const stop = workInSteps(holder, stepMs)
+        for (const [index, old] of all.entries()) {
+          if (!given.surges) await old.stop()
+          await world.join({ ...options, name: `${given.prefix}${index}` })
+          if (given.surges) await old.stop()
+        }
+        await world.advance(3 * leaseMs)
+        stop()
+        return signal.aborted
+      })
+      expect(isAborted).toBe(false)
+    },
+  )
 })
 
 describe.each(['stop', 'exit'])('after the %s of the only other process', (how) => {
@@ -171,22 +186,26 @@ describe.each(['stop', 'exit'])('after the %s of the only other process', (how) 
     { leaseMs: 12_000, stepMs: 4_800, index: 1 },
     { leaseMs: 20_000, stepMs: 8_000, index: 0 },
     { leaseMs: 20_000, stepMs: 8_000, index: 1 },
-  ])('and its restart, a busy acceptor keeps its lease: %o', async ({ leaseMs, stepMs, index }) => {
-    const { world, all } = await deploy(2, { leaseMs })
-    const [holder, other] = [all[index], all[1 - index]]
-    const isAborted = await holder.cluster.lock('batch', async ({ signal }) => {
-      await world.advance(1_000)
-      const stop = workInSteps(holder, stepMs)
-      await world.advance(300)
-      await other[how]()
-      await world.advance(1_500)
-      world.start({ leaseMs, name: other.name }, { host: other.machine.host })
-      await world.advance(3 * leaseMs)
-      stop()
-      return signal.aborted
-    })
-    expect(isAborted).toBe(false)
-  })
+  ])(
+    'and its restart, a busy acceptor keeps its lease: %o',
+    { tags: 'simulation' },
+    async ({ leaseMs, stepMs, index }) => {
+      const { world, all } = await deploy(2, { leaseMs })
+      const [holder, other] = [all[index], all[1 - index]]
+      const isAborted = await holder.cluster.lock('batch', async ({ signal }) => {
+        await world.advance(1_000)
+        const stop = workInSteps(holder, stepMs)
+        await world.advance(300)
+        await other[how]()
+        await world.advance(1_500)
+        world.start({ leaseMs, name: other.name }, { host: other.machine.host })
+        await world.advance(3 * leaseMs)
+        stop()
+        return signal.aborted
+      })
+      expect(isAborted).toBe(false)
+    },
+  )
 })
 
 describe.each(['stop', 'exit', 'crash'])('in a pair, the %s of the idle process', (how) => {
@@ -194,19 +213,23 @@ describe.each(['stop', 'exit', 'crash'])('in a pair, the %s of the idle process'
     { leaseMs: 10_000, stepMs: 4_000, index: 0, afterMs: 9_600 },
     { leaseMs: 20_000, stepMs: 8_000, index: 0, afterMs: 19_200 },
     { leaseMs: 20_000, stepMs: 8_000, index: 1, afterMs: 44_000 },
-  ])('costs the busy one no lease: %o', async ({ leaseMs, stepMs, index, afterMs }) => {
-    const { world, all } = await deploy(2, { leaseMs })
-    const isAborted = await all[index].cluster.lock('batch', async ({ signal }) => {
-      await world.advance(1_000)
-      const stop = workInSteps(all[index], stepMs)
-      await world.advance(afterMs)
-      await all[1 - index][how]()
-      await world.advance(3 * leaseMs)
-      stop()
-      return signal.aborted
-    })
-    expect(isAborted).toBe(false)
-  })
+  ])(
+    'costs the busy one no lease: %o',
+    { tags: 'simulation' },
+    async ({ leaseMs, stepMs, index, afterMs }) => {
+      const { world, all } = await deploy(2, { leaseMs })
+      const isAborted = await all[index].cluster.lock('batch', async ({ signal }) => {
+        await world.advance(1_000)
+        const stop = workInSteps(all[index], stepMs)
+        await world.advance(afterMs)
+        await all[1 - index][how]()
+        await world.advance(3 * leaseMs)
+        stop()
+        return signal.aborted
+      })
+      expect(isAborted).toBe(false)
+    },
+  )
 })
 
 it('a holder that is lost in each step does not cause a new epoch in each', async () => {
@@ -238,7 +261,7 @@ describe('work whose lease ran out while it waited for its turn', () => {
     return [result, work.mock.calls.length, repeats.length]
   }
 
-  it('runs once, under a new lease, with one warning', async () => {
+  it('runs once, under a new lease, with one warning', { tags: 'simulation' }, async () => {
     expect(await blockBeforeTurn({}, 3)).toEqual([false, 1, 1])
   })
 
@@ -253,6 +276,7 @@ describe.each([
 ])('while the coordinator is removed and the acceptors $acceptors', ({ count, stepMs }) => {
   it.each([0, 600, 1_200, 1_800])(
     `a holder keeps its lease in steps of ${stepMs} ms, with a delay of %i ms`,
+    { tags: 'simulation' },
     async (delayMs) => {
       const { world, all } = await deployWithCoordinator(count)
       const isAborted = await all[1].cluster.lock('batch', async ({ signal }) => {

@@ -69,7 +69,7 @@ describe('a coordinator without gossip', () => {
     expect(recordOf(coordinator)?.isEstablished).toBe(false)
   })
 
-  it('waits for the peers each time that it is switched on', async () => {
+  it('waits for the peers each time that it is switched on', { tags: 'slow' }, async () => {
     const { world, all } = await deploy(1)
     const coordinator = world.coordinator()
     let [old] = all
@@ -111,7 +111,7 @@ describe('processes with different stores', () => {
     return { world, one: world.coordinator(), two: world.coordinator() }
   }
 
-  it('win nothing twice, and both name the stores', async () => {
+  it('win nothing twice, and both name the stores', { tags: 'slow' }, async () => {
     const { world, one, two } = await twoStores()
     const runs = new Runs()
     const web = await world.join({ coordinator: two })
@@ -141,33 +141,41 @@ describe('processes with different stores', () => {
     expect([runs.running, runs.overlaps]).toEqual([[worker.name], 0])
   })
 
-  it.each([false, true])('win nothing twice without a link (used before: %s)', async (isUsed) => {
-    const { world, one, two } = await twoStores()
-    if (isUsed) await (await world.join({ coordinator: two })).stop()
-    const runs = new Runs()
-    const web = await world.join({ coordinator: one })
-    runs.add(web)
-    web.machine.filteredPorts.add(LINK_PORT)
-    const worker = world.start({ coordinator: two, bootstrapTimeoutMs: 5_000 })
-    worker.machine.filteredPorts.add(LINK_PORT)
-    await world.during(worker.started)
-    runs.add(worker)
-    await world.advance(30_000)
-    expect([await winners([web, worker], 'report'), runs.running]).toEqual([1, [web.name]])
-    await web.stop()
-    await world.advance(20_000)
-    expect([runs.running, runs.overlaps]).toEqual([[worker.name], 0])
-  })
+  it.each([false, true])(
+    'win nothing twice without a link (used before: %s)',
+    { tags: 'slow' },
+    async (isUsed) => {
+      const { world, one, two } = await twoStores()
+      if (isUsed) await (await world.join({ coordinator: two })).stop()
+      const runs = new Runs()
+      const web = await world.join({ coordinator: one })
+      runs.add(web)
+      web.machine.filteredPorts.add(LINK_PORT)
+      const worker = world.start({ coordinator: two, bootstrapTimeoutMs: 5_000 })
+      worker.machine.filteredPorts.add(LINK_PORT)
+      await world.during(worker.started)
+      runs.add(worker)
+      await world.advance(30_000)
+      expect([await winners([web, worker], 'report'), runs.running]).toEqual([1, [web.name]])
+      await web.stop()
+      await world.advance(20_000)
+      expect([runs.running, runs.overlaps]).toEqual([[worker.name], 0])
+    },
+  )
 
-  it.each([false, true])('win once after a common start (engines away: %s)', async (isAway) => {
-    const { world, one, two } = await twoStores()
-    if (isAway) for (const store of [one, two]) world.after(10_000, store.cut())
-    const all = [one, two, one, two].map((coordinator) =>
-      world.start({ coordinator, bootstrapTimeoutMs: 5_000 }),
-    )
-    await world.during(Promise.all(all.map(({ started }) => started)))
-    expect(await winners(all, 'report')).toBe(1)
-  })
+  it.each([false, true])(
+    'win once after a common start (engines away: %s)',
+    { tags: 'slow' },
+    async (isAway) => {
+      const { world, one, two } = await twoStores()
+      if (isAway) for (const store of [one, two]) world.after(10_000, store.cut())
+      const all = [one, two, one, two].map((coordinator) =>
+        world.start({ coordinator, bootstrapTimeoutMs: 5_000 }),
+      )
+      await world.during(Promise.all(all.map(({ started }) => started)))
+      expect(await winners(all, 'report')).toBe(1)
+    },
+  )
 
   it('agree again when the record of their one store was made anew', async () => {
     const { world, one } = await twoStores()
@@ -184,7 +192,7 @@ describe('a return after a removal that no user of the coordinator saw', () => {
   it.each([
     ['waits for the peers on an empty store', true, 0],
     ['decides beside the peers on the former store, as the manual warns', false, 1],
-  ])('%s', async (_, isEmpty, wins) => {
+  ])('%s', { tags: 'slow' }, async (_, isEmpty, wins) => {
     const { world } = await deploy(0)
     const former = world.coordinator()
     const user = await world.join({ coordinator: former })

@@ -56,22 +56,26 @@ describe('a process that joins without the coordinator', () => {
     { holder: 'is idle', blockMs: 0, answerDelayMs: 0 },
     { holder: 'is blocked', blockMs: 2_000, answerDelayMs: 0 },
     { holder: 'awaits its grant', blockMs: 0, answerDelayMs: 2_500 },
-  ])('does not share a lock with a holder that $holder', async ({ blockMs, answerDelayMs }) => {
-    const { world, coordinator, all } = await deployWithCoordinator(3)
-    const end = coordinator.disturb(() => ({ answerDelayMs }))
-    const events: string[] = []
-    const work = async () => {
-      events.push('begins')
-      await world.advance(10_000)
-      events.push('ends')
-    }
-    const holding = all[2].cluster.lock('x', work)
-    await world.advance(10)
-    end()
-    const { cluster } = await joinBeside(world, all[2], blockMs)
-    await world.during(Promise.all([holding, cluster.lock('x', work)]))
-    expect(events).toEqual(['begins', 'ends', 'begins', 'ends'])
-  })
+  ])(
+    'does not share a lock with a holder that $holder',
+    { tags: 'simulation' },
+    async ({ blockMs, answerDelayMs }) => {
+      const { world, coordinator, all } = await deployWithCoordinator(3)
+      const end = coordinator.disturb(() => ({ answerDelayMs }))
+      const events: string[] = []
+      const work = async () => {
+        events.push('begins')
+        await world.advance(10_000)
+        events.push('ends')
+      }
+      const holding = all[2].cluster.lock('x', work)
+      await world.advance(10)
+      end()
+      const { cluster } = await joinBeside(world, all[2], blockMs)
+      await world.during(Promise.all([holding, cluster.lock('x', work)]))
+      expect(events).toEqual(['begins', 'ends', 'begins', 'ends'])
+    },
+  )
 
   function rejectAll(holder: VirtualProcess, world: Deployment) {
     holder.machine.rejects = 'all'
@@ -82,7 +86,9 @@ describe('a process that joins without the coordinator', () => {
     }
   }
 
-  it('does not share a lock with a holder that seems to have crashed', async () => {
+  it('does not share a lock with a holder that seems to have crashed', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     const events: string[] = []
     const work = async () => {
@@ -103,7 +109,7 @@ describe('a process that joins without the coordinator', () => {
   const hearOldGoodbye = ({ node }: VirtualProcess, name: string) =>
     node.membership.hear({ type: 'absent', name, how: 'left' })
 
-  it('still waits for a holder whose namesake said goodbye', async () => {
+  it('still waits for a holder whose namesake said goodbye', { tags: 'simulation' }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     await hold(all[2])
     const newcomer = await joinBeside(world, all[2], 2_000)
@@ -112,7 +118,9 @@ describe('a process that joins without the coordinator', () => {
     expect(newcomer.node.use(Leasing).backend.gate.obstacle).toContain(all[2].name)
   })
 
-  it('is told to wait for a holder whose namesake said goodbye, but not for one that left', async () => {
+  it('is told to wait for a holder whose namesake said goodbye, but not for one that left', {
+    tags: 'simulation',
+  }, async () => {
     const { all } = await deployWithCoordinator(3)
     const announcedWait = ({ node, name }) => {
       node.membership.present.emit({ name: 'newcomer', storeUse: StoreUse.peers, linkPort: 0 })
@@ -124,7 +132,9 @@ describe('a process that joins without the coordinator', () => {
     expect(announcedWait(all[0])).toBeGreaterThan(10_000)
   })
 
-  it('nor with one that gossip hides from it, of which it tells later newcomers', async () => {
+  it('nor with one that gossip hides from it, of which it tells later newcomers', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     const lease = await hold(all[2])
     const heal = world.partition([all[2]])
@@ -143,6 +153,7 @@ describe('a process that joins without the coordinator', () => {
 
   it.each([0, 60_000])(
     'nor, with a minimum, with one that was split off %i ms before',
+    { tags: 'simulation' },
     async (beforeMs) => {
       const { world } = await deploy(0)
       const options = { minimum: 3, coordinator: world.coordinator() }
@@ -157,7 +168,9 @@ describe('a process that joins without the coordinator', () => {
     },
   )
 
-  it('nor with one whose split has outlasted all that saw it begin', async () => {
+  it('nor with one whose split has outlasted all that saw it begin', {
+    tags: 'simulation',
+  }, async () => {
     const { world } = await deploy(0)
     const options = { minimum: 3, coordinator: world.coordinator() }
     const [holder, ...witnesses] = [1, 2, 3, 4].map(() => world.start(options))
@@ -179,31 +192,41 @@ describe('a process that joins without the coordinator', () => {
     [true, 'stop'],
     [false, 'stop'],
     [false, 'exit'],
-  ])('is recorded, or else reported (database up: %s, %s)', async (isUp, end) => {
-    const { world, coordinator, all } = await deployWithCoordinator(1)
-    if (!isUp) coordinator.cut()
-    await world.join()
-    await world.advance(1_000)
-    await all[0][end]()
-    expect(all[0].warnings.some((text) => text.includes('could not tell'))).toBe(!isUp)
-  })
+  ])(
+    'is recorded, or else reported (database up: %s, %s)',
+    { tags: 'simulation' },
+    async (isUp, end) => {
+      const { world, coordinator, all } = await deployWithCoordinator(1)
+      if (!isUp) coordinator.cut()
+      await world.join()
+      await world.advance(1_000)
+      await all[0][end]()
+      expect(all[0].warnings.some((text) => text.includes('could not tell'))).toBe(!isUp)
+    },
+  )
 
   it.each([
     { release: 'this release', prepare: () => undefined, outcome: 'alone' },
     { release: 'an older release', prepare: makeOlder, outcome: 'ERR_TIMEOUT' },
-  ])('does not share a lock with a holder of $release whose links stay cut', async (given) => {
-    const { world, all } = await deployWithCoordinator(3)
-    given.prepare(all[2])
-    await all[0].cluster.claim('job', anHour)
-    const lease = await hold(all[2])
-    const heal = cutLinks(all[2])
-    const newcomer = await world.join({ minimum: 3 })
-    expect(await takeOver(newcomer, lease, 90_000)).toBe(given.outcome)
-    heal()
-    expect(await newcomer.cluster.lock('y', () => 'ran')).toBe('ran')
-  })
+  ])(
+    'does not share a lock with a holder of $release whose links stay cut',
+    { tags: 'simulation' },
+    async (given) => {
+      const { world, all } = await deployWithCoordinator(3)
+      given.prepare(all[2])
+      await all[0].cluster.claim('job', anHour)
+      const lease = await hold(all[2])
+      const heal = cutLinks(all[2])
+      const newcomer = await world.join({ minimum: 3 })
+      expect(await takeOver(newcomer, lease, 90_000)).toBe(given.outcome)
+      heal()
+      expect(await newcomer.cluster.lock('y', () => 'ran')).toBe('ran')
+    },
+  )
 
-  it('does not share a lock if it has no link to any process with the coordinator', async () => {
+  it('does not share a lock if it has no link to any process with the coordinator', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deployWithCoordinator(1)
     const lease = await hold(all[0])
     filterLinks(all[0])
@@ -223,7 +246,9 @@ describe('a process that joins without the coordinator', () => {
     expect(agreement.record.isEstablished).toBe(false)
   })
 
-  it('is waited for at a later return, even if no link had reached it', async () => {
+  it('is waited for at a later return, even if no link had reached it', {
+    tags: 'simulation',
+  }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(1)
     filterLinks(all[0])
     const newcomer = await world.join(impatient)
@@ -235,7 +260,7 @@ describe('a process that joins without the coordinator', () => {
     expect(await takeOver(returning, lease, 20_000)).toBe('ERR_TIMEOUT')
   })
 
-  it('costs the others no lease if no link reaches it', async () => {
+  it('costs the others no lease if no link reaches it', { tags: 'simulation' }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     const lease = await hold(all[0])
     const newcomer = world.start(impatient)
@@ -251,17 +276,23 @@ describe('a process that joins without the coordinator', () => {
       holder: 'is paused',
       stall: (holder, world) => world.after(500, () => holder.pause(200_000)),
     },
-  ])('waits for the whole of a long lease whose holder $holder', async ({ stall }) => {
-    const { world, coordinator } = await deployWithCoordinator(2)
-    const holder = await world.join({ coordinator, leaseMs: 60_000 })
-    const lease = await hold(holder)
-    filterLinks(holder)
-    stall(holder, world)
-    const newcomer = await world.join()
-    expect(await takeOver(newcomer, lease, 100_000)).toBe('alone')
-  })
+  ])(
+    'waits for the whole of a long lease whose holder $holder',
+    { tags: 'simulation' },
+    async ({ stall }) => {
+      const { world, coordinator } = await deployWithCoordinator(2)
+      const holder = await world.join({ coordinator, leaseMs: 60_000 })
+      const lease = await hold(holder)
+      filterLinks(holder)
+      stall(holder, world)
+      const newcomer = await world.join()
+      expect(await takeOver(newcomer, lease, 100_000)).toBe('alone')
+    },
+  )
 
-  it('waits for a holder whose long lease the peers know, but not for its length', async () => {
+  it('waits for a holder whose long lease the peers know, but not for its length', {
+    tags: 'simulation',
+  }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(3, {}, 40_000)
     const lease = await hold(all[2])
     // It registers the lease with the peers, but no renewal succeeds and shortens it.
@@ -272,7 +303,9 @@ describe('a process that joins without the coordinator', () => {
     expect(await takeOver(newcomer, lease, 60_000)).toBe('alone')
   })
 
-  it('gives a holder of an older release the time to register its lease', async () => {
+  it('gives a holder of an older release the time to register its lease', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     all.forEach(makeOlder)
     const lease = await hold(all[2])
@@ -286,7 +319,9 @@ describe('a process that joins without the coordinator', () => {
     expect(await newcomer.cluster.lock('y', () => 'ran', { timeoutMs: 100 })).toBe('ran')
   })
 
-  it('costs a holder no lease whose name another has reserved for a moment', async () => {
+  it('costs a holder no lease whose name another has reserved for a moment', {
+    tags: 'simulation',
+  }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(3)
     const lease = await hold(all[2])
     // Whoever polls reserves the name at the peers until the coordinator has refused it.
@@ -300,7 +335,7 @@ describe('a process that joins without the coordinator', () => {
     expect(lease.signal.aborted).toBe(false)
   })
 
-  it('reports its wait for a holder that hangs', async () => {
+  it('reports its wait for a holder that hangs', { tags: 'simulation' }, async () => {
     const { world, all } = await deployWithCoordinator(4)
     await hold(all[3])
     const newcomer = await joinBeside(world, all[3], 60_000)
@@ -322,7 +357,7 @@ describe('a process that joins without the coordinator', () => {
     expect(codesOf(all[2])).not.toContain('coordinator-unavailable')
   })
 
-  it('decides within a second if all is well', async () => {
+  it('decides within a second if all is well', { tags: 'simulation' }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     const lease = await hold(all[2])
     const { cluster } = await world.join()
@@ -331,6 +366,7 @@ describe('a process that joins without the coordinator', () => {
 
   it.each([4_000, 4_500, 5_000, 5_500, 6_000, 6_500])(
     'costs no lease %i ms after the coordinator was switched on',
+    { tags: 'simulation' },
     async (afterMs) => {
       const { world, all } = await deploy(1)
       const holder = await world.join({ coordinator: world.coordinator() })
@@ -346,7 +382,7 @@ describe('a process that joins without the coordinator', () => {
     },
   )
 
-  it('does not wait for ever for a holder that hangs', async () => {
+  it('does not wait for ever for a holder that hangs', { tags: 'simulation' }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     all[2].cluster.lock('x', forever).catch(() => undefined)
     await world.advance(10)
@@ -355,7 +391,9 @@ describe('a process that joins without the coordinator', () => {
   })
 })
 
-it('a process that slept through the switch to a coordinator repeats nothing', async () => {
+it('a process that slept through the switch to a coordinator repeats nothing', {
+  tags: 'simulation',
+}, async () => {
   const { world } = await deploy(0)
   const old = [1, 2, 3].map(() => world.start({ minimum: 2 }))
   await world.advance(10_000)
@@ -381,35 +419,43 @@ describe('a process that joins with a coordinator', () => {
   it.each([
     { end: 'powerOff', warnings: 1 },
     { end: 'stop', warnings: 0 },
-  ])('goes on before a recovery, with $warnings warnings after $end', async ({ end, warnings }) => {
-    const { world, all } = await deploy(1)
-    const newcomer = await world.join({ coordinator: world.coordinator() })
-    const { succession } = newcomer.node.use(Leasing).driver.machine
-    const late = vi.spyOn(succession, 'advance').mockReturnValue()
-    await all[0][end]()
-    await world.advance(30_000)
-    expect(await newcomer.cluster.claim('job', anHour)).toBe(true)
-    late.mockRestore()
-    await world.advance(10_000)
-    expect(recoveriesOf(newcomer)).toHaveLength(warnings)
-  })
+  ])(
+    'goes on before a recovery, with $warnings warnings after $end',
+    { tags: 'simulation' },
+    async ({ end, warnings }) => {
+      const { world, all } = await deploy(1)
+      const newcomer = await world.join({ coordinator: world.coordinator() })
+      const { succession } = newcomer.node.use(Leasing).driver.machine
+      const late = vi.spyOn(succession, 'advance').mockReturnValue()
+      await all[0][end]()
+      await world.advance(30_000)
+      expect(await newcomer.cluster.claim('job', anHour)).toBe(true)
+      late.mockRestore()
+      await world.advance(10_000)
+      expect(recoveriesOf(newcomer)).toHaveLength(warnings)
+    },
+  )
 
-  it.each([0, 2])('waits out a longer lease behind a split (%i replaced)', async (replaced) => {
-    const { world } = await deploy(0)
-    const holder = world.start({ minimum: 2, leaseMs: 60_000 })
-    const options = { minimum: 2, coordinator: world.coordinator() }
-    const others = [1, 2].map(() => world.start(options))
-    await world.advance(10_000)
-    const lease = await world.during(hold(holder))
-    world.drop((from, to) => from === holder || to === holder)
-    await world.advance(12_000)
-    for (const each of others.slice(0, replaced)) {
-      others.push(await world.join(options))
-      await each.stop()
-    }
-    expect(lease.signal.aborted).toBe(false)
-    expect(await takeOver(others.at(-1), lease, 90_000)).toBe('alone')
-  })
+  it.each([0, 2])(
+    'waits out a longer lease behind a split (%i replaced)',
+    { tags: 'simulation' },
+    async (replaced) => {
+      const { world } = await deploy(0)
+      const holder = world.start({ minimum: 2, leaseMs: 60_000 })
+      const options = { minimum: 2, coordinator: world.coordinator() }
+      const others = [1, 2].map(() => world.start(options))
+      await world.advance(10_000)
+      const lease = await world.during(hold(holder))
+      world.drop((from, to) => from === holder || to === holder)
+      await world.advance(12_000)
+      for (const each of others.slice(0, replaced)) {
+        others.push(await world.join(options))
+        await each.stop()
+      }
+      expect(lease.signal.aborted).toBe(false)
+      expect(await takeOver(others.at(-1), lease, 90_000)).toBe('alone')
+    },
+  )
 
   it('ends the switch although it keeps a lease for a process of version 0.2', async () => {
     const { world, all } = await deploy(1)
@@ -439,18 +485,22 @@ describe('a process that joins with a coordinator', () => {
   it.each([
     { release: 'this release', prepare: () => undefined },
     { release: 'an older release', prepare: makeOlder },
-  ])('wins nothing while no link reaches the processes of $release', async ({ prepare }) => {
-    const { world, all } = await deploy(2)
-    all.forEach(prepare)
-    const lease = await hold(all[0])
-    await all[0].cluster.claim('job', anHour)
-    const newcomer = world.start({ ...impatient, coordinator: world.coordinator() })
-    const heal = filterLinks(newcomer)
-    await world.during(newcomer.started)
-    const claiming = newcomer.cluster.claim('job', anHour)
-    expect(await takeOver(newcomer, lease, 45_000)).toBe('ERR_TIMEOUT')
-    heal()
-    expect([await claiming, lease.signal.aborted]).toEqual([false, false])
-    expect(await newcomer.cluster.lock('y', () => 'ran')).toBe('ran')
-  })
+  ])(
+    'wins nothing while no link reaches the processes of $release',
+    { tags: 'simulation' },
+    async ({ prepare }) => {
+      const { world, all } = await deploy(2)
+      all.forEach(prepare)
+      const lease = await hold(all[0])
+      await all[0].cluster.claim('job', anHour)
+      const newcomer = world.start({ ...impatient, coordinator: world.coordinator() })
+      const heal = filterLinks(newcomer)
+      await world.during(newcomer.started)
+      const claiming = newcomer.cluster.claim('job', anHour)
+      expect(await takeOver(newcomer, lease, 45_000)).toBe('ERR_TIMEOUT')
+      heal()
+      expect([await claiming, lease.signal.aborted]).toEqual([false, false])
+      expect(await newcomer.cluster.lock('y', () => 'ran')).toBe('ran')
+    },
+  )
 })

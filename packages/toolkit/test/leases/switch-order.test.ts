@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it, vi } from 'vitest'
 import { sleep } from '../../src/common/timing.ts'
 import { OtherStoreError } from '../../src/leases/identity/store-agreement.ts'

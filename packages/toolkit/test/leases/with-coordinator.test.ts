@@ -10,17 +10,21 @@ describe('leaseMs', () => {
     { leaseMs: undefined, ownMs: undefined, lastsMs: 8_000 },
     { leaseMs: 30_000, ownMs: undefined, lastsMs: 30_000 },
     { leaseMs: 30_000, ownMs: 12_000, lastsMs: 12_000 },
-  ])('of $leaseMs, and $ownMs at the coordinator, gives $lastsMs', async (given) => {
-    const { world, all } = await deployWithCoordinator(2, { leaseMs: given.leaseMs }, given.ownMs)
-    await new Promise((got) => void all[0].cluster.lock('x', () => [got(0), forever()][1]))
-    const crashedAt = world.now
-    all[0].crash()
-    const waitedMs = await world.during(all[1].cluster.lock('x', () => world.now - crashedAt))
-    expect(waitedMs).toBeGreaterThan(given.lastsMs - 100)
-    expect(waitedMs).toBeLessThan(given.lastsMs + 600)
-  })
+  ])(
+    'of $leaseMs, and $ownMs at the coordinator, gives $lastsMs',
+    { tags: 'simulation' },
+    async (given) => {
+      const { world, all } = await deployWithCoordinator(2, { leaseMs: given.leaseMs }, given.ownMs)
+      await new Promise((got) => void all[0].cluster.lock('x', () => [got(0), forever()][1]))
+      const crashedAt = world.now
+      all[0].crash()
+      const waitedMs = await world.during(all[1].cluster.lock('x', () => world.now - crashedAt))
+      expect(waitedMs).toBeGreaterThan(given.lastsMs - 100)
+      expect(waitedMs).toBeLessThan(given.lastsMs + 600)
+    },
+  )
 
-  it('lets a holder work in steps of 40 % of it', async () => {
+  it('lets a holder work in steps of 40 % of it', { tags: 'simulation' }, async () => {
     const { world, all } = await deployWithCoordinator(2, { leaseMs: 30_000 })
     const work = async () => {
       await world.advance(4_000)
@@ -37,19 +41,23 @@ describe('leaseMs', () => {
     { leaseMs: undefined, ownMs: undefined, outageMs: 4_500, breaksConnection: true },
     { leaseMs: 20_000, ownMs: undefined, outageMs: 10_000, breaksConnection: false },
     { leaseMs: undefined, ownMs: 20_000, outageMs: 10_000, breaksConnection: true },
-  ])('of $leaseMs or $ownMs outlasts an outage of $outageMs ms at any moment', async (given) => {
-    const { leaseMs, ownMs, breaksConnection } = given
-    const { world, coordinator, all } = await deployWithCoordinator(1, { leaseMs }, ownMs)
-    const runs = new Runs()
-    runs.add(all[0])
-    for (let quietMs = 4_000; quietMs < 9_000; quietMs += 250) {
-      await world.advance(quietMs)
-      const restore = coordinator.disturb(() => ({ delayMs: Infinity, breaksConnection }))
-      await world.advance(given.outageMs)
-      restore()
-    }
-    expect([runs.started.length, runs.running.length]).toEqual([1, 1])
-  })
+  ])(
+    'of $leaseMs or $ownMs outlasts an outage of $outageMs ms at any moment',
+    { tags: 'simulation' },
+    async (given) => {
+      const { leaseMs, ownMs, breaksConnection } = given
+      const { world, coordinator, all } = await deployWithCoordinator(1, { leaseMs }, ownMs)
+      const runs = new Runs()
+      runs.add(all[0])
+      for (let quietMs = 4_000; quietMs < 9_000; quietMs += 250) {
+        await world.advance(quietMs)
+        const restore = coordinator.disturb(() => ({ delayMs: Infinity, breaksConnection }))
+        await world.advance(given.outageMs)
+        restore()
+      }
+      expect([runs.started.length, runs.running.length]).toEqual([1, 1])
+    },
+  )
 })
 
 describe('a grant that is old when it is read', () => {
@@ -92,20 +100,24 @@ describe('a grant that is old when it is read', () => {
 })
 
 describe('calls get a lock in the order in which they were made', () => {
-  it.each(['aaaab', 'ababab', 'aabbaabb', 'abcabccba', 'aabcaacb'])('%s', async (callers) => {
-    const { world, all } = await deployWithCoordinator(3)
-    const order: number[] = []
-    const calls: unknown[] = []
-    for (const [index, letter] of [...callers].entries()) {
-      const work = () => order.push(index) && world.advance(index === 0 ? 3_000 : 1)
-      calls.push(all['abc'.indexOf(letter)].cluster.lock('x', work))
-      await world.advance(100)
-    }
-    await world.during(Promise.all(calls))
-    expect(order).toEqual([...calls.keys()])
-  })
+  it.each(['aaaab', 'ababab', 'aabbaabb', 'abcabccba', 'aabcaacb'])(
+    '%s',
+    { tags: 'simulation' },
+    async (callers) => {
+      const { world, all } = await deployWithCoordinator(3)
+      const order: number[] = []
+      const calls: unknown[] = []
+      for (const [index, letter] of [...callers].entries()) {
+        const work = () => order.push(index) && world.advance(index === 0 ? 3_000 : 1)
+        calls.push(all['abc'.indexOf(letter)].cluster.lock('x', work))
+        await world.advance(100)
+      }
+      await world.during(Promise.all(calls))
+      expect(order).toEqual([...calls.keys()])
+    },
+  )
 
-  it('also behind a long queue of short calls', async () => {
+  it('also behind a long queue of short calls', { tags: 'simulation' }, async () => {
     const { world, coordinator, all } = await deployWithCoordinator(2)
     coordinator.disturb(() => ({ delayMs: 15, answerDelayMs: 15 }))
     let turns = 0
@@ -128,7 +140,7 @@ describe('calls get a lock in the order in which they were made', () => {
 })
 
 describe('when a holder exits', () => {
-  it('its lock, singleton and object move within a second', async () => {
+  it('its lock, singleton and object move within a second', { tags: 'simulation' }, async () => {
     const { world, all } = await deployWithCoordinator(5)
     const runs = new Runs()
     const [holder, waiter] = all
@@ -183,7 +195,9 @@ describe('when a holder exits', () => {
     expect(await cluster.lock('x', () => 'ran', { ifAvailable: true })).toBe('ran')
   })
 
-  it('it does not release them itself while a process runs that gossip does not reach', async () => {
+  it('it does not release them itself while a process runs that gossip does not reach', {
+    tags: 'simulation',
+  }, async () => {
     const { world, all } = await deployWithCoordinator(2)
     void all[0].cluster.lock('x', forever)
     world.partition([all[0]])
@@ -206,7 +220,9 @@ describe('when a holder exits', () => {
   })
 })
 
-it('a process with busy locks loses no lease while the coordinator is switched on', async () => {
+it('a process with busy locks loses no lease while the coordinator is switched on', {
+  tags: 'simulation',
+}, async () => {
   const { world } = await deploy(2)
   const process = await world.join({ coordinator: world.coordinator() })
   const { cluster } = process
@@ -224,7 +240,9 @@ it('a process with busy locks loses no lease while the coordinator is switched o
   expect(process.warnings).toEqual([])
 })
 
-it('200 contended locks, 30 ms from the store, leave room for claims', async () => {
+it('200 contended locks, 30 ms from the store, leave room for claims', {
+  tags: 'simulation',
+}, async () => {
   const { world, coordinator, all } = await deployWithCoordinator(3)
   coordinator.disturb(() => ({ delayMs: 15, answerDelayMs: 15 }))
   const until = world.now + 8_000
@@ -266,16 +284,20 @@ it.each([
     mostMs: 100,
   },
   { fault: 'ignores', since: 'now', statement: { delayMs: Infinity }, agoMs: 0, mostMs: 1_500 },
-])('a singleton passes over a successor that the store $fault, since $since', async (given) => {
-  const { world, coordinator, all } = await deployWithCoordinator(3)
-  const runs = new Runs()
-  const stop = runs.add(all[0])
-  await world.advance(100)
-  for (const each of all.slice(1)) runs.add(each)
-  await world.advance(100)
-  coordinator.disturb(({ runtime }) => (runtime === all[2].runtime ? given.statement : undefined))
-  await world.advance(given.agoMs)
-  await stop()
-  await world.advance(given.mostMs)
-  expect(runs.running).toEqual([all[1].name])
-})
+])(
+  'a singleton passes over a successor that the store $fault, since $since',
+  { tags: 'simulation' },
+  async (given) => {
+    const { world, coordinator, all } = await deployWithCoordinator(3)
+    const runs = new Runs()
+    const stop = runs.add(all[0])
+    await world.advance(100)
+    for (const each of all.slice(1)) runs.add(each)
+    await world.advance(100)
+    coordinator.disturb(({ runtime }) => (runtime === all[2].runtime ? given.statement : undefined))
+    await world.advance(given.agoMs)
+    await stop()
+    await world.advance(given.mostMs)
+    expect(runs.running).toEqual([all[1].name])
+  },
+)

@@ -25,7 +25,9 @@ describe.each([80, 400])('at a round trip of %i ms', (roundTripMs) => {
     return { network, all }
   }
 
-  it('a limit is exact from the first take on, also through an adapter', async () => {
+  it('a limit is exact from the first take on, also through an adapter', {
+    tags: 'slow',
+  }, async () => {
     const { all } = await regions()
     expect(await allowedOf(all[0], 12)).toEqual(users.map(() => 10))
     const hits = await Promise.all(
@@ -35,7 +37,7 @@ describe.each([80, 400])('at a round trip of %i ms', (roundTripMs) => {
     expect(all.map((each) => each.stats().limiters.fallbacks)).toEqual([0, 0, 0])
   })
 
-  it('counts and maps survive a deploy', async () => {
+  it('counts and maps survive a deploy', { tags: 'slow' }, async () => {
     const { network, all } = await regions()
     await allowedOf(all[0], 10)
     await all[0].map('m').set('key', 1)

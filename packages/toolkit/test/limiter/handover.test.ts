@@ -1,3 +1,4 @@
+// @module-tag simulation
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'

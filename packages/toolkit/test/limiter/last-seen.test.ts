@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { ExpressStore } from '../../src/adapters/rate-limit.ts'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'

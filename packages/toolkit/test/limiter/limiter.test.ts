@@ -255,7 +255,9 @@ describe('a window', () => {
 })
 
 describe('the limiters of several processes', () => {
-  it('give each of 1,000 clients its limit, and count that in the statistics', async () => {
+  it('give each of 1,000 clients its limit, and count that in the statistics', {
+    tags: 'slow',
+  }, async () => {
     const { network, members } = await virtualCluster(4)
     const limiters = members.map((each) => each.limiter('l', { limit: 3, windowMs: 2_000 }))
     const allowed = new Uint8Array(1_000)

@@ -7,6 +7,7 @@ const keys = Array.from({ length: 24 }, (_, index) => `key ${index}`)
 
 it.each([80, 300])(
   'counts a take once whose new owner stalls for %i ms before it has the key',
+  { tags: 'slow' },
   async (stallMs) => {
     const world = new Deployment(1, 0.5)
     onTestFinished(() => world[Symbol.asyncDispose]())

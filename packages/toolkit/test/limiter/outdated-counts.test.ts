@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Limiters } from '../../src/limiter/limiters.ts'
 import { encode } from '../../src/limiter/owned/wire.ts'

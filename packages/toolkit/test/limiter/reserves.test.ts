@@ -1,3 +1,4 @@
+// @module-tag simulation
 import fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { HearsayThrottlerStorage } from '../../src/adapters/nestjs.ts'

@@ -1,3 +1,4 @@
+// @module-tag simulation
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
 import { Limiters } from '../../src/limiter/limiters.ts'

@@ -1,0 +1,45 @@
+// Slow unit tests are marked where they stand: one test with `{ tags: 'slow' }`, and a whole file
+// with Vitest's module tag in its first line.
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+const root = join(import.meta.dirname, '../../..')
+
+export const tags = [
+  { name: 'slow', description: 'Takes more than about a fifth of a second.' },
+  { name: 'simulation', description: 'Slow, and independent of the real clock.' },
+]
+
+/** Each test belongs to one tier. `npm test` runs the quick one. */
+export type Tier = 'quick' | 'slow' | 'simulation'
+
+const FILTERS = {
+  quick: '!slow && !simulation',
+  slow: 'slow && !simulation',
+  simulation: 'simulation',
+}
+
+export function tierOf(names: readonly string[]): Tier {
+  if (names.includes('simulation')) return 'simulation'
+  return names.includes('slow') ? 'slow' : 'quick'
+}
+
+/** Options of a Vitest project. With the filter alone, it would load files only to skip them. */
+export function testsOf(tier: Tier): { include: string[]; tagsFilter: string[] } {
+  const include = unitTestFiles().filter((file) => {
+    const text = readFileSync(join(root, file), 'utf8')
+    if (tier === 'quick') return !text.includes('@module-tag')
+    return new RegExp(`(@module-tag|tags:).*\\b${tier}\\b`).test(text)
+  })
+  return { include, tagsFilter: [FILTERS[tier]] }
+}
+
+function unitTestFiles(): string[] {
+  return ['test', ...readdirSync(join(root, 'packages')).map((name) => `packages/${name}/test`)]
+    .filter((folder) => existsSync(join(root, folder)))
+    .flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
+        .filter((file) => file.endsWith('.test.ts') && !file.includes('node_modules'))
+        .map((file) => `${folder}/${file.replaceAll('\\', '/')}`),
+    )
+}
