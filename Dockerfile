@@ -31,7 +31,7 @@ RUN npm ci --no-audit --no-fund --ignore-scripts
 COPY tsconfig.base.json ./
 COPY scripts scripts
 COPY packages packages
-RUN node scripts/javascript.mjs && node scripts/dashboard.mjs
+RUN node scripts/javascript.mjs && node scripts/build/dashboard.mjs
 
 # What is needed to run, without compilers and tests. Binaries come with their packages.
 FROM sources AS production

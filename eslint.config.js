@@ -104,7 +104,7 @@ export default tseslint.config(
       '**/*.d.ts',
       '**/*.d.mts',
       // Programs of users, which have types of their own.
-      'test/packages/**',
+      'test/packaging/tarballs/**',
       '**/fixtures/**',
     ],
   },

@@ -22,7 +22,7 @@ export default defineConfig({
     // On Node 20, Vitest can measure coverage only through Vite.
     experimental: { viteModuleRunner: process.argv.includes('--coverage'), nodeLoader: false },
     execArgv: ['--import', new URL('scripts/typescript.mjs', import.meta.url).href],
-    setupFiles: ['test/property-seed.ts'],
+    setupFiles: ['test/support/property-seed.ts'],
     tags,
     coverage: {
       include: ['packages/*/src/**/*.{ts,tsx}'],

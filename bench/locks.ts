@@ -1,9 +1,9 @@
 // Locks on the peers and on each database beside redis-semaphore: a busy one, and a free one.
 //   npm run bench -- locks
 //   npm run bench -- locks --work 1 --turns 10
-import { LocalPostgres } from '../scripts/local-postgres.ts'
-import { LocalMongodb } from '../test/coordinators/local-mongodb.ts'
-import { LocalMysql } from '../test/coordinators/local-mysql.ts'
+import { LocalPostgres } from '../scripts/testing/local-postgres.ts'
+import { LocalMongodb } from '../test/guarantees/coordinators/local-mongodb.ts'
+import { LocalMysql } from '../test/guarantees/coordinators/local-mysql.ts'
 import { defer, withCleanup } from '../test/support/cleanup.ts'
 import type { Round, Turns } from './locks/contender.ts'
 import { type Child, startChild } from './support/child.mjs'

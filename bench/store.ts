@@ -4,7 +4,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { install, missing } from '../scripts/debian.mjs'
+import { install, missing } from '../scripts/testing/debian.mjs'
 import { backupTable } from './store/backup.ts'
 import { CONNECTIONS, calls, hasValue, keyOf, send, sendAll, VALUE } from './store/calls.ts'
 import { answersPer, type Load, runTurn, type Turn } from './store/load.ts'

@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { statSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { Peer } from '../test/interop/support/peer.ts'
+import { Peer } from '../test/compatibility/interop/support/peer.ts'
 
 const path = fileURLToPath(
   new URL('../packages/memberlist/test/fixtures/capture.pcap', import.meta.url),

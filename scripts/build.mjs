@@ -5,14 +5,14 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { copyFileSync, cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { buildDashboard } from './dashboard.mjs'
+import { buildDashboard } from './build/dashboard.mjs'
+import { buildTypes } from './build/types.mjs'
 import { buildJavaScript, libraries, published } from './javascript.mjs'
-import { buildTypes } from './types.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 console.error('Building the packages …')
-const writeManifest = ['--import', './scripts/typescript.mjs', 'scripts/root-manifest.ts']
+const writeManifest = ['--import', './scripts/typescript.mjs', 'scripts/build/root-manifest.ts']
 execFileSync(process.execPath, writeManifest, { cwd: root })
 await buildJavaScript()
 await buildDashboard()

@@ -1,5 +1,5 @@
 // What CI runs. The last line adds all up: N passed, N failed[, N skipped]
-//   npm run check -- [--all] [--list] [NAME ...]
+//   npm run check -- [--all] [--list] [GROUP or NAME ...]
 // Most checks use the built packages, so name `build` too after a change. Nothing is tried twice.
 import { parseArgs } from 'node:util'
 import { Runner, summarize } from './check/runner.ts'
@@ -20,17 +20,23 @@ if (values.run !== undefined) {
   const counts = await checks.find(({ name }) => name === values.run).run()
   process.send(counts, () => process.exit())
 } else {
-  const unknown = names.find((name) => !checks.some((check) => check.name === name))
+  const unknown = names.find(
+    (name) => !checks.some((check) => [check.name, check.group].includes(name)),
+  )
   if (unknown !== undefined) console.error(`There is no check "${unknown}". The checks are:`)
   if (unknown !== undefined || values.list) {
-    for (const { name, isSlow } of checks) console.log(isSlow ? `${name} (with --all)` : name)
+    const lines = checks.map(
+      ({ group, name, isSlow }) => `${group.padEnd(14)}${name}${isSlow ? ' (with --all)' : ''}`,
+    )
+    console.log(lines.sort().join('\n'))
     process.exitCode = unknown === undefined ? 0 : 2
   } else await runChosen()
 }
 
 function chosen(some) {
-  const isChosen = ({ name, isSlow }) =>
-    names.length > 0 ? names.includes(name) : values.all || !isSlow
+  const isChosen = ({ group, name, isSlow }) =>
+    names.includes(name) ||
+    ((names.length === 0 || names.includes(group)) && (values.all || !isSlow))
   return some.filter(isChosen).map(({ name }) => name)
 }
 

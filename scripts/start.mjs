@@ -2,7 +2,7 @@
 // One process from npm's point of view, so that a signal to npm reaches the cluster.
 import { fileURLToPath } from 'node:url'
 import './setup.mjs'
-import { buildDashboard } from './dashboard.mjs'
+import { buildDashboard } from './build/dashboard.mjs'
 
 console.error('Building the programs and the page …')
 // Not before its dependencies are there.

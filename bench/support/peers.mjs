@@ -4,8 +4,8 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync } from '
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { find, install } from '../../scripts/debian.mjs'
-import { freePort } from '../../scripts/free-port.mjs'
+import { find, install } from '../../scripts/testing/debian.mjs'
+import { freePort } from '../../scripts/testing/free-port.mjs'
 
 const NATS = 'github.com/nats-io/nats-server/v2@v2.15.3'
 const root = fileURLToPath(new URL('../..', import.meta.url))

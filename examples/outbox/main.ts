@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import pg from 'pg'
-import { findPostgres, LocalPostgres } from '../../scripts/local-postgres.ts'
+import { findPostgres, LocalPostgres } from '../../scripts/testing/local-postgres.ts'
 import { start } from '../children.ts'
 import { readArguments } from '../command-line.ts'
 

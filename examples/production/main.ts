@@ -1,7 +1,7 @@
 // Runs the service of src/ on this machine. A copy of the service needs neither this file nor balancer.ts.
 import { randomBytes } from 'node:crypto'
-import { freePort } from '../../scripts/free-port.mjs'
-import { findPostgres, LocalPostgres } from '../../scripts/local-postgres.ts'
+import { freePort } from '../../scripts/testing/free-port.mjs'
+import { findPostgres, LocalPostgres } from '../../scripts/testing/local-postgres.ts'
 import { type Child, start } from '../children.ts'
 import { listen, quit, readArguments } from '../command-line.ts'
 import { Balancer } from './balancer.ts'

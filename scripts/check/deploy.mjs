@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { install } from '../debian.mjs'
+import { install } from '../testing/debian.mjs'
 import { add, outcome, root, run, skip } from './commands.mjs'
 import { hasGo } from './go.mjs'
 

@@ -1,4 +1,4 @@
-import { install } from '../debian.mjs'
+import { install } from '../testing/debian.mjs'
 import { add, outcome, run } from './commands.mjs'
 
 /** Each example as it is started by hand, and the lines without which it does not show what it is for. */

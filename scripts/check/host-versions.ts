@@ -40,7 +40,7 @@ function copyWithOldestHosts(): string {
   writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest))
   const flags = ['--no-audit', '--no-fund', '--no-package-lock', '--loglevel=error']
   execFileSync('npm', ['install', ...flags], { cwd: folder, stdio: 'inherit' })
-  for (const path of ['src', 'test/adapters', 'test/node-parts.ts', 'test/leases/support.ts']) {
+  for (const path of ['src', 'test/adapters', 'test/support', 'test/leases/support.ts']) {
     rmSync(join(folder, path), { recursive: true, force: true })
     cpSync(join(toolkit, path), join(folder, path), { recursive: true })
   }

@@ -1,4 +1,4 @@
-import { simulatorPage } from '../simulator-outputs.mjs'
+import { simulatorPage } from '../docs/simulator-outputs.mjs'
 import { outcome, run } from './commands.mjs'
 
 /** The short form of what docs/internals/evidence.md claims. */
@@ -13,7 +13,7 @@ export async function simulatorOutputs() {
   const isSo = shown === today
   if (!isSo) {
     console.error(
-      'docs/operations/simulator.md shows other outputs than today: node scripts/simulator-outputs.mjs',
+      'docs/operations/simulator.md shows other outputs than today: node scripts/docs/simulator-outputs.mjs',
     )
   }
   return outcome(isSo)

@@ -5,7 +5,7 @@ const REPEATED_SEED = 16
 
 /** Seeds of the simulator; and one seed twice, in two processes, which must be one run. */
 export async function swarm(from, count) {
-  const seeds = await tool('scripts/swarm.mjs', `--from=${from}`, `--seeds=${count}`)
+  const seeds = await tool('scripts/testing/swarm.mjs', `--from=${from}`, `--seeds=${count}`)
   return add(seeds, outcome(await isRepeatable()))
 }
 

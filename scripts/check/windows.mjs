@@ -1,4 +1,4 @@
-import { install, missing } from '../debian.mjs'
+import { install, missing } from '../testing/debian.mjs'
 import { skip, typeScriptTool } from './commands.mjs'
 
 /** The packages on Windows' own Node, which Wine runs on x64 only. */
@@ -6,5 +6,5 @@ export async function windows() {
   if (process.arch !== 'x64') return skip("Windows' Node needs an x64 machine")
   const installed = await install('wine')
   if (missing('wine')) return skip(installed)
-  return await typeScriptTool('test/install/windows.ts')
+  return await typeScriptTool('test/packaging/install/windows.ts')
 }

@@ -18,10 +18,10 @@ export function emptyProject() {
   return folder
 }
 
-/** @returns the folder of a project with the tarballs, tools, compilers and the programs of test/packages */
+/** @returns the folder of a project with the tarballs, tools, compilers and the programs of test/packaging/tarballs */
 export function install(tarballs, compilers) {
   const folder = emptyProject()
-  cpSync(join(root, 'test/packages'), folder, { recursive: true })
+  cpSync(join(root, 'test/packaging/tarballs'), folder, { recursive: true })
   npmInstall(folder, [
     ...tarballs.map(({ file }) => file),
     ...tools,

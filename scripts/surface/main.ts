@@ -1,4 +1,4 @@
-// Compares the public surface with test/surface.txt, and fails if a line of it no longer holds,
+// Compares the public surface with test/compatibility/surface.txt, and fails if a line of it no longer holds,
 // if an option does not accept `undefined`, or if a package's calls.generated.ts is out of date.
 //   npm run surface -- [--write] [--from BUILT_CHECKOUT]
 // --write adds the new lines. It never takes one out, so regenerating cannot hide a removal.
@@ -13,7 +13,7 @@ import { fieldsOf, type Schema } from './schema.ts'
 import { brokenPromises } from './signatures.ts'
 
 const root = resolve(import.meta.dirname, '../..')
-const report = join(root, 'test/surface.txt')
+const report = join(root, 'test/compatibility/surface.txt')
 const { values } = parseArgs({ options: { write: { type: 'boolean' }, from: { type: 'string' } } })
 const checkout = resolve(values.from ?? root)
 

@@ -1,6 +1,6 @@
 import { loadCommands } from '../../packages/agent/src/commands/all.ts'
 import type { NamedCommand } from '../../packages/agent/src/commands/command.ts'
-import { flagsTable } from '../../scripts/flags-table.ts'
+import { flagsTable } from '../../scripts/docs/flags-table.ts'
 import { prose } from './prose.ts'
 
 /** Every command with its flags, as `--help` has them. */

@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
-import { Machine, type Program } from '../../packages/toolkit/test/processes.ts'
-import { freePort } from '../../scripts/free-port.mjs'
+import { Machine, type Program } from '../../packages/toolkit/test/support/processes.ts'
+import { freePort } from '../../scripts/testing/free-port.mjs'
 
 const path = (name: string): string => fileURLToPath(new URL(`../../${name}`, import.meta.url))
 

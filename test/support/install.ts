@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 import { dirname, join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
-import { find, missing } from '../../scripts/debian.mjs'
+import { find, missing } from '../../scripts/testing/debian.mjs'
 import { root } from './agent.ts'
 import { OUTSIDE } from './isolation.ts'
 import { Process, run } from './process.ts'
@@ -23,10 +23,10 @@ export async function runOutside(command: readonly string[], cwd = root): Promis
   return output
 }
 
-/** The path of a program that `scripts/debian.mjs` lists, installed if necessary. */
+/** The path of a program that `scripts/testing/debian.mjs` lists, installed if necessary. */
 export async function installDebian(program: string): Promise<string> {
   if (find(program) === undefined) {
-    const installer = JSON.stringify(pathToFileURL(join(root, 'scripts/debian.mjs')))
+    const installer = JSON.stringify(pathToFileURL(join(root, 'scripts/testing/debian.mjs')))
     const script = `import(${installer}).then(({ install }) => install(process.argv[1]))`
     await exclusively('debian', () => runOutside([process.execPath, '--eval', script, program]))
   }

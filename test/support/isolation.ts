@@ -1,7 +1,7 @@
 // Each suite file runs in namespaces of its own for network, mounts, IPC and processes. So any port
 // is free, and when the file ends, for whatever reason, the kernel removes all that it made.
 import { spawnSync } from 'node:child_process'
-import { find, install, missing } from '../../scripts/debian.mjs'
+import { find, install, missing } from '../../scripts/testing/debian.mjs'
 
 const TOOLS = ['ip', 'nft', 'unshare', 'setpriv']
 

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { install } from '../../../scripts/debian.mjs'
+import { install } from '../../../scripts/testing/debian.mjs'
 
 const places = [
   process.env['CHROMIUM'],

@@ -3,7 +3,7 @@
 //   node packages/dashboard/browser/run.mjs [--screenshots] [options of vitest]
 //
 // With --screenshots, docs/images/dashboard-*.png are written anew.
-import { buildDashboard } from '../../../scripts/dashboard.mjs'
+import { buildDashboard } from '../../../scripts/build/dashboard.mjs'
 import { runInBrowser } from './chromium.mjs'
 
 await buildDashboard()

@@ -4,7 +4,6 @@ export { KvError, type KvErrorCode, kvErrorCodes } from './errors.ts'
 export { type GoExampleStoreOptions, openGoExampleStore } from './go-example/go-example-store.ts'
 export { isGoExampleMessage } from './go-example/message.ts'
 export { kvLimits } from './limits.ts'
-export { type NativeStoreOptions, openNativeStore } from './native-store.ts'
 export { defaultKvSettings, type KvSettings } from './settings.ts'
 export { openStorage } from './storage/open-storage.ts'
 export type { Storage, StorageBatch, StorageDamage, StoredEntry } from './storage/storage.ts'
@@ -27,3 +26,4 @@ export type {
   WriteResult,
 } from './store.ts'
 export { refusalReasons } from './store.ts'
+export { type NativeStoreOptions, openNativeStore } from './stores/native-store.ts'

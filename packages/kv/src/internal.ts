@@ -1,14 +1,7 @@
 // The entry point for our own packages: the replica without I/O, for the simulator and for tests.
-export { EmbeddedStore } from './embedded-store.ts'
-export type { PackedEntry } from './entries.ts'
+
+export { MAP_QUESTION, ReplicaDriver, type Send } from './driver/replica-driver.ts'
 export { kvLimits } from './limits.ts'
-export {
-  getPacked,
-  handOverKeys,
-  hasCopiedPeers,
-  listPacked,
-  onSourceLost,
-} from './native-store.ts'
 export type { EncodedBatch, ReplicaBatch } from './replica/batches.ts'
 export type {
   Instant,
@@ -21,10 +14,18 @@ export type {
 export { decodeMeta, type ReplicaMeta } from './replica/meta.ts'
 export { Replica, type ReplicaOptions } from './replica/replica.ts'
 export { versionText, Write } from './replica/write.ts'
-export { MAP_QUESTION, ReplicaDriver, type Send } from './replica-driver.ts'
 export { checkSettings, defaultKvSettings, type KvSettings } from './settings.ts'
 export { diskRefuses, makeDirectory } from './storage/disk.ts'
 export { checkFormat } from './storage/format.ts'
 export { openStorageWithProgress } from './storage/open-storage.ts'
+export { EmbeddedStore } from './stores/embedded-store.ts'
+export type { PackedEntry } from './stores/entries.ts'
+export {
+  getPacked,
+  handOverKeys,
+  hasCopiedPeers,
+  listPacked,
+  onSourceLost,
+} from './stores/native-store.ts'
 export { decodeMessage, encodeMessage } from './wire/message.ts'
 export { decodeRecord, encodeRecord } from './wire/write.ts'

@@ -2,9 +2,9 @@ import { checkFormat } from '@hearsay/kv/internal'
 import { Keyring, MemoryNetwork } from '@hearsay/memberlist'
 import { checkTlsFiles } from '@hearsay/memberlist/transport'
 import type { AgentConfiguration } from '../configuration/agent-configuration.ts'
-import { checkDataDirectory, keyringPathIn, storePathIn } from './data-directory.ts'
-import { openGossip } from './gossip.ts'
-import { Keys, readKeptKeys } from './keys.ts'
+import { checkDataDirectory, keyringPathIn, storePathIn } from './disk/data-directory.ts'
+import { openGossip } from './network/gossip.ts'
+import { Keys, readKeptKeys } from './network/keys.ts'
 
 /**
  * Refuses the files and options that an agent would refuse. It opens no port and takes no lock, so

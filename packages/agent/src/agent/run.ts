@@ -6,9 +6,9 @@ import { eventLine } from '../output/event-line.ts'
 import type { Output } from '../output/output.ts'
 import { aborted, type Sink, type Surroundings } from '../output/streams.ts'
 import type { Agent } from './agent.ts'
-import { EventLog } from './event-log.ts'
 import { keepTicksFast } from './fast-ticks.ts'
-import { createLog, type Log } from './log.ts'
+import { EventLog } from './reporting/event-log.ts'
+import { createLog, type Log } from './reporting/log.ts'
 import { type StartOptions, withAgent } from './start.ts'
 
 interface RunOptions extends Pick<StartOptions, 'configuration' | 'report'> {

@@ -27,10 +27,10 @@ import { HttpServer } from '../http/server/server.ts'
 import { plain } from '../output/color.ts'
 import { aborted, type Surroundings } from '../output/streams.ts'
 import { Agent } from './agent.ts'
-import { EventLog } from './event-log.ts'
-import { Keys } from './keys.ts'
-import { peersOf } from './links.ts'
-import { createLog } from './log.ts'
+import { Keys } from './network/keys.ts'
+import { peersOf } from './network/links.ts'
+import { EventLog } from './reporting/event-log.ts'
+import { createLog } from './reporting/log.ts'
 
 /** An agent that lives for one command. */
 export interface Visitor {

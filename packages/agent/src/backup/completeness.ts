@@ -1,6 +1,6 @@
 import type { KeyValueStore } from '@hearsay/kv'
 import { hasCopiedPeers } from '@hearsay/kv/internal'
-import type { FirstCopy } from '../agent/first-copy.ts'
+import type { FirstCopy } from '../agent/lifecycle/first-copy.ts'
 import { httpLimits } from '../http/limits.ts'
 
 /** Long enough for a comparison to find a write that was refused before. */

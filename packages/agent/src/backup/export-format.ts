@@ -12,7 +12,7 @@ import { constants, crc32, createGunzip } from 'node:zlib'
 import { kvLimits } from '@hearsay/kv'
 import { encodingOf } from '@hearsay/memberlist/internal'
 import { z } from 'zod'
-import { systemCode } from '../agent/private-file.ts'
+import { systemCode } from '../agent/disk/private-file.ts'
 import { CommandFailure, exitCodes } from '../failure.ts'
 
 const FORMAT = 'hearsay-kv'

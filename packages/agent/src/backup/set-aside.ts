@@ -10,7 +10,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Entry, KvEventMap } from '@hearsay/kv'
-import type { Log } from '../agent/log.ts'
+import type { Log } from '../agent/reporting/log.ts'
 import { reasonOf } from '../failure.ts'
 import { entryLine, headerLine, lastLine } from './export-format.ts'
 

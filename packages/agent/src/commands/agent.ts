@@ -44,7 +44,7 @@ export const agent = command({
     }
     const { checkAgent } = await import('../agent/check.ts')
     await checkAgent(configuration)
-    const { coordinatorOf } = await import('../agent/coordinator.ts')
+    const { coordinatorOf } = await import('../agent/network/coordinator.ts')
     await coordinatorOf(configuration)
     for (const note of notes) output.narrate(note)
     const row = ({ name, value, label }: ReportedValue) => [name, textOf(value), label]

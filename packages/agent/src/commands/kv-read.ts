@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { kvLimits } from '@hearsay/kv'
-import { bytesJson } from '../agent/member-json.ts'
+import { bytesJson } from '../agent/reporting/member-json.ts'
 import type { ApiClient } from '../client/api-client.ts'
 import { follow, reconnectFlag } from '../client/follower.ts'
 import { byteSizeText } from '../configuration/byte-size.ts'

@@ -1,6 +1,6 @@
 import { isVisitor } from 'hearsay/internal'
 import { z } from 'zod'
-import type { AgentMemberlist } from '../agent/memberlist-port.ts'
+import type { AgentMemberlist } from '../agent/network/memberlist-port.ts'
 import type { Report } from './report.ts'
 
 /** The log covers one hour and takes at most about 100 kB. */

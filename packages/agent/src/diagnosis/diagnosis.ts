@@ -1,6 +1,6 @@
 import type { Overview } from 'hearsay'
 import { anything, type Inspector, isVisitor } from 'hearsay/internal'
-import type { Peers } from '../agent/links.ts'
+import type { Peers } from '../agent/network/links.ts'
 import type { MemberJson } from '../http/schemas.ts'
 import { reportedChangesSchema } from './change-log.ts'
 import { PortProbe, type Reachability } from './port-probe.ts'

@@ -1,8 +1,8 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { channels, type Member, type MemberlistEvent } from '@hearsay/memberlist'
 import { isVisitor } from 'hearsay/internal'
-import { memberJson } from '../agent/member-json.ts'
-import type { AgentMemberlist } from '../agent/memberlist-port.ts'
+import type { AgentMemberlist } from '../agent/network/memberlist-port.ts'
+import { memberJson } from '../agent/reporting/member-json.ts'
 import type { MemberJson } from '../http/schemas.ts'
 
 /** Beyond this many failed members, the oldest failure is forgotten. */

@@ -1,6 +1,6 @@
 import { isGoExampleMessage } from '@hearsay/kv'
 import type { MemberlistEvent } from '@hearsay/memberlist'
-import type { AgentMemberlist } from '../agent/memberlist-port.ts'
+import type { AgentMemberlist } from '../agent/network/memberlist-port.ts'
 import { maxGoExampleWriters } from './report.ts'
 
 type List = Pick<AgentMemberlist, 'local' | 'members' | 'on'>

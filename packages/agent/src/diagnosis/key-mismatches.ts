@@ -1,5 +1,5 @@
 import type { MemberlistEvent } from '@hearsay/memberlist'
-import type { AgentMemberlist } from '../agent/memberlist-port.ts'
+import type { AgentMemberlist } from '../agent/network/memberlist-port.ts'
 import { type Report, warningLastsMs } from './report.ts'
 
 const maxMismatches = 64

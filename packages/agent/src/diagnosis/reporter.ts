@@ -1,5 +1,5 @@
 import type { KeyValueStore } from '@hearsay/kv'
-import type { AgentMemberlist } from '../agent/memberlist-port.ts'
+import type { AgentMemberlist } from '../agent/network/memberlist-port.ts'
 import { MemberChangeLog } from './change-log.ts'
 import { EventLoopDelay } from './event-loop-delay.ts'
 import type { FailureTracker } from './failure-tracker.ts'

@@ -1,5 +1,5 @@
 import { isVisitor } from 'hearsay/internal'
-import type { AgentMemberlist } from '../agent/memberlist-port.ts'
+import type { AgentMemberlist } from '../agent/network/memberlist-port.ts'
 import { type Report, warningLastsMs } from './report.ts'
 
 /** A round of probes takes about one second for each member. This allows for two rounds. */

@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { KvStats } from '@hearsay/kv'
 import { channels } from '@hearsay/memberlist'
-import type { AgentMemberlist } from '../agent/memberlist-port.ts'
+import type { AgentMemberlist } from '../agent/network/memberlist-port.ts'
 import { type HistoryJson, historySchema } from './schemas.ts'
 import { roundedMs } from './spread.ts'
 

@@ -1,6 +1,6 @@
 import type { KeyValueStore, Spread } from '@hearsay/kv'
-import type { EventLog } from '../agent/event-log.ts'
-import type { AgentMemberlist } from '../agent/memberlist-port.ts'
+import type { AgentMemberlist } from '../agent/network/memberlist-port.ts'
+import type { EventLog } from '../agent/reporting/event-log.ts'
 import type { FailureTracker } from '../diagnosis/failure-tracker.ts'
 import type { SpreadJson } from './schemas.ts'
 

@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os'
 import * as simulator from '@hearsay/simulator'
-import { systemCode } from '../agent/private-file.ts'
+import { systemCode } from '../agent/disk/private-file.ts'
 import { CommandFailure, exitCodes, usageFailure } from '../failure.ts'
 import type { ProgressLine } from '../output/progress.ts'
 import type { Plan } from './plan.ts'

@@ -1,8 +1,8 @@
 import { MemberlistError, type MemberlistEvent } from '@hearsay/memberlist'
 import { describe, expect, test } from 'vitest'
-import { eventJson } from '../../src/agent/event-json.ts'
-import { EventLog } from '../../src/agent/event-log.ts'
-import { memberJson } from '../../src/agent/member-json.ts'
+import { eventJson } from '../../src/agent/reporting/event-json.ts'
+import { EventLog } from '../../src/agent/reporting/event-log.ts'
+import { memberJson } from '../../src/agent/reporting/member-json.ts'
 import { eventSchema, memberSchema } from '../../src/http/schemas.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 

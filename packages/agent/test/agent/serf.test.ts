@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { tagsFromMetadata } from '../../src/agent/serf.ts'
+import { tagsFromMetadata } from '../../src/agent/network/serf.ts'
 import { agentConfiguration } from '../../src/configuration/agent-configuration.ts'
 import { agentFlags } from '../../src/configuration/agent-flags.ts'
 import { resolveFlags } from '../../src/configuration/resolve.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { memberJson } from '../../src/agent/member-json.ts'
+import { memberJson } from '../../src/agent/reporting/member-json.ts'
 import type { ChildAgent, Exit, Ready } from '../../src/cluster/child-agent.ts'
 import { type FrameInput, frameLines } from '../../src/cluster/frame.ts'
 import { Screen } from '../../src/cluster/screen.ts'

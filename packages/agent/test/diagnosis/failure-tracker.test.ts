@@ -1,6 +1,6 @@
 import { channels, Keyring, type MemberState } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { memberJson } from '../../src/agent/member-json.ts'
+import { memberJson } from '../../src/agent/reporting/member-json.ts'
 import { FailureTracker } from '../../src/diagnosis/failure-tracker.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 

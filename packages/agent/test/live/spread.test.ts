@@ -1,6 +1,6 @@
 import type { Spread } from '@hearsay/kv'
 import { afterEach, describe, expect, test } from 'vitest'
-import { EventLog } from '../../src/agent/event-log.ts'
+import { EventLog } from '../../src/agent/reporting/event-log.ts'
 import { eventSchema } from '../../src/http/schemas.ts'
 import { spreadSchema } from '../../src/live/schemas.ts'
 import { SpreadEvents, spreadJson } from '../../src/live/spread.ts'

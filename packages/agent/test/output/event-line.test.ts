@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { memberJson } from '../../src/agent/member-json.ts'
+import { memberJson } from '../../src/agent/reporting/member-json.ts'
 import type { AgentEvent } from '../../src/http/schemas.ts'
 import { plain } from '../../src/output/color.ts'
 import { eventLine } from '../../src/output/event-line.ts'

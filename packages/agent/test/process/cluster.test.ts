@@ -1,6 +1,6 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest'
-import { needsSignals } from '../../../../test/platform.ts'
+import { needsSignals } from '../../../../test/support/platform.ts'
 import type { SharedKey } from '../../src/cluster/shared-keys.ts'
 import { Hearsay, isRunning } from './hearsay.ts'
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { onTestFailed, onTestFinished } from 'vitest'
-import { programs } from '../../../../scripts/programs.mjs'
-import { needsSignals } from '../../../../test/platform.ts'
+import { programs } from '../../../../scripts/testing/programs.mjs'
+import { needsSignals } from '../../../../test/support/platform.ts'
 import { Process } from '../../../../test/support/process.ts'
 
 const main = join(await programs(), 'hearsay.js')

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest'
-import { hasManyLoopbackAddresses } from '../../../../test/platform.ts'
+import { hasManyLoopbackAddresses } from '../../../../test/support/platform.ts'
 import type { MemberJson } from '../../src/http/schemas.ts'
 import { agent, type Hearsay } from './hearsay.ts'
 

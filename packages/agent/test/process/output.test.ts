@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { programs } from '../../../../scripts/programs.mjs'
+import { programs } from '../../../../scripts/testing/programs.mjs'
 
 const main = join(await programs(), 'hearsay.js')
 

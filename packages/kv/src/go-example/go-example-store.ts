@@ -1,9 +1,7 @@
 import { Buffer } from 'node:buffer'
 import type { Delegate, Memberlist, MemberlistEvent, Optional } from '@hearsay/memberlist'
-import { BaseStore, type EntryPage } from '../base-store.ts'
 import { calls } from '../calls.generated.ts'
 import { checkCondition } from '../checks.ts'
-import type { Sender } from '../departure.ts'
 import { deprecatedStats } from '../deprecated.ts'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
@@ -12,6 +10,8 @@ import { checkSettings, type KvSettings } from '../settings.ts'
 import { closingOnFailure } from '../storage/closing-on-failure.ts'
 import type { Storage } from '../storage/storage.ts'
 import type { Entry, KeyValueStore, KvStats, WriteOptions, WriteResult } from '../store.ts'
+import { BaseStore, type EntryPage } from '../stores/base-store.ts'
+import type { Sender } from '../stores/departure.ts'
 import { checkExampleKey, checkOptions, checkText } from './checks.ts'
 import {
   decodeState,

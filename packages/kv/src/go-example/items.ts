@@ -1,8 +1,8 @@
 import { Buffer } from 'node:buffer'
-import type { EntryPage } from '../base-store.ts'
 import { KeyIndex } from '../replica/key-index.ts'
 import type { StoredEntry } from '../storage/storage.ts'
 import type { Entry } from '../store.ts'
+import type { EntryPage } from '../stores/base-store.ts'
 import { stateBytes } from './message.ts'
 
 /** The map, and how large its state is on the wire. The replica enforces `maxBytes`. */

@@ -1,11 +1,11 @@
 import { Buffer } from 'node:buffer'
-import { putOf } from '../change-log.ts'
+import { type Saved, Saver } from '../driver/saver.ts'
 import { KvError } from '../errors.ts'
 import { kvLimits } from '../limits.ts'
-import { Listeners } from '../listeners.ts'
-import { type Saved, Saver } from '../saver.ts'
 import type { Storage, StorageBatch } from '../storage/storage.ts'
 import type { Entry } from '../store.ts'
+import { putOf } from '../watching/change-log.ts'
+import { Listeners } from '../watching/listeners.ts'
 import { decodeItem, encodeItem, Items } from './items.ts'
 
 /** The largest state as JSON. A push/pull with the state and all members must fit into 20 MiB. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ReplicaDriver } from '../../src/replica-driver.ts'
+import { ReplicaDriver } from '../../src/driver/replica-driver.ts'
 import { defaultKvSettings } from '../../src/settings.ts'
 
 /** A replica whose messages wait until the test delivers them. */

@@ -15,9 +15,9 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { openGoExampleStore } from '../../src/go-example/go-example-store.ts'
-import { openNativeStore } from '../../src/native-store.ts'
 import { openStorage } from '../../src/storage/open-storage.ts'
 import type { KvWarning } from '../../src/store.ts'
+import { openNativeStore } from '../../src/stores/native-store.ts'
 import { batchOf, contents, temporaryDirectory } from './contents.ts'
 
 const keys = Array.from({ length: 100 }, (_, index) => `key-${index}`)

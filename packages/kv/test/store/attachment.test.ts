@@ -1,7 +1,7 @@
 import { local, Memberlist, type MemberlistEvent } from '@hearsay/memberlist'
 import { afterEach, expect, test } from 'vitest'
-import { openNativeStore } from '../../src/native-store.ts'
 import type { KeyValueStore } from '../../src/store.ts'
+import { openNativeStore } from '../../src/stores/native-store.ts'
 
 const open: AsyncDisposable[] = []
 

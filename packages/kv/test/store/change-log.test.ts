@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { ChangeLog } from '../../src/change-log.ts'
 import { kvLimits } from '../../src/limits.ts'
+import { ChangeLog } from '../../src/watching/change-log.ts'
 
 const put = (bytes: number) =>
   ({ type: 'put', key: 'k', version: 'v', origin: 'o', value: new Uint8Array(bytes) }) as const

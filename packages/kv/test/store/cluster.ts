@@ -1,11 +1,11 @@
 import { local, type Memberlist } from '@hearsay/memberlist'
 import { vi } from 'vitest'
 import { VirtualCluster } from '../../../memberlist/test/shell/virtual-cluster.ts'
-import type { NativeStoreOptions } from '../../src/native-store.ts'
-import { NativeStore } from '../../src/native-store.ts'
-import { ReplicaDriver } from '../../src/replica-driver.ts'
+import { ReplicaDriver } from '../../src/driver/replica-driver.ts'
 import { checkSettings } from '../../src/settings.ts'
 import type { KeyValueStore } from '../../src/store.ts'
+import type { NativeStoreOptions } from '../../src/stores/native-store.ts'
+import { NativeStore } from '../../src/stores/native-store.ts'
 
 export interface StoreMember {
   readonly list: Memberlist

@@ -2,8 +2,8 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { KvError } from '../../src/errors.ts'
 import { openGoExampleStore } from '../../src/go-example/go-example-store.ts'
-import { openNativeStore } from '../../src/native-store.ts'
 import type { KeyValueStore } from '../../src/store.ts'
+import { openNativeStore } from '../../src/stores/native-store.ts'
 import { CommandedStorage } from '../storage/commanded-storage.ts'
 
 const bytes = (value: string): Uint8Array => new TextEncoder().encode(value)

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest'
-import { ChangeLog } from '../../src/change-log.ts'
-import { openNativeStore } from '../../src/native-store.ts'
+import { openNativeStore } from '../../src/stores/native-store.ts'
+import { ChangeLog } from '../../src/watching/change-log.ts'
 
 it('builds a lazy change when it is first read, and only once', () => {
   const log = new ChangeLog('a')

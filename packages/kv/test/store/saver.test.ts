@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { Clock } from '../../src/runtime.ts'
-import { Saver } from '../../src/saver.ts'
+import type { Clock } from '../../src/driver/runtime.ts'
+import { Saver } from '../../src/driver/saver.ts'
 import type { Storage } from '../../src/storage/storage.ts'
 
 /** A saver whose disk, turns and timers move only when the test says so. */

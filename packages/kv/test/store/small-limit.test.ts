@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { hasCopiedPeers } from '../../src/native-store.ts'
+import { hasCopiedPeers } from '../../src/stores/native-store.ts'
 import { CommandedStorage } from '../storage/commanded-storage.ts'
 import { StoreCluster } from './cluster.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { kvLimits } from '../../src/limits.ts'
-import { openNativeStore } from '../../src/native-store.ts'
 import type { Change } from '../../src/store.ts'
+import { openNativeStore } from '../../src/stores/native-store.ts'
 
 const bytes = (value: string): Uint8Array => new TextEncoder().encode(value)
 

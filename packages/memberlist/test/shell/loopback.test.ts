@@ -1,7 +1,7 @@
 // @module-tag slow
 import { networkInterfaces } from 'node:os'
 import { afterEach, describe, expect, it } from 'vitest'
-import { hasManyLoopbackAddresses } from '../../../../test/platform.ts'
+import { hasManyLoopbackAddresses } from '../../../../test/support/platform.ts'
 import {
   Memberlist,
   type MemberlistEvent,

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { describe, it } from 'vitest'
-import { hasSignals } from '../../../../test/platform.ts'
+import { hasSignals } from '../../../../test/support/platform.ts'
 import { Memberlist } from '../../src/index.ts'
 import { type Program, runProgram } from './programs.ts'
 import { quick } from './quick.ts'

@@ -1,12 +1,12 @@
 import { join, parse } from 'node:path'
-import { programs } from '../../../../scripts/programs.mjs'
+import { programs } from '../../../../scripts/testing/programs.mjs'
 import { ON_SOURCES, Process } from '../../../../test/support/process.ts'
 
 export type Program = Process
 
 const bundled = await programs()
 
-/** Runs one of the programs that scripts/programs.mjs bundles, which start much faster. */
+/** Runs one of the programs that scripts/testing/programs.mjs bundles, which start much faster. */
 export function runProgram(file: string, ...args: string[]): Program {
   const command = [process.execPath, join(bundled, `${parse(file).name}.js`), ...args]
   return new Process(command, { name: file })

@@ -32,7 +32,7 @@ function reader(framing) {
   return { inbound, connect, packets, rejected }
 }
 
-// The same checks run with TLS in test/interop-products/tls.suite.ts, which has certificates.
+// The same checks run with TLS in test/compatibility/interop-products/tls.suite.ts, which has certificates.
 describe('the transport over TCP alone', () => {
   const checks = transportChecks({
     open: (options) => openTcpTransport({ host: '127.0.0.1', port: 0, ...options }),

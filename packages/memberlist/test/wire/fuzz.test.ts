@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { Fuzzer } from './fuzz.ts'
 import { fuzzSamples } from './fuzz-samples.ts'
 
-// `node scripts/fuzz.mjs` goes on from here with other seeds for as long as one likes.
+// `node scripts/testing/fuzz.mjs` goes on from here with other seeds for as long as one likes.
 const SEED = 20_261_122
 const ROUNDS = 4_000
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Recovery } from '../../src/adapters/socket.io/recovery.ts'
-import { nodeParts } from '../node-parts.ts'
+import { nodeParts } from '../support/node-parts.ts'
 
 const newShare = () => nodeParts({ now: () => 0 }).memory.shares.adapters
 

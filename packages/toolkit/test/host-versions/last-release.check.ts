@@ -4,7 +4,7 @@ import { BentoCache, bentostore } from 'bentocache'
 import { memoryDriver } from 'bentocache/drivers/memory'
 import { Cacheable } from 'cacheable'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { buildRelease, RELEASES } from '../../../../test/upgrade/release.ts'
+import { buildRelease, RELEASES } from '../../../../test/compatibility/upgrade/release.ts'
 import { joinCluster } from '../../src/index.ts'
 import { next, Servers } from '../adapters/socket.io-servers.ts'
 

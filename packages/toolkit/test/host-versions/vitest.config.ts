@@ -6,7 +6,7 @@ export default defineConfig({
   resolve: base.resolve,
   test: {
     include: ['test/{adapters,limiter}/*.test.ts', 'test/host-versions/*.check.ts'],
-    setupFiles: [`${import.meta.dirname}/../../../../test/property-seed.ts`],
+    setupFiles: [`${import.meta.dirname}/../../../../test/support/property-seed.ts`],
     env: { DIFFERENTIAL_FACTOR: process.env['DIFFERENTIAL_FACTOR'] ?? '5' },
     tags: base.test.tags,
     isolate: false,

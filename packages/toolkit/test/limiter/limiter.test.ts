@@ -8,7 +8,7 @@ import { Refusals } from '../../src/limiter/refusals.ts'
 import { LastSeen } from '../../src/limiter/seen/last-seen.ts'
 import * as wire from '../../src/limiter/wire.ts'
 import { virtualCluster } from '../adapters/virtual.ts'
-import { nodeParts } from '../node-parts.ts'
+import { nodeParts } from '../support/node-parts.ts'
 
 const PROCESSES = 4
 

@@ -16,7 +16,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { freePort } from '../../../../scripts/free-port.mjs'
+import { freePort } from '../../../../scripts/testing/free-port.mjs'
 
 const application = resolve(process.argv[2] ?? '.')
 const scratch = mkdtempSync(join(tmpdir(), 'hearsay-next-'))

@@ -1,6 +1,6 @@
 import { parseJoinAddress } from '@hearsay/memberlist/internal'
 import type { Agent } from '../../agent/agent.ts'
-import type { EventLog } from '../../agent/event-log.ts'
+import type { EventLog } from '../../agent/reporting/event-log.ts'
 import { jsonText } from '../../output/printable.ts'
 import { HttpProblem } from '../problem.ts'
 import type { StreamReply } from '../reply.ts'

@@ -1,5 +1,5 @@
 import type { Agent } from '../../agent/agent.ts'
-import type { FirstCopy } from '../../agent/first-copy.ts'
+import type { FirstCopy } from '../../agent/lifecycle/first-copy.ts'
 import { HttpProblem, problemOf } from '../problem.ts'
 import { Reply, StreamReply } from '../reply.ts'
 import type { Replied, Route } from '../route.ts'

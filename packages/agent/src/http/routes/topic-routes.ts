@@ -1,6 +1,6 @@
 import { linkLimits } from '@hearsay/memberlist/links'
 import type { Agent } from '../../agent/agent.ts'
-import { requireLinks } from '../../agent/no-links.ts'
+import { requireLinks } from '../../agent/network/no-links.ts'
 import { HttpProblem } from '../problem.ts'
 import { Reply } from '../reply.ts'
 import { type Route, route } from '../route.ts'

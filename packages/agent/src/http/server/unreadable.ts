@@ -1,6 +1,6 @@
 import { type ServerResponse, STATUS_CODES } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { systemCode } from '../../agent/private-file.ts'
+import { systemCode } from '../../agent/disk/private-file.ts'
 import { HttpProblem, problemReply } from '../problem.ts'
 import { constantHeaders } from '../reply.ts'
 

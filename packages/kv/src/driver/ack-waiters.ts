@@ -1,0 +1,56 @@
+import { PendingMap } from '../replica/pending-map.ts'
+import type { Write } from '../replica/write.ts'
+import type { Clock } from './runtime.ts'
+
+type Outcome = 'enough' | 'timeout' | 'aborted' | 'closed'
+
+interface Waiting {
+  readonly needed: number
+  readonly holders: string[]
+  readonly settle: (outcome: Outcome) => void
+}
+
+/** Callers that wait until other members have stored their write. Bound: `limits.askedWrites`. */
+export class AckWaiters {
+  private readonly waiting = new PendingMap<Write, Waiting>()
+  private readonly clock: Clock
+
+  constructor(clock: Clock) {
+    this.clock = clock
+  }
+
+  wait(
+    write: Write,
+    needed: number,
+    timeoutMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<{ outcome: Outcome; holders: readonly string[] }> {
+    const holders: string[] = []
+    return new Promise((resolve) => {
+      const settle = (outcome: Outcome): void => {
+        cancelTimeout()
+        signal?.removeEventListener('abort', aborted)
+        this.waiting.delete(write)
+        resolve({ outcome, holders })
+      }
+      const aborted = (): void => settle('aborted')
+      // After a blocked event loop, the acknowledgement may be waiting in a socket.
+      const timedOut = (): void => this.clock.defer(() => settle('timeout'))
+      const cancelTimeout = this.clock.after(timeoutMs, timedOut, true)
+      signal?.addEventListener('abort', aborted)
+      this.waiting.set(write, { needed, holders, settle })
+      if (signal?.aborted === true) aborted()
+    })
+  }
+
+  confirmed(write: Write, member: string): void {
+    const waiting = this.waiting.get(write)
+    if (waiting === undefined) return
+    waiting.holders.push(member)
+    if (waiting.holders.length >= waiting.needed) waiting.settle('enough')
+  }
+
+  close(): void {
+    for (const { settle } of [...this.waiting.values()]) settle('closed')
+  }
+}

@@ -1,0 +1,237 @@
+import { KvError } from '../errors.ts'
+import type { ReplicaBatch } from '../replica/batches.ts'
+import type {
+  Instant,
+  ReplicaEffects,
+  ReplicaEvent,
+  ReplicaTimer,
+  SendToken,
+} from '../replica/effects.ts'
+import { decodeMeta, type ReplicaMeta } from '../replica/meta.ts'
+import { Replica } from '../replica/replica.ts'
+import type { Write } from '../replica/write.ts'
+import type { KvSettings } from '../settings.ts'
+import type { Storage, StorageBatch } from '../storage/storage.ts'
+import { decodeFormat1Record } from '../wire/format-1.ts'
+import { decodeRecord } from '../wire/write.ts'
+import { migrate } from './migration.ts'
+import { type CancelTimer, type KvRuntime, systemRuntime } from './runtime.ts'
+import { type Saved, Saver } from './saver.ts'
+
+interface Listener {
+  happened(event: ReplicaEvent): void
+  refusalChanged(refusal: KvError | undefined): void
+}
+
+/** Messages of the map are requests with this name. Their responses are empty. */
+export const MAP_QUESTION = 'hearsay:map'
+
+/** Sends a message to a member. Resolves when the member has it, or when it is lost. */
+export type Send = (member: string, message: Uint8Array) => Promise<unknown>
+
+/** Runs a replica: gives it time, timers, its storage, and a way to the other members. */
+export class ReplicaDriver implements ReplicaEffects, Saved<ReplicaBatch> {
+  readonly replica: Replica
+  readonly saver: Saver<ReplicaBatch>
+  readonly runtime: KvRuntime
+  /** Is told of a member that went away while it may have had keys that we have not copied. */
+  onSourceLost: ((member: string) => void) | undefined
+  private readonly storage: Storage | undefined
+  private sendTo: Send | undefined
+  private readonly timers = new Set<CancelTimer>()
+  private readonly handovers = new Map<string, ((isComplete: boolean) => void)[]>()
+  private closing: Promise<void> | undefined
+  private listener: Listener | undefined
+
+  private constructor(
+    settings: KvSettings,
+    storage: Storage | undefined,
+    meta: ReplicaMeta | undefined,
+    runtime: KvRuntime,
+  ) {
+    this.runtime = runtime
+    this.storage = storage
+    this.saver = new Saver(storage, this, runtime.clock)
+    const random = (below: number): number => Math.floor(runtime.random() * below)
+    this.replica = new Replica({ settings, effects: this, random }, meta)
+  }
+
+  /** Loads what is stored. @throws KvError ERR_KV_STORAGE */
+  static async open(
+    settings: KvSettings,
+    storage: Storage | undefined,
+    runtime: KvRuntime = systemRuntime,
+  ): Promise<ReplicaDriver> {
+    const driver = new ReplicaDriver(settings, storage, storage && readMeta(storage), runtime)
+    if (storage !== undefined) await driver.load(storage)
+    // The stored history names writes that the damage may have taken, so it must be replaced.
+    if (storage?.damage !== undefined) driver.replica.state.markUnsaved()
+    await driver.saver.probe()
+    return driver
+  }
+
+  get isClosed(): boolean {
+    return this.closing !== undefined
+  }
+
+  get damage(): string | undefined {
+    return this.storage?.damage?.text
+  }
+
+  listen(listener: Listener): void {
+    this.listener = listener
+    if (this.saver.refusal !== undefined) listener.refusalChanged(this.saver.refusal)
+  }
+
+  instant(): Instant {
+    const { clock } = this.runtime
+    return { now: clock.now(), wallMs: Math.floor(clock.wallNow()) }
+  }
+
+  /** Starts to replicate as the member with this name. Call it once. */
+  start(name: string, send: Send): void {
+    this.sendTo = send
+    this.replica.start(this.instant(), name)
+  }
+
+  present(member: string): void {
+    this.replica.memberUp(this.instant(), member)
+  }
+
+  absent(member: string): void {
+    const { peers, state } = this.replica
+    const { isCaughtUpWith = true, sum = 0 } = peers.get(member) ?? {}
+    this.replica.memberDown(this.instant(), member)
+    // A handover can make the sums equal before our own comparison has ended.
+    if (!isCaughtUpWith && sum !== 0 && sum !== state.entries.total) this.onSourceLost?.(member)
+  }
+
+  heard(member: string, message: Uint8Array): void {
+    this.replica.message(this.instant(), member, message)
+  }
+
+  /**
+   * Resolves with true when the member has everything that is here now, and with false when the
+   * transfer stalls, the member goes or we close. A further call for the member starts again, and
+   * both resolve together.
+   */
+  handOver(member: string): Promise<boolean> {
+    if (this.isClosed) return Promise.resolve(false)
+    this.saver.save()
+    return new Promise((resolve) => {
+      this.handovers.set(member, [...(this.handovers.get(member) ?? []), resolve])
+      this.replica.handOver(this.instant(), member)
+    })
+  }
+
+  /** Stores what waits and closes the storage. May be called twice. */
+  close(): Promise<void> {
+    this.closing ??= this.stop()
+    return this.closing
+  }
+
+  send(member: string, bytes: Uint8Array, token?: SendToken): void {
+    void this.deliver(member, bytes, token)
+  }
+
+  setTimer(timer: ReplicaTimer, delayMs: number): void {
+    if (this.isClosed) return
+    const { runtime } = this
+    const fire = (): void => {
+      this.timers.delete(cancel)
+      this.replica.timerFired(this.instant(), timer)
+    }
+    const shared = timer === 'round' ? runtime.afterAbout?.(delayMs, fire) : undefined
+    const cancel = shared ?? runtime.clock.after(delayMs, fire)
+    this.timers.add(cancel)
+  }
+
+  saveSoon(): void {
+    this.saver.soon()
+  }
+
+  emit(event: ReplicaEvent): void {
+    if (event.type === 'handover') this.endHandover(event.member, event.isComplete)
+    this.listener?.happened(event)
+  }
+
+  take(): { batch: ReplicaBatch; records: StorageBatch } {
+    const { batches } = this.replica
+    const batch = batches.take()
+    return { batch, records: this.storage === undefined ? {} : batches.encode(batch) }
+  }
+
+  saved(batch: ReplicaBatch): void {
+    this.replica.saved(this.instant(), batch)
+  }
+
+  refused(batches: readonly ReplicaBatch[]): void {
+    this.replica.refused(this.instant(), batches)
+  }
+
+  refusalChanged(refusal: KvError | undefined): void {
+    this.listener?.refusalChanged(refusal)
+  }
+
+  private endHandover(member: string, isComplete: boolean): void {
+    for (const resolve of this.handovers.get(member) ?? []) resolve(isComplete)
+    this.handovers.delete(member)
+  }
+
+  private async deliver(
+    member: string,
+    bytes: Uint8Array,
+    token: SendToken | undefined,
+  ): Promise<void> {
+    // If it is lost, the other member finds out by comparing.
+    if (!this.isClosed) await this.sendTo?.(member, bytes)
+    if (token !== undefined && !this.isClosed) this.replica.sendFinished(this.instant(), token)
+  }
+
+  private async load(storage: Storage): Promise<void> {
+    let unreadable = 0
+    const toMigrate: Write[][] = []
+    for await (const part of storage.load()) {
+      const writes: Write[] = []
+      const outdated: Write[] = []
+      for (const { record } of part) {
+        const current = decodeRecord(record)
+        const write = current ?? decodeFormat1Record(record)
+        if (write === undefined) unreadable++
+        else if (current === undefined) outdated.push(write)
+        else writes.push(write)
+      }
+      this.replica.restore(this.instant(), [...writes, ...outdated])
+      if (outdated.length > 0) toMigrate.push(outdated)
+    }
+    if (unreadable === 0) return migrate(storage, this.replica.state.history, toMigrate)
+    throw new KvError(
+      'ERR_KV_STORAGE',
+      `${unreadable} stored entries are of a form that this version does not know. ` +
+        'Start the version that wrote them, or move the data directory away.',
+      { unreadable },
+    )
+  }
+
+  private async stop(): Promise<void> {
+    for (const cancel of this.timers) cancel()
+    this.timers.clear()
+    for (const member of this.handovers.keys()) this.endHandover(member, false)
+    await this.saver.close()
+  }
+}
+
+/**
+ * What the storage has in addition to the entries. If the storage was damaged, we do not trust it:
+ * entries may be missing because they were lost, and must not look as if they had been deleted.
+ */
+function readMeta(storage: Storage): ReplicaMeta | undefined {
+  if (storage.damage !== undefined) return undefined
+  const meta = decodeMeta((name) => storage.readMeta(name))
+  if (meta !== undefined) return meta
+  throw new KvError(
+    'ERR_KV_STORAGE',
+    'The stored state is of a form that this version does not know. ' +
+      'Start the version that wrote it, or move the data directory away.',
+  )
+}

@@ -1,0 +1,157 @@
+import { KvError } from '../errors.ts'
+import type { Storage, StorageBatch } from '../storage/storage.ts'
+import { type CancelTimer, type Clock, systemRuntime } from './runtime.ts'
+
+const RETRY_MS = 1_000
+/**
+ * How long changes wait for the batch before them. On a slow disk they then form a batch of their
+ * own, which keeps batches small and lets the replica count them against its limit.
+ */
+const GATHER_MS = 10
+
+/** A replica, from the point of view of its storage. */
+export interface Saved<Batch> {
+  take(): { readonly batch: Batch; readonly records: StorageBatch }
+  /** The batch is stored. Called in the order in which the batches were taken. */
+  saved(batch: Batch): void
+  /**
+   * The disk has refused these batches, and everything that is in no batch yet. Local writes must
+   * be undone, since their callers are told that they failed. Everything else belongs into the next
+   * batch.
+   */
+  refused(batches: readonly Batch[]): void
+  /** The disk refuses writes, or (undefined) accepts them again. */
+  refusalChanged(refusal: KvError | undefined): void
+}
+
+interface Caller {
+  readonly resolve: () => void
+  readonly reject: (error: unknown) => void
+}
+
+interface Sent<Batch> {
+  readonly batch: Batch
+  readonly callers: readonly Caller[]
+}
+
+/**
+ * Writes the changes of a replica to its storage. Changes within one turn of the event loop are
+ * written together, and so are those that come while the disk writes a batch. While the disk
+ * refuses, local writes are refused as well. The disk is tried again every second, and everything
+ * continues by itself once it works.
+ */
+export class Saver<Batch> {
+  refusal: KvError | undefined
+  private readonly storage: Storage | undefined
+  private readonly replica: Saved<Batch>
+  private readonly clock: Clock
+  /** Callers whose writes are in no batch yet. Bound: `limits.waitingWrites`. */
+  private callers: Caller[] = []
+  private sent: Sent<Batch>[] = []
+  private isDue = false
+  private writing: Promise<void> = Promise.resolve()
+  private cancelGathering: CancelTimer | undefined
+  private cancelRetry: CancelTimer | undefined
+  private isClosed = false
+
+  constructor(
+    storage: Storage | undefined,
+    replica: Saved<Batch>,
+    clock: Clock = systemRuntime.clock,
+  ) {
+    this.clock = clock
+    this.storage = storage
+    this.replica = replica
+  }
+
+  soon(): void {
+    if (this.isDue) return
+    this.isDue = true
+    if (this.sent.length === 0) this.clock.defer(() => this.save())
+    else this.cancelGathering = this.clock.after(GATHER_MS, () => this.save())
+  }
+
+  /** Resolves when all changes up to now are stored. @throws KvError ERR_KV_STORAGE */
+  stored(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.callers.push({ resolve, reject })
+    })
+  }
+
+  /** Finds out whether the disk accepts writes, by writing an empty batch. */
+  async probe(): Promise<void> {
+    try {
+      await this.storage?.write({})
+    } catch (error) {
+      this.refuse(error)
+      return
+    }
+    if (this.refusal === undefined) return
+    this.refusal = undefined
+    this.replica.refusalChanged(undefined)
+    this.save()
+  }
+
+  /** Stores what waits, if the disk accepts it, and closes the storage. */
+  async close(): Promise<void> {
+    this.save()
+    this.isClosed = true
+    this.cancelRetry?.()
+    await this.writing
+    await this.storage?.close()
+  }
+
+  /** Stores now instead of at the end of this turn. */
+  save(): void {
+    if (!this.isDue || this.refusal !== undefined) return
+    this.isDue = false
+    this.cancelGathering?.()
+    this.cancelGathering = undefined
+    const { batch, records } = this.replica.take()
+    const sent = { batch, callers: this.callers }
+    this.callers = []
+    this.sent.push(sent)
+    if (this.storage === undefined) this.finish(sent)
+    else this.writing = this.write(this.storage.write(records), sent, this.writing)
+  }
+
+  private async write(
+    written: Promise<void>,
+    sent: Sent<Batch>,
+    before: Promise<void>,
+  ): Promise<void> {
+    const [outcome] = await Promise.allSettled([written, before])
+    // It was refused together with an earlier batch.
+    if (!this.sent.includes(sent)) return
+    if (outcome.status === 'fulfilled') this.finish(sent)
+    else this.refuse(outcome.reason)
+  }
+
+  private finish(sent: Sent<Batch>): void {
+    this.sent.shift()
+    if (this.isDue && this.sent.length === 0) this.clock.defer(() => this.save())
+    this.replica.saved(sent.batch)
+    for (const { resolve } of sent.callers) resolve()
+  }
+
+  private refuse(error: unknown): void {
+    const why = error instanceof Error ? error.message : String(error)
+    const refusal = new KvError(
+      'ERR_KV_STORAGE',
+      `The store takes no writes, because its disk refuses them: ${why} Nothing changed. Writes are taken again as soon as the disk works.`,
+      {},
+      error,
+    )
+    const isNews = this.refusal === undefined
+    this.refusal = refusal
+    const { sent } = this
+    const callers = [...sent.flatMap((each) => each.callers), ...this.callers]
+    this.sent = []
+    this.callers = []
+    this.replica.refused(sent.map(({ batch }) => batch))
+    for (const { reject } of callers) reject(refusal)
+    if (isNews) this.replica.refusalChanged(refusal)
+    if (this.isClosed) return
+    this.cancelRetry = this.clock.after(RETRY_MS, () => void this.probe())
+  }
+}

@@ -1,0 +1,165 @@
+import { kvLimits } from '../limits.ts'
+import { GROUPS, LEAVES_OF_GROUP } from '../replica/hash-tree.ts'
+import type { Write } from '../replica/write.ts'
+import type { ReplicaDriver } from './replica-driver.ts'
+
+const LEAVES = GROUPS * LEAVES_OF_GROUP
+const FIRST_PAUSE_MS = 20
+const LONGEST_PAUSE_MS = 500
+
+/**
+ * Waits until every peer has the writes that this replica made after a mark, or later ones of their
+ * keys. A write only notes its number in its leaf, so memory is fixed however old a mark is.
+ */
+export class WriteBarrier {
+  private readonly driver: ReplicaDriver
+  private readonly lastWriteIn = new Float64Array(LEAVES)
+  /** By the peer's object, which is replaced when a member goes and comes again. */
+  private readonly receipts = new WeakMap<object, WriteReceipts>()
+
+  constructor(driver: ReplicaDriver) {
+    this.driver = driver
+  }
+
+  get mark(): number {
+    return this.driver.replica.state.number
+  }
+
+  wrote({ leaf, number }: Write): void {
+    this.lastWriteIn[leaf] = number
+  }
+
+  confirmed(member: string, digests: readonly number[]): void {
+    const peer = this.driver.replica.peers.get(member)
+    if (peer !== undefined) this.receipts.get(peer)?.confirmed(digests)
+  }
+
+  /** By peer: true once it has the writes, and false if it has confirmed nothing for `patienceMs`. */
+  wait(mark: number, patienceMs: number): Map<string, Promise<boolean>> {
+    const { driver } = this
+    const { peers } = driver.replica
+    driver.saver.save()
+    const waits = peers.speakers.map((peer) => {
+      const isPresent = (): boolean => !driver.isClosed && peers.get(peer.name) === peer
+      const receipts =
+        this.receipts.get(peer) ?? new WriteReceipts(driver, this.lastWriteIn, peer.name, isPresent)
+      this.receipts.set(peer, receipts)
+      return [peer.name, receipts.wait(mark, patienceMs)] as const
+    })
+    return new Map(waits)
+  }
+
+  /** Resolves with whether the member has got everything that is here now. */
+  handOver(member: string): Promise<boolean> {
+    return this.driver.handOver(member)
+  }
+}
+
+/**
+ * What one peer has confirmed. Writes are announced without their values, a window at a time; the
+ * peer confirms what it has and fetches the rest. Peers of every release answer these messages.
+ */
+class WriteReceipts {
+  private readonly driver: ReplicaDriver
+  private readonly lastWriteIn: Float64Array
+  private readonly member: string
+  private readonly isPresent: () => boolean
+  private readonly confirmedIn = new Float64Array(LEAVES)
+  private readonly window = new Map<number, Write>()
+  /** For each waiting call, the number of the transfer that covers its writes. */
+  private readonly waiters = new Map<() => void, number>()
+  private transfers = 0
+  /** The oldest mark of the calls that wait for the next transfer. */
+  private nextMark: number | undefined
+  private isRunning = false
+  private progressAt = 0
+  private wake: (() => void) | undefined
+
+  constructor(
+    driver: ReplicaDriver,
+    lastWriteIn: Float64Array,
+    member: string,
+    isPresent: () => boolean,
+  ) {
+    this.driver = driver
+    this.lastWriteIn = lastWriteIn
+    this.member = member
+    this.isPresent = isPresent
+  }
+
+  /** The transfer goes on after a call has given up, so one outage delays only the first calls. */
+  wait(mark: number, patienceMs: number): Promise<boolean> {
+    const { clock } = this.driver.runtime
+    return new Promise((resolve) => {
+      const end = (isConfirmed: boolean): void => {
+        cancelTimer()
+        this.waiters.delete(done)
+        resolve(isConfirmed)
+      }
+      const done = (): void => end(true)
+      const leftMs = (): number => Math.max(0, this.progressAt + patienceMs - clock.now())
+      // After a blocked event loop, the confirmation may be waiting in a socket.
+      const arm = (): (() => void) => clock.after(leftMs(), () => clock.defer(check), true)
+      const check = (): void => {
+        if (leftMs() === 0) end(false)
+        else if (this.waiters.has(done)) cancelTimer = arm()
+      }
+      if (!this.isRunning) this.progressAt = clock.now()
+      let cancelTimer = arm()
+      this.waiters.set(done, this.transfers + 1)
+      this.nextMark = Math.min(mark, this.nextMark ?? mark)
+      if (!this.isRunning) void this.run()
+    })
+  }
+
+  confirmed(digests: readonly number[]): void {
+    const { window } = this
+    const before = window.size
+    for (const digest of digests) window.delete(digest)
+    if (window.size < before) this.progressAt = this.driver.runtime.clock.now()
+    if (window.size === 0) this.wake?.()
+  }
+
+  private async run(): Promise<void> {
+    this.isRunning = true
+    while (this.nextMark !== undefined) {
+      const mark = this.nextMark
+      this.nextMark = undefined
+      this.transfers++
+      await this.transfer(mark)
+      for (const [done, transfer] of this.waiters) if (transfer <= this.transfers) done()
+    }
+    this.isRunning = false
+  }
+
+  private async transfer(mark: number): Promise<void> {
+    const { confirmedIn, lastWriteIn, window } = this
+    const { state } = this.driver.replica
+    for (let leaf = 0; leaf < LEAVES; leaf++) {
+      const confirmed = confirmedIn[leaf]
+      if (lastWriteIn[leaf] <= Math.max(mark, confirmed)) continue
+      // Transfers run one at a time, so no other reads this before the window is confirmed.
+      confirmedIn[leaf] = lastWriteIn[leaf]
+      for (const write of state.entries.writesIn(leaf)) {
+        const isOurs = write.origin.name === state.self.name
+        if (isOurs && write.number > confirmed) window.set(write.digest, write)
+      }
+      if (window.size >= kvLimits.fetches / 2) await this.emptyWindow()
+    }
+    await this.emptyWindow()
+  }
+
+  private async emptyWindow(): Promise<void> {
+    const { driver, window } = this
+    for (let pauseMs = FIRST_PAUSE_MS; this.isPresent(); ) {
+      if (!driver.replica.announce(driver.instant(), this.member, window.values())) break
+      const { progressAt } = this
+      await new Promise<void>((resolve) => {
+        const cancelTimer = driver.runtime.clock.after(pauseMs, resolve)
+        this.wake = () => resolve(cancelTimer())
+      })
+      if (this.progressAt === progressAt) pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
+    }
+    window.clear()
+  }
+}

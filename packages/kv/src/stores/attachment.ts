@@ -1,0 +1,73 @@
+import {
+  type Member,
+  MemberLinks,
+  type Memberlist,
+  MemberlistError,
+  type MemberlistEvent,
+} from '@hearsay/memberlist'
+import { MAP_QUESTION, type ReplicaDriver } from '../driver/replica-driver.ts'
+import type { StoreLinks } from '../store.ts'
+
+/** The content of a request or response is bytes, not JSON. */
+const BYTES = 1
+const TAKEN = { form: BYTES, data: new Uint8Array() }
+
+/**
+ * Connects a replica to a memberlist. Each message is a request over the member's links. Its empty
+ * answer confirms that the message was received, so that we never send faster than the peer can
+ * follow.
+ * @param given links to use; if there are none, the replica opens its own
+ * @returns ends the connection
+ * @throws MemberlistError as `MemberLinks.open`
+ */
+export async function attach(
+  driver: ReplicaDriver,
+  list: Memberlist,
+  given: StoreLinks | undefined,
+): Promise<() => Promise<void>> {
+  const links: StoreLinks & Partial<AsyncDisposable> = given ?? (await MemberLinks.open(list))
+  const closeOwn = async (): Promise<void> => {
+    if (given === undefined) await links[Symbol.asyncDispose]?.()
+  }
+  try {
+    list.announce({ map: true })
+  } catch (error) {
+    await closeOwn()
+    throw error
+  }
+  links.answer(MAP_QUESTION, ({ data }, from) => {
+    driver.heard(from, data)
+    return TAKEN
+  })
+  driver.start(list.local.name, (member, data) =>
+    links.ask(member, MAP_QUESTION, { form: BYTES, data }),
+  )
+  // Members without a map (Go programs, Serf, some agents) get nothing.
+  const seen = ({ name, speaks, local }: Member): void => {
+    if (local) return
+    if (speaks?.map && speaks.links !== undefined) driver.present(name)
+    else driver.absent(name)
+  }
+  const happened = (event: MemberlistEvent): void => {
+    if (event.type === 'join' || event.type === 'update') seen(event.member)
+    if (event.type === 'fail' || event.type === 'leave' || event.type === 'forget') {
+      driver.absent(event.member.name)
+    }
+  }
+  for (const member of list.members) seen(member)
+  list.on('event', happened)
+  return async () => {
+    list.off('event', happened)
+    withdraw(list)
+    await closeOwn()
+  }
+}
+
+/** Tells the others that this member keeps no map any more, so that none of them waits for it. */
+function withdraw(list: Memberlist): void {
+  try {
+    list.announce({ map: false })
+  } catch (error) {
+    if (!(error instanceof MemberlistError && error.code === 'ERR_CLOSED')) throw error
+  }
+}

@@ -1,0 +1,195 @@
+import type { Memberlist } from '@hearsay/memberlist'
+import { checkPrefix, checkRange, checkValue } from '../checks.ts'
+import type { Saver } from '../driver/saver.ts'
+import { KvError } from '../errors.ts'
+import { kvLimits } from '../limits.ts'
+import type {
+  Entry,
+  KeyPage,
+  KvEventMap,
+  KvEventName,
+  KvStats,
+  ListOptions,
+  StoreLinks,
+  WatchOptions,
+  WriteOptions,
+  WriteResult,
+} from '../store.ts'
+import type { Listeners } from '../watching/listeners.ts'
+import { Watcher } from '../watching/watcher.ts'
+import { Departure, type Sender } from './departure.ts'
+
+export interface EntryPage {
+  readonly entries: Entry[]
+  /** Where the next page goes on. Undefined on the last one. */
+  readonly next: string | undefined
+}
+
+/** What the stores of both wires do alike: list, watch, tell listeners, and wait for the disk. */
+export abstract class BaseStore implements AsyncDisposable {
+  readonly listeners: Listeners
+  private readonly saver: Pick<Saver<never>, 'refusal' | 'stored'>
+  private readonly watchers = new Set<Watcher>()
+  private readonly counts = { writes: 0, waitingWrites: 0, watcherResets: 0 }
+  private readonly writesRefused: Record<string, number> = {}
+  private attaching: Promise<void> | undefined
+  private departure: Departure | undefined
+  private closing: Promise<void> | undefined
+
+  constructor(listeners: Listeners, saver: Pick<Saver<never>, 'refusal' | 'stored'>) {
+    this.listeners = listeners
+    this.saver = saver
+  }
+
+  get refusal(): KvError | undefined {
+    return this.saver.refusal
+  }
+
+  async attach(list: Memberlist, links?: StoreLinks): Promise<void> {
+    this.checkOpen()
+    if (this.attaching !== undefined) {
+      throw new KvError('ERR_KV_OPTION', 'The store is attached to a memberlist already.')
+    }
+    this.attaching = this.connect(list, links).then((sender) => {
+      this.departure = new Departure(list, sender, {
+        writes: () => this.counts.writes,
+        warn: (text) => this.listeners.warn('unsent', text),
+      })
+    })
+    await this.attaching
+  }
+
+  abstract get(key: string): Entry | undefined
+
+  put(key: string, value: Uint8Array, options: WriteOptions = {}): Promise<WriteResult> {
+    return this.counted(() => {
+      checkValue(value)
+      return this.write(key, value, options)
+    })
+  }
+
+  delete(key: string, options: WriteOptions = {}): Promise<WriteResult> {
+    return this.counted(() => this.write(key, undefined, options))
+  }
+
+  list({ prefix = '', limit = 100, after }: ListOptions = {}): KeyPage {
+    checkPrefix(prefix)
+    checkRange('limit', limit, 1, kvLimits.pageEntries)
+    const { entries, next } = this.page(prefix, after, limit)
+    return {
+      entries: entries.map(({ value, ...head }) => ({ ...head, bytes: value.length })),
+      next,
+    }
+  }
+
+  watch({ key, prefix = '', since, signal }: WatchOptions = {}): Watcher {
+    checkPrefix(prefix)
+    // Refuses a key that cannot be.
+    if (key !== undefined) this.get(key)
+    const log = this.listeners.changes
+    const source = {
+      log,
+      selection: key === undefined ? { prefix } : { key },
+      page: (after: string | undefined, most: number) => {
+        if (key === undefined) return this.page(prefix, after, most)
+        const entry = this.get(key)
+        return { entries: entry === undefined ? [] : [entry], next: undefined }
+      },
+      reset: () => this.counts.watcherResets++,
+      closed: (watcher: Watcher) => this.watchers.delete(watcher),
+    }
+    const watcher = new Watcher(source, since === undefined ? log.end : log.place(since), signal)
+    if (this.isClosed) watcher.close()
+    if (!watcher.isClosed) this.watchers.add(watcher)
+    return watcher
+  }
+
+  on<Name extends KvEventName>(name: Name, listener: (event: KvEventMap[Name]) => void): this {
+    this.listeners.on(name, listener)
+    return this
+  }
+
+  off<Name extends KvEventName>(name: Name, listener: (event: KvEventMap[Name]) => void): this {
+    this.listeners.off(name, listener)
+    return this
+  }
+
+  /** Does ahead of time, and with a time limit of its own, what the store does when its member leaves. */
+  async handOver(timeoutMs: number): Promise<void> {
+    await this.departure?.send(timeoutMs)
+  }
+
+  /** Sends and stores what waits, then stops. The memberlist continues. */
+  [Symbol.asyncDispose](): Promise<void> {
+    this.closing ??= this.end()
+    return this.closing
+  }
+
+  private async end(): Promise<void> {
+    await this.attaching?.catch(() => undefined)
+    await this.departure?.close()
+    await this.close()
+    for (const watcher of [...this.watchers]) watcher.close()
+  }
+
+  protected get isClosed(): boolean {
+    return this.closing !== undefined
+  }
+
+  protected get waitingWrites(): number {
+    return this.counts.waitingWrites
+  }
+
+  protected get ownStats(): Pick<
+    KvStats,
+    'writes' | 'writesRefused' | 'waitingWrites' | 'watchers' | 'watcherResets'
+  > {
+    const { counts, watchers, writesRefused } = this
+    return { ...counts, watchers: watchers.size, writesRefused: { ...writesRefused } }
+  }
+
+  protected abstract connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender>
+
+  protected abstract close(): Promise<void>
+
+  /** At most `most` entries after that key, in the order of their keys' bytes. */
+  protected abstract page(prefix: string, after: string | undefined, most: number): EntryPage
+
+  /** An undefined `value` deletes the key. */
+  protected abstract write(
+    key: string,
+    value: Uint8Array | undefined,
+    options: WriteOptions,
+  ): Promise<WriteResult>
+
+  protected checkWritable(): void {
+    this.checkOpen()
+    if (this.refusal !== undefined) throw this.refusal
+  }
+
+  /** Resolves when the write that was just made is stored. @throws KvError ERR_KV_STORAGE */
+  protected async stored(): Promise<void> {
+    this.counts.writes++
+    this.counts.waitingWrites++
+    try {
+      await this.saver.stored()
+    } finally {
+      this.counts.waitingWrites--
+    }
+  }
+
+  private checkOpen(): void {
+    if (!this.isClosed) return
+    throw new KvError('ERR_KV_CLOSED', 'The store was closed. Open another one.')
+  }
+
+  private async counted(write: () => Promise<WriteResult>): Promise<WriteResult> {
+    try {
+      return await write()
+    } catch (error) {
+      const code = error instanceof KvError ? error.code : 'unexpected'
+      this.writesRefused[code] = (this.writesRefused[code] ?? 0) + 1
+      throw error
+    }
+  }
+}

@@ -1,0 +1,183 @@
+import { AckWaiters } from '../driver/ack-waiters.ts'
+import { ReplicaDriver, type Send } from '../driver/replica-driver.ts'
+import type { KvRuntime } from '../driver/runtime.ts'
+import { WriteBarrier } from '../driver/write-barrier.ts'
+import type { ReplicaEvent } from '../replica/effects.ts'
+import type { MemoryLimit } from '../replica/state.ts'
+import { defaultKvSettings } from '../settings.ts'
+import type { KvStats, KvWarning } from '../store.ts'
+import { StoreWarnings } from '../watching/listeners.ts'
+
+/** A burst of writes is sent in parts of this size, and its writer yields after each. */
+const BURST_WRITES = 512
+
+export interface StoreHost extends KvRuntime {
+  readonly memory?: MemoryLimit
+  /** Is called in the middle of a change, so it must not write. An undefined value is a removal. */
+  changed(key: string, value: Uint8Array | undefined, isNewKey: boolean): void
+  warn(warning: KvWarning): void
+}
+
+/** Sends a message that gets no answer, in order with all others to that member. */
+export type SendOneWay = (member: string, message: Uint8Array) => void
+
+export interface EmbeddedWriteOptions {
+  /** With 0, the key never expires. */
+  readonly ttlMs: number
+  readonly acks: number
+  readonly timeoutMs: number
+}
+
+export type EmbeddedStats = Pick<
+  KvStats,
+  'keys' | 'bytes' | 'maxBytes' | 'tombstones' | 'expired' | 'full'
+>
+
+/**
+ * A store in memory, for a host that has its own membership and transport and checks its own input.
+ * It replicates with native stores, but spends nothing on listing, versions or a log of changes.
+ */
+export class EmbeddedStore {
+  readonly barrier: WriteBarrier
+  private readonly driver: ReplicaDriver
+  private readonly host: StoreHost
+  private readonly ackWaiters: AckWaiters
+  private readonly warnings: StoreWarnings
+  private sendOneWay: SendOneWay = () => undefined
+  /** Every peer was sent the writes up to this mark. */
+  private sentMark = 0
+
+  private constructor(driver: ReplicaDriver, host: StoreHost) {
+    this.driver = driver
+    this.host = host
+    this.barrier = new WriteBarrier(driver)
+    this.ackWaiters = new AckWaiters(host.clock)
+    this.warnings = new StoreWarnings(
+      () => host.clock.now(),
+      (warning) => host.warn(warning),
+    )
+    const { state } = driver.replica
+    state.keys = undefined
+    state.memory = host.memory ?? state.memory
+    driver.listen({ happened: (event) => this.onEvent(event), refusalChanged: () => undefined })
+  }
+
+  static async open(host: StoreHost): Promise<EmbeddedStore> {
+    return new EmbeddedStore(await ReplicaDriver.open(defaultKvSettings, undefined, host), host)
+  }
+
+  /** The other members with a store, and whether this one has had everything that they had. */
+  get peers(): readonly { readonly name: string; readonly isCaughtUpWith: boolean }[] {
+    return this.driver.replica.peers.speakers
+  }
+
+  /** Whether `kvLimits.askedWrites` writes already wait for acknowledgements. */
+  get isBusy(): boolean {
+    return this.driver.replica.confirmations.isFull
+  }
+
+  /** What the entries take in memory, if the host needs this much for each beyond what it counts. */
+  bytesWith(entryBytes: number): number {
+    const { bytes, entries, reserved } = this.driver.replica.state
+    return bytes + entryBytes * (entries.size - reserved.entries)
+  }
+
+  /** The same for the entries of the reserve, which `bytesWith` leaves out. */
+  reservedBytesWith(entryBytes: number): number {
+    const { bytes, entries } = this.driver.replica.state.reserved
+    return bytes + entryBytes * entries
+  }
+
+  /** Starts to replicate. The host reports members and their messages to what this returns. */
+  connect(
+    name: string,
+    send: Send,
+    sendOneWay: SendOneWay,
+  ): Pick<ReplicaDriver, 'present' | 'absent' | 'heard'> {
+    this.sendOneWay = sendOneWay
+    this.driver.start(name, send)
+    return this.driver
+  }
+
+  /** Returns the value that was last reported to `changed`. */
+  get(key: string): Uint8Array | undefined {
+    return this.driver.replica.state.entries.get(key)?.value
+  }
+
+  /**
+   * Takes effect at once, and resolves with the number of members that acknowledged it in time.
+   * @throws KvError ERR_KV_FULL
+   */
+  async write(
+    key: string,
+    value: Uint8Array | undefined,
+    { ttlMs, acks, timeoutMs }: EmbeddedWriteOptions,
+  ): Promise<number> {
+    const { replica } = this.driver
+    const write = replica.write(this.driver.instant(), key, value, { ttlMs, acks, isTraced: false })
+    this.barrier.wrote(write)
+    const isBurst = replica.state.ownWrites.written.length >= BURST_WRITES
+    if (replica.pushes.isFallingBehind) this.flush()
+    else if (isBurst) this.driver.saver.save()
+    if (acks === 0) {
+      if (isBurst) await new Promise<void>((resolve) => this.host.clock.defer(resolve))
+      return 0
+    }
+    const { holders } = await this.ackWaiters.wait(write, acks, timeoutMs, undefined)
+    replica.confirmations.settled(write)
+    return holders.length
+  }
+
+  /** Sends all writes so far to the member, or to all, even if it has not answered for earlier ones. */
+  flush(member?: string): void {
+    const { replica, saver, isClosed } = this.driver
+    const { mark } = this.barrier
+    if (mark === this.sentMark || isClosed) return
+    saver.save()
+    const peer = member === undefined ? undefined : replica.peers.get(member)
+    if (member === undefined) {
+      this.sentMark = mark
+      replica.pushes.drain(replica.peers.pushTargets, this.sendOneWay)
+    } else if (peer !== undefined && peer.pushed < replica.pushes.count) {
+      replica.pushes.drain([peer], this.sendOneWay)
+    }
+  }
+
+  /** Resolves with whether the member has got everything that is here now. */
+  handOver(member: string): Promise<boolean> {
+    return this.driver.handOver(member)
+  }
+
+  stats(): EmbeddedStats {
+    const { keyCount, bytes, settings, tombstones, expired, isFull } = this.driver.replica.state
+    return { keys: keyCount, bytes, maxBytes: settings.maxBytes, tombstones, expired, full: isFull }
+  }
+
+  async close(): Promise<void> {
+    await this.driver.close()
+    this.ackWaiters.close()
+  }
+
+  private onEvent(event: ReplicaEvent): void {
+    switch (event.type) {
+      case 'put':
+        this.host.changed(event.write.key, event.write.value, event.isNewKey)
+        return
+      case 'delete':
+      case 'expire':
+        this.host.changed(event.write.key, undefined, false)
+        return
+      case 'confirmed':
+        this.ackWaiters.confirmed(event.write, event.member)
+        return
+      case 'receipt':
+        this.barrier.confirmed(event.member, event.digests)
+        return
+      case 'warning':
+        this.warnings.warn(event.warning.code, event.warning.text)
+        return
+      default:
+        return
+    }
+  }
+}

@@ -1,0 +1,43 @@
+// The writes of a replica, in the forms in which users get them.
+
+import { type PackedValue, unpack, versionText, type Write } from '../replica/write.ts'
+import type { Entry } from '../store.ts'
+import { type Happened, type LazyPut, putOf } from '../watching/change-log.ts'
+
+type EntryWith<Value> = Omit<Entry, 'value'> & { readonly value: Value }
+
+export type PackedEntry = EntryWith<PackedValue>
+
+const nothing = new Uint8Array(0)
+
+export function entryOf(write: Write): Entry {
+  return entryWith(write, write.plainValue ?? nothing)
+}
+
+export function packedEntryOf(write: Write): PackedEntry {
+  return entryWith(write, write.packedValue ?? nothing)
+}
+
+export class WrittenPut implements LazyPut {
+  readonly type = 'lazy'
+  readonly key: string
+  /** Kept here, because a write drops its value when it is replaced or expires. */
+  readonly value: PackedValue
+  private readonly write: Write
+
+  constructor(write: Write) {
+    this.key = write.key
+    this.value = write.packedValue ?? nothing
+    this.write = write
+  }
+
+  build(): Happened {
+    return putOf(entryWith(this.write, unpack(this.value)))
+  }
+}
+
+function entryWith<Value>(write: Write, value: Value): EntryWith<Value> {
+  const { key, ms, origin, expiresAt } = write
+  const entry = { key, value, version: versionText(write), origin: origin.name, modifiedAt: ms }
+  return expiresAt > 0 ? Object.assign(entry, { expiresAt }) : entry
+}

@@ -1,0 +1,366 @@
+import { randomBytes } from 'node:crypto'
+import type { Delegate, Memberlist, Optional } from '@hearsay/memberlist'
+import { calls } from '../calls.generated.ts'
+import {
+  checkCondition,
+  checkKey,
+  checkPrefix,
+  checkWriteOptions,
+  IN_SECONDS,
+  isInSeconds,
+} from '../checks.ts'
+import { deprecatedStats } from '../deprecated.ts'
+import { AckWaiters } from '../driver/ack-waiters.ts'
+import { ReplicaDriver } from '../driver/replica-driver.ts'
+import { KvError } from '../errors.ts'
+import { kvLimits } from '../limits.ts'
+import type { ReplicaEvent } from '../replica/effects.ts'
+import type { KeyIndex } from '../replica/key-index.ts'
+import type { Replica } from '../replica/replica.ts'
+import { versionText, type Write } from '../replica/write.ts'
+import { checkSettings, type KvSettings } from '../settings.ts'
+import { closingOnFailure } from '../storage/closing-on-failure.ts'
+import type { Storage } from '../storage/storage.ts'
+import type {
+  Entry,
+  KeyValueStore,
+  KvStats,
+  Spread,
+  StoreLinks,
+  WriteOptions,
+  WriteResult,
+} from '../store.ts'
+import { Listeners } from '../watching/listeners.ts'
+import { attach } from './attachment.ts'
+import { BaseStore, type EntryPage } from './base-store.ts'
+import type { Sender } from './departure.ts'
+import { entryOf, type PackedEntry, packedEntryOf, WrittenPut } from './entries.ts'
+import { UnreadableMembers } from './unreadable-members.ts'
+
+export interface NativeStoreOptions extends Optional<KvSettings> {
+  /**
+   * Where it is kept across restarts; the store closes it. Default: nowhere, so that a restarted
+   * member begins empty and gets everything from the others.
+   */
+  readonly storage?: Storage | undefined
+}
+
+/**
+ * Opens a replica, with what its storage has. Attach it to a memberlist to have it replicate.
+ *
+ * ```ts
+ * const store = await openNativeStore({ maxBytes: 64 * 1024 * 1024 })
+ * const list = await Memberlist.create({ delegate: store.delegate })
+ * await store.attach(list)
+ * await store.put('greeting', new TextEncoder().encode('hello'))
+ * ```
+ * @throws KvError ERR_KV_OPTION, ERR_KV_STORAGE
+ */
+export async function openNativeStore(options: NativeStoreOptions = {}): Promise<KeyValueStore> {
+  const { storage, ...given } = options
+  const driver = await closingOnFailure(storage, () =>
+    ReplicaDriver.open(checkSettings(given), storage),
+  )
+  const store = new NativeStore(driver, randomBytes(6).toString('hex'))
+  calls.check('openNativeStore', arguments, store.listeners.mistakes)
+  return store
+}
+
+/**
+ * Like `store.get`, but the value may still be packed. That spares a buffer if it only goes to a socket.
+ * @throws KvError ERR_KV_KEY
+ */
+export function getPacked(store: KeyValueStore, key: string): PackedEntry | undefined {
+  return store instanceof NativeStore ? store.getPacked(key) : store.get(key)
+}
+
+interface PackedPage {
+  readonly entries: Pick<PackedEntry, 'key' | 'value' | 'expiresAt'>[]
+  readonly next: string | undefined
+}
+
+/** Like `store.list`, but with the values, which may still be packed. @throws KvError ERR_KV_KEY */
+export function listPacked(
+  store: KeyValueStore,
+  prefix: string,
+  after: string | undefined,
+  most: number,
+): PackedPage {
+  checkPrefix(prefix)
+  if (store instanceof NativeStore) return store.packedPage(prefix, after, most)
+  const { entries, next } = store.list({ prefix, after, limit: most })
+  return { entries: entries.flatMap(({ key }) => store.get(key) ?? []), next }
+}
+
+/**
+ * Brings the keys to the other members, for as long as the transfers advance and the time lasts. The
+ * Go example's wire cannot tell whether they advance, so it is left to the member's own leave.
+ */
+export async function handOverKeys(store: KeyValueStore, timeoutMs: number): Promise<void> {
+  if (store instanceof NativeStore) await store.handOver(timeoutMs)
+}
+
+/** Whether it has caught up with each present member at least once. */
+export function hasCopiedPeers(store: KeyValueStore): boolean {
+  const peers = store instanceof NativeStore ? store.driver.replica.peers.speakers : []
+  return peers.every((peer) => peer.isCaughtUpWith || peer.wasCaughtUpWith)
+}
+
+/** Sets `ReplicaDriver.onSourceLost`. */
+export function onSourceLost(store: KeyValueStore, listener: (member: string) => void): void {
+  if (store instanceof NativeStore) store.driver.onSourceLost = listener
+}
+
+/**
+ * The replicated map on hearsay's own protocol: a store with one `Replica`.
+ *
+ *   put ──▶ Replica ──▶ storage, in batches ──▶ stored: the promise resolves, and the write is sent
+ *   get ◀── Replica ◀── what other members push, or send in answer to our requests
+ */
+export class NativeStore extends BaseStore implements KeyValueStore {
+  readonly wire = 'native'
+  readonly delegate: Delegate = {}
+  readonly driver: ReplicaDriver
+  private readonly replica: Replica
+  private readonly ackWaiters: AckWaiters
+  private unreadable: UnreadableMembers | undefined
+  private detach: (() => Promise<void>) | undefined
+
+  static {
+    calls.guard('KeyValueStore', NativeStore.prototype, (store) => store.listeners.mistakes)
+  }
+
+  /** @param life identifies this process in the cursors of watchers */
+  constructor(driver: ReplicaDriver, life: string) {
+    super(new Listeners(life), driver.saver)
+    this.driver = driver
+    this.replica = driver.replica
+    this.ackWaiters = new AckWaiters(driver.runtime.clock)
+    driver.listen({
+      happened: (event) => this.happened(event),
+      refusalChanged: (refusal) => this.listeners.refusalChanged(refusal),
+    })
+    if (driver.damage !== undefined) this.listeners.warn('damaged', driver.damage)
+  }
+
+  get unreadableMembers(): readonly string[] | undefined {
+    return this.unreadable?.names
+  }
+
+  get(key: string): Entry | undefined {
+    checkKey(key)
+    const write = this.replica.state.live(key, this.time)
+    return write && entryOf(write)
+  }
+
+  getPacked(key: string): PackedEntry | undefined {
+    checkKey(key)
+    const write = this.replica.state.entries.get(key)
+    if (write?.hasValue !== true) return undefined
+    // Only a key that can expire needs the clocks.
+    return write.expiresAt > 0 && write.isOver(this.time) ? undefined : packedEntryOf(write)
+  }
+
+  packedPage(prefix: string, after: string | undefined, most: number): PackedPage {
+    return this.pageOf({ prefix, after, most }, ({ key, packedValue: value = '', expiresAt }) =>
+      expiresAt > 0 ? { key, value, expiresAt } : { key, value },
+    )
+  }
+
+  spread(version: string): Spread | undefined {
+    return this.replica.confirmations.spread(version)
+  }
+
+  stats(): KvStats {
+    const { batches, clock, counters, peers, state } = this.replica
+    const { refused, ...counted } = counters
+    const { speakers } = peers
+    return {
+      ...this.ownStats,
+      ...counted,
+      ...deprecatedStats(counters, state.dropped),
+      refused: { ...refused },
+      keys: state.keyCount,
+      bytes: state.bytes,
+      maxBytes: state.settings.maxBytes,
+      tombstones: state.tombstones,
+      full: state.isFull,
+      expired: state.expired,
+      purged: state.purged,
+      dropped: state.dropped,
+      waitingBytes: batches.waitingBytes,
+      peers: speakers.length,
+      peersAhead: speakers.filter((peer) => !peer.isCaughtUpWith).length,
+      origins: state.history.size,
+      clockErrorMs: clock.errorMs(this.driver.instant()),
+    }
+  }
+
+  protected async connect(list: Memberlist, links: StoreLinks | undefined): Promise<Sender> {
+    this.unreadable = new UnreadableMembers(list, (text) => this.listeners.warn('malformed', text))
+    this.detach = await attach(this.driver, list, links)
+    return {
+      isRelayed: true,
+      peers: () => this.replica.peers.speakers.map(({ name }) => name),
+      handOver: (member) => this.driver.handOver(member),
+    }
+  }
+
+  protected async close(): Promise<void> {
+    this.unreadable?.close()
+    await this.detach?.()
+    await this.driver.close()
+    this.ackWaiters.close()
+  }
+
+  protected page(prefix: string, after: string | undefined, most: number): EntryPage {
+    return this.pageOf({ prefix, after, most }, entryOf)
+  }
+
+  private pageOf<Item>(
+    range: Parameters<KeyIndex['page']>[0],
+    itemOf: (write: Write) => Item,
+  ): { entries: Item[]; next: string | undefined } {
+    const { state } = this.replica
+    const { time } = this
+    const page = state.keys?.page(range, (key) => {
+      const write = state.live(key, time)
+      return write && itemOf(write)
+    })
+    return page ?? { entries: [], next: undefined }
+  }
+
+  protected async write(
+    key: string,
+    value: Uint8Array | undefined,
+    options: WriteOptions,
+  ): Promise<WriteResult> {
+    checkKey(key)
+    const checked = checkWriteOptions(options)
+    const { acks, isTraced, timeoutMs } = checked
+    if (isInSeconds(checked.expiresAt)) calls.warn(IN_SECONDS, this.listeners.mistakes)
+    this.checkWritable()
+    this.checkLoad(acks > 0 || isTraced)
+    if (options.signal?.aborted === true) throw abortedError(key, undefined)
+    const at = this.driver.instant()
+    const current = this.replica.state.live(key, this.replica.clock.time(at))
+    checkCondition(key, current && versionText(current), options)
+    const write = this.replica.write(at, key, value, checked)
+    const version = versionText(write)
+    const acked =
+      acks > 0 ? this.ackWaiters.wait(write, acks, timeoutMs, options.signal) : undefined
+    await this.stored()
+    const { outcome, holders } = (await acked) ?? {
+      outcome: 'enough',
+      holders: isTraced ? this.replica.confirmations.holders(write) : [],
+    }
+    this.replica.confirmations.settled(write)
+    if (outcome === 'aborted') throw abortedError(key, version)
+    if (outcome === 'closed') {
+      const text = 'The store was closed before enough members confirmed the write.'
+      throw new KvError('ERR_KV_CLOSED', text, { key, version, holders })
+    }
+    if (outcome === 'timeout') {
+      const who = holders.length === 0 ? 'none' : holders.join(', ')
+      throw new KvError(
+        'ERR_KV_ACKS',
+        `"${key}" is written here and spreads, but of ${acks} other members only ${holders.length} ` +
+          `confirmed within ${timeoutMs} ms: ${who}.`,
+        { key, version, acks, holders },
+      )
+    }
+    return { version, existed: current !== undefined, holders }
+  }
+
+  private checkLoad(isAsked: boolean): void {
+    const waiting = this.waitingWrites
+    const { batches, confirmations } = this.replica
+    const isOver = waiting >= kvLimits.waitingWrites || batches.waitingBytes > kvLimits.waitingBytes
+    if (!isOver && !(isAsked && confirmations.isFull)) return
+    this.listeners.warn(
+      'overload',
+      `${waiting} writes wait to be stored, so further ones are refused. Write more slowly.`,
+    )
+    throw new KvError(
+      'ERR_KV_OVERLOAD',
+      `${waiting} writes wait to be stored or acknowledged; nothing changed. Try again in a moment.`,
+      { waiting },
+    )
+  }
+
+  private get time(): number {
+    return this.replica.clock.time(this.driver.instant())
+  }
+
+  private happened(event: ReplicaEvent): void {
+    switch (event.type) {
+      case 'put':
+        this.listeners.changed(new WrittenPut(event.write))
+        return
+      case 'delete':
+      case 'expire': {
+        const { key, version, origin } = entryOf(event.write)
+        this.listeners.changed({ type: event.type, key, version, origin })
+        return
+      }
+      case 'refused':
+        this.refused(event)
+        return
+      case 'dropped':
+        this.listeners.tell('dropped', { member: event.member, entries: event.writes.map(entryOf) })
+        return
+      case 'full':
+        this.fullChanged(event.full)
+        return
+      case 'warning':
+        this.listeners.warn(event.warning.code, event.warning.text)
+        return
+      case 'confirmed':
+        this.ackWaiters.confirmed(event.write, event.member)
+        return
+      case 'spread':
+        this.listeners.tell('spread', event.spread)
+        return
+      case 'receipt':
+      case 'handover':
+        return
+    }
+  }
+
+  private refused({ reason, member }: Extract<ReplicaEvent, { type: 'refused' }>): void {
+    if (reason === 'clock') {
+      this.listeners.warn(
+        'clock',
+        `${member} sent a write that is stamped more than ten years ahead. It was not taken. ` +
+          'Check the clocks of all members.',
+      )
+    }
+    if (reason === 'malformed' || reason === 'version') {
+      const from = member === '' ? 'A member' : member
+      this.listeners.warn(
+        'malformed',
+        `${from} sent what is not this version of the store's protocol.`,
+      )
+    }
+  }
+
+  private fullChanged(full: boolean): void {
+    const { bytes, settings } = this.replica.state
+    const { maxBytes } = settings
+    this.listeners.tell('full', { full, bytes, maxBytes })
+    if (!full) return
+    this.listeners.warn(
+      'full',
+      `The store is full at ${maxBytes} bytes and refuses writes, its own and others'. ` +
+        'Delete large keys, or give it more.',
+    )
+  }
+}
+
+function abortedError(key: string, version: string | undefined): KvError {
+  const what = version === undefined ? 'Nothing was written.' : 'It is written and spreads.'
+  return new KvError('ERR_KV_ABORTED', `Writing "${key}" was given up by its caller. ${what}`, {
+    key,
+    ...(version !== undefined && { version }),
+  })
+}

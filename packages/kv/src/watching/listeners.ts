@@ -1,0 +1,121 @@
+import { EventEmitter } from 'node:events'
+import { detached, printWarning, reasonOf } from '@hearsay/memberlist'
+import type { KvError } from '../errors.ts'
+import type { KvEventMap, KvEventName, KvWarning } from '../store.ts'
+import { ChangeLog, type Happened, type LazyPut } from './change-log.ts'
+
+const WARNING_INTERVAL_MS = 60_000
+
+type Told = { [Name in KvEventName]: readonly [Name, KvEventMap[Name]] }[KvEventName]
+
+/**
+ * Everybody who wants to know what happens in a store. Listeners run after the current call has
+ * ended, so they may call the store. If nobody listens to warnings yet, the last one of each kind
+ * waits for the first listener: for example about damage that was found while opening.
+ */
+export class Listeners {
+  readonly changes: ChangeLog
+  /** Takes the warnings about arguments. */
+  readonly mistakes = { warn: (text: string): void => this.report({ code: 'bad-argument', text }) }
+  /** When a listener's failure was last reported, by event. */
+  private readonly failedAt = new Map<KvEventName, number>()
+  private readonly emitter = new EventEmitter().setMaxListeners(0)
+  private readonly warnings = new StoreWarnings(
+    () => performance.now(),
+    (warning) => this.tell('warning', warning),
+  )
+  private told: Told[] = []
+  private readonly unheard = new Map<KvWarning['code'], KvWarning>()
+
+  constructor(life: string) {
+    this.changes = new ChangeLog(life)
+  }
+
+  on<Name extends KvEventName>(name: Name, listener: (event: KvEventMap[Name]) => void): void {
+    this.emitter.on(name, listener)
+    if (name !== 'warning') return
+    for (const warning of this.unheard.values()) this.tell('warning', warning)
+    this.unheard.clear()
+  }
+
+  off<Name extends KvEventName>(name: Name, listener: (event: KvEventMap[Name]) => void): void {
+    this.emitter.off(name, listener)
+  }
+
+  tell(...told: Told): void {
+    if (this.emitter.listenerCount(told[0]) === 0) {
+      if (told[0] === 'warning') this.unheard.set(told[1].code, told[1])
+      return
+    }
+    if (this.told.length === 0) queueMicrotask(() => this.flush())
+    this.told.push(told)
+  }
+
+  changed(happened: Happened | LazyPut): void {
+    const number = this.changes.append(happened)
+    const change = this.emitter.listenerCount('change') > 0 ? this.changes.at(number) : undefined
+    if (change !== undefined) this.tell('change', change)
+  }
+
+  warn(code: KvWarning['code'], text: string): void {
+    this.warnings.warn(code, text)
+  }
+
+  refusalChanged(refusal: KvError | undefined): void {
+    this.tell('writable', refusal === undefined)
+    if (refusal !== undefined) this.warn('storage', refusal.message)
+  }
+
+  private flush(): void {
+    const told = this.told
+    this.told = []
+    // If no copy of dropped entries could be kept, the process should end before the drop is stored.
+    const uncaught: unknown[] = []
+    for (const [name, event] of told) {
+      for (const listener of this.emitter.listeners(name)) {
+        try {
+          const result = detached((): unknown => listener.call(this.emitter, event))
+          if (result instanceof Promise) result.catch((error: unknown) => this.failed(name, error))
+        } catch (error) {
+          if (name === 'dropped') uncaught.push(error)
+          else this.failed(name, error)
+        }
+      }
+    }
+    if (uncaught.length > 0) throw uncaught[0]
+  }
+
+  private failed(name: KvEventName, error: unknown): void {
+    const now = performance.now()
+    if (now - (this.failedAt.get(name) ?? -WARNING_INTERVAL_MS) < WARNING_INTERVAL_MS) return
+    this.failedAt.set(name, now)
+    const text = `A listener for "${name}" failed: ${reasonOf(error)}. The store goes on.`
+    if (name === 'warning') printWarning(text, error)
+    else this.report({ code: 'callback-failed', text, error })
+  }
+
+  private report(warning: KvWarning): void {
+    if (this.emitter.listenerCount('warning') === 0) printWarning(warning.text, warning.error)
+    this.tell('warning', warning)
+  }
+}
+
+/** Passes on each kind of warning once a minute. Bound: the number of kinds. */
+export class StoreWarnings {
+  private readonly toldAt = new Map<KvWarning['code'], number>()
+  private readonly now: () => number
+  private readonly tell: (warning: KvWarning) => void
+
+  constructor(now: () => number, tell: (warning: KvWarning) => void) {
+    this.now = now
+    this.tell = tell
+  }
+
+  warn(code: KvWarning['code'], text: string): void {
+    const now = this.now()
+    const last = this.toldAt.get(code)
+    if (last !== undefined && now - last < WARNING_INTERVAL_MS) return
+    this.toldAt.set(code, now)
+    this.tell({ code, text })
+  }
+}

@@ -1,0 +1,141 @@
+import type { Change, Entry } from '../store.ts'
+import { type ChangeLog, putOf } from './change-log.ts'
+import { type Selection, type Subscription, selects } from './subscriptions.ts'
+
+interface WatcherSource {
+  readonly log: ChangeLog
+  readonly selection: Selection
+  page(after: string | undefined, most: number): { entries: Entry[]; next: string | undefined }
+  reset(): void
+  closed(watcher: Watcher): void
+}
+
+/** Small, because thousands of watchers may hold one each. */
+const SNAPSHOT_PAGE = 32
+
+type Result = IteratorResult<Change, undefined>
+
+/**
+ * One watcher. It reads the log of changes at its own pace. If it cannot resume where it stopped,
+ * it first reads the whole state, and then the log from the moment when that began.
+ *
+ * Bound: one page of the state; the log is shared. As with other iterators, `next` may be called
+ * again before it has answered; calls are answered in order.
+ */
+export class Watcher implements AsyncIterableIterator<Change, undefined> {
+  private readonly source: WatcherSource
+  private readonly signal: AbortSignal | undefined
+  private readonly subscription: Subscription
+  private place: number
+  private isReset: boolean
+  private page: Entry[] = []
+  private nextPage: string | undefined
+  private closed = false
+  private readonly asking: ((result: Result) => void)[] = []
+
+  /** @param since number of the first change to read; undefined to start with the whole state */
+  constructor(source: WatcherSource, since: number | undefined, signal: AbortSignal | undefined) {
+    this.source = source
+    this.signal = signal
+    this.isReset = since === undefined
+    const { log, selection } = source
+    this.place = since ?? log.end
+    this.subscription = log.subscriptions.add(selection, this.answer, log.end)
+    signal?.addEventListener('abort', this.close)
+    if (signal?.aborted === true) this.close()
+  }
+
+  get isClosed(): boolean {
+    return this.closed
+  }
+
+  next(): Promise<Result> {
+    return new Promise((resolve) => {
+      this.asking.push(resolve)
+      this.answer()
+    })
+  }
+
+  return(): Promise<Result> {
+    this.close()
+    return Promise.resolve({ done: true, value: undefined })
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this
+  }
+
+  readonly close = (): void => {
+    if (this.closed) return
+    this.closed = true
+    this.signal?.removeEventListener('abort', this.close)
+    this.page = []
+    this.source.log.subscriptions.remove(this.source.selection, this.answer)
+    this.source.closed(this)
+    this.answer()
+  }
+
+  private readonly answer = (): void => {
+    while (this.asking.length > 0) {
+      const change = this.closed ? undefined : this.read()
+      if (change === undefined && !this.closed) return
+      const resolve = this.asking.shift()
+      if (change === undefined) resolve?.({ done: true, value: undefined })
+      else resolve?.({ done: false, value: change })
+    }
+  }
+
+  private read(): Change | undefined {
+    if (!this.isReset && this.hasMissedChanges) {
+      this.source.reset()
+      this.isReset = true
+    }
+    if (this.isReset) return this.beginAnew()
+    const inSnapshot = this.page.shift()
+    return inSnapshot === undefined ? this.nextChange() : this.ofSnapshot(inSnapshot)
+  }
+
+  /** Changes of other keys may be dropped at no loss. */
+  private get hasMissedChanges(): boolean {
+    const { place, source, subscription } = this
+    return place < subscription.since ? place < source.log.begin : place <= subscription.lastDropped
+  }
+
+  private nextChange(): Change | undefined {
+    const { source, subscription } = this
+    // A watcher that resumes has to search the part of the log that is older than its subscription.
+    while (this.place < subscription.since) {
+      const change = source.log.at(this.place++)
+      if (change !== undefined && selects(source.selection, change.key)) return change
+    }
+    const number = subscription.next(this.place)
+    if (number === undefined) return undefined
+    this.place = number + 1
+    return source.log.at(number)
+  }
+
+  private beginAnew(): Change {
+    this.isReset = false
+    this.place = this.source.log.end
+    this.turnPage(undefined)
+    return { type: 'reset', ...this.snapshotPlace() }
+  }
+
+  private ofSnapshot(entry: Entry): Change {
+    if (this.page.length === 0 && this.nextPage !== undefined) this.turnPage(this.nextPage)
+    return { ...putOf(entry), ...this.snapshotPlace() }
+  }
+
+  /** Nobody can resume amid the state: this cursor leads to a reset, but for the last entry. */
+  private snapshotPlace(): { cursor: string; last?: true } {
+    const { log } = this.source
+    if (this.page.length > 0) return { cursor: log.cursor(-1) }
+    return { cursor: log.cursor(this.place), last: true }
+  }
+
+  private turnPage(after: string | undefined): void {
+    const { entries, next } = this.source.page(after, SNAPSHOT_PAGE)
+    this.page = entries
+    this.nextPage = next
+  }
+}

@@ -1,0 +1,286 @@
+// @module-tag slow
+import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
+import { constants, networkInterfaces } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { test as base, describe, expect, vi } from 'vitest'
+import { hasSignals } from '../../../../test/support/platform.ts'
+import { Machine, MEMBER, type Program, WORKERS } from '../support/processes.ts'
+
+// Starting a process takes its time on a busy machine.
+vi.setConfig({ testTimeout: 90_000 })
+
+const hasIPv6 = Object.values(networkInterfaces()).some((each) =>
+  each?.some(({ address }) => address === '::1'),
+)
+
+const it = base.extend<{ machine: Machine }>({
+  // Vitest reads from the parameter what a fixture needs.
+  // biome-ignore lint/correctness/noEmptyPattern: this one needs nothing
+  machine: async ({}, use) => {
+    const machine = new Machine()
+    await use(machine)
+    await machine.close()
+  },
+})
+
+describe('processes of one checkout', () => {
+  it('find each other with no option at all, and tell everyone', async ({ machine }) => {
+    const shop = machine.checkout('shop')
+    const one = machine.start(shop)
+    const name = (await one.says('ready')).split(' ')[1]
+    one.tell('subscribe')
+    await one.says('subscribed')
+    const two = machine.start(shop)
+    expect(await two.says('ready')).toMatch(/ 2$/)
+    await one.says('join')
+    // A message may cross a new subscription and become a gap. This one arrives behind it.
+    two.tell('subscribe')
+    two.tell('publish subscribed')
+    await one.says('got subscribed')
+    one.tell('publish hello')
+    expect(await two.says('got hello')).toBe(`got hello ${name}`)
+    expect(await one.says('got hello')).toBe(`got hello ${name}`)
+    await one.says('published 2')
+  })
+
+  it.runIf(hasIPv6)('find each other at an IPv6 address, too', async ({ machine }) => {
+    const shop = machine.checkout('shop')
+    const one = machine.start(shop, { HEARSAY_BIND: '::1' })
+    await one.says('ready')
+    const two = machine.start(shop, { HEARSAY_BIND: '::1' })
+    expect(await two.says('ready')).toMatch(/ 2$/)
+  })
+
+  it('meet as workers of node:cluster, each at a port of its own, and end when it lets them go', async ({
+    machine,
+  }) => {
+    const primary = machine.start(machine.checkout('shop'), {}, WORKERS)
+    await primary.says('other')
+    while (primary.lines.filter((line) => /^(?:other|self)/.test(line)).length < 4) {
+      await new Promise((resolve) => setImmediate(resolve))
+    }
+    const answers = primary.lines.filter((line) => /^(?:other|self)/.test(line))
+    expect(answers.sort()).toEqual(['other true', 'other true', 'self true', 'self true'])
+    // PM2 would take the worker for ready, and end the one that it replaces.
+    expect(primary.lines).not.toContain('listening')
+    primary.tell('let go')
+    expect(await primary.ended).toBe(0)
+    expect(primary.lines.filter((line) => line === 'ended 0')).toHaveLength(2)
+  })
+
+  it('join from a program that Node is given as text, too', ({ machine }) => {
+    const text = `await import(${JSON.stringify(pathToFileURL(MEMBER).href)}); process.exit()`
+    const cwd = machine.checkout('shop')
+    const env = { PATH: process.env['PATH'] ?? '', TMPDIR: cwd }
+    const program = ['--input-type=module', '--eval', text]
+    expect(execFileSync(process.execPath, program, { cwd, env }).toString()).toMatch(/^ready /m)
+  })
+
+  it('load what NODE_OPTIONS names once, and not again for the thread of the member', async ({
+    machine,
+  }) => {
+    const shop = machine.checkout('shop')
+    writeFileSync(join(shop, 'first.cjs'), 'console.log("loaded")')
+    const program = machine.start(shop, { NODE_OPTIONS: '--require ./first.cjs' })
+    await program.says('ready')
+    expect(program.lines.filter((line) => line === 'loaded')).toHaveLength(1)
+  })
+
+  it('let a test run end, although its program still listens', async ({ machine }) => {
+    const program = machine.start(machine.checkout('shop'), { NODE_TEST_CONTEXT: 'child' })
+    await program.says('ready')
+    program.tell('subscribe')
+    program.tell('publish hello')
+    await program.says('got hello')
+    program.child.stdin?.end()
+    expect(await program.ended).toBe(0)
+  })
+
+  it('do not meet those of another checkout, or of another program in it', async ({ machine }) => {
+    const shop = machine.checkout('shop')
+    await machine.start(shop).says('ready')
+    expect(await machine.start(machine.checkout('shop')).says('ready')).toMatch(/ 1$/)
+    expect(await machine.start(shop, { HEARSAY_LABEL: 'worker' }).says('ready')).toMatch(/ 1$/)
+  })
+})
+
+/** Ends it; what its exit code is then. */
+const endings = {
+  'process.exit': { end: (program: Program) => program.tell('exit 3'), code: 3 },
+  'the end of its work': { end: (program: Program) => program.tell('end'), code: 0 },
+  SIGTERM: { end: (program: Program) => program.child.kill('SIGTERM'), code: 143 },
+  'an emitted SIGTERM': { end: (program: Program) => program.tell('emit'), code: 143 },
+  SIGINT: { end: (program: Program) => program.child.kill('SIGINT'), code: 130 },
+  SIGUSR2: {
+    end: (program: Program) => program.child.kill('SIGUSR2'),
+    code: 128 + constants.signals.SIGUSR2,
+  },
+  'an earlier listener for exit': {
+    end: (program: Program) => program.tell('exit-in-exit'),
+    code: 4,
+  },
+} as const
+
+// They wait for others to see it, so they do it together.
+describe.concurrent('a process that stops', () => {
+  it.runIf(hasSignals)(
+    'has no keys while its thread is blocked, or once it is about to end',
+    async ({ machine }) => {
+      const shop = machine.checkout('shop')
+      const one = machine.start(shop)
+      await one.says('ready')
+      const two = machine.start(shop)
+      await two.says('ready')
+      await one.says('join')
+      for (const each of [one, two]) {
+        each.tell('own')
+        await each.says('owns')
+      }
+      const freed = join(shop, 'freed')
+      one.tell(`block ${freed}`)
+      await two.says('owns 100')
+      writeFileSync(freed, '')
+      await one.says('blocked')
+      two.tell('drain')
+      await two.says('will drain')
+      two.child.kill('SIGTERM')
+      await two.says('owns 0')
+      await one.says('owns 100')
+    },
+  )
+
+  it.runIf(hasSignals)(
+    'is seen to leave when it is asked to end while it is still joining',
+    async ({ machine }) => {
+      const shop = machine.checkout('shop')
+      const stays = machine.start(shop)
+      const port = /-(\d+) /.exec(await stays.says('ready'))?.[1]
+      // It takes connections and never answers, which is waited for.
+      const silent = createServer().listen(0, '127.0.0.1')
+      await once(silent, 'listening')
+      const silentPort = (silent.address() as AddressInfo).port
+      const joins = machine.start(shop, {
+        HEARSAY_JOIN: `127.0.0.1:${port},127.0.0.1:${silentPort}`,
+      })
+      const name = (await stays.says('join')).split(' ')[1]
+      joins.child.kill('SIGTERM')
+      expect(await joins.ended).toBe(143)
+      expect(joins.lines).toEqual([])
+      expect(await stays.says('leave')).toBe(`leave ${name}`)
+      silent.close()
+    },
+  )
+
+  it('leaves its place to no test or other checkout when it crashed', async ({ machine }) => {
+    const shop = machine.checkout('shop')
+    const stays = machine.start(shop)
+    await stays.says('ready')
+    const crashes = machine.start(shop)
+    const name = (await crashes.says('ready')).split(' ')[1]
+    crashes.child.kill('SIGKILL')
+    await crashes.ended
+    const other = machine.start(machine.checkout('shop'))
+    expect(await other.says('ready')).toMatch(/ 1$/)
+    const test = machine.start(shop, { NODE_ENV: 'test' })
+    // A default name ends with the port.
+    expect((await test.says('ready')).split(' ')[1]).not.toBe(name)
+    await stays.says(`fail ${name}`)
+    expect(other.lines.filter((line) => line.startsWith('join'))).toEqual([])
+  })
+
+  const secret = randomBytes(32).toString('base64')
+  const keys = [
+    ['without a key', {}],
+    ['with a key', { HEARSAY_KEY: secret, HEARSAY_BIND: '127.0.0.1' }],
+  ] as const
+  it.for(keys)(
+    'sends what it published in the turn of process.exit: %s',
+    async ([, key], { machine }) => {
+      const shop = machine.checkout('shop')
+      const stays = machine.start(shop, key)
+      stays.tell('subscribe')
+      await stays.says('subscribed')
+      // It starts later, so that its first message cannot cross the subscription.
+      const exits = machine.start(shop, key)
+      exits.tell('publish zero')
+      await stays.says('got zero')
+      exits.tell('last-words')
+      await Promise.all([stays.says('got three'), exits.ended])
+      const heard = stays.lines.filter((line) => /^(?:got|gap)/.test(line))
+      expect(heard.map((line) => line.split(' ')[1])).toEqual(['zero', 'one', 'two', 'three'])
+    },
+  )
+
+  it.for(keys)(
+    'gets the last message of one that left while it was blocked, even if it writes first: %s',
+    async ([, key], { machine }) => {
+      const shop = machine.checkout('shop')
+      const [stays, exits] = [machine.start(shop, key), machine.start(shop, key)]
+      stays.tell('subscribe')
+      await stays.says('subscribed')
+      exits.tell('publish first')
+      // It may cross the subscription. Either way, the publisher knows of that afterwards.
+      await Promise.race([stays.says('got first'), stays.says('gap')])
+      const freed = join(shop, 'freed')
+      stays.tell(`block ${freed} subscribe`)
+      await stays.says('blocks')
+      exits.tell('publish last')
+      exits.tell('end')
+      await exits.ended
+      const before = stays.lines.length
+      writeFileSync(freed, '')
+      await stays.says('got last')
+      expect(stays.lines.slice(before).find((line) => /^(?:got last|gap)/.test(line))).toMatch(
+        /^got/,
+      )
+    },
+  )
+
+  it.for(keys)(
+    'is seen to leave however it ends, but for a crash; only then something may be missing: %s',
+    // A goodbye has a time limit, which nine processes that end beside nine others can miss.
+    { concurrent: false },
+    async ([, key], { machine }) => {
+      const shop = machine.checkout('shop')
+      const stays = machine.start(shop, key)
+      await stays.says('ready')
+      stays.tell('subscribe')
+      await stays.says('subscribed')
+      const crashes = machine.start(shop, key)
+      const possible = Object.entries(endings).filter(
+        ([how]) => hasSignals || !how.startsWith('SIG'),
+      )
+      const leaving = possible.map(([, ending]) => ({
+        ...ending,
+        program: machine.start(shop, key),
+      }))
+      const nameOf = async (program: Program): Promise<string> => {
+        const name = (await program.says('ready')).split(' ')[1]
+        program.tell(`publish by-${name}`)
+        await stays.says(`got by-${name}`)
+        await program.says('published')
+        return name
+      }
+      const crashed = await nameOf(crashes)
+      const left = await Promise.all(leaving.map(({ program }) => nameOf(program)))
+
+      for (const { program, end } of leaving) end(program)
+      expect(await Promise.all(leaving.map(({ program }) => program.ended))).toEqual(
+        leaving.map(({ code }) => code),
+      )
+      for (const name of left) await stays.says(`leave ${name}`)
+      crashes.child.kill('SIGKILL')
+      await stays.says(`fail ${crashed}`)
+      await stays.says(`gap ${crashed} failed`)
+      expect(stays.lines.filter((line) => /^(?:gap|fail)/.test(line)).sort()).toEqual([
+        `fail ${crashed}`,
+        `gap ${crashed} failed`,
+      ])
+    },
+  )
+})

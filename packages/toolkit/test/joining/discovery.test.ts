@@ -1,0 +1,293 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { Memberlist, MemoryNetwork } from '@hearsay/memberlist'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { globalClock } from '../../../memberlist/src/clock.ts'
+import { VirtualCluster } from '../../../memberlist/test/shell/virtual-cluster.ts'
+import { clusterSettings } from '../../src/config/settings.ts'
+import { reasonsOf } from '../../src/discovery/evidence.ts'
+import { Neighbours } from '../../src/discovery/neighbours.ts'
+import { Search } from '../../src/discovery/search.ts'
+import { sourcesOf } from '../../src/discovery/sources.ts'
+import { AddressJoiner } from '../../src/runtime/member/address-joiner.ts'
+
+const key = Buffer.alloc(32, 1).toString('base64')
+const settings = (options, environment = {}) =>
+  clusterSettings({ app: 'shop', ...options }, environment)
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
+afterEach(() => vi.useRealTimers())
+
+/** Each address ends in its outcome, as in `10.0.0.2 refused`. `slow` fails after 10 s. */
+function searching(options, environment = {}) {
+  const self = { name: 'a', host: '10.0.0.1', port: 7946 }
+  const host = {
+    clock: globalClock,
+    logger: { info: vi.fn(), warn: vi.fn() },
+    self: () => self,
+    members: () => [self, { name: 'b' }],
+    isJoining: () => true,
+    completeSource: () => undefined,
+    changed: vi.fn(),
+    join: async (addresses) => {
+      if (addresses.includes('slow')) await new Promise((resolve) => setTimeout(resolve, 10_000))
+      return {
+        outcomes: addresses.map((address) => ({
+          address,
+          result: address.split(' ')[1] ?? 'failed',
+        })),
+      }
+    },
+  }
+  const search = new Search(host, sourcesOf(settings({ key, ...options }, environment)))
+  onTestFinished(() => search.stop())
+  return { search, host, started: search.start() }
+}
+
+describe('a search', () => {
+  it.each([
+    [['a self', 'b refused'], []],
+    [['b joined', 'c refused'], []],
+    [['127.0.0.1 refused'], []],
+    [['a self', 'b failed'], ['seeds-unreachable']],
+    [['a self', 'b unresolved'], ['seeds-unreachable']],
+    [['b unresolved'], ['discovery-failed']],
+    [['b refused'], ['not-listed']],
+    [[], ['not-listed']],
+    ['no list', ['discovery-failed']],
+  ])('that finds %j has the doubts %j, and warns once', async (answer, codes) => {
+    const { search, host } = searching({ join: () => answer })
+    expect(search.isExhaustive).toBe(false)
+    await vi.advanceTimersByTimeAsync(3_000)
+    expect(search.reasons().map(({ code }) => code)).toEqual(codes)
+    expect(search.isExhaustive).toBe(codes.length === 0)
+    expect(host.logger.warn).toHaveBeenCalledTimes(codes.length)
+  })
+
+  it('does not warn of a dead address beside a member, unless joining drags on', async () => {
+    const { search, host } = searching({ join: () => ['a self', 'b joined', 'c failed'] })
+    await vi.advanceTimersByTimeAsync(3_000)
+    expect(search.reasons()).toMatchObject([{ code: 'seeds-unreachable' }])
+    expect(host.logger.warn).not.toHaveBeenCalled()
+    vi.spyOn(globalClock, 'now').mockReturnValue(globalClock.now() + 15_000)
+    onTestFinished(() => void vi.restoreAllMocks())
+    await vi.advanceTimersByTimeAsync(3_000)
+    expect(host.logger.warn).toHaveBeenCalledTimes(1)
+  })
+
+  it('tries suggested addresses, waits a second for them, and takes their silence lightly', async () => {
+    const { search, host } = searching({
+      join: ({ suggest }) => {
+        suggest(['slow'])
+        return ['a self']
+      },
+    })
+    const join = vi.spyOn(host, 'join')
+    await vi.advanceTimersByTimeAsync(999)
+    expect([search.isExhaustive, join.mock.calls]).toEqual([false, [[['a self']], [['slow']]]])
+    await vi.advanceTimersByTimeAsync(1)
+    expect(search.isExhaustive).toBe(true)
+    await vi.advanceTimersByTimeAsync(15_000)
+    expect([search.isExhaustive, host.logger.warn.mock.calls]).toEqual([true, []])
+  })
+
+  it('has no evidence while a member answers that gossip has lost', async () => {
+    const { search, host, started } = searching({ join: () => ['a self', 'b joined'] })
+    await started
+    host.members = () => [host.self()]
+    expect(search).toMatchObject({ isExhaustive: false, hasFoundOthers: true })
+  })
+
+  it('drops a dead address as soon as it is withdrawn, and for good', async () => {
+    const join = vi.fn(() => ['a self']).mockReturnValueOnce(['a self', 'slow'])
+    const { search, host } = searching({ join })
+    await vi.advanceTimersByTimeAsync(1_000)
+    expect(search.isExhaustive).toBe(true)
+    await vi.advanceTimersByTimeAsync(15_000)
+    expect(host.changed).toHaveBeenCalledTimes(1)
+  })
+
+  it('aborts a lookup that hangs, asks again, and leaves no timer when it stops', async () => {
+    const join = vi.fn(() => new Promise(() => undefined))
+    const { search } = searching({ join })
+    await vi.advanceTimersByTimeAsync(11_000)
+    expect(join.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([true, false])
+    await search.stop()
+    await vi.advanceTimersByTimeAsync(0)
+    expect(vi.getTimerCount()).toBe(0)
+  })
+
+  it.each([
+    ['a registry', { withdraw: () => undefined }, true],
+    ['a list', {}, false],
+  ])('names HEARSAY_ADVERTISE for a silent address only in a registry: %s', (_, more, isNamed) => {
+    const source = { description: 'it', lookup: async () => [], ...more }
+    const outcomes = [{ address: '10.0.0.2:7946', result: 'failed', problem: 'No answer.' }]
+    const [{ code, message }] = reasonsOf(source, { outcomes }, true)
+    expect([code, message.includes('HEARSAY_ADVERTISE')]).toEqual(['seeds-unreachable', isNamed])
+  })
+
+  it('does not let a function lead it onto the network without a key', async () => {
+    const { search, started } = searching({ key: undefined, join: () => ['10.0.0.2 joined'] })
+    await started
+    expect(search.reasons()[0].message).toContain('there is no gossip key')
+  })
+})
+
+describe('a host whose process is on a fallback port', () => {
+  /** A refused address is pinged for a while. */
+  async function joinAt(joiner, address) {
+    const reports = []
+    void joiner.join([address]).then((report) => reports.push(report))
+    while (reports.length === 0) await vi.advanceTimersByTimeAsync(10)
+    return reports[0]
+  }
+
+  it.each([
+    ['10.0.0.2', 'joined'],
+    ['10.0.0.2:7946', 'refused'],
+  ])('listed as %s is %s', async (address, result) => {
+    const network = new MemoryNetwork()
+    const start = async (host, port) =>
+      Memberlist.create({ name: host, transport: await network.transport({ host, port }) })
+    await using a = await start('10.0.0.1', 7946)
+    await using b = await start('10.0.0.2', 7948)
+    const { outcomes } = await joinAt(new AddressJoiner(a, globalClock, false), address)
+    await Promise.all([a.shutdown(), b.shutdown()])
+    expect(outcomes).toMatchObject([{ result }])
+  })
+
+  it('is found by a process that has a neighbour already, which looks every 30 s', {
+    tags: 'slow',
+  }, async () => {
+    const network = new MemoryNetwork()
+    const start = async (host, port) =>
+      Memberlist.create({ name: host + port, transport: await network.transport({ host, port }) })
+    await using a = await start('10.0.0.1', 7946)
+    await using neighbour = await start('10.0.0.1', 7947)
+    await a.join(['10.0.0.1:7947'])
+    const joiner = new AddressJoiner(a, globalClock, false)
+    const round = async () => (await joinAt(joiner, '10.0.0.2')).outcomes[0].result
+    await round()
+    vi.spyOn(globalClock, 'now').mockReturnValue(globalClock.now() + 10_000)
+    onTestFinished(() => void vi.restoreAllMocks())
+    const results = [await round()]
+    await using b = await start('10.0.0.2', 7948)
+    results.push(await round())
+    await vi.advanceTimersByTimeAsync(30_000)
+    results.push(await round())
+    await Promise.all([a, neighbour, b].map((each) => each.shutdown()))
+    expect(results).toEqual(['refused', 'refused', 'joined'])
+  })
+})
+
+describe('a listed seed that restarts and knows no address', () => {
+  it('is called within a second, before the next round', async () => {
+    await using cluster = new VirtualCluster()
+    const [seed, a, b] = await Promise.all(['seed', 'a', 'b'].map((name) => cluster.start(name)))
+    const { host, port } = seed.local
+    const stopped = { ...globalClock, after: () => () => undefined }
+    for (const list of [a, b]) {
+      await cluster.finish(new AddressJoiner(list, stopped, true).join([host]))
+    }
+    await cluster.finish(seed[Symbol.asyncDispose]())
+    await cluster.elapse(1_000)
+    const again = await cluster.start('again', { at: { host, port } })
+    await cluster.until(() => again.members.length > 1, 1_000)
+    expect(again.members.map(({ name }) => name)).toEqual(['a', 'again', 'b'])
+  })
+})
+
+describe('a list with many silent addresses', () => {
+  it('has its last address dialled within a second', async () => {
+    const network = new MemoryNetwork()
+    const transport = await network.transport({ host: '10.0.0.1', port: 7946 })
+    await using list = await Memberlist.create({ transport })
+    const silent = Array.from({ length: 100 }, (_, at) => ({ host: `10.9.0.${at}`, port: 7946 }))
+    network.partition(silent, [list.local])
+    const round = new AddressJoiner(list, globalClock, false).join(silent.map(({ host }) => host))
+    await vi.advanceTimersByTimeAsync(1_000)
+    expect(list.stats().streams.opened).toBe(100)
+    await vi.advanceTimersByTimeAsync(10_000)
+    expect((await round).outcomes.map(({ result }) => result)).toEqual(Array(100).fill('failed'))
+  })
+})
+
+describe('the settings', () => {
+  it.each([
+    { RAILWAY_REPLICA_ID: '1', RAILWAY_PRIVATE_DOMAIN: 'peers' },
+    { RENDER: 'true', RENDER_DISCOVERY_SERVICE: 'peers' },
+  ])("use the platform's name with a key, and warn without one: %j", (environment) => {
+    expect(settings({ key }, environment).discovery.addresses).toEqual(['peers'])
+    expect(sourcesOf(settings({}, environment))[0].warning).toContain('HEARSAY_KEY')
+  })
+
+  it('warn on Azure Container Apps, which has no such name', () => {
+    const [source] = sourcesOf(settings({ key }, { CONTAINER_APP_REPLICA_NAME: 'shop-1' }))
+    expect(source.warning).toContain('HEARSAY_COORDINATOR')
+  })
+
+  it.each([
+    ['CLOUD_RUN_WORKER_POOL', 'a Cloud Run worker pool'],
+    ['CLOUD_RUN_JOB', 'a Cloud Run job'],
+    ['GAE_INSTANCE', 'App Engine'],
+    ['WEBSITE_INSTANCE_ID', 'Azure App Service'],
+    ['NOMAD_ALLOC_ID', 'Nomad'],
+    ['CF_INSTANCE_GUID', 'Cloud Foundry'],
+  ])('start with %s, and warn until the others can be found', (variable, platform) => {
+    const warningWith = (options, more = {}) =>
+      sourcesOf(settings(options, { [variable]: '1', ...more }))[0]?.warning
+    const coordinator = { HEARSAY_COORDINATOR: 'postgres://db' }
+    expect(warningWith({})).toContain(`On ${platform} this process cannot find other replicas`)
+    expect(warningWith({}, coordinator)).toContain('HEARSAY_KEY')
+    expect([warningWith({ key }, coordinator), warningWith({ join: [] })]).toEqual([
+      undefined,
+      undefined,
+    ])
+    expect(() => warningWith({}, { FUNCTIONS_WORKER_RUNTIME: 'node' })).toThrow('Azure Functions')
+  })
+
+  it('warn while the temporary folder cannot be written', async () => {
+    const home = join(mkdtempSync(join(tmpdir(), 'hearsay-')), 'tmp')
+    onTestFinished(() => rmSync(dirname(home), { recursive: true }))
+    writeFileSync(home, '')
+    const [source] = sourcesOf({ ...settings({}), neighbours: new Neighbours('shop', '/', home) })
+    const self = { name: 'a', host: '127.0.0.1', port: 7946, signal: new AbortController().signal }
+    expect(await source.lookup(self)).toEqual(['127.0.0.1:7946'])
+    expect(source.warning).toMatch(/temporary folder \(ENOTDIR.*TMPDIR/)
+    rmSync(home)
+    await source.lookup(self)
+    await source.withdraw?.()
+    expect(source.warning).toBeUndefined()
+  })
+
+  it('need no addresses with a coordinator', () => {
+    const environment = { KUBERNETES_SERVICE_HOST: '1', HEARSAY_COORDINATOR: 'kubernetes' }
+    expect(sourcesOf(settings({ key }, environment))).toEqual([])
+  })
+
+  it('register the private IPv6 address with a coordinator on Fly.io', () => {
+    const environment = {
+      FLY_APP_NAME: 'shop',
+      FLY_PRIVATE_IP: 'fdaa::2',
+      HEARSAY_COORDINATOR: 'postgres://db',
+    }
+    expect(settings({ key }, environment).advertise).toEqual({ host: 'fdaa::2' })
+  })
+
+  it('listen on the network with `insecure` alone, unless all peers are on this machine', () => {
+    expect(settings({ insecure: true, join: ['10.0.0.5'] }).hosts).toEqual(['::', '0.0.0.0'])
+    expect(settings({ insecure: true }).hosts).toEqual(['127.0.0.1'])
+  })
+
+  it.each([
+    ['HEARSAY_BOOTSTRAP_TIMEOUT_MS', 'bootstrapTimeoutMs'],
+    ['HEARSAY_DRAIN_TIMEOUT_MS', 'drainTimeoutMs'],
+    ['HEARSAY_ADVERTISE_LINK_PORT', 'advertiseLinkPort'],
+  ])('read and check %s', (variable, option) => {
+    expect(settings({}, { [variable]: '500' })[option]).toBe(500)
+    expect(() => settings({}, { [variable]: '5s' })).toThrow(variable)
+    expect(() => settings({ [option]: -1 })).toThrow(option)
+  })
+})

@@ -1,0 +1,143 @@
+import { describe, expect, test } from 'vitest'
+import { Deployment } from '../../src/testing/deployment.ts'
+
+const HOSTS = ['10.0.9.1', '10.0.9.2']
+const SEED = `${HOSTS[0]}:7946`
+const claim = ({ cluster }) => cluster.claim('job', { ttlMs: 3_600_000 })
+
+/** Resolves as soon as the process is ready, which is when a deploy goes on. */
+async function ready(deployment, index, join = [SEED], options = {}) {
+  const process = deployment.start({ join, ...options }, { host: HOSTS[index] })
+  await deployment.during(process.started)
+  while (!process.cluster.health().ready) await deployment.advance(10)
+  return process
+}
+
+describe('With only the first of two processes in `join`', () => {
+  test.each([
+    ['stop', [SEED], {}],
+    ['crash', [SEED], {}],
+    ['stop', [], {}],
+    ['crash', [], {}],
+    // Nothing but the search of the leaving process finds the new seed.
+    ['stop', [SEED], { settings: { reconnectIntervalMs: 0 } }],
+    ['crash', [SEED], { settings: { reconnectIntervalMs: 0 } }],
+  ])(
+    'maps and claims survive a %s of a seed that joins %j, with %j',
+    { tags: 'slow' },
+    async (end, join, options) => {
+      await using deployment = new Deployment(1)
+      const seed = await ready(deployment, 0, join, options)
+      const other = await ready(deployment, 1, [SEED], options)
+      await seed.cluster.map('m').set('k', 'real', { acks: 1 })
+      expect(await claim(seed)).toBe(true)
+      await deployment.advance(1_000)
+
+      await seed[end]()
+      await deployment.advance(300)
+      const newSeed = await ready(deployment, 0, join, options)
+      await other.stop()
+      const newOther = await ready(deployment, 1, [SEED], options)
+
+      expect([newSeed, newOther].map(({ cluster }) => cluster.map('m').get('k'))).toEqual([
+        'real',
+        'real',
+      ])
+      expect(await claim(newOther)).toBe(false)
+    },
+  )
+
+  test.each(['stop', 'crash'])(
+    'a seed is not ready and empty after a %s',
+    { tags: 'slow' },
+    async (end) => {
+      await using deployment = new Deployment(1)
+      const seed = await ready(deployment, 0)
+      await ready(deployment, 1)
+      await seed.cluster.map('m').set('k', 'real', { acks: 1 })
+      expect(await claim(seed)).toBe(true)
+      await deployment.advance(1_000)
+      await seed[end]()
+      await deployment.advance(3_100)
+      const newSeed = await ready(deployment, 0)
+      expect([newSeed.cluster.map('m').get('k'), await claim(newSeed)]).toEqual(['real', false])
+    },
+  )
+
+  test('the last one hands over to a seed that has restarted on another port', async () => {
+    await using deployment = new Deployment(1)
+    const seed = await ready(deployment, 0, [HOSTS[0]])
+    const other = await ready(deployment, 1, [HOSTS[0]])
+    await other.cluster.map('m').set('k', 'real')
+    await deployment.advance(3_000)
+    await seed.stop()
+    await deployment.advance(300)
+    const newSeed = await ready(deployment, 0, [], { bind: { port: 7947 } })
+    expect(newSeed.cluster.map('m').get('k')).toBeUndefined()
+    await other.stop()
+    expect(newSeed.cluster.map('m').get('k')).toBe('real')
+  })
+
+  test('the seed hands over to a former member that is 250 ms away and knows no address', async () => {
+    await using deployment = new Deployment(1, 125)
+    const seed = await ready(deployment, 0)
+    const other = await ready(deployment, 1, [SEED], { name: 'second' })
+    await seed.cluster.map('m').set('k', 'real')
+    await other.stop()
+    await deployment.advance(1_000)
+    const heir = await ready(deployment, 1, [], { name: 'second' })
+    await seed.stop()
+    expect(heir.cluster.map('m').get('k')).toBe('real')
+  })
+
+  test('the very first start of the seed takes less than a second', async () => {
+    await using deployment = new Deployment(1)
+    await ready(deployment, 0)
+    expect(deployment.now).toBeLessThan(1_000)
+  })
+
+  test('the last one leaves within a second if the seed has gone for good', async () => {
+    await using deployment = new Deployment(1)
+    const seed = await ready(deployment, 0)
+    const other = await ready(deployment, 1)
+    await other.cluster.map('m').set('k', 1)
+    await seed.stop()
+    seed.powerOff()
+    await deployment.advance(5_000)
+    const startedAt = deployment.now
+    await deployment.during(other.node.drain(1_000))
+    expect(deployment.now - startedAt).toBeLessThan(1_000)
+  })
+})
+
+describe('When the last process leaves, and another one runs where a member was', () => {
+  async function leaveLast(deployment, startHeir) {
+    const last = await ready(deployment, 0)
+    const gone = await ready(deployment, 1, [SEED], { name: 'second' })
+    await gone.stop()
+    await deployment.advance(1_000)
+    const heir = await startHeir()
+    await heir.cluster.map('m').set('database', 'theirs')
+    await deployment.advance(100)
+    await last.cluster.map('m').set('database', 'ours')
+    await deployment.advance(8_000)
+    await last.stop()
+    await deployment.advance(1_000)
+    return heir.cluster.map('m').get('database')
+  }
+
+  test('a second deployment of the same app keeps its own maps', async () => {
+    await using deployment = new Deployment(1)
+    const join = ['10.0.9.3:7946']
+    await deployment.join({ join }, { host: '10.0.9.3' })
+    expect(await leaveLast(deployment, () => ready(deployment, 1, join))).toBe('theirs')
+  })
+
+  test.each([
+    ['stranger', 'theirs'],
+    ['second', 'ours'],
+  ])('a lone process called %s ends up with %s', { tags: 'slow' }, async (name, value) => {
+    await using deployment = new Deployment(1)
+    expect(await leaveLast(deployment, () => ready(deployment, 1, [], { name }))).toBe(value)
+  })
+})

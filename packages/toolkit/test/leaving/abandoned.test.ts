@@ -1,0 +1,114 @@
+import { IncomingMessage, ServerResponse } from 'node:http'
+import { PassThrough } from 'node:stream'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { Shutdown } from '../../src/node/lifecycle/shutdown.ts'
+import { type Sender, senderOf } from '../../src/runtime/hurry.ts'
+import { deploy } from '../leases/support.ts'
+
+const POLL = '/socket.io/?EIO=4&transport=polling&sid=a'
+
+/** A process in virtual time. `stop` resolves with the whole seconds until its hooks and its exit. */
+async function serve() {
+  const { world, all } = await deploy(1, { drainTimeoutMs: 25_000 })
+  const [{ cluster, node, warnings }] = all
+  const { clock } = node
+  const now = vi.spyOn(performance, 'now').mockImplementation(() => clock.now())
+  onTestFinished(() => now.mockRestore())
+  const shutdown = node.use(Shutdown)
+  const request = (url = '/search', method = 'GET', headers = {}) => {
+    const socket = new PassThrough().resume()
+    const given = { url, method, headers, complete: true }
+    const incoming = Object.assign(new IncomingMessage(socket), given)
+    const response = new ServerResponse(incoming)
+    shutdown.servers.connections.addRequest(incoming, response)
+    return { response, cancel: () => void socket.emit('close') }
+  }
+  const stop = async (sender: Sender = {}, delayMs = 0, isHurried = sender.isWatcher === true) => {
+    const signalledAt = clock.now()
+    const seconds: number[] = []
+    const note = () => seconds.push(Math.floor((clock.now() - signalledAt) / 1_000))
+    cluster.shutDownOnSignal([], { delayMs, beforeLeave: note })
+    shutdown.signalled(isHurried, !isHurried, sender)
+    const ended = shutdown.run('planned').then(() => shutdown.waitForAbandoned())
+    await world.during(ended.then(note))
+    return seconds
+  }
+  return { world, clock, warnings, request, stop }
+}
+
+describe('a handler whose client has gone', () => {
+  it.each([
+    [2_000, [5, 18]],
+    [10_000, [5, 10]],
+    [20_000, [0, 0]],
+  ])('%i ms before the signal holds the hooks and the exit for %j s', async (agoMs, seconds) => {
+    const { world, request, stop } = await serve()
+    request().cancel()
+    await world.advance(agoMs)
+    expect(await stop()).toEqual(seconds)
+  })
+
+  it('after the signal gets its own 5 s, and is named when the last wait begins', async () => {
+    const { clock, warnings, request, stop } = await serve()
+    clock.after(7_000, request().cancel)
+    let logged: string[] = []
+    clock.after(14_000, () => (logged = [...warnings]))
+    expect(await stop()).toEqual([12, 20])
+    expect(logged).toEqual([expect.stringContaining('"GET /search" (its client has gone)')])
+  })
+
+  it.each([
+    [3_000, [3, 3]],
+    [9_000, [5, 9]],
+  ])('and that ends after %i ms holds the hooks and the exit for %j s', async (endMs, seconds) => {
+    const { clock, request, stop } = await serve()
+    const { response, cancel } = request()
+    cancel()
+    clock.after(endMs, () => response.end())
+    expect(await stop()).toEqual(seconds)
+  })
+
+  it.each([
+    ['adds nothing to a delay of 5 s', [{}, 5_000], [5, 20]],
+    ['leaves the hooks half of the time that PM2 grants', [{ killTimeoutMs: 4_000 }], [2, 20]],
+    ['holds up Ctrl-C for a second', [{}, 0, true], [1, 1]],
+  ])('%s', async (_, given, seconds) => {
+    const { request, stop } = await serve()
+    request().cancel()
+    expect(await stop(...given)).toEqual(seconds)
+  })
+})
+
+it.each([
+  ['an event', '420["buy"]', 5],
+  ['a heartbeat', '3', 0],
+])('a poll of Socket.IO after %s (%s) holds the shutdown for %i s', async (_, body, seconds) => {
+  const { warnings, request, stop } = await serve()
+  request(POLL)
+  request(POLL, 'POST', { 'content-length': `${body.length}` }).response.emit('close')
+  expect([await stop(), warnings]).toEqual([[seconds, seconds], []])
+})
+
+it.each([
+  ['a file watcher', 2, { isWatcher: true }],
+  ['Ctrl-C', 20, {}],
+])('%s cuts off a running request after %i s, with one warning', async (_, seconds, sender) => {
+  const { warnings, request, stop } = await serve()
+  request()
+  expect(await stop(sender, 0, true)).toEqual([seconds, seconds])
+  expect(warnings).toEqual([expect.stringContaining('still running: "GET /search".')])
+})
+
+it.each([
+  ['SIGINT', { pm_id: '0' }, 0],
+  ['SIGINT', { pm_id: '0', kill_timeout: '5000' }, 0],
+  ['SIGINT', { pm_id: '0', kill_timeout: '6000' }, 5],
+  ['SIGINT', { pm_id: '0', PM2_KILL_TIMEOUT: '40000' }, 5],
+  ['SIGTERM', { pm_id: '0', PM2_KILL_SIGNAL: 'SIGTERM' }, 0],
+  ['SIGTERM', { pm_id: '0' }, 5],
+  ['SIGINT', {}, 5],
+])("after %s with PM2's variables %j, a delay of 5 s lasts %i s", async (signal, env, seconds) => {
+  const { warnings, stop } = await serve()
+  expect(await stop(senderOf(signal, env), 5_000)).toEqual([seconds, seconds])
+  expect(warnings).toEqual(seconds === 0 ? [expect.stringContaining('`kill_timeout`')] : [])
+})

@@ -1,0 +1,52 @@
+import { createHook } from 'node:async_hooks'
+import { expect, it, onTestFinished } from 'vitest'
+import { KeepAlive } from '../../src/node/lifecycle/keep-alive.ts'
+import { onWorker } from '../../src/runtime/member/member-thread.ts'
+import { nodeRuntime } from '../../src/runtime/node-runtime.ts'
+
+/** Watches only the runtime's own timers, since those of the test runner come and go. */
+function open(isAlone = false) {
+  const timers: NodeJS.Timeout[] = []
+  const hook = createHook({
+    init: (_id, type, _trigger, resource) => {
+      if (type === 'Timeout') timers.push(resource as NodeJS.Timeout)
+    },
+  }).enable()
+  const keepAlive = new KeepAlive(nodeRuntime(onWorker).setActivity, isAlone)
+  hook.disable()
+  onTestFinished(() => keepAlive.end())
+  return { keepAlive, isKept: () => timers.some((timer) => timer.hasRef()) }
+}
+
+it('a process that is asked to end waits for its work, and not for its subscriptions', async () => {
+  const { keepAlive, isKept } = open()
+  keepAlive.hold()
+  expect(isKept()).toBe(true)
+  let finish: () => void = () => undefined
+  const work = keepAlive.during(new Promise<void>((resolve) => (finish = resolve)))
+  keepAlive.ending()
+  expect(isKept()).toBe(true)
+  finish()
+  await work
+  expect(isKept()).toBe(false)
+  keepAlive.hold()
+  expect(isKept()).toBe(false)
+})
+
+it('a process that looks for nobody waits for its subscriptions only once somebody came', () => {
+  const { keepAlive, isKept } = open(true)
+  keepAlive.hold()
+  expect(isKept()).toBe(false)
+  keepAlive.met()
+  expect(isKept()).toBe(true)
+})
+
+it('a process is kept until the last thing that goes on is stopped', () => {
+  const { keepAlive, isKept } = open()
+  keepAlive.hold()
+  keepAlive.hold()
+  keepAlive.release()
+  expect(isKept()).toBe(true)
+  keepAlive.release()
+  expect(isKept()).toBe(false)
+})

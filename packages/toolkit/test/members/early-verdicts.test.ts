@@ -1,0 +1,265 @@
+// @module-tag simulation
+import { describe, expect, it, vi } from 'vitest'
+import type { VirtualProcess } from '../../src/testing/virtual-process.ts'
+import {
+  anHour,
+  deploy,
+  deployWithCoordinator,
+  Runs,
+  recoveriesOf,
+  winners,
+} from '../leases/support.ts'
+
+/** A proxy for both TCP and UDP goes down. Returns a function that brings it back. */
+function stopTunnel({ machine }: VirtualProcess) {
+  machine.rejects = 'all'
+  machine.resetConnections()
+  return () => {
+    machine.rejects = undefined
+  }
+}
+
+function eventsOf(all: readonly VirtualProcess[]) {
+  const events: string[] = []
+  for (const { cluster } of all) {
+    for (const type of ['fail', 'leave', 'join'] as const) {
+      cluster.on(type, ({ member }) => events.push(`${type} ${member.name}`))
+    }
+  }
+  return events
+}
+
+describe('when a process crashes', () => {
+  it.each([2, 3, 5])('among %i, all that does not need a lease follows at once', async (size) => {
+    const { world, all } = await deploy(size)
+    const [victim, ...others] = all
+    const [{ cluster }] = others
+    for (const each of all) each.cluster.handle('name', () => each.name)
+    victim.cluster.presence('room').track('ann', {})
+    const room = cluster.presence('room', { graceMs: 500 })
+    await world.advance(1_000)
+    const keys = Array.from({ length: 100 }, (_, index) => `${index}`)
+    const owner = keys.find((key) => cluster.owner(key)?.name === victim.name)
+    const events = eventsOf(others)
+    expect(room.list()).toHaveLength(1)
+    victim.crash()
+    await world.advance(250)
+    expect(events).toEqual(others.map(() => `fail ${victim.name}`))
+    const askedAt = world.now
+    expect(await cluster.ask({ owner }, 'name')).not.toBe(victim.name)
+    expect(world.now - askedAt).toBeLessThan(50)
+    await world.advance(700)
+    expect(room.list()).toEqual([])
+  })
+
+  it('the vote waits as long as it does for a dead host', async () => {
+    const { world, all } = await deploy(2)
+    await winners(all, 'first')
+    all[0].crash()
+    const crashedAt = world.now
+    expect(await all[1].cluster.claim('second', anHour)).toBe(true)
+    expect(world.now - crashedAt).toBeGreaterThan(6_000)
+    expect(world.now - crashedAt).toBeLessThan(7_000)
+  })
+
+  it('the vote does not wait once another process has its name', async () => {
+    const { world, all } = await deploy(2)
+    const [{ name, machine }, survivor] = all
+    await winners(all, 'first')
+    all[0].crash()
+    const crashedAt = world.now
+    await world.advance(500)
+    world.start({ name }, { host: machine.host })
+    expect(await survivor.cluster.claim('second', anHour)).toBe(true)
+    expect(world.now - crashedAt).toBeLessThan(3_000)
+  })
+})
+
+describe('a false verdict', () => {
+  it.each([
+    [2, 0],
+    [2, 1],
+    [3, 0],
+    [5, 0],
+  ])('among %i runs nothing twice if the tunnel of %i is down for 4.9 s', async (size, index) => {
+    const { world, all } = await deploy(size)
+    const runs = new Runs()
+    for (const each of all) runs.add(each)
+    await world.advance(1_000)
+    const events = eventsOf(all)
+    const restart = stopTunnel(all[index])
+    const jobs = []
+    for (let tick = 0; tick < 14; tick++) {
+      jobs.push(winners(all, `job ${tick}`))
+      await world.advance(350)
+    }
+    expect(events).toContain(`fail ${all[index].name}`)
+    restart()
+    await world.advance(1_000)
+    for (const { cluster } of all) {
+      expect(cluster.members.map(({ name }) => name)).toContain(all[index].name)
+    }
+    // It has suspected the others meanwhile, and may fail one just before the refutation arrives.
+    await world.advance(1_000)
+    for (const { cluster } of all) expect(cluster.members).toHaveLength(size)
+    await world.advance(14_000)
+    expect(await Promise.all(jobs)).toEqual(jobs.map(() => 1))
+    expect([runs.overlaps, runs.running.length, all.flatMap(recoveriesOf)]).toEqual([0, 1, []])
+  })
+
+  it('does not count the time in which the process that holds it was paused', async () => {
+    const { world, all } = await deploy(2)
+    await winners(all, 'first')
+    const restart = stopTunnel(all[0])
+    await world.advance(1_000)
+    all[1].pause(4_000)
+    await world.advance(7_000)
+    expect(recoveriesOf(all[1])).toEqual([])
+    restart()
+  })
+
+  it('aborts no singleton under `minimum`', async () => {
+    const { world, all } = await deploy(2, { minimum: 2 })
+    const runs = new Runs()
+    for (const each of all) runs.add(each)
+    await world.advance(1_000)
+    const restart = stopTunnel(all[0])
+    await world.advance(1_000)
+    restart()
+    await world.advance(10_000)
+    expect([runs.started.length, runs.running.length]).toEqual([1, 1])
+  })
+
+  it('does not let a write pass for confirmed, nor a lock go before its writes', async () => {
+    const { world, all } = await deploy(2)
+    const [one, other] = all.map(({ cluster }) => cluster)
+    const restart = stopTunnel(all[1])
+    await world.advance(300)
+    world.after(300, restart)
+    expect(one.members).toHaveLength(1)
+    await one.map('m').set('a', 1, { acks: 1 })
+    expect(other.map('m').get('a')).toBe(1)
+    await world.advance(15_000)
+    await one.lock('l', async () => {
+      world.after(900, stopTunnel(all[1]))
+      await world.advance(300)
+      expect(one.members).toHaveLength(1)
+      await one.map('m').set('a', 2, { acks: 0 })
+    })
+    expect(await other.lock('l', () => other.map('m').get('a'))).toBe(2)
+  })
+
+  it('does not make a leaving process take itself for the last', async () => {
+    const { world, all } = await deploy(2)
+    world.after(1_000, stopTunnel(all[1]))
+    await world.advance(300)
+    await all[0].cluster.map('m').set('a', 1, { acks: 0 })
+    await all[0].stop()
+    expect(all[1].cluster.map('m').get('a')).toBe(1)
+  })
+})
+
+describe('a verdict on a process whose link is open', () => {
+  /** Resolves when gossip has given its verdict to `witness`. */
+  async function accuse(world, accused: VirtualProcess, witness: VirtualProcess, forMs = 500) {
+    const hear = vi.spyOn(witness.node.membership, 'hear')
+    const restart = accused.stopGossipProxy()
+    await world.advance(forMs)
+    expect(hear).toHaveBeenCalledWith(
+      expect.objectContaining({ name: accused.name, isProvisional: true }),
+    )
+    return restart
+  }
+
+  it.each([2, 3])('is not followed among %i, so no update or limit is lost', async (size) => {
+    const { world, all } = await deployWithCoordinator(size)
+    const events = eventsOf(all)
+    const take = async ({ cluster }: VirtualProcess) => {
+      const limiter = cluster.limiter('logins', { limit: 1, windowMs: 600_000 })
+      const takes = await Promise.all(
+        Array.from({ length: 20 }, (_, key) => limiter.take(`${key}`)),
+      )
+      return takes.filter(({ allowed }) => allowed).length
+    }
+    const add = ({ cluster }: VirtualProcess) =>
+      cluster.lock('stock', async () => {
+        const count = (cluster.map<number>('m').get('n') ?? 0) + 1
+        await cluster.map('m').set('n', count, { acks: 0 })
+        return count
+      })
+    expect(await take(all[1])).toBe(20)
+    const restart = await accuse(world, all[0], all[1])
+    expect([await add(all[1]), await add(all[0]), await add(all[1])]).toEqual([1, 2, 3])
+    expect(await take(all[1])).toBe(0)
+    await world.advance(2_500)
+    restart()
+    await world.advance(10_000)
+    expect(events).toEqual([])
+  })
+
+  it('is not followed while that process is blocked', async () => {
+    const { world, all } = await deploy(3)
+    const events = eventsOf(all)
+    all[0].block(3_000)
+    world.after(3_000, await accuse(world, all[0], all[1]))
+    await world.advance(10_000)
+    expect(events).toEqual([])
+  })
+
+  it('is followed as soon as the link ends', async () => {
+    const { world, all } = await deploy(3)
+    const events = eventsOf(all.slice(1))
+    await accuse(world, all[0], all[1])
+    all[0].crash()
+    await world.advance(10)
+    expect(events).toEqual([`fail ${all[0].name}`, `fail ${all[0].name}`])
+    expect(all[1].node.view.provisional.names).toEqual([all[0].name])
+  })
+
+  it('is followed once it is final, if the link only goes silent', async () => {
+    const { world, all } = await deploy(2)
+    await winners(all, 'first')
+    const events = eventsOf([all[1]])
+    const accusedAt = world.now
+    // With more time it could refute the verdict, over a connection that it opens itself.
+    await accuse(world, all[0], all[1], 160)
+    all[0].powerOff()
+    await world.advance(5_000)
+    expect(events).toEqual([])
+    expect(await all[1].cluster.claim('second', anHour)).toBe(true)
+    expect(events).toEqual([`fail ${all[0].name}`])
+    expect(all[1].node.membership.hear).toHaveBeenCalledWith({
+      type: 'stays-failed',
+      name: all[0].name,
+    })
+    expect(world.now - accusedAt).toBeLessThan(7_000)
+  })
+})
+
+describe('there is no verdict', () => {
+  it.each<[string, (process: VirtualProcess) => unknown]>([
+    ['behind a rejecting firewall', ({ machine }) => (machine.rejects = 'all')],
+    [
+      'while a TCP proxy is down and the application is blocked',
+      (process) => {
+        process.block(3_000)
+        process.machine.rejects = 'streams'
+        process.machine.resetConnections()
+      },
+    ],
+    [
+      'when the connections of a paused process are reset',
+      (process) => {
+        process.pause(3_000)
+        process.machine.resetConnections()
+      },
+    ],
+    ['on a process that leaves', (process) => process.stop()],
+  ])('%s', async (_name, trouble) => {
+    const { world, all } = await deploy(3)
+    const events = eventsOf(all)
+    await trouble(all[0])
+    await world.advance(3_000)
+    expect(events.filter((each) => each.startsWith('fail'))).toEqual([])
+  })
+})

@@ -1,0 +1,224 @@
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { anything } from '../../src/common/shapes.ts'
+import { type Change, type Listing, MemberState } from '../../src/node/members/member-state.ts'
+import { fakeClock } from '../support/fake-clock.ts'
+import { nodeParts } from '../support/node-parts.ts'
+
+const turn = (): Promise<void> =>
+  new Promise((resolve) => {
+    setImmediate(() => {
+      setImmediate(resolve)
+    })
+  })
+
+/** Directories that reach each other, but for messages that a test loses. */
+class Wires {
+  readonly directories = new Map<string, MemberState>()
+  readonly told: string[] = []
+  /** Addresses that gossip has taken in place of the first ones. */
+  readonly gossip = new Map<string, string>()
+  asked = 0
+  instances = 0
+  loses: (change: Change) => boolean = () => false
+  /** How long an answer is on its way. */
+  answering: () => Promise<void> = () => Promise.resolve()
+
+  add(name: string, address = name): MemberState {
+    const directory = new MemberState({
+      share: nodeParts(fakeClock).memory.shares.members,
+      clock: fakeClock,
+      instanceId: `instance ${++this.instances}`,
+      synced: () => undefined,
+      failed: (error) => {
+        throw error
+      },
+      publish: (change) => {
+        if (this.loses(change)) return
+        for (const [other, each] of this.directories) if (other !== name) each.receive(name, change)
+      },
+      fetch: async (member, after): Promise<Listing | undefined> => {
+        this.asked++
+        const listing = this.directories.get(member)?.listing(after)
+        await this.answering()
+        return listing
+      },
+      addressOf: (member) => (member === name ? address : (this.gossip.get(member) ?? member)),
+      restarted: (member) => {
+        this.told.push(`${member} restarted`)
+        directory.absent(member)
+        directory.present(member)
+      },
+    })
+    directory.start(name)
+    directory.watch('', anything, (member, id, value, former) => {
+      if (name === 'a') this.told.push(`${member} ${id} ${String(former)}>${String(value)}`)
+    })
+    const others = [...this.directories]
+    this.directories.set(name, directory)
+    for (const [other, each] of others) {
+      each.present(name)
+      directory.present(other)
+    }
+    return directory
+  }
+}
+
+describe('what a process says of itself', () => {
+  it('is known to those that are there, and to those that come later', async () => {
+    const wires = new Wires()
+    const a = wires.add('a')
+    const b = wires.add('b')
+    a.set('x', 1)
+    b.set('y', 2)
+    await turn()
+    const c = wires.add('c')
+    await turn()
+    expect([b.get('a', 'x'), a.get('b', 'y'), c.get('a', 'x'), c.get('b', 'y')]).toEqual([
+      1, 2, 1, 2,
+    ])
+  })
+
+  it('ends when it takes it back, and with it', async () => {
+    const wires = new Wires()
+    const a = wires.add('a')
+    const b = wires.add('b')
+    b.set('x', 1)
+    b.set('y', 1)
+    await turn()
+    b.set('x', undefined)
+    await turn()
+    a.absent('b')
+    expect(wires.told).toEqual([
+      'b x undefined>1',
+      'b y undefined>1',
+      'b x 1>undefined',
+      'b y 1>undefined',
+    ])
+  })
+
+  it('is forgotten when another process has its name, however little that one has said', async () => {
+    const wires = new Wires()
+    const a = wires.add('a')
+    const before = wires.add('b')
+    for (const value of [1, 2, 3]) {
+      before.set('x', value)
+      await turn()
+    }
+    wires.directories.delete('b')
+    const after = wires.add('b')
+    after.set('y', 1)
+    await turn()
+    await turn()
+    expect([a.get('b', 'x'), a.get('b', 'y')]).toEqual([undefined, 1])
+    expect(wires.told.slice(-3)).toEqual(['b restarted', 'b x 3>undefined', 'b y undefined>1'])
+  })
+
+  it('goes out once for all that changed in one turn', async () => {
+    const wires = new Wires()
+    wires.add('a')
+    const b = wires.add('b')
+    await turn()
+    for (const value of [1, 2, 3]) b.set('x', value)
+    await turn()
+    expect(wires.told).toEqual(['b x undefined>3'])
+  })
+
+  it('is asked for again by who missed a change', async () => {
+    const wires = new Wires()
+    const a = wires.add('a')
+    const b = wires.add('b')
+    await turn()
+    wires.loses = () => true
+    b.set('x', 1)
+    await turn()
+    wires.loses = () => false
+    b.set('y', 1)
+    await turn()
+    await turn()
+    expect([a.get('b', 'x'), a.get('b', 'y')]).toEqual([1, 1])
+    wires.loses = () => true
+    b.set('x', undefined)
+    await turn()
+    a.missed('b')
+    await turn()
+    expect(a.get('b', 'x')).toBeUndefined()
+    expect(wires.asked).toBe(4)
+  })
+
+  it('is asked for until it is told, or until the one that asks has left', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout'] })
+    onTestFinished(() => {
+      vi.useRealTimers()
+    })
+    const wires = new Wires()
+    const a = wires.add('a')
+    a.present('silent')
+    await vi.advanceTimersByTimeAsync(2_500)
+    expect(wires.asked).toBe(3)
+    a.stop()
+    await vi.advanceTimersByTimeAsync(10_000)
+    expect([wires.asked, vi.getTimerCount()]).toEqual([3, 0])
+  })
+
+  it('is known whole though it comes in parts, and changes in between', async () => {
+    const wires = new Wires()
+    const a = wires.add('a')
+    const ids = Array.from({ length: 2_500 }, (_, index) => `x${index}`)
+    for (const id of ids) a.set(id, 1)
+    await turn()
+    let parts = 0
+    wires.answering = async () => {
+      parts++
+      a.set(`x${parts}`, undefined)
+      a.set(`y${parts}`, 1)
+      await turn()
+    }
+    const b = wires.add('b')
+    for (let turns = 0; turns < 10; turns++) await turn()
+    const statements = (directory: MemberState) =>
+      directory.list('').map(({ id, value }) => `${id} ${String(value)}`)
+    expect(parts).toBeGreaterThan(3)
+    expect(statements(b).sort()).toEqual(statements(a).sort())
+  })
+
+  it('is asked for once, however often it changes while the answer is on its way', async () => {
+    const wires = new Wires()
+    const a = wires.add('a')
+    const answers: (() => void)[] = []
+    wires.answering = () => new Promise((resolve) => answers.push(resolve))
+    const b = wires.add('b')
+    await turn()
+    for (const value of [1, 2, 3]) {
+      b.set('x', value)
+      await turn()
+    }
+    for (const arrive of answers) arrive()
+    await turn()
+    expect([a.get('b', 'x'), wires.asked]).toEqual([3, 2])
+  })
+
+  it('is known whole though it changed while an answer was on its way', async () => {
+    const wires = new Wires()
+    wires.answering = turn
+    const a = wires.add('a')
+    const b = wires.add('b')
+    b.set('x', 1)
+    for (let turns = 0; turns < 4; turns++) await turn()
+    expect(a.get('b', 'x')).toBe(1)
+  })
+})
+
+it('a process with a known name at another address counts as its restart once gossip has it there', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const wires = new Wires()
+  for (const name of ['a', 'b']) wires.add(name)
+  await turn()
+  wires.add('b', 'elsewhere').set('x', 1)
+  await turn()
+  expect(wires.told).toEqual([])
+  wires.gossip.set('b', 'elsewhere')
+  vi.advanceTimersByTime(1_000)
+  await turn()
+  expect(wires.told).toEqual(['b restarted', 'b x undefined>1'])
+})

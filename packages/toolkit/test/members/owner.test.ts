@@ -1,0 +1,45 @@
+import { describe, expect, it } from 'vitest'
+import { ownerOf, ownersOf } from '../../src/node/members/rendezvous.ts'
+
+const keys = Array.from({ length: 2_000 }, (_, index) => `document-${index}`)
+const members = Array.from({ length: 10 }, (_, index) => `web-${index}:7946`)
+
+describe('the owner of a key', () => {
+  it('is the same in whatever order the members are seen', () => {
+    const reversed = [...members].reverse()
+    expect(keys.map((key) => ownerOf(key, reversed))).toEqual(
+      keys.map((key) => ownerOf(key, members)),
+    )
+  })
+
+  it('changes only for the keys of a member that goes', () => {
+    const gone = members[3]
+    const others = members.filter((member) => member !== gone)
+    for (const key of keys) {
+      const before = ownerOf(key, members)
+      if (before !== gone) expect(ownerOf(key, others)).toBe(before)
+    }
+  })
+
+  it('is each member for about as many keys', () => {
+    const counts = members.map(
+      (member) => keys.filter((key) => ownerOf(key, members) === member).length,
+    )
+    // 200 on average; 55 is four times what chance varies.
+    for (const count of counts) expect(Math.abs(count - 200)).toBeLessThan(55)
+  })
+
+  it('is nobody where nobody is', () => {
+    expect(ownerOf('a', [])).toBeUndefined()
+  })
+
+  it('leads a ranking in which the next ones move up when one goes', () => {
+    for (const key of keys.slice(0, 200)) {
+      const three = ownersOf(key, members, 3)
+      expect(three[0]).toBe(ownerOf(key, members))
+      const others = members.filter((member) => member !== three[1])
+      expect(ownersOf(key, others, 2)).toEqual([three[0], three[2]])
+    }
+    expect(ownersOf('a', ['b'], 3)).toEqual(['b'])
+  })
+})

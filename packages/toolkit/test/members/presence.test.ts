@@ -1,0 +1,225 @@
+import { beforeEach, describe, expect, it } from 'vitest'
+import type { Cluster, Presence, PresenceChange } from '../../src/index.ts'
+import { Deployment } from '../../src/testing/deployment.ts'
+import { createTestNetwork, type TestNetwork } from '../../src/testing.ts'
+
+let network: TestNetwork
+let other: Cluster
+let changes: PresenceChange[]
+let room: Presence<string>
+
+beforeEach(async () => {
+  network = createTestNetwork()
+  other = await network.join()
+  room = (await network.join()).presence('room')
+  changes = []
+  room.on('change', (change) => changes.push(change))
+  return () => network.close()
+})
+
+const track = (key: string, meta: string) => other.presence('room').track(key, meta)
+
+describe('a key that another process tracks', () => {
+  it('comes at once, with others of the same turn, and goes after a grace', async () => {
+    const untrack = track('ann', 'home')
+    track('bob', 'office')
+    await network.advance(10)
+    expect(changes).toEqual([{ joined: ['ann', 'bob'], left: [] }])
+    untrack()
+    await network.advance(4_900)
+    expect(room.list().map(({ key }) => key)).toEqual(['ann', 'bob'])
+    await network.advance(200)
+    expect(changes.slice(1)).toEqual([{ joined: [], left: ['ann'] }])
+    expect(room.list()).toEqual([{ key: 'bob', metas: ['office'] }])
+  })
+
+  it('stays as long as one of those that track it', async () => {
+    const untrack = track('ann', 'home')
+    track('ann', 'phone')
+    await network.advance(10)
+    expect(room.list()).toEqual([{ key: 'ann', metas: ['home', 'phone'] }])
+    untrack()
+    await network.advance(10_000)
+    expect(room.list()).toEqual([{ key: 'ann', metas: ['phone'] }])
+    expect(changes).toHaveLength(1)
+  })
+
+  it('makes no noise when it comes back within the grace, at any process', async () => {
+    const untrack = track('ann', 'home')
+    await network.advance(10)
+    untrack()
+    await network.advance(3_000)
+    room.track('ann', 'home')
+    await network.advance(10_000)
+    expect(changes).toEqual([{ joined: ['ann'], left: [] }])
+  })
+
+  it('is known to a newcomer, and goes when its process ends', async () => {
+    track('ann', 'home')
+    const later = (await network.join()).presence('room')
+    expect(later.list()).toEqual([{ key: 'ann', metas: ['home'] }])
+    await other.leave()
+    await network.advance(5_100)
+    expect([room.list(), later.list()]).toEqual([[], []])
+  })
+})
+
+describe.each([false, true])('metadata, with onDemand %s,', (onDemand) => {
+  async function open() {
+    const [writer, reader] = [other, await network.join()].map((cluster) =>
+      cluster.presence('users', { onDemand }),
+    )
+    const events = []
+    reader.on('change', (change) => events.push(change))
+    const first = writer.track('ann', 'online')
+    reader.on('update', ({ updated }) => events.push([updated, reader.list()[0].metas]))
+    await network.advance(10)
+    expect(events.splice(0)).toEqual([{ joined: ['ann'], left: [] }])
+    return { writer, reader, events, first }
+  }
+
+  it('is updated with an event of its own, unless it stays the same', async () => {
+    const { writer, events, first } = await open()
+    writer.track('bob', 'online').update('busy')
+    for (const status of ['away', 'away']) {
+      first.update(status)
+      await network.advance(10)
+    }
+    expect(events).toEqual([{ joined: ['bob'], left: [] }, [['ann'], ['away']]])
+    const later = (await network.join()).presence('users')
+    await later.ready()
+    expect(later.list().map(({ metas }) => metas)).toEqual([['away'], ['busy']])
+  })
+
+  it('follows a second tab, and is that of the last tab in the grace period', async () => {
+    const { writer, reader, events, first } = await open()
+    const second = writer.track('ann', 'phone')
+    for (const close of [() => undefined, second, first]) {
+      close()
+      await network.advance(10)
+    }
+    expect(events.map(([, metas]) => metas)).toEqual([['online', 'phone'], ['online']])
+    expect(reader.list()).toEqual([{ key: 'ann', metas: ['online'] }])
+    writer.track('ann', 'away')
+    await network.advance(10)
+    expect(events.slice(2)).toEqual([[['ann'], ['away']]])
+  })
+
+  it('is left alone by an update that is too large, or comes after the end', {
+    tags: 'slow',
+  }, async () => {
+    const { reader, events, first } = await open()
+    expect(() => first.update('x'.repeat(9_000))).toThrow('may have 8192')
+    first()
+    first.update('away')
+    first()
+    await network.advance(6_000)
+    expect([events, reader.list()]).toEqual([[{ joined: [], left: ['ann'] }], []])
+  })
+
+  it.each(['message', 'request', 'response'])(
+    'arrives before the next %s',
+    { tags: 'slow' },
+    async (news) => {
+      const cluster = await network.join()
+      const [writer, reader] = [other, cluster].map((each) =>
+        each.presence('users', { onDemand, graceMs: 0 }),
+      )
+      const seen = []
+      const look = () => void seen.push(reader.list().flatMap(({ metas }) => metas))
+      let tracking = writer.track('resident', 0)
+      const steps = [
+        () => (tracking = writer.track('ann', 1)),
+        () => tracking.update(2),
+        () => tracking(),
+      ]
+      cluster.topic('news').subscribe(look)
+      cluster.handle('news', look)
+      other.handle('step', (index) => void steps[index]())
+      await network.advance(10)
+      for (const [index, step] of steps.entries()) {
+        if (news === 'response') await cluster.ask(other.self.name, 'step', index).then(look)
+        else {
+          // Only the first message of a turn leaves at once.
+          for (const text of ['one', 'two']) void other.topic('unrelated').publish(text)
+          step()
+          if (news === 'message') void other.topic('news').publish(index)
+          else void other.ask(cluster.self.name, 'news')
+        }
+        await network.advance(10)
+      }
+      expect(seen).toEqual([[0, 1], [0, 2], [0]])
+    },
+  )
+})
+
+describe('keys that are tracked on demand', () => {
+  const keysOf = (presence: Presence) => presence.list().map(({ key }) => key)
+  const onDemand = { onDemand: true, graceMs: 0 }
+
+  it('go only to the processes that have opened the presence', { tags: 'slow' }, async () => {
+    await using world = new Deployment(1)
+    const all = []
+    while (all.length < 6) all.push(await world.join())
+    const [tracker, reader, late] = all
+    const lobby = tracker.cluster.presence('lobby', onDemand)
+    const read = reader.cluster.presence('lobby')
+    lobby.track('ann', 0)
+    await world.settle()
+    const before = tracker.traffic.bytes
+    lobby.track('bob', 'x'.repeat(5_000))
+    await world.settle()
+    expect(Math.floor((tracker.traffic.bytes - before) / 5_000)).toBe(1)
+    expect([keysOf(lobby), keysOf(read)]).toEqual([
+      ['ann', 'bob'],
+      ['ann', 'bob'],
+    ])
+    await late.cluster.presence('lobby').ready()
+    expect(keysOf(late.cluster.presence('lobby'))).toEqual(['ann', 'bob'])
+  })
+
+  it('follow a presence that empties and fills again, and go with their process', async () => {
+    const lobby = other.presence('lobby', onDemand)
+    const read = (await network.join()).presence('lobby', onDemand)
+    const untrack = lobby.track('ann', 0)
+    await network.advance(10)
+    untrack()
+    lobby.track('bob', 0)
+    await network.advance(10)
+    expect(keysOf(read)).toEqual(['bob'])
+    await other.leave()
+    await network.advance(10)
+    expect(keysOf(read)).toEqual([])
+  })
+
+  it('arrive although the reader was blocked for longer than a request waits', {
+    tags: 'slow',
+  }, async () => {
+    const lobby = other.presence('lobby', onDemand)
+    const reader = await network.join()
+    const read = reader.presence('lobby', onDemand)
+    lobby.track('ann', 0)
+    await network.advance(10)
+    const blocked = network.block(reader, 12_000)
+    lobby.track('bob', 0)
+    await blocked
+    await network.advance(2_000)
+    expect(keysOf(read)).toEqual(['ann', 'bob'])
+  })
+
+  it('can be awaited after the news of the first one', async () => {
+    const reader = await network.join()
+    const read = reader.presence('lobby', onDemand)
+    const heard = new Promise((resolve) =>
+      reader.topic('news').subscribe(() => read.ready().then(() => resolve(keysOf(read)))),
+    )
+    await network.advance(10)
+    other.presence('lobby', onDemand).track('ann', 0)
+    await other.topic('news').publish(1)
+    expect(await heard).toEqual(['ann'])
+  })
+
+  it('need true or false', () => {
+    expect(() => other.presence('lobby', { onDemand: 'yes' })).toThrow('true or false')
+  })
+})

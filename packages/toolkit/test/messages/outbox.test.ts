@@ -1,0 +1,106 @@
+import { systemClock } from '@hearsay/memberlist/internal'
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { decodeValues } from '../../src/codec/values.ts'
+import { KeepAlive } from '../../src/node/lifecycle/keep-alive.ts'
+import { Outbox } from '../../src/node/messages/outbox.ts'
+
+/** Two others and this process listen. */
+function open(heard: (value: unknown) => void = () => undefined) {
+  const theirs: unknown[] = []
+  const ours: unknown[] = []
+  const outbox = new Outbox(
+    {
+      clock: systemClock,
+      send: (publications) => {
+        for (const publication of publications) {
+          const values = decodeValues(publication)
+          const forVersion1 = publication.unbatch?.(publication) ?? [publication]
+          expect(forVersion1.filter(({ form }) => form > 2)).toEqual([])
+          expect(forVersion1.flatMap((each) => decodeValues({ count: 1, ...each }))).toEqual(values)
+          theirs.push(...values)
+          publication.settle(2)
+        }
+      },
+      messageBytes: 2 ** 24,
+      isIndependent: () => false,
+      isSubscribed: () => true,
+      unknownReceivers: () => 0,
+      deliver: (publication, done) => {
+        for (const value of decodeValues(publication) ?? []) {
+          ours.push(value)
+          heard(value)
+        }
+        done(1)
+      },
+    },
+    new KeepAlive(() => undefined),
+  )
+  return { outbox, theirs, ours }
+}
+
+it('the first message of a turn goes to the others at once', () => {
+  const { outbox, theirs } = open()
+  for (const value of [1, 2]) void outbox.add('t', value, true)
+  expect(theirs).toEqual([1])
+})
+
+it('messages of any topic, form and size keep their order, and reach this process in a later turn', {
+  tags: 'slow',
+}, async () => {
+  const value = fc.oneof(
+    fc.nat(),
+    fc.bigInt(),
+    fc.record({ at: fc.date() }),
+    fc.tuple(fc.uint8Array()),
+    fc.uint8Array(),
+    fc.constantFrom(20_000, 40_000).map((size) => 'x'.repeat(size)),
+  )
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(fc.record({ topic: fc.constantFrom('t', 'u'), value, self: fc.boolean() })),
+      async (messages) => {
+        const { outbox, theirs, ours } = open()
+        const published = messages.map((each) => outbox.add(each.topic, each.value, each.self))
+        expect(ours).toEqual([])
+        expect(await Promise.all(published)).toEqual(
+          messages.map(({ self }) => ({ receivers: self ? 3 : 2 })),
+        )
+        expect(theirs).toEqual(messages.map((each) => each.value))
+        expect(ours).toEqual(messages.filter(({ self }) => self).map((each) => each.value))
+      },
+    ),
+  )
+})
+
+it('what a listener publishes comes after the message that it heard', async () => {
+  const { outbox, theirs } = open((value) => {
+    if (value === 1n) void outbox.add('t', 2n, true)
+  })
+  await outbox.add('t', 1n, true)
+  expect(theirs).toEqual([1n, 2n])
+})
+
+it('what listeners publish while the process exits goes to the others', () => {
+  const { outbox, theirs } = open((value) => {
+    if (value === 0) for (const next of [1, 2, 3]) void outbox.add('t', next, true)
+  })
+  void outbox.add('t', 0, true)
+  outbox.end()
+  expect(theirs).toEqual([0, 1, 2, 3])
+})
+
+it.each([1, 32_768])(
+  '%i bytes are sent as they were at the call, and arrive in a buffer of their own',
+  { tags: 'slow' },
+  async (size) => {
+    const { outbox, theirs, ours } = open()
+    const bytes = new Uint8Array(size)
+    await Promise.all([1, 2, 3].map((byte) => outbox.add('t', bytes.fill(byte), true)))
+    for (const got of [theirs, ours]) {
+      expect(got.map(({ buffer }) => [buffer.byteLength, new Uint8Array(buffer)[0]])).toEqual(
+        [1, 2, 3].map((byte) => [size, byte]),
+      )
+    }
+  },
+)

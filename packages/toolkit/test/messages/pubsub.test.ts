@@ -1,0 +1,162 @@
+import { Buffer } from 'node:buffer'
+import { describe, expect, it } from 'vitest'
+import { KeepAlive } from '../../src/node/lifecycle/keep-alive.ts'
+import { PubSub } from '../../src/node/messages/pubsub.ts'
+import { nodeParts } from '../support/node-parts.ts'
+
+const range = (count) => Array.from({ length: count }, (_, index) => index)
+
+/** Each message on the topic "slow" takes 2 ms. */
+function open(heapBytes = undefined) {
+  let now = 0
+  const [deferred, heard, warnings] = [[], [], []]
+  const backlog = {}
+  const ticks = []
+  const clock = {
+    now: () => now,
+    defer: (task) => deferred.push(task),
+    afterPromises: (task) => ticks.push(task),
+  }
+  const runTicks = () => {
+    while (ticks.length > 0) ticks.shift()()
+  }
+  const ignore = () => undefined
+  const pubsub = new PubSub(nodeParts(clock, heapBytes), new KeepAlive(ignore), {
+    warn: (text) => warnings.push(text),
+  })
+  const setBacklog = (name, hasBacklog) => Object.assign(backlog, { [name]: hasBacklog })
+  const publish = (publications) => publications.map((each) => each.settle(0))
+  pubsub.attach('self', { subscribe: ignore, unsubscribe: ignore, setBacklog, publish })
+  const subscription = {
+    deliver: (value) => {
+      heard.push(value instanceof Uint8Array ? value[0] : value)
+      now += 2
+    },
+    gap: (_from, reason) => heard.push(reason),
+  }
+  pubsub.subscribe('slow', subscription, false)
+  pubsub.subscribe('quiet', subscription, false)
+  pubsub.subscribe('urgent', subscription)
+  const receive = (values, from = 'a', topic = 'slow') => {
+    const data = Buffer.from(JSON.stringify(values))
+    pubsub.deliver(topic, from, { form: 0, count: values.length, data })
+    data.fill(0)
+  }
+  /** Returns how long the longest turn took. */
+  const finish = (until = Number.POSITIVE_INFINITY) => {
+    let longest = 0
+    runTicks()
+    while (deferred.length > 0 && now < until) {
+      const from = now
+      for (const task of deferred.splice(0)) {
+        task()
+        runTicks()
+      }
+      longest = Math.max(longest, now - from)
+    }
+    return longest
+  }
+  return { pubsub, subscription, heard, warnings, backlog, receive, finish }
+}
+
+describe('a slow listener', () => {
+  it('gets 10 ms of each turn, everything in order, and one warning', () => {
+    const { pubsub, heard, warnings, receive, finish } = open()
+    receive(range(2_000))
+    pubsub.gap('slow', 'a', 'silent')
+    receive(['last'])
+    expect(heard).toEqual(range(5))
+    expect(finish()).toBe(10)
+    expect(heard).toEqual([...range(2_000), 'silent', 'last'])
+    expect(warnings).toEqual([expect.stringContaining('"slow"')])
+  })
+
+  it("delays other topics and publishers, but not hearsay's own state", () => {
+    const { heard, receive, finish } = open()
+    receive(range(100))
+    receive(['of b'], 'b')
+    receive(['done'], 'a', 'quiet')
+    receive(['state'], 'a', 'urgent')
+    finish()
+    expect(heard).toEqual([...range(5), 'state', ...range(100).slice(5), 'of b', 'done'])
+  })
+
+  it("delays this process's own publish by a second at most", async () => {
+    const { pubsub, heard, receive, finish } = open()
+    receive(range(2_000))
+    const results = []
+    void pubsub.publish('quiet', 'own', true).then((result) => results.push(result))
+    finish(900)
+    await Promise.resolve()
+    expect(results).toEqual([])
+    finish(1_100)
+    await Promise.resolve()
+    expect(results).toEqual([{ receivers: 1 }])
+    finish()
+    expect(heard).toEqual([...range(2_000), 'own'])
+  })
+
+  it('slows its publisher down, and beyond half of the share gets a gap for the oldest messages', () => {
+    const { pubsub, heard, backlog, receive, finish } = open(2 ** 28)
+    const data = Buffer.alloc(2 ** 20)
+    for (const number of range(25)) {
+      pubsub.deliver('slow', 'a', { form: 1, count: 1, data: data.fill(number) })
+      if (number === 7) receive(['quiet'], 'a', 'quiet')
+    }
+    expect(backlog).toEqual({ a: true })
+    finish()
+    expect(heard).toEqual([...range(5), 'missed', 'quiet', ...range(25).slice(14)])
+    expect(backlog).toEqual({ a: false })
+  })
+
+  it('costs only the largest backlog its messages, whichever topic overflows the queue', () => {
+    const { pubsub, heard, receive, finish } = open(2 ** 28)
+    const gaps = []
+    const topics = range(100).map((number) => `t${number}`)
+    for (const topic of topics) {
+      const deliver = () => heard.push(topic)
+      pubsub.subscribe(topic, { deliver, gap: () => gaps.push(topic) }, false)
+    }
+    receive(range(10))
+    const message = (bytes) => ({ form: 1, count: 1, data: Buffer.alloc(bytes) })
+    for (const from of 'abababababab') pubsub.deliver('slow', from, message(2 ** 20))
+    for (const topic of topics) pubsub.deliver(topic, 'a', message(150_000))
+    finish()
+    expect(heard.filter((each) => each === 'missed')).toHaveLength(2)
+    expect([gaps, heard.slice(-100)]).toEqual([[], topics])
+  })
+
+  it('leaves nothing to a later subscription', () => {
+    const { pubsub, subscription, heard, receive, finish } = open()
+    receive(range(100))
+    pubsub.unsubscribe('slow')
+    pubsub.subscribe('slow', subscription, false)
+    finish()
+    expect(heard).toEqual(range(5))
+  })
+
+  it('does not keep a process busy that has left', () => {
+    const { pubsub, heard, receive, finish } = open()
+    receive(range(100))
+    pubsub.close()
+    finish()
+    expect(heard).toEqual(range(5))
+  })
+})
+
+it.each([
+  [2 ** 32, 2 ** 24],
+  [2 ** 26, 2 ** 22],
+  [2 ** 23, 2 ** 20],
+])('with a heap of %i bytes, a process sends and takes messages of %i', (heapBytes, limit) => {
+  const { pubsub, heard, finish } = open(heapBytes)
+  void pubsub.publish('nobody', new Uint8Array(limit), false)
+  expect(() => pubsub.publish('nobody', new Uint8Array(limit + 1), false)).toThrow(
+    expect.objectContaining({ code: 'ERR_TOO_LARGE' }),
+  )
+  for (const bytes of [limit, limit + 3]) {
+    pubsub.deliver('quiet', 'a', { form: 1, count: 1, data: new Uint8Array(bytes) })
+  }
+  finish()
+  expect(heard).toEqual([0, 'missed'])
+})

@@ -1,0 +1,177 @@
+// @module-tag simulation
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { Shutdown } from '../../src/node/lifecycle/shutdown.ts'
+import { Deployment } from '../../src/testing/deployment.ts'
+
+const MiB = 2 ** 20
+const upTo = (count) => Array.from({ length: count }, (_, index) => index)
+const codeOf = (promise) => promise.then(() => 'resolved').catch((error) => error.code)
+const countOf = (codes, code) => codes.filter((each) => each === code).length
+
+/** One process has the objects, and the other calls them. */
+async function setUp(definition, machine = {}) {
+  const world = new Deployment(1)
+  onTestFinished(() => world[Symbol.asyncDispose]())
+  const [host, caller] = [await world.join({}, machine), await world.join({}, machine)]
+  const open = () => ({
+    ping: () => 'pong',
+    hang: () => new Promise(() => undefined),
+    wait: (ms) => world.advance(ms),
+  })
+  host.cluster.objects('room', { open, ...definition })
+  await world.advance(2_000)
+  const rooms = caller.cluster.objects('room', { timeoutMs: 2_000 })
+  const bytes = () =>
+    [host, caller].map(({ cluster }) => {
+      const { calls, requests, objects } = cluster.stats().memory.shares
+      return calls.bytes + requests.bytes + objects.bytes
+    })
+  return { world, host, caller, rooms, bytes }
+}
+
+describe('objects under load', () => {
+  it.each([
+    ['small calls', 11_000, '', {}],
+    ['large calls in a small heap', 300, 'x'.repeat(100_000), { heapBytes: 128 * MiB }],
+  ])('serve a quiet object while a hot one gets too many %s', async (_, count, data, machine) => {
+    const { rooms } = await setUp({}, machine)
+    await Promise.all([rooms.get('hot').ping(), rooms.get('quiet').ping()])
+    const flood = Promise.all(upTo(count).map(() => codeOf(rooms.get('hot').hang(data))))
+    expect([await rooms.get('quiet').ping(), await rooms.get('new').ping()]).toEqual([
+      'pong',
+      'pong',
+    ])
+    expect(countOf(await flood, 'ERR_OVERLOAD')).toBeGreaterThanOrEqual(count / 11)
+  })
+
+  it('count calls that hang after their callers have gone, until the object is given up', async () => {
+    const definition = { concurrent: true, stuckMs: 60_000 }
+    const { world, rooms, bytes } = await setUp(definition, { heapBytes: 16 * MiB })
+    const flood = () => Promise.all(upTo(400).map(() => codeOf(rooms.get('hot').hang())))
+    await flood()
+    await flood()
+    expect(new Set(await flood())).toEqual(new Set(['ERR_OVERLOAD']))
+    await world.advance(60_000)
+    expect(bytes()).toEqual([0, 0])
+  })
+
+  it('are refused beyond the memory budget, and leave nothing behind', async () => {
+    const { world, rooms, bytes } = await setUp({ idleMs: 5_000 }, { heapBytes: 8 * MiB })
+    const codes = []
+    for (const id of upTo(150)) codes.push(await codeOf(rooms.get(`r${id}`).ping()))
+    expect([codes[0], codes.at(-1)]).toEqual(['resolved', 'ERR_OVERLOAD'])
+    await world.advance(6_000)
+    expect([bytes(), await rooms.get('next').ping()]).toEqual([[0, 0], 'pong'])
+  })
+
+  it('complete nearly their best rate at ten times their capacity', async () => {
+    const { world, rooms } = await setUp()
+    const calls = []
+    for (const _ of upTo(700)) {
+      calls.push(codeOf(rooms.get('hot').wait(300)))
+      await world.advance(30)
+    }
+    expect(countOf(await Promise.all(calls), 'resolved')).toBeGreaterThanOrEqual(70)
+  })
+})
+
+describe('600 objects of a process that leaves', () => {
+  const COUNT = 600
+
+  /** `save` gets the number of its object. `pooled` waits up to 2 s for one of ten connections. */
+  async function setUpCarts(save, sender = undefined) {
+    const { world, host, caller } = await setUp()
+    const { clock } = host.node
+    const sleep = (ms) => new Promise((resolve) => clock.after(ms, resolve))
+    const saved = []
+    const freeAt = Array(10).fill(0)
+    const pooled = async (ms) => {
+      const waitMs = Math.max(0, freeAt[0] - clock.now())
+      if (waitMs > 2_000) throw new Error('no connection in time')
+      freeAt.shift()
+      freeAt.push(clock.now() + waitMs + ms)
+      await sleep(waitMs + ms)
+    }
+    const open = (id) => ({ id: Number(id), ping: () => 'pong' })
+    const close = async ({ id }) => {
+      await save(id, { sleep, pooled, carts })
+      saved.push({ id, afterMs: clock.now() - leftAt })
+    }
+    const carts = host.cluster.objects('cart', { open, close })
+    await Promise.all(upTo(COUNT).map((id) => carts.get(`${id}`).ping()))
+    const remote = caller.cluster.objects('cart', { open })
+    await world.advance(500)
+    const leftAt = clock.now()
+    if (sender) host.node.use(Shutdown).signalled(false, false, sender)
+    return { world, host, saved, remote, stopped: host.stop() }
+  }
+
+  it.each([
+    ['share a pool', 6_500, (_, { pooled }) => pooled(100)],
+    ['share a pool, or have nothing to save', 6_500, (id, { pooled }) => id % 2 && pooled(200)],
+    ['are quick and independent', 1_000, (_, { sleep }) => sleep(200)],
+    [
+      'are independent, and take up to 1.2 s',
+      4_500,
+      (id, { sleep }) => sleep((id * 7_919) % 1_200),
+    ],
+    ['are slow', 23_500, (_, { sleep }) => sleep(22_000)],
+    ['take up to 20 s', 21_500, (id, { sleep }) => sleep((id * 7_919) % 20_000)],
+    ['call the last object', 1_500, (id, { carts }) => id < 599 && carts.get('599').ping()],
+    ['call a later object', 4_000, (id, { carts }) => id < 500 && carts.get(`${id + 100}`).ping()],
+  ])('are all saved if their closes %s', async (_, withinMs, save) => {
+    const { saved, stopped } = await setUpCarts(save)
+    await stopped
+    expect(saved).toHaveLength(COUNT)
+    expect(saved.at(-1).afterMs).toBeLessThan(withinMs)
+  })
+
+  it.each([
+    [1_600, 1_200],
+    [4_000, 1_900],
+  ])('are saved before PM2 kills the process after %i ms', async (killTimeoutMs, longestMs) => {
+    const save = (id, { sleep }) => sleep((id * 7_919) % longestMs)
+    const { saved, stopped } = await setUpCarts(save, { killTimeoutMs })
+    await stopped
+    expect(saved.filter(({ afterMs }) => afterMs < killTimeoutMs).length).toBe(COUNT)
+  })
+
+  it('are saved through a pool behind closes that hang', async () => {
+    const { saved, stopped } = await setUpCarts((id, { sleep, pooled }) =>
+      id < 150 ? sleep(60_000) : pooled(50),
+    )
+    await stopped
+    expect(saved).toHaveLength(COUNT - 150)
+  })
+
+  it('are not taken for quick ones because the process is blocked while they run', async () => {
+    const { world, host, saved, stopped } = await setUpCarts((_, { pooled }) => pooled(100))
+    for (const _ of upTo(4)) {
+      await world.advance(100)
+      await host.work(1_000)
+    }
+    await stopped
+    expect(saved).toHaveLength(COUNT)
+  })
+
+  it('have all begun to close after half of the drain time', async () => {
+    let begun = 0
+    const { world, stopped } = await setUpCarts((id, { sleep }) => {
+      begun++
+      return sleep(id < 64 ? 30 * id : 30 * 64)
+    })
+    await world.advance(12_000)
+    const before = begun
+    await world.advance(600)
+    expect([before < 500, begun]).toEqual([true, COUNT])
+    await stopped
+  })
+
+  it('close first if a call waits for them', async () => {
+    const { world, saved, remote, stopped } = await setUpCarts((_, { pooled }) => pooled(100))
+    await world.advance(100)
+    expect(await remote.get('599').ping()).toBe('pong')
+    expect(saved.length).toBeLessThan(150)
+    await stopped
+  })
+})

@@ -1,0 +1,46 @@
+import { EventEmitter } from 'node:events'
+import { syncBuiltinESMExports } from 'node:module'
+import threads from 'node:worker_threads'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { onWorker } from '../../src/runtime/member/member-thread.ts'
+
+const workers = []
+class SilentWorker extends EventEmitter {
+  unref() {
+    workers.push(this)
+  }
+}
+
+function useWorker(Worker) {
+  threads.Worker = Worker
+  syncBuiltinESMExports()
+}
+
+beforeEach(() => {
+  const { Worker } = threads
+  useWorker(SilentWorker)
+  return () => useWorker(Worker)
+})
+afterEach(() => vi.useRealTimers())
+
+function start() {
+  vi.useFakeTimers()
+  const heard = []
+  onWorker(({ type }) => heard.push(type))
+  return heard
+}
+
+it('a worker is not taken for broken because the main thread was blocked', () => {
+  const heard = start()
+  // After a block of any length, an overdue timer fires once, before messages are read.
+  vi.runOnlyPendingTimers()
+  workers.at(-1).emit('message', { type: 'opened' })
+  vi.runAllTimers()
+  expect(heard).toEqual(['opened'])
+})
+
+it('a worker that stays silent for 30 s is reported once', () => {
+  const heard = start()
+  vi.advanceTimersByTime(60_000)
+  expect(heard).toEqual(['not-opened'])
+})

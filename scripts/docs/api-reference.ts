@@ -1,0 +1,87 @@
+// Writes the API reference with TypeDoc: one page for each entry point that users may import.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { Application, normalizePath, PageEvent, type TypeDocOptions } from 'typedoc'
+import type { PluginOptions } from 'typedoc-plugin-markdown'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+
+export const apiFolder = join(root, 'docs/api')
+
+interface Manifest {
+  readonly name: string
+  readonly exports: Readonly<Record<string, unknown>>
+}
+
+/** The source files of a package's public entry points, with the names by which users import them. */
+function entryPointsOf(folder: string): [file: string, name: string][] {
+  const manifest = readFileSync(join(root, 'packages', folder, 'package.json'), 'utf8')
+  const { name, exports } = JSON.parse(manifest) as Manifest
+  return Object.entries(exports).flatMap(([path, target]) => {
+    const file = /"\.\/dist\/([\w./-]+?)\.cjs"/.exec(JSON.stringify(target))?.[1]
+    if (file === undefined || /\/(engine|internal|links|wire)$/.test(path)) return []
+    return [
+      [normalizePath(join(root, 'packages', folder, 'src', `${file}.ts`)), name + path.slice(1)],
+    ]
+  })
+}
+
+const markdown: PluginOptions = {
+  entryFileName: 'index',
+  flattenOutputFiles: true,
+  hidePageHeader: true,
+  hideBreadcrumbs: true,
+  useCodeBlocks: true,
+  expandObjects: true,
+  expandParameters: true,
+  sanitizeComments: true,
+  parametersFormat: 'table',
+  interfacePropertiesFormat: 'table',
+  classPropertiesFormat: 'table',
+  typeAliasPropertiesFormat: 'table',
+  typeDeclarationFormat: 'table',
+  propertyMembersFormat: 'table',
+  tableColumnSettings: { hideInherited: true, hideModifiers: true, hideOverrides: true },
+}
+
+/** The plugin sometimes numbers the anchor of a heading that the page has only once. */
+function withPlainAnchors(page: string): string {
+  const headings = Array.from(page.matchAll(/^#+ (\w+)/gm), ([, name]) => name.toLowerCase())
+  return page.replace(/\]\(#(\w+)-\d+\)/g, (link, name: string) =>
+    headings.filter((each) => each === name).length === 1 ? `](#${name})` : link,
+  )
+}
+
+export async function writeApiReference(out: string = apiFolder): Promise<void> {
+  const names = new Map(['toolkit', 'memberlist', 'kv', 'serf', 'simulator'].flatMap(entryPointsOf))
+  const options: TypeDocOptions = {
+    name: 'API reference',
+    entryPoints: [...names.keys()],
+    tsconfig: join(root, 'scripts/docs/api-reference.tsconfig.json'),
+    plugin: ['typedoc-plugin-markdown'],
+    router: 'module',
+    out,
+    readme: 'none',
+    excludeInternal: true,
+    excludeExternals: true,
+    excludeProtected: true,
+    // Line numbers and commits would change the pages with every edit.
+    disableSources: true,
+    skipErrorChecking: true,
+    validation: { notExported: false },
+    groupOrder: ['Functions', 'Classes', 'Variables', 'Interfaces', '*'],
+    sortEntryPoints: false,
+    logLevel: 'Warn',
+  }
+  const app = await Application.bootstrapWithPlugins({ ...options, ...markdown })
+  app.renderer.on(PageEvent.END, (page) => {
+    page.contents = withPlainAnchors(page.contents ?? '')
+  })
+  const entryPoints = app.getEntryPoints() ?? []
+  for (const each of entryPoints) each.displayName = names.get(each.sourceFile.fileName) ?? ''
+  await app.generateOutputs(app.converter.convert(entryPoints))
+  if (app.logger.hasErrors()) throw new Error('TypeDoc could not write the API reference.')
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) await writeApiReference(process.argv[2])

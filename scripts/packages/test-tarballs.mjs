@@ -1,0 +1,58 @@
+// The packages as a stranger has them: packed, then installed and used in empty projects.
+//   npm run test:tarballs -- [--short]
+// The tarballs are in dist/.
+import { parseArgs } from 'node:util'
+import { NODE_RELEASES, nodeOf } from '../check/node-release.mjs'
+import { publintFinds, wrongTypes } from './linters.mjs'
+import { isolatedPrograms, nodeWorks } from './programs.mjs'
+import { install } from './project.mjs'
+import { pack, problemsOf } from './tarballs.mjs'
+import { compilers, typesHold } from './typescript.mjs'
+
+const { values } = parseArgs({ options: { short: { type: 'boolean', default: false } } })
+const counts = { passed: 0, failed: 0 }
+
+/** @param check gives what is wrong, in text; an empty one is good */
+async function expect(what, check) {
+  const startedAt = performance.now()
+  const problem = await Promise.resolve()
+    .then(check)
+    .catch((error) => error.message)
+  const verdict = problem === '' ? 'passed' : 'failed'
+  counts[verdict]++
+  console.log(`${verdict}: ${what} (${Math.round((performance.now() - startedAt) / 100) / 10} s)`)
+  if (verdict === 'failed') console.log(problem)
+}
+
+const tarballs = pack()
+for (const tarball of tarballs) {
+  const { name, file, size } = tarball
+  await expect(`${name}: ${Math.ceil(size / 1_000)} kB, with all that belongs in it`, () =>
+    problemsOf(tarball).join('\n'),
+  )
+  await expect(`${name}: publint`, () => publintFinds(file))
+  if (name !== '@hearsay/cli') await expect(`${name}: are the types wrong?`, () => wrongTypes(file))
+}
+
+const compilersOf = compilers(values.short)
+const project = install(tarballs, Object.keys(compilersOf))
+for (const [version, resolutions] of Object.entries(compilersOf)) {
+  const checks = resolutions.map((resolution) =>
+    expect(`TypeScript ${version}, ${resolution}`, () => typesHold(project, version, resolution)),
+  )
+  await Promise.all(checks)
+}
+for (const [what, program] of isolatedPrograms(project)) await expect(what, program)
+
+if (!values.short) {
+  for (const major of NODE_RELEASES) {
+    await expect(`Node ${major}`, async () => {
+      const node = await nodeOf(major)
+      return node === undefined ? 'It cannot be installed.' : await nodeWorks(project, node)
+    })
+  }
+}
+
+const { passed, failed } = counts
+console.log(`${passed} passed, ${failed} failed`)
+process.exitCode = failed === 0 ? 0 : 1

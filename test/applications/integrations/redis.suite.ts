@@ -1,0 +1,120 @@
+// Each messaging adapter beside its original: one scenario on real processes, with hearsay and with Redis.
+import { copyFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, describe, expect, it } from 'vitest'
+import {
+  createNetwork,
+  installDebian,
+  installNpm,
+  startProgram,
+  startServer,
+  temporaryFolder,
+  until,
+} from '../../support/index.ts'
+import { variants } from '../../support/variants.ts'
+
+const originals = [
+  '@graphql-yoga/redis-event-target@3',
+  '@qified/redis@0.10',
+  '@socket.io/redis-adapter@8',
+  'bentocache@1',
+  'graphql@16',
+  'graphql-redis-subscriptions@2',
+  'ioredis@5',
+  'mqemitter-redis@7',
+]
+
+/**
+ * `awaitsSubscription`: the host has a way to wait for one. `keepsDates`: with hearsay a `Date` stays
+ * one, where Redis gives text. That is the only difference, and the adapter's page states it.
+ */
+const hosts = [
+  { name: 'socket.io' },
+  { name: 'crossws', awaitsSubscription: true },
+  { name: 'mqemitter', awaitsSubscription: true, keepsDates: true, redisKeepsDates: true },
+  { name: 'graphql-subscriptions', awaitsSubscription: true, keepsDates: true },
+  { name: 'graphql-yoga', keepsDates: true },
+  { name: 'a GraphQL resolver', keepsDates: true },
+  { name: 'cacheable', keepsDates: true },
+  { name: 'bentocache' },
+]
+const range = (count) => Array.from({ length: count }, (_, index) => index)
+let program: string
+
+beforeAll(async () => {
+  program = join(await installNpm('redis-adapters', ...originals), 'beside-redis.mjs')
+  copyFileSync(new URL('beside-redis.mjs', import.meta.url), program)
+  const redis = [await installDebian('redis-server'), '--save', '', '--bind', '127.0.0.1']
+  // By default it disconnects a subscriber that is 32 MB behind, which depends on the machine's speed.
+  const unlimited = ['--client-output-buffer-limit', 'pubsub 0 0 0']
+  await startServer([...redis, ...unlimited], 6379, { cwd: temporaryFolder() })
+})
+
+async function start(transport, name) {
+  const network = await createNetwork()
+  const hosts = transport === 'redis' ? [undefined, undefined] : network.publish(network.hosts(2))
+  const both = await Promise.all(
+    hosts.map((host) => startProgram(program, { host, args: [transport] })),
+  )
+  await Promise.all(both.map((each) => each.call('open', name)))
+  const [publisher, subscriber] = both
+  /** Publishes, and returns `[id, bytes, type of the date]` for each message that arrives. */
+  const transfer = async (options, expected = options.count) => {
+    await publisher.call('publish', options)
+    await until(
+      'all have arrived',
+      async () => (await subscriber.call('countReceived')) >= expected,
+    )
+    return await subscriber.call('takeReceived')
+  }
+  /** For a subscription that cannot be awaited. The last probe follows all the others. */
+  const probe = async () => {
+    await until('the subscription is known', async () => {
+      await publisher.call('publish', { count: 1, names: ['b'] })
+      return (await subscriber.call('countReceived')) > 0
+    })
+    await publisher.call('publish', { count: 1, bytes: 2, names: ['b'] })
+    await until(
+      'the last probe',
+      async () => (await subscriber.call('takeReceived')).at(-1)?.[1] === 2,
+    )
+  }
+  return { publisher, subscriber, transfer, probe }
+}
+
+// The run on Redis shows that the expectations are those of the originals. It runs none of our code.
+describe.each(variants('hearsay', 'redis'))('on %s', (transport) => {
+  it.each(hosts)('$name loses and reorders nothing', async (host) => {
+    const { subscriber, transfer, probe } = await start(transport, host.name)
+    const idsOf = (messages) => messages.map(([id]) => id)
+    await subscriber.call('subscribe', ['a', 'b'])
+    if (!host.awaitsSubscription) await probe()
+
+    const keepsDates = transport === 'redis' ? host.redisKeepsDates : host.keepsDates
+    const large = await transfer({ count: 1, bytes: 2_000_000 })
+    expect(large, 'a payload of 2 MB').toEqual([[0, 2_000_000, keepsDates ? 'object' : 'string']])
+
+    const burst = await transfer({ count: 2_500, bytes: 8_000, isAwaited: true })
+    expect(idsOf(burst), 'a burst above the log').toEqual(range(2_500))
+
+    await subscriber.call('block', 500)
+    // Two loops of GraphQL run side by side on any transport, so they have no common order.
+    const names = host.name === 'a GraphQL resolver' ? ['a'] : ['a', 'a', 'a', 'b']
+    const backlog = await transfer({ count: 1_000, bytes: 1_000, names })
+    expect(idsOf(backlog), 'a backlog on two names').toEqual(range(1_000))
+
+    await subscriber.call('subscribe', Array(999).fill('a'))
+    const fanned = await transfer({ count: 20, bytes: 1_000 }, 20_000)
+    expect(fanned, '1,000 subscribers').toHaveLength(20_000)
+    expect(await subscriber.call('gaps')).toBe(0)
+  })
+
+  it('socket.io answers 150 clients that each call fetchSockets', async () => {
+    const { publisher, subscriber, probe } = await start(transport, 'socket.io')
+    await subscriber.call('subscribe', ['a', 'b'])
+    await probe()
+    await subscriber.call('subscribe', Array(149).fill('a'))
+    await publisher.call('subscribe', Array(150).fill('a'))
+    expect(await publisher.call('countFromClients')).toEqual(Array(150).fill(300))
+  })
+})

@@ -1,0 +1,21 @@
+import { it } from 'vitest'
+import { slowIt } from '../../support/variants.ts'
+import { adapters } from './adapters.mjs'
+import { Aging } from './age.ts'
+
+it('no feature keeps anything for names that are no longer used, or peers that crashed', async () => {
+  await using aging = await new Aging().start()
+  await aging.warmUp()
+  const before = await aging.measure()
+  for (let round = 0; round < 4; round++) await aging.round(3, 60_000)
+  await aging.expectNoGrowthSince(before)
+})
+
+slowIt('nor does any adapter', async () => {
+  await using aging = await new Aging(adapters).start()
+  // The bounded caches and the records of jobs take more than one round to fill.
+  for (let round = 0; round < 3; round++) await aging.round(1, 60_000)
+  const before = await aging.measure()
+  for (let round = 0; round < 6; round++) await aging.round(1, 60_000)
+  await aging.expectNoGrowthSince(before)
+})

@@ -1,0 +1,23 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { installNpm, Process, temporaryFolder } from '../../support/index.ts'
+import { program } from './neighbours.ts'
+
+it.each([
+  ['is skipped with the default kill timeout', [], true],
+  ['applies with a longer kill timeout', ['--kill-timeout', '40000'], false],
+])('under PM2 the hooks run, and the delay %s', async (_, flags, isSkipped) => {
+  const pm2 = join(await installNpm('pm2', 'pm2@7.0.4'), 'node_modules/pm2/bin/pm2')
+  const home = temporaryFolder()
+  const log = join(home, 'all.log')
+  // Without this file, PM2 checks for updates at its first start.
+  writeFileSync(join(home, 'touch'), '0')
+  const env = { PM2_HOME: home, PM2_DISABLE_VERSION_CHECK: 'true', SETUP: '{"delayMs":2000}' }
+  const command = (...words: string[]) => new Process([process.execPath, pm2, ...words], { env })
+  await command('start', program, '--no-daemon', '--log', log, ...flags).printed('"port"')
+  expect(await command('stop', 'all').ended).toBe(0)
+  const output = readFileSync(log, 'utf8')
+  expect(output).toContain('afterLeave')
+  expect(output.includes('skips its delay')).toBe(isSkipped)
+})

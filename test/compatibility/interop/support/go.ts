@@ -1,0 +1,59 @@
+// Builds the Go programs of interop/ into .cache/interop.
+
+import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { modfileArguments, RELEASES } from '../../../../interop/releases.mjs'
+import { cached, root, runOutside } from '../../../support/index.ts'
+
+const sources = join(root, 'interop')
+const GO = ['env', 'CGO_ENABLED=0', 'go']
+
+/** The path of a program, built with a release of memberlist unless no source has changed. */
+export async function build(program, release = RELEASES[0]) {
+  const flags = ['-C', program, '-buildvcs=false', ...modfileArguments(release)]
+  const folder = await cached(`interop/${program}-${release}`, [String(lastChange())], (into) =>
+    runOutside([...GO, 'build', ...flags, '-o', join(into, program)], sources),
+  )
+  return join(folder, program)
+}
+
+/**
+ * Whether the module proxy refuses a module that the program needs. Some proxies serve no very old
+ * releases, and no forks. The answer is kept in `.cache/interop`.
+ */
+export async function isRefused(program, release = RELEASES[0]) {
+  const list = [
+    ...GO,
+    'list',
+    '-C',
+    program,
+    '-deps',
+    '-buildvcs=false',
+    ...modfileArguments(release),
+  ]
+  const folder = await cached(`interop/proxy-${program}-${release}`, list, async (into) => {
+    mkdirSync(into, { recursive: true })
+    await runOutside(list, sources).catch((error) => {
+      if (!error.message.includes('403 Forbidden')) throw error
+      writeFileSync(join(into, 'refused'), error.message)
+    })
+  })
+  return existsSync(join(folder, 'refused'))
+}
+
+/** The path of a release of Serf's own command. */
+export async function installSerf(release) {
+  const module = `github.com/hashicorp/serf/cmd/serf@${release}`
+  const folder = await cached(`interop/serf-${release}`, [module], (into) =>
+    runOutside(['env', `GOBIN=${into}`, ...GO, 'install', module]),
+  )
+  return join(folder, 'serf')
+}
+
+function lastChange() {
+  const files = readdirSync(sources, { recursive: true, encoding: 'utf8' })
+  const times = files
+    .filter((file) => /\.(go|mod|sum)$/.test(file))
+    .map((file) => statSync(join(sources, file)).mtimeMs)
+  return Math.max(...times)
+}

@@ -1,0 +1,59 @@
+// What Bun and Deno do differently when a process ends.
+import { describe, expect, it } from 'vitest'
+import { createNetwork } from '../../support/index.ts'
+import { Fixture } from './runtimes.ts'
+
+async function pair(env = {}) {
+  const network = await createNetwork()
+  const hosts = network.publish(network.hosts(2))
+  const both = await Promise.all([
+    Fixture.start('Node 20', 'ending.mjs', 'stays', { host: hosts[0] }),
+    Fixture.start('Deno', 'ending.mjs', 'goes', { host: hosts[1], env }),
+  ])
+  await Promise.all(both.map((each) => each.call('ready', 2)))
+  const [stays, goes] = both
+  const verdict = async () => (await stays.event({ name: 'goes' })).type
+  return { stays, goes, verdict }
+}
+
+describe('on Deno', () => {
+  it.for([
+    ['before', 7],
+    ['after', 7],
+    ['before, removed', 143],
+    ['after, removed', 143],
+    ['never', 143],
+  ])('SIGTERM with a listener of Deno (%s joining) ends with %i', async ([LISTENING, code]) => {
+    const { goes, verdict } = await pair({ LISTENING })
+    expect([await goes.stop(), await verdict()]).toEqual([code, 'leave'])
+  })
+
+  it.for(['Deno.exit', 'an uncaught error', 'an unhandled rejection'])(
+    '%s is a leave, and reaches the exit hooks of the features',
+    async (how) => {
+      const { goes, verdict } = await pair()
+      await goes.call('openObjects')
+      await goes.call(how)
+      expect(await verdict()).toBe('leave')
+      await goes.printed('objects that were not closed')
+    },
+  )
+
+  it('an error that the application handles ends nothing', async () => {
+    const { stays, goes } = await pair()
+    await goes.call('survive')
+    expect(await stays.call('ask', 'goes')).toBe(1)
+  })
+})
+
+it('on Bun, packets to crashed members do not destroy those to a healthy one', async () => {
+  const [sender, crashed, healthy] = await Promise.all([
+    Fixture.start('Bun', 'packets.mjs', 'sender'),
+    Fixture.start('Node 20', 'packets.mjs', 'crashed'),
+    Fixture.start('Node 20', 'packets.mjs', 'healthy'),
+  ])
+  const [dead, alive] = [await crashed.call('port'), await healthy.call('port')]
+  await crashed.kill()
+  await sender.call('send', [dead, dead, dead, alive], 100)
+  await expect.poll(() => healthy.events.filter(({ type }) => type === 'got')).toHaveLength(100)
+})

@@ -1,0 +1,40 @@
+// What once made a start cost more memory. The benchmarks have the figures.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { root, run } from '../../support/index.ts'
+
+async function start(thread: boolean, ...flags: string[]) {
+  const program = join(import.meta.dirname, 'fixtures/start.cjs')
+  return JSON.parse(await run([process.execPath, ...flags, program, String(thread)]))
+}
+
+it('the main thread loads the gossip protocol only if it runs it', async () => {
+  const gossip = ['Engine', 'Memberlist', 'UdpTcpTransport']
+  expect((await start(false)).classes).toEqual(expect.arrayContaining(gossip))
+  const { classes } = await start(true)
+  expect(classes).toContain('LinkNode')
+  expect(classes.filter((name) => gossip.includes(name))).toEqual([])
+})
+
+it('a start needs no locale data', async () => {
+  // Without a worker, the fixture also sees the calls of the gossip protocol.
+  for (const thread of [true, false]) expect((await start(thread)).localeCalls).toEqual([])
+})
+
+it('the worker starts where code generation from strings is disallowed', async () => {
+  await expect(start(true, '--disallow-code-generation-from-strings')).resolves.toBeDefined()
+})
+
+it('the built JavaScript is ASCII without doc comments, and holds the worker once', () => {
+  const folder = join(root, 'packages/toolkit/dist')
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((name) => /\.c?js$/.test(name) && !name.startsWith('types'))
+    .map((name) => ({ name, text: readFileSync(join(folder, name), 'utf8') }))
+  const having = (pattern: RegExp) =>
+    files.flatMap(({ name, text }) => (text.match(pattern) ?? []).map(() => name))
+  expect(having(/[^\t\n -~]/g)).toEqual([])
+  expect(having(/^\s*\/\*\*/gm)).toEqual([])
+  expect(having(/data:text\/javascript/g)).toEqual([])
+  expect(having(/\bMemberHost=class\b/g)).toEqual(['start-on-nodejs.cjs', 'start-on-nodejs.js'])
+})

@@ -1,0 +1,63 @@
+import { Program } from '../../support/index.ts'
+import { type Event, only, type Report } from './history.ts'
+import { env, Replica } from './replica.ts'
+
+export interface ApplicationOptions {
+  /** The release 0.1 has no locks. */
+  readonly locks?: boolean
+  /** Objects and streams came with 0.3. */
+  readonly objects?: boolean
+  readonly postgresUrl?: string
+}
+
+export class ApplicationReplica extends Replica {
+  protected readonly process: Program
+  private readonly options: ApplicationOptions
+
+  constructor(
+    id: string,
+    history: Event[],
+    checkout: string,
+    join: string[],
+    options: ApplicationOptions,
+  ) {
+    super(id, history)
+    this.options = options
+    const args = [JSON.stringify({ checkout, name: id, join, ...options })]
+    const file = new URL('application.mjs', import.meta.url)
+    this.process = new Program(file, { name: id, args, env })
+    this.process.onEvent((report) => this.record(report as Report))
+  }
+
+  async start() {
+    this.gossip = await this.process.call('gossip')
+    await this.process.call('ready')
+  }
+
+  contents() {
+    return this.process.call('contents')
+  }
+
+  missingWork(recent: Event[], peers: string[]) {
+    return [
+      ...this.lacks(recent, 'deleted'),
+      ...this.lacks(recent, 'heard', peers),
+      ...this.lacks(recent, 'answered', peers),
+      ...this.lacks(recent, 'present', peers),
+      ...(this.options.locks ? this.lacks(recent, 'locked') : []),
+      ...(this.options.objects ? this.missingObjectWork(recent, peers) : []),
+      ...(only(recent, 'claimed').length < 5 ? ['jobs are not claimed'] : []),
+      ...(only(recent, 'singleton').length === 0 ? ['the singleton does not run'] : []),
+    ]
+  }
+
+  private missingObjectWork(recent: Event[], peers: string[]) {
+    // Finished streams move on in a deploy, so those of replaced processes can still be read.
+    const everyone = only(this.history, 'started').map(({ by }) => by)
+    return [
+      ...this.lacks(recent, 'called'),
+      ...this.lacks(recent, 'streamed', peers),
+      ...this.lacks(recent, 'kept', everyone),
+    ]
+  }
+}

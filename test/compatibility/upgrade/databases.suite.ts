@@ -1,0 +1,96 @@
+// MySQL, MariaDB and MongoDB, which came with 0.4: what releases stored, and their processes beside today's.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { IS_ALL } from '../../support/variants.ts'
+import { type Database, engines, JOB_RUN, startHolder } from './databases.ts'
+import { buildReader } from './release.ts'
+import { CLAIMS } from './stored.ts'
+
+const releases = ['0.4', '0.5', '0.6', '0.7']
+// MariaDB has the format of MySQL.
+const chosen = engines.filter(({ engine }) => IS_ALL || engine !== 'MariaDB')
+
+describe.each(chosen)('On $engine, the release', ({ file, start }) => {
+  let newDatabase: () => Promise<Database>
+  beforeAll(async () => {
+    newDatabase = await start()
+  })
+
+  it.each(releases)(
+    '%s has stored claims, jobs, leases, tokens and an identity that are kept',
+    async (release) => {
+      const checkout = await buildReader(release)
+      const database = await newDatabase()
+      const url = await database.load(
+        readFileSync(join(import.meta.dirname, `fixtures/${release}.0`, file), 'utf8'),
+      )
+      await database.refresh()
+      const stored = (await database.dump()).split('\n')
+      const tokenIn = (row: RegExp) =>
+        BigInt(String(/['"](\d{16})['"]/.exec(String(stored.find((line) => row.test(line))))?.[1]))
+
+      const holder = await startHolder('new', url)
+      // Each refusal stands beside a new name that is granted, so a coordinator that is away fails.
+      expect(await holder.call('claim', 'new')).toBe(true)
+      for (const key of CLAIMS) expect(await holder.call('claim', key)).toBe(false)
+      expect(await holder.call('runJob', JOB_RUN)).toBe(false)
+      await holder.call('singleton', 'outbox')
+      await holder.call('singleton', 'new')
+      await holder.event({ type: 'running', name: 'new' })
+      expect(await holder.call('tryLock', 'held')).toBeUndefined()
+      expect(await holder.call('holdLock', 'swept')).toBeGreaterThan(tokenIn(/0x0{64}|token floor/))
+      expect((await database.dump()).split('\n')).toEqual(expect.arrayContaining(stored))
+      expect(await holder.call('tryLock', 'released')).toBeGreaterThan(
+        tokenIn(/released.*(NULL|null)/),
+      )
+      expect(holder.events).toEqual([{ type: 'running', name: 'new' }])
+      const old = await startHolder('old', url, checkout)
+      expect(await holder.call('record')).toEqual({
+        ...(await old.call('record')),
+        isEstablished: true,
+      })
+    },
+  )
+
+  // Without `--all`, releases run side by side only on PostgreSQL, in deploys.suite.ts.
+  it.each(IS_ALL ? releases : [])(
+    '%s shares claims, locks, singletons and the records of jobs with a new process',
+    async (release) => {
+      const checkout = await buildReader(release)
+      const { url } = await newDatabase()
+      const old = await startHolder('old', url, checkout)
+      await old.call('singleton', 'outbox')
+      await old.event({ type: 'running' })
+      const young = await startHolder('new', url)
+      await young.call('singleton', 'outbox')
+      const both = [old, young]
+      for (const each of both) await expect.poll(() => each.call('members')).toEqual(['new', 'old'])
+      for (let number = 0; number < 20; number++) {
+        const won = await Promise.all(both.map((each) => each.call('claim', `job ${number}`)))
+        expect(won.sort()).toEqual([false, true])
+      }
+      let token = 0n
+      for (const [day, [one, other]] of [both, both.toReversed()].entries()) {
+        const run = `report:2026-01-0${day + 1}T03:00:00.000Z`
+        expect([await one.call('runJob', run), await other.call('runJob', run)]).toEqual([
+          true,
+          false,
+        ])
+        const next = await one.call('holdLock', 'ledger')
+        expect([next > token, await other.call('tryLock', 'ledger')]).toEqual([true, undefined])
+        token = next
+        await one.call('release', 'ledger')
+      }
+      const runs = ['new', 'old'].map((member) => ({ member, outcome: 'done' }))
+      for (const each of both) {
+        await expect.poll(() => each.call('jobs')).toMatchObject([{ name: 'report', runs }])
+        await expect.poll(() => each.call('reasons')).toEqual([])
+      }
+      expect(young.events).toEqual([])
+      await old.stop()
+      await young.event({ type: 'running', name: 'outbox' })
+      expect(await young.call('jobs')).toMatchObject([{ name: 'report', runs }])
+    },
+  )
+})

@@ -1,0 +1,39 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdirSync } from 'node:fs'
+import { cached, root, runOutside } from '../../support/index.ts'
+import { IS_ALL } from '../../support/variants.ts'
+
+/** The commits of the releases whose members must work in one cluster with today's. */
+export const RELEASES: Readonly<Record<string, string>> = {
+  '0.1': '2609ca0',
+  '0.2': 'a869a62',
+  '0.3': '7a445c4',
+  '0.4': '5167c75',
+  '0.5': '6a7efe1',
+  '0.6': 'cca3fab',
+  '0.7': '4e2352d',
+}
+
+export const LAST_RELEASE = '0.7'
+
+/** A build that reads what a release has stored. CI builds only the last release, which reads all. */
+export function buildReader(release: string): Promise<string> {
+  return buildRelease(RELEASES[IS_ALL ? release : LAST_RELEASE])
+}
+
+/** Builds a commit with its own dependencies, once, and returns the folder. */
+export function buildRelease(commit: string): Promise<string> {
+  return cached(`releases/${commit}`, [commit], async (folder) => {
+    const archive = spawnSync('git', ['archive', commit], { cwd: root, maxBuffer: 2 ** 30 })
+    if (archive.status !== 0) {
+      throw new Error(
+        `The release ${commit} is not in this checkout's history: run \`git fetch --unshallow\`.`,
+      )
+    }
+    mkdirSync(folder, { recursive: true })
+    execFileSync('tar', ['-x'], { cwd: folder, input: archive.stdout })
+    for (const script of ['scripts/setup.mjs', 'scripts/javascript.mjs']) {
+      await runOutside([process.execPath, script], folder)
+    }
+  })
+}

@@ -1,0 +1,42 @@
+import { randomBytes } from 'node:crypto'
+import type { Process } from '../../support/index.ts'
+import type { Event, Report } from './history.ts'
+
+export const env = { HEARSAY_KEY: randomBytes(32).toString('base64') }
+
+/** One process of a deploy, under work from `start` until `stop`. */
+export abstract class Replica {
+  readonly id: string
+  gossip = ''
+  protected abstract readonly process: Process
+  protected readonly history: Event[]
+
+  constructor(id: string, history: Event[]) {
+    this.id = id
+    this.history = history
+    this.record({ type: 'started' })
+  }
+
+  abstract start(): Promise<void>
+  abstract contents(): Promise<Record<string, string>>
+  /** Returns the work that this process has not done with its peers in `recent`. */
+  abstract missingWork(recent: Event[], peers: string[]): string[]
+
+  async stop(): Promise<void> {
+    this.record({ type: 'stopping' })
+    const code = await this.process.stop()
+    if (code !== 0) throw new Error(`${this.id} exited with ${code}`)
+    this.record({ type: 'stopped' })
+  }
+
+  protected record(report: Report): void {
+    this.history.push({ ...report, by: this.id })
+  }
+
+  protected lacks(recent: Event[], type: Event['type'], peers = ['']): string[] {
+    const own = recent.filter((event) => event.by === this.id && event.type === type)
+    return peers
+      .filter((peer) => !own.some((event) => !('from' in event) || event.from === peer))
+      .map((peer) => `${this.id} reports no "${type}" ${peer}`)
+  }
+}

@@ -1,0 +1,445 @@
+// On PostgreSQL: who ends a fenced transaction, and the transactions of the lighter libraries.
+import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { joinCluster } from 'hearsay'
+import { fence, postgres } from 'hearsay/postgres'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
+import type { LocalPostgres } from '../../../scripts/testing/local-postgres.ts'
+import { defer, installNpm, startPostgres } from '../../support/index.ts'
+import { holdingWith, testLibraries } from './libraries.ts'
+import { libraries } from './library-clients.ts'
+import { PASSWORD, startPgbouncer, urlAt, ways } from './pgbouncer.ts'
+import {
+  connect,
+  firstClaim,
+  never,
+  newDatabaseAt,
+  openClient,
+  patiently,
+  sql,
+  unique,
+} from './support.ts'
+
+const LEASE_MS = 2_000
+
+let server: LocalPostgres
+let ports: Awaited<ReturnType<typeof startPgbouncer>>
+let folder: string
+
+beforeAll(async () => {
+  folder = await installNpm(
+    'light-libraries',
+    'drizzle-orm@0.45',
+    'kysely@0.28',
+    'postgres@4',
+    'postgres3@npm:postgres@3',
+  )
+  server = await startPostgres()
+  ports = await startPgbouncer(server, 20)
+  await firstClaim(postgres(server.url))
+  await sql(server.url, 'GRANT ALL ON ALL TABLES IN SCHEMA public TO PUBLIC')
+})
+
+testLibraries(
+  ['Kysely', 'Drizzle', 'postgres.js'],
+  () => folder,
+  () => newDatabaseAt(server.url),
+)
+
+/** The lease stays held until `expire`. The next holder takes a transaction for idle after 2 s. */
+async function holding(urls: { hearsay: string; application?: string; next?: string }) {
+  const { hearsay, application = hearsay, next = hearsay } = urls
+  const [app, warn] = [unique(), vi.fn()]
+  const { leases } = await connect(postgres(hearsay, { leaseMs: LEASE_MS }), app)
+  const { leases: others } = await connect(postgres(next, { leaseMs: LEASE_MS }), app, warn)
+  const take = async (...names: string[]) => {
+    const requests = (names.length > 0 ? names : ['lock']).map((name) => ({ name, holder: 'two' }))
+    return (await others.acquire(requests, never())).find(Boolean)
+  }
+  const expireAt = (time: string, name: string) =>
+    sql(
+      server.url,
+      'UPDATE hearsay_leases SET expires_at = $1 WHERE (app, name) = ($2, $3)',
+      time,
+      app,
+      name,
+    )
+  const grants = new Map()
+  const release = (name = 'lock') =>
+    leases.release({ name, holder: 'one', ...grants.get(name) }, never())
+  const begin = async (name = 'lock', before = '', options = {}) => {
+    const [grant] = await leases.acquire([{ name, holder: 'one' }], never())
+    grants.set(name, grant)
+    await expireAt('2999-01-01', name)
+    const client = await openClient(application)
+    defer(() => client.end())
+    await client.query(`BEGIN; ${before}`)
+    await fence(client, { token: 0n, ...grant }, options)
+    return client
+  }
+  const expire = (name = 'lock') => expireAt(new Date().toISOString(), name)
+  return { app, begin, release, take, expire, expireAt, warn }
+}
+
+async function timeoutOf(client: Awaited<ReturnType<typeof openClient>>) {
+  const { rows } = await client.query('SHOW idle_in_transaction_session_timeout')
+  return rows[0].idle_in_transaction_session_timeout
+}
+
+async function newRole(more = '') {
+  const role = unique()
+  await sql(server.url, `CREATE ROLE ${role} LOGIN PASSWORD '${PASSWORD}' ${more}`)
+  return urlAt(server.port, 'postgres', `${role}:${PASSWORD}`)
+}
+
+describe.concurrent('an idle transaction', () => {
+  it.each(ways)('is ended %s only if its own lease is over', async (way) => {
+    const hearsay = urlAt(ports[way], 'postgres', `limited:${PASSWORD}`)
+    const { begin, take, expire, warn } = await holding({ hearsay })
+    const [living, frozen] = [await begin('living'), await begin('frozen')]
+    await expire('frozen')
+    const granted = await vi.waitUntil(() => take('living', 'frozen'), patiently)
+    expect(granted.resource).toContain('frozen')
+    await expect(frozen.query('COMMIT')).rejects.toThrow()
+    expect(await timeoutOf(living)).toBe('3s')
+    expect([(await living.query('COMMIT')).command, warn.mock.calls]).toEqual(['COMMIT', []])
+  })
+
+  it('outlasts its released lease while its process lives, unless it is forgotten and in the way', async () => {
+    const { app, begin, release, take, warn } = await holding({ hearsay: server.url })
+    const { discovery } = await connect(postgres(server.url, { leaseMs: LEASE_MS }), app, warn)
+    const names = ['unwanted', 'wanted', 'forgotten']
+    const clients = []
+    for (const name of names) clients.push(await begin(name))
+    for (const name of names) await release(name)
+    const [unwanted, wanted, forgotten] = clients
+    // The warnings come after two leases, and so after the server's timeout.
+    await vi.waitUntil(
+      () => take('wanted', 'forgotten').then(() => warn.mock.calls.length === 2),
+      patiently,
+    )
+    expect((await wanted.query('COMMIT')).command).toBe('COMMIT')
+    const lookUp = () => discovery.lookup({ host: '127.0.0.1', port: 1, signal: never() })
+    await vi.waitUntil(() => lookUp().then(() => take('forgotten')), patiently)
+    await expect(forgotten.query('COMMIT')).rejects.toThrow()
+    expect([(await unwanted.query('COMMIT')).command, warn.mock.calls.length]).toEqual([
+      'COMMIT',
+      2,
+    ])
+  })
+
+  it('is left to the server long after a release, if no process may end it', async () => {
+    const urls = { hearsay: await newRole(), application: await newRole() }
+    const { begin, release, take, expireAt } = await holding(urls)
+    const [recent, forgotten] = [await begin('recent'), await begin('forgotten')]
+    for (const name of ['recent', 'forgotten']) await release(name)
+    await expireAt('2999-01-01', 'recent')
+    await expireAt(new Date(Date.now() - 7 * LEASE_MS).toISOString(), 'forgotten')
+    await vi.waitUntil(() => take('forgotten'), patiently)
+    await expect(forgotten.query('COMMIT')).rejects.toThrow()
+    expect((await recent.query('COMMIT')).command).toBe('COMMIT')
+  })
+
+  it('is ended after a release if its heartbeats no longer arrive', async () => {
+    const { begin, release } = await holding({ hearsay: server.url })
+    const client = await begin()
+    await release()
+    vi.spyOn(client, 'query').mockResolvedValue({})
+    expect(await once(client, 'error')).toMatchObject([{ code: '25P03' }])
+  })
+
+  it('is ended if its object is given up, although the process lives', async () => {
+    const coordinator = postgres(server.url, { leaseMs: LEASE_MS })
+    const logger = { info: vi.fn(), warn: vi.fn() }
+    const cluster = await joinCluster({
+      app: unique(),
+      join: [],
+      thread: false,
+      coordinator,
+      logger,
+    })
+    defer(() => cluster.leave())
+    const client = await openClient(server.url)
+    const ended = once(client, 'error')
+    await client.query('BEGIN')
+    const open = (_id, lease) => ({ save: () => fence(client, lease), hang: () => ended })
+    const cart = cluster.objects('cart', { open, stuckMs: LEASE_MS }).get('ann')
+    await cart.save()
+    await expect(cart.hang()).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
+    await ended
+    await expect(client.query('COMMIT')).rejects.toThrow()
+  })
+
+  it('is only reported while a statement runs, or with idleTimeoutMs: 0', async () => {
+    const { begin, take, expire, warn } = await holding({ hearsay: server.url })
+    const blocker = await openClient(server.url)
+    await blocker.query('SELECT pg_advisory_lock(1)')
+    const [busy, exempt] = [await begin('busy'), await begin('exempt', '', { idleTimeoutMs: 0 })]
+    const running = busy.query('SELECT pg_advisory_xact_lock(1); COMMIT')
+    await begin('frozen')
+    for (const name of ['busy', 'exempt', 'frozen']) await expire(name)
+    // One look covers all three, so the last one shows that the others were passed over.
+    const granted = await vi.waitUntil(() => take('busy', 'exempt', 'frozen'), patiently)
+    await vi.waitUntil(
+      () => take('busy', 'exempt').then(() => warn.mock.calls.length === 2),
+      patiently,
+    )
+    for (const { processID } of [busy, exempt]) {
+      expect(warn.mock.calls.join()).toContain(
+        `pg_terminate_backend(${processID}). hearsay leaves it`,
+      )
+    }
+    await blocker.end()
+    await Promise.all([running, exempt.query('COMMIT')])
+    expect(granted.resource).toContain('frozen')
+  })
+
+  it('is ended by the sweep if nobody wants its lease', async () => {
+    const { app, begin, expire } = await holding({ hearsay: server.url })
+    const [living, frozen] = [await begin('living'), await begin('frozen')]
+    const ended = vi.fn()
+    frozen.on('error', ended)
+    await expire('frozen')
+    // Each connection sweeps when it starts.
+    const sweep = () => connect(postgres(server.url, { leaseMs: LEASE_MS }), app)
+    await vi.waitUntil(() => sweep().then(() => ended.mock.calls.length), {
+      ...patiently,
+      interval: 600,
+    })
+    expect((await living.query('COMMIT')).command).toBe('COMMIT')
+  })
+
+  it("is left to the server's timeout if hearsay's role may not end it", async () => {
+    const application = await newRole()
+    const timeoutWith = async (hearsay: string) => {
+      const { begin, take, expire } = await holding({ hearsay, application })
+      const timeout = await timeoutOf(await begin())
+      await expire()
+      await vi.waitUntil(() => take(), patiently)
+      return timeout
+    }
+    const rights = ['', `IN ROLE ${new URL(application).username}`]
+    rights.push('IN ROLE pg_signal_backend', 'IN ROLE pg_signal_backend, pg_read_all_stats')
+    const timeouts = rights.map(async (each) => timeoutWith(await newRole(each)))
+    expect(await Promise.all(timeouts)).toEqual(['2s', '3s', '2s', '3s'])
+  })
+
+  it("is left to the server's timeout while a process of an older release is listed", async () => {
+    const { app, begin } = await holding({ hearsay: server.url })
+    const lookUp = async (port: number) => {
+      const { discovery } = await connect(postgres(server.url), app)
+      await discovery.lookup({ host: '127.0.0.1', port, signal: never() })
+    }
+    const expireAt = (time: string, table: string) =>
+      sql(server.url, `UPDATE ${table} SET expires_at = $1 WHERE app = $2`, time, app)
+    await lookUp(1)
+    await lookUp(2)
+    const upgraded = await timeoutOf(await begin('upgraded'))
+    const listOlder =
+      "INSERT INTO hearsay_members VALUES ($1, 'older', '127.0.0.1:3', '2999-01-01')"
+    await sql(server.url, listOlder, app)
+    await lookUp(4)
+    const mixed = await timeoutOf(await begin('mixed'))
+    for (const table of ['hearsay_members', 'hearsay_leases']) await expireAt('2000-01-01', table)
+    await lookUp(5)
+    expect([upgraded, mixed, await timeoutOf(await begin('after'))]).toEqual(['3s', '2s', '3s'])
+  })
+
+  it.each([
+    'EXECUTE ON FUNCTION pg_terminate_backend',
+    'SELECT ON pg_stat_activity',
+    'SELECT ON pg_locks',
+  ])("is left to the server's timeout in a database that has revoked %s", async (right) => {
+    const owner = await newDatabaseAt(server.url)
+    await sql(owner, `REVOKE ${right} FROM PUBLIC; GRANT CREATE ON SCHEMA public TO PUBLIC`)
+    const url = (await newRole()).replace(/\w+$/, new URL(owner).pathname.slice(1))
+    const { leases } = await connect(postgres(url, { leaseMs: 600_000 }), unique(), vi.fn())
+    const [grant] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
+    const client = await openClient(url)
+    defer(() => client.end())
+    await client.query('BEGIN')
+    await fence(client, { token: 0n, ...grant })
+    expect(await timeoutOf(client)).toBe('10min')
+  })
+
+  it('needs no right to read pg_roles', async () => {
+    const owner = await newDatabaseAt(server.url)
+    await sql(
+      owner,
+      'REVOKE SELECT ON pg_roles FROM PUBLIC; GRANT CREATE ON SCHEMA public TO PUBLIC',
+    )
+    const url = (await newRole()).replace(/\w+$/, new URL(owner).pathname.slice(1))
+    const { leases } = await connect(postgres(url, { leaseMs: 600_000 }), unique(), vi.fn())
+    const [grant] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
+    const client = await openClient(url)
+    defer(() => client.end())
+    await client.query('BEGIN')
+    await fence(client, { token: 0n, ...grant })
+    expect(await timeoutOf(client)).toBe('15min')
+  })
+
+  it("keeps the session's own timeout, and makes it as long as a lease", async () => {
+    const { begin } = await holding({ hearsay: server.url })
+    const given = (time: string) =>
+      begin(time, `SET LOCAL idle_in_transaction_session_timeout = '${time}'`)
+    expect(await timeoutOf(await given('900ms'))).toBe('2s')
+    const since = performance.now()
+    const client = await given('4s')
+    expect(await once(client, 'error')).toMatchObject([{ code: '25P03' }])
+    expect(performance.now() - since).toBeGreaterThan(3_500)
+  })
+
+  it.for([...ways, 'with a role that may not end it'])(
+    'outlasts the timeout while its holder lives: %s',
+    async (way) => {
+      const limited = urlAt(ports[way] ?? server.port, 'postgres', `limited:${PASSWORD}`)
+      const { begin } = await holding({
+        hearsay: limited,
+        application: way in ports ? limited : server.url,
+      })
+      const client = await begin()
+      await client.query('SAVEPOINT a; SELECT 1 / 0').catch(() => undefined)
+      await sleep(2.5 * LEASE_MS)
+      expect((await client.query('ROLLBACK TO a; COMMIT'))[1].command).toBe('COMMIT')
+    },
+  )
+
+  it('gets no heartbeat after it has ended, or while a statement runs', async () => {
+    const { begin } = await holding({ hearsay: server.url })
+    const blocker = await openClient(server.url)
+    defer(() => blocker.end())
+    await blocker.query('SELECT pg_advisory_lock(2)')
+    const ended = await begin('ended')
+    await ended.query('COMMIT; BEGIN')
+    const busy = await begin('busy')
+    const running = busy.query('SELECT pg_advisory_xact_lock(2)')
+    // A heartbeat that waited behind the statement would hold back the later ones.
+    const spies = [ended, busy].map((client) => vi.spyOn(client, 'query').mockResolvedValue({}))
+    const waiting = 'SELECT FROM pg_locks WHERE pid = $1 AND NOT granted'
+    await vi.waitUntil(
+      async () => (await blocker.query(waiting, [busy.processID])).rowCount,
+      patiently,
+    )
+    const { mock } = vi.spyOn(await begin('idle'), 'query')
+    // Until then, a look may still have seen the other two as they were before.
+    await vi.waitUntil(() => mock.calls.length >= 2, patiently)
+    for (const spy of spies) spy.mockClear()
+    const before = mock.calls.length
+    await vi.waitUntil(() => mock.calls.length >= before + 3, patiently)
+    expect(spies.map((spy) => spy.mock.calls)).toEqual([[], []])
+    await blocker.query('SELECT pg_advisory_unlock(2)')
+    await running
+  })
+
+  it('has no timeout in a process that was only passed the lease, since that sends no heartbeats', async () => {
+    const { leases } = await connect(postgres(server.url))
+    const [{ token, resource }] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
+    const client = await openClient(server.url)
+    defer(() => client.end())
+    await client.query('BEGIN')
+    await fence(client, { token, resource: resource.replace('"watcher":"', '"watcher":"other') })
+    expect(await timeoutOf(client)).toBe('0')
+  })
+
+  it.for([{}, { idleTimeoutMs: 3_000 }])(
+    'is ended at a lookup if its client stops reading: %o',
+    async (options) => {
+      const { app, begin, expire } = await holding({ hearsay: server.url })
+      const { discovery } = await connect(postgres(server.url, { leaseMs: LEASE_MS }), app)
+      const [flooded, cursor] = [
+        await begin('flooded', '', options),
+        await begin('cursor', '', options),
+      ]
+      flooded.connection.stream.pause()
+      flooded
+        .query("SELECT repeat('x', 1000) FROM generate_series(1, 100000)")
+        .catch(() => undefined)
+      // A cursor fetches some rows, and sends no Sync.
+      const { connection } = cursor
+      for (const event of ['dataRow', 'portalSuspended']) connection.removeAllListeners(event)
+      connection.parse({ text: 'SELECT generate_series(1, 10)' })
+      connection.bind({})
+      connection.execute({ rows: 1 })
+      connection.flush()
+      for (const name of ['flooded', 'cursor']) await expire(name)
+      const open = async () => {
+        await discovery.lookup({ host: '127.0.0.1', port: 1, signal: never() })
+        return sql(server.url, 'SELECT FROM pg_stat_activity WHERE pid = ANY ($1)', [
+          flooded.processID,
+          cursor.processID,
+        ])
+      }
+      await vi.waitUntil(async () => (await open()).length === 0, patiently)
+      flooded.connection.stream.destroy()
+    },
+  )
+
+  it('is named by a next holder whose role may not end it', async () => {
+    const { begin, take, expire, warn } = await holding({
+      hearsay: server.url,
+      next: await newRole(),
+    })
+    const { processID: pid } = await begin('lock', '', { idleTimeoutMs: 600_000 })
+    await expire()
+    const warnings = () => take().then(() => warn.mock.calls.join())
+    expect(await vi.waitUntil(warnings, patiently)).toContain(
+      `SELECT pg_terminate_backend(${pid}).`,
+    )
+  })
+})
+
+it('refuses a client that gives each call a transaction of its own', async () => {
+  const { leases } = await connect(postgres(server.url))
+  const [grant] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
+  const client = await openClient(server.url)
+  defer(() => client.end())
+  const query = (text: string) => client.query(`BEGIN; ${text}; COMMIT`)
+  await expect(fence({ query }, grant)).rejects.toThrow('needs an open transaction')
+})
+
+describe('postgres.js 3', () => {
+  const open = async (name = 'postgres.js 3') =>
+    holdingWith(libraries[name], folder, await newDatabaseAt(server.url))
+  const END_OTHERS = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+    WHERE datname = current_database() AND state = 'idle in transaction'`
+
+  it.each([
+    ['postgres.js 3', 'directly'],
+    ['postgres.js 3', 'in an open savepoint'],
+    ['postgres.js 3', 'in a new savepoint'],
+    ['Drizzle on postgres.js 3', 'directly'],
+  ])('refuses a write after the connection was closed: %s, %s', async (name, way) => {
+    const { url, warn, pool, inTransaction, send, fence } = await open(name)
+    await sql(url, 'CREATE TABLE writes (late boolean)')
+    const reconnect = () =>
+      Promise.all(Array.from({ length: 10 }, () => send(pool, 'SELECT pg_sleep(0.1)')))
+    let closed: Promise<unknown>
+    const lose = () =>
+      sql(url, END_OTHERS)
+        .then(() => closed)
+        .then(reconnect)
+    const write = (tx) => send(tx, 'INSERT INTO writes VALUES (true)')
+    const outcome = await new Promise((resolve) => {
+      closed = inTransaction(async (tx) => {
+        await fence(tx)
+        const late =
+          way === 'in an open savepoint'
+            ? tx.savepoint((inner) => lose().then(() => write(inner)))
+            : lose().then(() => (way === 'directly' ? write(tx) : tx.savepoint(write)))
+        resolve(await late.catch((error) => error.cause ?? error))
+      }).catch(() => undefined)
+    })
+    expect(outcome).toMatchObject({ code: 'ERR_LEASE_LOST' })
+    // The connection still serves the pool and later transactions.
+    await reconnect()
+    await Promise.all(Array.from({ length: 10 }, () => inTransaction(fence)))
+    expect([await sql(url, 'SELECT FROM writes'), warn.mock.calls]).toEqual([[], []])
+  })
+
+  it('warns once if a wrapper hides the transaction', async () => {
+    const { warn, inTransaction, fence } = await open()
+    const wrapped = () => inTransaction((tx) => fence({ query: (text) => tx.unsafe(text) }))
+    await wrapped().then(wrapped)
+    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('postgres.js 3'))
+  })
+})

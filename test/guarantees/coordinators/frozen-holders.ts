@@ -1,0 +1,71 @@
+// Freezes a real process at random points of its fenced transactions.
+import { setTimeout as sleep } from 'node:timers/promises'
+import fc from 'fast-check'
+import { expect, it, vi } from 'vitest'
+import { startProgram } from '../../support/index.ts'
+import { coordinatorAt } from './clients.ts'
+import { isPostgres, type Library } from './library-clients.ts'
+import { connect, never, patiently, unique } from './support.ts'
+
+const LEASE_MS = 2_000
+const FREEZES = 3
+
+interface Setting {
+  /** Where the libraries are installed. */
+  readonly folder: string
+  /** Of an empty database. */
+  readonly url: string
+  readonly node?: string[]
+  sql(url: string, text: string): Promise<Record<string, unknown>[]>
+}
+
+export function testFrozenHolders(names: Library[], setUp: () => Promise<Setting>) {
+  it.concurrent.each(names)(
+    'lets no frozen holder on %s block rows or write late',
+    async (library) => {
+      const { folder, url, node, sql } = await setUp()
+      await sql(url, 'CREATE TABLE busy AS SELECT 0 AS writes')
+      await sql(url, 'CREATE TABLE tokens (id SERIAL, token BIGINT)')
+      const app = unique()
+      const { leases, discovery } = await connect(coordinatorAt(url, { leaseMs: LEASE_MS }), app)
+      const args = [JSON.stringify({ library, folder, url, app, leaseMs: LEASE_MS })]
+      const holder = await startProgram(new URL('library-holder.ts', import.meta.url), {
+        args,
+        node,
+      })
+      const tokens = async () =>
+        (await sql(url, 'SELECT token FROM tokens ORDER BY id')).map(({ token }) => Number(token))
+      const writesGoOn = async () => {
+        const { length } = await tokens()
+        await vi.waitUntil(async () => (await tokens()).length > length + 1, patiently)
+      }
+
+      await expect(holder.call('fencePool')).rejects.toThrow('needs an open transaction')
+      await holder.call('writeAfter', 2.5 * LEASE_MS)
+      expect(await tokens()).toHaveLength(1)
+
+      const [row] = await sql(url, "SELECT name FROM hearsay_leases WHERE name LIKE '%lock'")
+      const name = String(row.name)
+      await holder.call('keepWriting')
+      for (const delayMs of fc.sample(fc.nat(100), { seed: library.length, numRuns: FREEZES })) {
+        await writesGoOn()
+        await sleep(delayMs)
+        holder.signal('SIGSTOP')
+        // Nobody wants the lease yet. PostgreSQL needs no other process, and MySQL one that looks up.
+        const lookUp = () => void discovery.lookup({ host: '127.0.0.1', port: 1, signal: never() })
+        const lookups = isPostgres(url) ? undefined : setInterval(lookUp, 500)
+        await sql(url, 'UPDATE busy SET writes = writes').finally(() => clearInterval(lookups))
+        const request = { name, holder: unique() }
+        const take = async () => (await leases.acquire([request], never()))[0]
+        const grant = await vi.waitUntil(take, patiently)
+        await sql(url, `INSERT INTO tokens (token) VALUES (${grant.token})`)
+        await leases.release({ ...request, ...grant }, never())
+        holder.signal('SIGCONT')
+      }
+      await writesGoOn()
+      await holder.kill()
+      const written = await tokens()
+      expect(written).toEqual(written.toSorted((one, other) => one - other))
+    },
+  )
+}

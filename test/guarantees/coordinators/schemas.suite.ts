@@ -1,0 +1,181 @@
+// Which schema of PostgreSQL has hearsay's tables, and what hearsay says behind a full pooler.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fence, postgres } from 'hearsay/postgres'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
+import type { LocalPostgres } from '../../../scripts/testing/local-postgres.ts'
+import { defer, root, startPostgres } from '../../support/index.ts'
+import { PASSWORD, startPgbouncer, urlAt } from './pgbouncer.ts'
+import { connect, job, never, openClient, sql, unique } from './support.ts'
+
+let server: LocalPostgres
+let poolerPort: number
+
+beforeAll(async () => {
+  server = await startPostgres()
+  // With one session for each database, hearsay is sure to get what another client has left.
+  poolerPort = (await startPgbouncer(server, 1))['behind pgbouncer']
+})
+
+async function newDatabase(setup = '') {
+  const name = unique()
+  await sql(server.url, `CREATE DATABASE ${name}`)
+  const direct = urlAt(server.port, name)
+  await sql(direct, `CREATE SCHEMA tenant; ${setup}`)
+  const limited = urlAt(poolerPort, name, `limited:${PASSWORD}`)
+  return { name, direct, pooled: urlAt(poolerPort, name), limited }
+}
+
+async function start(url: string, app = 'shop') {
+  const warn = vi.fn()
+  const connection = await connect(postgres(url, { leaseMs: 600_000 }), app, warn)
+  const record = await connection.registry?.read(never())
+  return {
+    ...connection,
+    id: record?.id,
+    schema: /schema (\w+)/.exec(record?.location ?? '')?.[1],
+    warnings: () => warn.mock.calls.join('\n'),
+    list: () => connection.discovery.lookup({ name: 'a', host: '::1', port: 1, signal: never() }),
+  }
+}
+
+describe("behind a pooler, with another client's settings on the session", () => {
+  it.each(['SET search_path TO tenant', "SET search_path TO ''"])(
+    'uses the existing tables after %s',
+    async (setting) => {
+      const { pooled } = await newDatabase()
+      const first = await start(pooled)
+      await first.leases.claim(job, never())
+      await sql(pooled, setting)
+      const before = await sql(pooled, 'SELECT current_user, current_schemas(false)::text')
+      const next = await start(pooled)
+      expect([next.id, next.warnings()]).toEqual([first.id, ''])
+      expect(await next.leases.claim({ ...job, holder: 'two' }, never())).toBe(false)
+      expect(await sql(pooled, 'SELECT current_user, current_schemas(false)::text')).toEqual(before)
+    },
+  )
+
+  it("creates the tables on the database's own path, and says so", async () => {
+    const { name, direct, pooled } = await newDatabase('CREATE SCHEMA own')
+    await sql(direct, `ALTER DATABASE ${name} SET search_path TO own`)
+    await sql(pooled, 'SET search_path TO tenant')
+    const first = await start(pooled)
+    expect([first.schema, (await start(direct)).id]).toEqual(['own', first.id])
+    expect(first.warnings()).toMatch(/ignores the search path .* schema tenant\./)
+  })
+
+  it('creates no tables in the schema of a role that was set', async () => {
+    const { pooled } = await newDatabase('CREATE ROLE tenant SUPERUSER')
+    await sql(pooled, 'SET ROLE tenant')
+    expect((await start(pooled)).schema).toBe('public')
+    expect(await sql(pooled, 'SELECT current_user')).toEqual([{ current_user: 'tenant' }])
+  })
+
+  it('stays with tables that the application has only on that path', async () => {
+    const { direct, pooled } = await newDatabase()
+    await start(direct, 'blog')
+    const earlier = await start(`${direct}?hearsay_schema=tenant`)
+    await sql(pooled, 'SET search_path TO tenant')
+    expect([(await start(pooled)).id, (await start(pooled, 'blog')).schema]).toEqual([
+      earlier.id,
+      'public',
+    ])
+  })
+
+  it('leaves a second set of tables aside, unless processes are running on it', async () => {
+    const { direct, pooled } = await newDatabase()
+    await (await start(direct)).list()
+    const stray = await start(`${direct}?hearsay_schema=tenant`)
+    await sql(pooled, 'SET search_path TO tenant')
+    const next = await start(pooled)
+    expect(next.schema).toBe('public')
+    expect(next.warnings()).toContain('there are more in tenant')
+    await stray.list()
+    expect((await start(pooled)).schema).toBe('tenant')
+  })
+
+  it('follows that path if the role may create tables nowhere else', async () => {
+    const { limited } = await newDatabase(
+      'REVOKE CREATE ON SCHEMA public FROM PUBLIC; GRANT ALL ON SCHEMA tenant TO limited',
+    )
+    await sql(limited, 'SET search_path TO tenant')
+    expect((await start(limited)).schema).toBe('tenant')
+  })
+})
+
+it('follows a search path in the URL, and refuses one without a schema', async () => {
+  const { direct } = await newDatabase()
+  await start(direct)
+  expect((await start(`${direct}?options=-c%20search_path%3Dtenant`)).schema).toBe('tenant')
+  await expect(start(`${direct}?options=-c%20search_path%3Dnone`)).rejects.toThrow('has no schema')
+})
+
+it.each(['is listed', 'holds a lease'])(
+  'warns of a process of the same application that %s in another schema',
+  async (sign) => {
+    const { direct } = await newDatabase()
+    const [old, ended] = [await start(direct), await start(`${direct}?hearsay_schema=ended`)]
+    await ended.list()
+    await ended.discovery.withdraw?.()
+    await (await start(`${direct}?hearsay_schema=blog`, 'blog')).list()
+    await (sign === 'is listed' ? old.list() : old.leases.acquire([job], never()))
+    const { warnings } = await start(`${direct}?hearsay_schema=hearsay`)
+    await expect
+      .poll(warnings)
+      .toContain('schema hearsay, but the schema public has live processes')
+    expect(warnings()).not.toMatch(/ended|blog/)
+  },
+)
+
+it('keeps one store while the tables move as the guide says', async () => {
+  const page = readFileSync(join(root, 'docs/operations/coordinators.md'), 'utf8')
+  const [move, finish] = [...page.matchAll(/```sql\n(.*?)```/gs)].map(([, text]) => text)
+  const { direct } = await newDatabase()
+  const old = await start(direct)
+  await Promise.all([old.list(), old.leases.claim(job, never())])
+  const lease = { ...job, token: 0n, ...(await old.leases.acquire([job], never()))[0] }
+  await sql(direct, move)
+
+  const [restarted, moved] = [await start(direct), await start(`${direct}?hearsay_schema=hearsay`)]
+  const rival = { ...job, holder: 'two' }
+  for (const each of [old, restarted, moved]) {
+    expect((await each.registry?.read(never()))?.id).toBe(old.id)
+    expect([await each.list(), await each.leases.claim(rival, never())]).toEqual([
+      ['[::1]:1'],
+      false,
+    ])
+    expect(await each.leases.acquire([rival], never())).toEqual([undefined])
+  }
+  const client = await openClient(direct)
+  defer(() => client.end())
+  await client.query('BEGIN')
+  await fence(client, lease)
+  expect(await old.leases.renew([lease], never())).toEqual([true])
+  await old.leases.release(lease, never())
+  expect(await moved.leases.acquire([rival], never())).toEqual([undefined])
+  await client.query('COMMIT')
+  expect((await restarted.leases.acquire([rival], never()))[0]?.token).toBeGreaterThan(lease.token)
+
+  // The sweep runs at the start, here through the views, and after the look at other schemas.
+  await sql(direct, "INSERT INTO hearsay_claims VALUES ('shop', 'aged', 'x', '2000-01-01')")
+  const sweeper = await start(direct)
+  await expect.poll(() => sql(direct, "SELECT FROM hearsay_claims WHERE name = 'aged'")).toEqual([])
+  expect(sweeper.warnings() + moved.warnings()).not.toContain('live processes')
+  await sql(direct, finish)
+  expect(await moved.leases.claim(rival, never())).toBe(false)
+})
+
+it('names a full pooler, also to a process that starts meanwhile', async () => {
+  const { pooled } = await newDatabase()
+  const running = await start(pooled)
+  const client = await openClient(pooled)
+  defer(() => client.end())
+  await client.query('BEGIN')
+  const starting = await connect(postgres(pooled), 'shop', vi.fn())
+  for (const { leases } of [running, starting]) {
+    await expect
+      .poll(() => leases.claim(job, AbortSignal.timeout(200)).catch(String))
+      .toMatch(/pooler such as pgbouncer may be full .* a direct connection or a pool of its own/)
+  }
+  await client.query('COMMIT')
+})

@@ -1,0 +1,44 @@
+// @module-tag slow
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { Backend } from '../../../packages/toolkit/src/leases/holder/backend.ts'
+import { Holding } from '../../../packages/toolkit/src/leases/holder/holding.ts'
+import { StoreSwitch } from '../../../packages/toolkit/src/leases/switch/store-switch.ts'
+import { lockScenarios, searchLocks } from './coordinator-search.ts'
+
+vi.setConfig({ testTimeout: 120_000 })
+
+afterEach(() => {
+  vi.restoreAllMocks()
+})
+
+it.each(lockScenarios)('no schedule with one fault breaks a rule when $name', async (scenario) => {
+  const { schedules, counterexample } = await searchLocks(scenario, 1)
+  expect([counterexample, schedules > 30]).toEqual([undefined, true])
+})
+
+describe('there is a counterexample without the safeguard that', () => {
+  it.each([
+    {
+      name: 'each request has a new holder',
+      where: 'out of turn',
+      remove: () =>
+        vi.spyOn(Backend.prototype, 'newHolder').mockImplementation(function () {
+          return this.node.instanceId
+        }),
+    },
+    {
+      name: 'a holder stops before its lease ends',
+      where: 'scripts',
+      remove: () => vi.spyOn(Holding.prototype, 'extend').mockReturnValue(undefined),
+    },
+    {
+      name: 'the peers are asked too during the switch',
+      where: 'switching',
+      remove: () => vi.spyOn(StoreSwitch.prototype, 'asksPeers', 'get').mockReturnValue(false),
+    },
+  ])('$name', async ({ where, remove }) => {
+    remove()
+    const scenario = lockScenarios.find(({ name }) => name.includes(where))
+    expect((await searchLocks(scenario, 1)).counterexample).toMatch(/both|has freed/)
+  })
+})

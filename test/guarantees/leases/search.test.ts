@@ -1,0 +1,40 @@
+// @module-tag slow
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { Machine } from '../../../packages/toolkit/src/leases/peers/machine/machine.ts'
+import { safeguards } from './safeguards.ts'
+import { scenarios } from './scenarios.ts'
+import { faults, replay, search } from './search.ts'
+
+vi.setConfig({ testTimeout: 120_000 })
+
+it.each(scenarios)('no schedule with one fault breaks a rule when $name', (scenario) => {
+  const { schedules, counterexample } = search(scenario, 1)
+  expect([counterexample, schedules > 50]).toEqual([undefined, true])
+})
+
+it('a caller that has answered a recovery does not win by a late vote of the old epoch', () => {
+  const scenario = scenarios.find(({ name }) => name.includes('of five'))
+  const at = (step, fault) => [step, faults.findIndex(({ name }) => name === fault)]
+  const schedule = [at(51, 'delay of 3 s'), at(75, 'stall of 3 s')]
+  expect(replay(scenario, schedule).violations).toEqual([])
+  // This shows that the schedule still has such a vote.
+  const unguarded = vi.spyOn(Machine.prototype, 'onResult').mockImplementation(function (vote) {
+    return vote.type === 'grant' ? this.leases.onGrant(vote) : this.claims.onDecision(vote)
+  })
+  onTestFinished(() => unguarded.mockRestore())
+  expect(replay(scenario, schedule).violations).toEqual(['d and e both won the claim'])
+})
+
+describe('there is a counterexample without the safeguard that', () => {
+  it.each(safeguards)('$name', ({ where, remove }) => {
+    const scenario = scenarios.find(({ name }) => name.includes(where))
+    remove(({ prototype }, member, by) => {
+      // A mock would record millions of calls.
+      const original = Object.getOwnPropertyDescriptor(prototype, member)
+      const kind = original.get === undefined ? 'value' : 'get'
+      Object.defineProperty(prototype, member, { [kind]: by(original[kind]) })
+      onTestFinished(() => void Object.defineProperty(prototype, member, original))
+    })
+    expect(search(scenario, 1).counterexample).toMatch(/both/)
+  })
+})

@@ -1,0 +1,92 @@
+// What a real kernel tells of a dead process, and of a living one behind a firewall.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, it } from 'vitest'
+import { buildRelease, RELEASES } from '../../compatibility/upgrade/release.ts'
+import { createNetwork, eventually, type Host, startMember } from '../../support/index.ts'
+import { slowIt } from '../../support/variants.ts'
+import { untilWatched } from '../../support/watches.ts'
+
+/** Probes and suspicion need 5 s at least. */
+const EARLY_MS = 3_000
+
+async function deploy(checkouts: readonly (string | undefined)[]) {
+  const network = await createNetwork()
+  const all = []
+  for (const checkout of checkouts) {
+    const [host] = network.publish(network.hosts(1))
+    all.push(Object.assign(await startMember({ host, checkout }), { host }))
+  }
+  for (const each of all) {
+    await each.run((cluster, members) => {
+      globalThis.failedAt = []
+      cluster.on('fail', () => globalThis.failedAt.push(Date.now()))
+      return cluster.ready({ members })
+    }, all.length)
+  }
+  return all
+}
+
+const failuresAt = (member) => member.run(() => globalThis.failedAt)
+
+/** Returns after how many ms the last of the others has emitted `fail`. */
+async function crash(victim, others, signal = 'SIGKILL') {
+  const crashedAt = Date.now()
+  victim.signal(signal)
+  const last = async () => {
+    const times = await Promise.all(
+      others.map(async (each) => (await failuresAt(each)).at(-1) ?? 0),
+    )
+    expect(Math.min(...times)).toBeGreaterThanOrEqual(crashedAt)
+    return Math.max(...times) - crashedAt
+  }
+  await eventually('all know of the crash', last, 30_000)
+  return await last()
+}
+
+function reject(host: Host) {
+  const rules = 'iifname eth0 meta l4proto tcp reject with tcp reset; iifname eth0 reject'
+  host.shell(`nft 'table inet wall { chain in { type filter hook input priority 0; ${rules}; }; }'`)
+}
+
+it('a rejecting firewall fails nobody', async () => {
+  const [first, ...others] = await deploy([undefined, undefined, undefined])
+  await untilWatched(first.host, 2)
+  reject(first.host)
+  await sleep(1_500)
+  first.host.heal()
+  expect((await Promise.all([first, ...others].map(failuresAt))).flat()).toEqual([])
+})
+
+it('a kill and a segmentation fault are known at once', async () => {
+  const [first, ...others] = await deploy([undefined, undefined, undefined])
+  await untilWatched(first.host, 2)
+  expect(await crash(first, others)).toBeLessThan(EARLY_MS)
+  await untilWatched(others[0].host, 1)
+  expect(await crash(others[0], [others[1]], 'SIGSEGV')).toBeLessThan(EARLY_MS)
+})
+
+slowIt('there is no early verdict until the last process of 0.4 has left', async () => {
+  const checkout = await buildRelease(RELEASES['0.4'])
+  const [old, first, second, third] = await deploy([checkout, undefined, undefined, undefined])
+  await untilWatched(first.host, 2)
+  expect(await crash(first, [old, second, third])).toBeGreaterThan(4_000)
+  await old.run((cluster) => cluster.leave())
+  await expect.poll(() => third.run((cluster) => cluster.members.length)).toBe(2)
+  await untilWatched(second.host, 1)
+  expect(await crash(second, [third])).toBeLessThan(EARLY_MS)
+})
+
+it('a newcomer that a firewall rejects for a moment runs no job again', async () => {
+  const network = await createNetwork()
+  const claim = (cluster) => cluster.claim('report', { ttlMs: 600_000 })
+  const [host] = network.publish(network.hosts(1))
+  expect(await (await startMember({ host })).run(claim)).toBe(true)
+  const [late] = network.publish(network.hosts(1))
+  reject(host)
+  const newcomer = await startMember({ host: late })
+  const claiming = newcomer.run(claim)
+  const alone = await newcomer.run((cluster) => [cluster.health().ready, cluster.members.length])
+  host.heal()
+  expect([alone, await claiming]).toEqual([[true, 1], false])
+  expect(await newcomer.run((cluster) => cluster.stats().claims.undecided)).toBe(0)
+})

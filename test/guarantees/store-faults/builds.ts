@@ -1,0 +1,118 @@
+// Loads the store's real code, of this checkout or of the last release, with the file system and
+// LevelDB replaced. Nothing in the product knows of it.
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { compileFunction } from 'node:vm'
+import { build, type Plugin } from 'rolldown'
+import type { openStorage } from '../../../packages/kv/src/index.ts'
+import type * as Internal from '../../../packages/kv/src/internal.ts'
+import type { NativeStore } from '../../../packages/kv/src/stores/native-store.ts'
+import { sources } from '../../../scripts/typescript-hooks.mjs'
+import { LAST_RELEASE, RELEASES } from '../../compatibility/upgrade/release.ts'
+import { fileSystem, fileSystemPromises } from './disk/file-system.ts'
+import { VirtualLevel } from './disk/level.ts'
+import { currentProcess } from './scheduler.ts'
+
+export type Build = typeof Internal & {
+  readonly NativeStore: typeof NativeStore
+  readonly openStorage: typeof openStorage
+}
+
+export type Version = 'today' | 'release'
+export type Builds = Readonly<Record<Version, Build>>
+
+const root = join(import.meta.dirname, '../../..')
+const require = createRequire(import.meta.url)
+
+export async function loadBuilds(commit = RELEASES[LAST_RELEASE]): Promise<Builds> {
+  const [today, release] = await Promise.all([load(root), load(sourcesOf(commit))])
+  return { today, release }
+}
+
+function sourcesOf(commit: string): string {
+  const folder = join(root, '.cache', `store-sources-${commit}`)
+  if (existsSync(folder)) return folder
+  const paths = ['packages/kv/src', 'packages/memberlist/src', 'packages/input/src']
+  const input = execFileSync('git', ['archive', commit, ...paths], {
+    cwd: root,
+    maxBuffer: 2 ** 30,
+  })
+  mkdirSync(join(root, '.cache'), { recursive: true })
+  const unfinished = mkdtempSync(`${folder}-`)
+  execFileSync('tar', ['-x'], { cwd: unfinished, input })
+  try {
+    renameSync(unfinished, folder)
+  } catch (error) {
+    // Another job was faster.
+    if (!existsSync(folder)) throw error
+    rmSync(unfinished, { recursive: true })
+  }
+  return folder
+}
+
+async function load(checkout: string): Promise<Build> {
+  const kv = (file: string): string => JSON.stringify(join(checkout, 'packages/kv/src', file))
+  // 0.7 and earlier have no such folder.
+  const stores = existsSync(join(checkout, 'packages/kv/src/stores')) ? 'stores' : '.'
+  const modules = new Map([
+    [
+      'entry',
+      `export * from ${kv('internal.ts')}
+       export { openStorage } from ${kv('index.ts')}
+       export { NativeStore } from ${kv(`${stores}/native-store.ts`)}`,
+    ],
+    ['classic-level', 'export const ClassicLevel = VirtualLevel'],
+  ])
+  const plugin: Plugin = {
+    name: 'store',
+    resolveId: (name) => {
+      const source = sources.get(name)
+      if (source !== undefined) return join(checkout, 'scripts', source)
+      return modules.has(name) ? name : undefined
+    },
+    load: (name) => modules.get(name),
+  }
+  const { output } = await build({
+    input: 'entry',
+    platform: 'node',
+    plugins: [plugin],
+    tsconfig: false,
+    transform: { target: 'node20' },
+    write: false,
+    output: { format: 'cjs', codeSplitting: false },
+  })
+  const exports = {}
+  const globals = {
+    exports,
+    require: virtualRequire,
+    VirtualLevel,
+    Date: VirtualDate,
+    process: virtualProcess,
+  }
+  const run = compileFunction(output[0].code, Object.keys(globals), { filename: `${checkout}/kv` })
+  Reflect.apply(run, undefined, Object.values(globals))
+  return exports as Build
+}
+
+function virtualRequire(name: string): unknown {
+  if (name === 'node:fs') return fileSystem
+  if (name === 'node:timers/promises') {
+    return { setImmediate: () => currentProcess().operate('pause', () => undefined) }
+  }
+  return name === 'node:fs/promises' ? fileSystemPromises : require(name)
+}
+
+/** The storage names folders after the time and the process id. */
+class VirtualDate extends Date {
+  constructor(ms = VirtualDate.now()) {
+    super(ms)
+  }
+
+  static override now(): number {
+    return Math.floor(currentProcess().wallNow())
+  }
+}
+
+const virtualProcess: unknown = Object.create(process, { pid: { get: () => currentProcess().id } })

@@ -1,0 +1,131 @@
+// Links and membership, as the store sees them. Messages between two members keep their order. Each
+// member learns of a start, a death or a cut in its own time, and may miss a quick restart.
+import type { Write } from '../../../packages/kv/src/internal.ts'
+import { Generator } from '../../../packages/virtual/src/generator.ts'
+import type { Checker } from './checker.ts'
+import { type Member, type MemberProcess, named } from './member.ts'
+import type { World } from './world.ts'
+
+/** How long a message waits for a process to deliver it to, or for the news that it is lost. */
+const PATIENCE_MS = 1_000
+/** The second byte of a message is its type. */
+const STATUS = 0
+const WITH_WRITES = [1, 7]
+
+export class Network {
+  lossShare = 0
+  /** When a process or a link last changed, in the scheduler's `workedMs`. */
+  changedAt = 0
+  private readonly world: World
+  private readonly members: readonly Member[]
+  private readonly checker: Checker
+  private readonly random: Generator
+  private readonly cuts = new Set<string>()
+  private readonly lastArrivals = new Map<string, number>()
+
+  constructor(world: World, members: readonly Member[], checker: Checker) {
+    this.members = members
+    this.checker = checker
+    this.world = world
+    this.random = new Generator(world.plan.seed, 'network')
+  }
+
+  isConnected(one: Member, other: Member): boolean {
+    const isRunning = one.process?.store !== undefined && other.process?.store !== undefined
+    return isRunning && !this.cuts.has(one.name + other.name)
+  }
+
+  send(sender: MemberProcess, name: string, bytes: Uint8Array): Promise<void> {
+    const { random, world } = this
+    const { scheduler, plan } = world
+    const [from, to] = [sender.member, named(this.members, name)]
+    const link = from.name + name
+    const delayMs =
+      plan.delayMs * random.between(0.5, 1.5) + (to.process === undefined ? PATIENCE_MS : 0)
+    const arrival = Math.max(scheduler.now + delayMs, (this.lastArrivals.get(link) ?? 0) + 0.001)
+    this.lastArrivals.set(link, arrival)
+    const type = world.isTraced ? this.describe(sender, bytes) : ''
+    const isCounted = bytes[1] !== STATUS
+    return new Promise((resolve) => {
+      if (!sender.isAlive) return
+      const arrive = (): void => {
+        if (isCounted) to.reached('message', `${type} from ${from.name}`)
+        const { process } = to
+        const isLost =
+          process?.driver === undefined || this.cuts.has(link) || random.chance(this.lossShare)
+        sender.after(isLost ? PATIENCE_MS : plan.delayMs, resolve)
+        if (isLost) return
+        process.after(0, () => {
+          if (isCounted ? world.isTraced : world.isDetailed)
+            to.log(`gets from ${from.name}: ${type}`)
+          if (WITH_WRITES.includes(bytes[1]))
+            this.checker.offered(to, this.decode(sender, bytes).writes)
+          if (process.driver?.isClosed === false) process.driver.heard(from.name, bytes)
+        })
+      }
+      scheduler.after(arrival - scheduler.now, undefined, arrive)
+      if (isCounted) sender.after(0, () => from.reached('message', `${type} to ${name}`))
+    })
+  }
+
+  started(member: Member, isNoticed: boolean): void {
+    for (const other of this.others(member)) {
+      const { process } = other
+      if (isNoticed) process?.after(0, () => process.driver?.absent(member.name))
+      this.review(member, other, this.random.chance(0.8) ? 1_000 : 8_000)
+    }
+  }
+
+  stopped(member: Member): void {
+    for (const other of this.others(member)) this.review(member, other, 6_000)
+  }
+
+  cut(member: Member, other: Member): void {
+    this.cuts.add(member.name + other.name).add(other.name + member.name)
+    this.review(member, other, 6_000)
+  }
+
+  heal(): void {
+    const cuts = [...this.cuts]
+    this.cuts.clear()
+    for (const link of cuts)
+      this.review(named(this.members, link[0]), named(this.members, link[1]), 2_000)
+  }
+
+  /** Within this time, each of the two finds out whether the other is there. */
+  private review(one: Member, other: Member, withinMs: number): void {
+    this.changedAt = this.world.scheduler.workedMs
+    for (const [observer, subject] of [
+      [one, other],
+      [other, one],
+    ]) {
+      const { process } = observer
+      process?.after(1 + withinMs * this.random.share() ** 2, () => {
+        const { driver } = process
+        if (driver === undefined || driver.isClosed) return
+        const isThere = this.isConnected(observer, subject)
+        if (isThere === (driver.replica.peers.get(subject.name) !== undefined)) return
+        observer.log(`sees ${subject.name} ${isThere ? 'come' : 'go'}`)
+        if (isThere) driver.present(subject.name)
+        else driver.absent(subject.name)
+      })
+    }
+  }
+
+  private others(member: Member): Member[] {
+    return this.members.filter((other) => other !== member)
+  }
+
+  private describe(sender: MemberProcess, bytes: Uint8Array): string {
+    const { type, writes } = this.decode(sender, bytes)
+    return [type, ...writes.map((write) => this.checker.nameOf(write))].join(' ')
+  }
+
+  private decode(
+    { version }: MemberProcess,
+    bytes: Uint8Array,
+  ): { type: string; writes: readonly Write[] } {
+    const decoded = this.world.builds[version].decodeMessage(bytes)
+    return { writes: [], ...('refusal' in decoded ? { type: decoded.refusal } : decoded.message) }
+  }
+}

@@ -1,0 +1,66 @@
+// @module-tag simulation
+import { beforeAll, expect, it } from 'vitest'
+import { RELEASES } from '../../compatibility/upgrade/release.ts'
+import { type Builds, loadBuilds } from './builds.ts'
+import { EXCUSED, GUARDED, STALE_COPY } from './pinned.ts'
+import { drawPlan, type Fault } from './plan.ts'
+import { runPlan } from './run.ts'
+
+let builds: Builds
+let pinnedBuilds: Builds
+beforeAll(async () => {
+  builds = await loadBuilds(RELEASES['0.6'])
+  pinnedBuilds = await loadBuilds(RELEASES['0.7'])
+})
+
+async function firstLoss(fault: Fault) {
+  for (let seed = 1; seed <= 500; seed++) {
+    const plan = drawPlan(seed, { versions: 'release', faults: [fault] })
+    const { violations } = await runPlan(plan, builds)
+    if (violations.some(({ kind }) => kind === 'lost')) return runPlan(plan, builds, 'on')
+  }
+  return undefined
+}
+
+it.for([
+  ['is killed while it repairs its files', 'damage', /stops \(.*\) at: .*(entries|confirmed)/],
+  ['has a clock that is ahead', 'clock', /clock . aheadMs=[1-9]/],
+  [
+    'copies from a member that restarts empty',
+    'mid-copy',
+    /stops \(kill\) at: (differences|lack|missing)/,
+  ],
+] as const)(
+  'finds that 0.6 loses keys at a healthy member if another %s',
+  async ([, fault, cause]) => {
+    const trace = (await firstLoss(fault))?.trace.join('\n')
+    expect(trace).toMatch(cause)
+    expect(trace).toMatch(/ (.) gets from .: deleted .*\n(.* \1 holds .*\n)+.*VIOLATION lost: \1 /)
+  },
+)
+
+it.for(Object.entries(EXCUSED))(
+  'needs the excuse "%s" for its pinned plan',
+  async ([excuse, plan]) => {
+    const { excuses, violations } = await runPlan(plan, pinnedBuilds)
+    expect(violations).toEqual([])
+    expect(excuses).toContain(excuse)
+  },
+)
+
+it.for(Object.entries(GUARDED))('finds nothing wrong or to excuse if %s', async ([, plan]) => {
+  expect(await runPlan(plan, pinnedBuilds)).toMatchObject({ violations: [], excuses: [] })
+})
+
+it('finds that a newcomer of 0.7 brings back a key that a full member deleted, unlike one of today', async () => {
+  const { violations } = await runPlan(STALE_COPY.release, pinnedBuilds)
+  expect(violations.at(0)?.kind).toBe('returned')
+  expect((await runPlan(STALE_COPY.today, pinnedBuilds)).violations).toEqual([])
+})
+
+it('replays a seed exactly, with or without a trace', async () => {
+  const plan = drawPlan(7)
+  const traced = await runPlan(plan, builds, 'details')
+  expect((await runPlan(plan, builds)).steps).toBe(traced.steps)
+  expect((await runPlan(plan, builds, 'details')).trace).toEqual(traced.trace)
+})

@@ -1,0 +1,204 @@
+import type { Lease } from '../../../../packages/toolkit/src/index.ts'
+import { Leasing } from '../../../../packages/toolkit/src/leases/leasing.ts'
+import type { Excuse } from '../excuse-names.ts'
+import type { Tenure } from '../excuses.ts'
+import { isAlive, type Replica } from '../fleet.ts'
+import { DEFAULT_LEASE_MS } from '../plan.ts'
+import type { Context } from './checker.ts'
+import { Tokens } from './tokens.ts'
+import { longestWaitMs } from './waits.ts'
+
+/** A holder keeps the default lease if its event loop runs this often. */
+const LONGEST_STEP_MS = 2_500
+/** After a longer step it counts as lost, however long its lease is. */
+const LOST_STEP_MS = 9_500
+/** With steps this short, a renewal is in time even if the acceptors take them too. */
+const LONGEST_COMMON_STEP_MS = 500
+/** Work takes this long to end after its process has begun to leave. */
+const WIND_DOWN_MS = 700
+/** `drainTimeoutMs` on the fastest clock. After that, a leaving process aborts its work. */
+const DRAIN_MS = 24_600
+/** A statement of an exiting holder may run for a second more. This is that on the fastest clock. */
+const STATEMENT_MS = 985
+
+interface Holder extends Tenure {
+  readonly signal: AbortSignal
+  readonly token: bigint
+  /** It was asked to end because its process leaves, and still has the lease until it has. */
+  isEnding: boolean
+  /** The holders that it is known to be allowed beside. */
+  readonly excused: Set<Holder>
+}
+
+/**
+ * The processes that believe they hold one lease. It reports any two that do so at once, any that
+ * loses the lease without a cause, an outdated token, and a lease that is wanted but stays free.
+ */
+export class Holders {
+  private readonly context: Context
+  private readonly name: string
+  private readonly holders = new Set<Holder>()
+  private readonly tokens: Tokens
+  private heldAt = 0
+  private catchingUpAt = 0
+  /** The last holder that exited, and when its lease would have run out. */
+  private exiting: (Tenure & { readonly deadline: number }) | undefined
+
+  constructor(context: Context, name: 'singleton' | 'lock') {
+    this.context = context
+    this.name = name
+    this.tokens = new Tokens(context, name)
+    // A holder that works in steps looks at its signal only between them.
+    context.fleet.on('step', () => this.check())
+    context.fleet.on('exiting', (replica) => this.noteExit(replica))
+  }
+
+  /** A stalled holder does not count, but its signal has to be aborted when it wakes. */
+  get active(): Holder[] {
+    const { now, troubles } = this.context.fleet
+    return [...this.holders].filter(
+      ({ replica, signal, isEnding }) =>
+        isAlive(replica) &&
+        replica.stall.until <= now &&
+        (!signal.aborted || (isEnding && troubles.length === 0)),
+    )
+  }
+
+  /** Says which holder has a token that a fenced store would refuse. */
+  get outdated(): string | undefined {
+    return this.active.map((each) => this.tokens.outdated(each)).find(Boolean)
+  }
+
+  /** Holds the lease until the signal aborts or the time is over. Returns whether it was lost. */
+  async hold(replica: Replica, { signal, token }: Lease, durationMs = Infinity): Promise<boolean> {
+    const { fleet, excuses } = this.context
+    const { clock } = replica.process.runtime
+    const grantedAt = fleet.now
+    const holder: Holder = {
+      replica,
+      grantedAt,
+      signal,
+      token,
+      isEnding: false,
+      excused: new Set(),
+    }
+    fleet.log(replica.id, `takes the ${this.name} with ${token}`)
+    this.tokens.add(holder)
+    for (const former of this.holders) this.checkAtWaking(former)
+    const isBesideEnding = [...this.holders].some((each) => each.isEnding && isAlive(each.replica))
+    if (isBesideEnding && fleet.troubles.length > 0) excuses.use('holderEndingInFault')
+    this.checkAfterExit(holder)
+    this.holders.add(holder)
+    this.check()
+    const isAborted = await new Promise<boolean>((resolve) => {
+      signal.addEventListener('abort', () => resolve(true))
+      clock.after(signal.aborted ? 0 : durationMs, () => resolve(signal.aborted))
+    })
+    holder.isEnding = isAborted && this.name === 'singleton' && replica.state === 'leaving'
+    const isLost = isAborted && !holder.isEnding
+    if (holder.isEnding) await new Promise<void>((resolve) => clock.after(WIND_DOWN_MS, resolve))
+    this.holders.delete(holder)
+    this.heldAt = fleet.now
+    fleet.log(replica.id, `${isLost ? 'loses' : 'releases'} the ${this.name}`)
+    if (isLost) this.checkLoss(replica)
+    return isLost
+  }
+
+  check(): void {
+    const { fleet, excuses, fail } = this.context
+    const { active } = this
+    for (const [index, one] of active.entries()) {
+      if (one.replica.hasCoordinator && !one.isEnding && !fleet.coordinator.isHeld(one.token)) {
+        fail(`${one.replica.id} holds the ${this.name}, which the coordinator has freed`)
+      }
+      for (const other of active.slice(index + 1)) {
+        const excuse = excuses.forHolders(one, other)
+        if (excuse === undefined) {
+          fail(`${one.replica.id} and ${other.replica.id} both hold the ${this.name}`)
+        } else if (!one.excused.has(other)) excuses.use(excuse)
+        one.excused.add(other)
+      }
+    }
+  }
+
+  /** A process has the lease, although its work has yet to begin. */
+  noteHeld(): void {
+    this.catchingUpAt = this.context.fleet.now
+  }
+
+  /** The replica has wanted the lease since that time. */
+  checkVacancy(replica: Replica, since: number): void {
+    const { fleet, excuses, fail } = this.context
+    if ([...this.holders].some((each) => isAlive(each.replica))) this.heldAt = fleet.now
+    const vacantMs = fleet.now - Math.max(since, this.heldAt, fleet.convergedAt)
+    // A process that blocks while its grant is on the way has the lease without knowing it.
+    const limitMs = longestWaitMs(fleet, replica) + fleet.extraLeaseMs
+    if (vacantMs <= limitMs || fleet.convergedAt === 0) return
+    if (fleet.episode.change !== undefined) excuses.useOnce('vacantInChange', this.heldAt)
+    else if (fleet.now - this.catchingUpAt <= limitMs)
+      excuses.useOnce('vacantWhileCatchingUp', this.heldAt)
+    else fail(`${replica.id} has waited ${Math.round(vacantMs)} ms for a free ${this.name}`)
+  }
+
+  private noteExit(replica: Replica): void {
+    const holder = this.active.find((each) => each.replica === replica)
+    const { leases } = replica.process.node.use(Leasing)
+    const holding = [...leases.held].find(({ held }) => held.token === holder?.token)
+    if (holder === undefined || holding === undefined) return
+    const leftMs = (holding.deadline - leases.now()) / replica.process.clockError.rate
+    this.exiting = {
+      replica,
+      grantedAt: holder.grantedAt,
+      deadline: this.context.fleet.now + leftMs,
+    }
+  }
+
+  private checkAfterExit(next: Tenure): void {
+    const { fleet, excuses, fail } = this.context
+    if (this.exiting === undefined) return
+    const { replica, deadline } = this.exiting
+    if (fleet.now >= Math.min(deadline, replica.exitedAt + STATEMENT_MS)) return
+    if (excuses.use(excuses.forHolders(this.exiting, next))) return
+    fail(`${next.replica.id} takes the ${this.name} while the work of ${replica.id} may still run`)
+  }
+
+  private checkAtWaking({ replica }: Holder): void {
+    const { fleet, excuses } = this.context
+    const stalledMs = replica.stall.until - fleet.now
+    if (stalledMs < 0 || !isAlive(replica)) return
+    excuses.use('holderPaused')
+    fleet.world.after(stalledMs + 0.01, () => this.check())
+  }
+
+  /** The excuse for a lost lease that needs no fault. */
+  private excuseForLoss(replica: Replica): Excuse | undefined {
+    const { plan, episode, running, convergedAt, now } = this.context.fleet
+    if (convergedAt === 0) return 'leaseLostAtColdStart'
+    const mayLackMinimum = episode.change !== undefined || running.length <= plan.minimum
+    if (plan.minimum > 1 && mayLackMinimum) return 'leaseLostBelowMinimum'
+    return now >= replica.leavingSince + DRAIN_MS ? 'leaseLostAfterDrain' : undefined
+  }
+
+  private checkLoss(replica: Replica): void {
+    const { fleet, excuses, fail } = this.context
+    const { troubles, onlyBlocked } = fleet
+    if (excuses.use(this.excuseForLoss(replica))) return
+    const lost = `${replica.id} lost the ${this.name}`
+    const [{ kind, victims, stepMs = Infinity } = { kind: 'none', victims: [] }] = troubles
+    if (kind === 'none') fail(`${lost} without any fault`)
+    else if (onlyBlocked !== undefined && onlyBlocked !== replica) {
+      fail(`${lost} because ${onlyBlocked.id} is blocked`)
+    } else if (troubles.length === 1 && kind === 'steps') {
+      const defaultMs = victims.length === 1 ? LONGEST_STEP_MS : LONGEST_COMMON_STEP_MS
+      const longestMs = Math.min((defaultMs * replica.leaseMs) / DEFAULT_LEASE_MS, LOST_STEP_MS)
+      // The manual asks for a `drainTimeoutMs` of 10 s and six steps, or the acceptors may go too soon.
+      const hasLeftTooSoon = ({ leavingSince, endedAt }: Replica): boolean =>
+        leavingSince >= fleet.convergedAt &&
+        Math.min(endedAt, fleet.now) >= leavingSince + DRAIN_MS - 10_000
+      const isDrainShort = 10_000 + 6 * stepMs > DRAIN_MS && fleet.replicas.some(hasLeftTooSoon)
+      if (stepMs > longestMs) excuses.use('leaseLostInFault')
+      else if (isDrainShort) excuses.use('leaseLostToShortDrain')
+      else fail(`${lost} in steps of ${stepMs} ms`)
+    } else excuses.use('leaseLostInFault')
+  }
+}

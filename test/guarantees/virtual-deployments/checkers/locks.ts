@@ -1,0 +1,81 @@
+import type { Lease } from '../../../../packages/toolkit/src/index.ts'
+import { Leasing } from '../../../../packages/toolkit/src/leases/leasing.ts'
+import { ids, type Replica } from '../fleet.ts'
+import { allowing, type Checker, type Context } from './checker.ts'
+import { Holders } from './holders.ts'
+
+/** Calls that are closer together than this and two round trips may arrive in either order. */
+const SAME_TIME_MS = 20
+
+/** One process holds a lock at a time, no waiter starves, and without faults none is overtaken. */
+export function locks(context: Context): Checker {
+  const { fleet, excuses, draws, fail } = context
+  const holders = new Holders(context, 'lock')
+  const batches = new Holders(context, 'lock')
+  const waiting = new Map<Replica, number>()
+  const busy = new Set<Replica>()
+
+  const checkOrder = (replica: Replica, askedAt: number): void => {
+    const { troubles, episode, plan, convergedAt } = fleet
+    const latest = askedAt - SAME_TIME_MS - 2 * plan.roundTripMs
+    const overtaken = [...waiting].find(([{ state }, at]) => state === 'running' && at < latest)
+    if (overtaken === undefined) return
+    const [{ id }, at] = overtaken
+    if (troubles.length > 0) excuses.use('overtakenInFault')
+    else if (episode.change !== undefined || convergedAt === 0) excuses.use('overtakenInChange')
+    else fail(`${replica.id} overtook ${id}, which had asked ${Math.round(askedAt - at)} ms before`)
+  }
+
+  const lock = async (replica: Replica): Promise<void> => {
+    if (busy.has(replica)) return
+    const askedAt = fleet.now
+    // The queue of a large cluster has to drain in time too.
+    const durationMs = draws.pick([10, 10, 300, fleet.plan.size > 10 ? 300 : 3_000])
+    busy.add(replica)
+    waiting.set(replica, askedAt)
+    await replica.cluster
+      .lock('invoice', (lease) => {
+        waiting.delete(replica)
+        checkOrder(replica, askedAt)
+        return holders.hold(replica, lease, durationMs)
+      })
+      .catch(allowing(context, 'ERR_LEASE_LOST', 'ERR_CLOSED'))
+    waiting.delete(replica)
+    busy.delete(replica)
+  }
+
+  fleet.on('woke', (replica) => {
+    if (replica.state === 'running') void lock(replica)
+  })
+  fleet.on('batch', (first, durationMs) => {
+    const batch = ({ cluster }: Replica, work: (lease: Lease) => unknown): void =>
+      void cluster.lock('batch', work).catch(allowing(context, 'ERR_LEASE_LOST', 'ERR_CLOSED'))
+    const next = fleet.running.find((each) => each !== first)
+    const until = fleet.now + durationMs
+    batch(first, (lease) => {
+      if (next) batch(next, (own) => batches.hold(next, own, Math.max(0, until - fleet.now)))
+      return batches.hold(first, lease, Math.max(0, until - fleet.now))
+    })
+  })
+  return {
+    attach: (replica) => fleet.repeat(replica, 4_000, () => lock(replica)),
+    tick: () => {
+      holders.check()
+      if (fleet.onlyBlocked && isCatchingUp(fleet.onlyBlocked)) holders.noteHeld()
+      for (const [each, at] of waiting) if (each.state === 'running') holders.checkVacancy(each, at)
+    },
+    unsettled: () => {
+      const starving = fleet.running.filter((each) => busy.has(each))
+      return starving.length === 0 ? undefined : `${ids(starving)} still waits for the lock`
+    },
+  }
+}
+
+/** A holder first fetches what the last one wrote to maps, which takes a busy one some of its steps. */
+function isCatchingUp({ process }: Replica): boolean {
+  const { leases } = process.node.use(Leasing)
+  const isLive = [...leases.held].some(
+    ({ held, deadline }) => held.name === 'hearsay:lock:invoice' && leases.now() < deadline,
+  )
+  return isLive && leases.isBehind
+}

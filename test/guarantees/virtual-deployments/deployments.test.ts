@@ -1,0 +1,278 @@
+// @module-tag slow
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { sleep } from '../../../packages/toolkit/src/common/timing.ts'
+import { Acceptor } from '../../../packages/toolkit/src/leases/peers/machine/acceptor.ts'
+import { LeaseClient } from '../../../packages/toolkit/src/leases/peers/machine/lease-client.ts'
+import { Merging } from '../../../packages/toolkit/src/leases/peers/machine/merging.ts'
+import { Proposer } from '../../../packages/toolkit/src/leases/peers/machine/proposer.ts'
+import { RenewalVotes } from '../../../packages/toolkit/src/leases/peers/machine/renewal-votes.ts'
+import { Tokens } from '../../../packages/toolkit/src/leases/peers/machine/tokens.ts'
+import { PeerStore } from '../../../packages/toolkit/src/leases/peers/peer-store.ts'
+import { instanceOf } from '../../../packages/toolkit/src/leases/peers/protocol.ts'
+import { InitialCopy } from '../../../packages/toolkit/src/node/initial-copy.ts'
+import { Joining } from '../../../packages/toolkit/src/node/lifecycle/joining.ts'
+import { Exits } from '../../../packages/toolkit/src/node/members/exits.ts'
+import { Membership } from '../../../packages/toolkit/src/node/members/membership.ts'
+import { SharedWrites } from '../../../packages/toolkit/src/node/shared-writes.ts'
+import { Deployment } from '../../../packages/toolkit/src/testing/deployment.ts'
+import { checkers, leaseCheckers } from './checkers/all.ts'
+import { drawPlan } from './draw-plan.ts'
+import { Fleet } from './fleet.ts'
+import keptPlans from './kept-plans.json' with { type: 'json' }
+import type { Plan } from './plan.ts'
+import { runSeed } from './run.ts'
+
+afterEach(() => {
+  vi.restoreAllMocks()
+})
+
+const plan = {
+  size: 3,
+  most: 3,
+  minimum: 1,
+  hasCoordinator: false,
+  leasesMs: [6_000],
+  roundTripMs: 0,
+  dnsLagMs: 0,
+  dnsOutageMs: 0,
+  hasKey: false,
+  hasWrongClocks: false,
+  keeps: 'nothing',
+  checkers: Object.keys(checkers),
+  episodes: [{ faults: [] }],
+}
+
+/** Breaks each feature in the way that its checker should notice. */
+function sabotage(cluster) {
+  const replace = (object, method, by) => vi.spyOn(object, method).mockImplementation(by)
+  const lease = { signal: new AbortController().signal, token: 1n }
+  replace(cluster, 'claim', (key) => Promise.resolve(key.startsWith('job')))
+  replace(cluster, 'singleton', (_name, run) => run(lease))
+  replace(cluster, 'lock', () => new Promise(() => undefined))
+  replace(cluster, 'ask', () => Promise.resolve(0))
+  replace(cluster, 'health', () => ({ ready: true, status: 'degraded', reasons: [] }))
+  replace(cluster, 'limiter', () => ({
+    take: async () => ({ allowed: true }),
+    reset: async () => undefined,
+  }))
+  replace(cluster.topic('news'), 'publish', () => Promise.resolve())
+  replace(cluster.presence('room'), 'track', () => undefined)
+  const local = new Map([[cluster.self.name, 1]])
+  replace(cluster, 'map', () => local)
+  const locate = async () => ({ [Symbol.dispose]: () => undefined })
+  replace(cluster, 'objects', (_name, definition) => {
+    // A faulty kind of object sometimes fails to open.
+    definition?.open('a', lease).catch(() => undefined)
+    return { get: () => ({ move: async (number) => number }), locate }
+  })
+  const read = async () => [{ id: '', data: 'another chunk' }]
+  replace(cluster, 'streams', () => ({ start: async () => undefined, read }))
+}
+
+describe('random deployments', () => {
+  // Each has found a fault. Its plan is kept, so that it outlasts changes in how plans are drawn.
+  it.each(Object.entries(keptPlans))('keep every promise with seed %s', async (seed, kept) => {
+    expect((await runSeed(Number(seed), kept)).violations).toEqual([])
+  })
+
+  it('replay exactly', async () => {
+    expect(await runSeed(2)).toEqual({ ...(await runSeed(2)), violations: [] })
+  })
+
+  it('fail at every checker when the features are broken', async () => {
+    const { start } = Deployment.prototype
+    vi.spyOn(Deployment.prototype, 'start').mockImplementation(function (...given) {
+      const process = start.apply(this, given)
+      void process.started.then(() => sabotage(process.cluster))
+      return process
+    })
+    const { violations } = await runSeed(1, plan)
+    const expected = Object.keys(checkers).filter(
+      (name) => !['failover', 'recovery'].includes(name),
+    )
+    expect(violations.map((text) => text.split(':')[0]).sort()).toEqual(expected.sort())
+  })
+
+  it('fail when a claim takes long without a fault', async () => {
+    const { claim } = PeerStore.prototype
+    vi.spyOn(PeerStore.prototype, 'claim').mockImplementation(async function (...given) {
+      await sleep(this.node.clock, 2_500)
+      return claim.apply(this, given)
+    })
+    const { violations } = await runSeed(1, { ...plan, checkers: ['waits'] })
+    expect(violations).toEqual([expect.stringMatching(/^waits: a claim at p\d took 25\d\d ms/)])
+  })
+
+  it('fail when a goodbye counts before its process has ended', async () => {
+    vi.spyOn(Exits.prototype, 'byeOnLink').mockImplementation(function (name, instanceId) {
+      this.ended.emit(name, instanceId, true)
+    })
+    const episodes = Array(3).fill({ change: 'late exit', faults: [] })
+    const { violations } = await runSeed(1, { ...plan, checkers: ['singleton'], episodes })
+    expect(violations).toEqual([expect.stringMatching(/^singleton: .* may still run/)])
+  })
+
+  it('fail when an early verdict is followed although the link is open', async () => {
+    vi.spyOn(Membership.prototype, 'hearEarlyVerdict').mockImplementation(function (name) {
+      this.failEarly(name)
+    })
+    const episodes = Array(3).fill({ faults: ['gossip proxy restarts'] })
+    const { violations } = await runSeed(1, {
+      ...plan,
+      hasCoordinator: true,
+      checkers: ['lockedWrites'],
+      episodes,
+    })
+    expect(violations).toEqual([expect.stringMatching(/^lockedWrites: p\d reads/)])
+  })
+
+  it('fail when a newcomer takes a lock before it has the maps', async () => {
+    vi.spyOn(InitialCopy.prototype, 'obstacle').mockReturnValue(undefined)
+    const { violations } = await runSeed(17, keptPlans[17])
+    expect(violations).toEqual([expect.stringMatching(/^lockedWrites: p3 reads undefined/)])
+  })
+
+  it('fail when processes recover without a loss', async () => {
+    vi.spyOn(Proposer.prototype, 'possibleFounders').mockReturnValue(['p9'])
+    const { violations } = await runSeed(1, { ...plan, checkers: ['recovery'] })
+    expect(violations).toEqual([expect.stringMatching(/^recovery: p\d recovers although/)])
+  })
+
+  it('fail when a recovery forgets a claim that the survivor knew', async () => {
+    const { conclude } = Proposer.prototype
+    vi.spyOn(Proposer.prototype, 'conclude').mockImplementation(function (proposal) {
+      const outcome = conclude.call(this, proposal)
+      const { log } = this.parts.replication
+      for (const [key, , holder] of log.after(0, 0).claims) {
+        const isOfLost = outcome.lost.some((id) => holder.startsWith(instanceOf(id)))
+        if (isOfLost) log.shardOf(key).delete(key)
+      }
+      return outcome
+    })
+    const episodes = [{ faults: [] }, { change: 'crash', faults: [] }, { faults: [] }]
+    const crash = { ...plan, size: 2, checkers: ['claimsOnce'], episodes }
+    const violations = []
+    for (let seed = 1; seed <= 10; seed++)
+      violations.push(...(await runSeed(seed, crash)).violations)
+    expect(violations).toContainEqual(expect.stringMatching(/^claimsOnce: job \d+ was won by/))
+  })
+
+  it('fail when no singleton takes over', async () => {
+    const fleet = new Fleet(1, plan)
+    const fail = vi.fn()
+    checkers.failover({ fleet, fail })
+    fleet.emit('failover', [], 10_000)
+    await fleet.world.advance(10_000)
+    expect(fail).toHaveBeenCalledOnce()
+  })
+})
+
+describe('the seeds that CI runs find the faults of earlier versions, if they are put back', {
+  timeout: 120_000,
+}, () => {
+  /** Skipping seeds that lack the situation, and the other checkers, only saves time. */
+  async function finds(violation: RegExp, hasSituation: (plan: Plan) => boolean) {
+    for (let seed = 1; seed <= 300; seed++) {
+      const drawn = drawPlan(seed)
+      if (drawn.size > 7 || drawn.hasCoordinator || !hasSituation(drawn)) continue
+      const lean = { ...drawn, checkers: [...Object.keys(leaseCheckers), 'health'] }
+      if ((await runSeed(seed, lean)).violations.some((text) => violation.test(text))) return true
+    }
+    return false
+  }
+
+  const hasOnly = ({ episodes }: Plan, name: string) =>
+    episodes.some(({ change, faults }) => [change ?? [], faults].flat().join() === name)
+
+  it('a process that finds nobody takes itself for the first', async () => {
+    vi.spyOn(Joining.prototype, 'hasEvidence').mockReturnValue(true)
+    vi.spyOn(Joining.prototype, 'isSure').mockReturnValue(true)
+    const isLate = ({ size, minimum, dnsLagMs }: Plan) =>
+      size === 3 && minimum === 1 && dnsLagMs > 5_000
+    expect(await finds(/^claimsOnce.*cold start/, isLate)).toBe(true)
+  })
+
+  it('a busy waiter keeps its grant', async () => {
+    vi.spyOn(LeaseClient.prototype, 'isTooBusy').mockReturnValue(false)
+    const isBusy = (drawn: Plan) => drawn.leasesMs[0] === 6_000 && hasOnly(drawn, 'long steps')
+    expect(await finds(/has waited \d+ ms for a free/, isBusy)).toBe(true)
+  })
+
+  it('the sides of a split do not compare their tokens', async () => {
+    vi.spyOn(Tokens.prototype, 'addForeign').mockReturnValue(false)
+    expect(await finds(/holds the singleton with/, (each) => hasOnly(each, 'isolation'))).toBe(true)
+  })
+
+  it('a recovery is reported for a minute', async () => {
+    const { conclude } = Proposer.prototype
+    vi.spyOn(Proposer.prototype, 'conclude').mockImplementation(function (proposal) {
+      const outcome = conclude.call(this, proposal)
+      if (outcome.lost.length > 0) outcome.table.incompleteUntil += 30_000
+      return outcome
+    })
+    const isPair = (drawn: Plan) => drawn.size === 2 && hasOnly(drawn, 'crash')
+    expect(await finds(/for a minute/, isPair)).toBe(true)
+  })
+})
+
+describe('plans with the situation find the rarer faults, if they are put back', {
+  timeout: 120_000,
+}, () => {
+  const oneByOne = (...names: string[]) => names.map((name) => ({ faults: [name] }))
+
+  it.each([
+    {
+      name: 'a doubtful acceptor confirms its own renewal',
+      mock: () => vi.spyOn(RenewalVotes.prototype, 'beyondDoubt').mockReturnValue(Infinity),
+      situation: {
+        size: 2,
+        leasesMs: [60_000],
+        checkers: ['locks'],
+        episodes: oneByOne('long steps'),
+      },
+      first: 7,
+    },
+    {
+      name: 'an acceptor stays doubtful',
+      mock: () => vi.spyOn(Acceptor.prototype, 'askAboutDoubt').mockReturnValue(undefined),
+      situation: { checkers: ['waits'], episodes: oneByOne('one blocked thread', 'long steps') },
+      first: 32,
+    },
+    {
+      name: 'a recovery waits for a firewalled process',
+      mock: () => vi.spyOn(Proposer.prototype, 'canDoWithout').mockReturnValue(false),
+      situation: {
+        checkers: ['waits'],
+        episodes: [{ change: 'crash beside a firewalled host', faults: [] }],
+      },
+      first: 1,
+    },
+    {
+      name: 'a side asks for claims before the new leader has its own',
+      mock: () => vi.spyOn(Merging.prototype, 'isMerged').mockReturnValue(true),
+      situation: {
+        size: 5,
+        most: 5,
+        roundTripMs: 10,
+        checkers: ['claimsOnce'],
+        episodes: oneByOne('isolation'),
+      },
+      first: 10,
+    },
+    {
+      name: 'a process works under a lock before it has fetched the writes',
+      mock: () => vi.spyOn(SharedWrites.prototype, 'catchUp').mockResolvedValue(undefined),
+      situation: { checkers: ['lockedWrites'], episodes: oneByOne('one blocked thread') },
+      first: 1,
+    },
+  ])('$name', async ({ mock, situation, first }) => {
+    const passes = async (seed: number) =>
+      (await runSeed(seed, { ...plan, ...situation })).violations.length === 0
+    const fault = mock()
+    // Beginning with a seed that has found it only saves time.
+    let seed = first
+    while (seed < first + 100 && (await passes(seed))) seed++
+    fault.mockRestore()
+    expect([seed < first + 100, await passes(seed)]).toEqual([true, true])
+  })
+})

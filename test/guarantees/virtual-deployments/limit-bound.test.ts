@@ -1,0 +1,26 @@
+// @module-tag slow
+import { afterEach, expect, it, vi } from 'vitest'
+import { LastSeen } from '../../../packages/toolkit/src/limiter/seen/last-seen.ts'
+import { drawPlan } from './draw-plan.ts'
+import { runSeed } from './run.ts'
+
+afterEach(() => {
+  vi.restoreAllMocks()
+})
+
+it.each([
+  ['forget the counts that they saw', 'store', /let "used up at.*in again/],
+  ['ignore what others count alone', 'addLate', /adapter let "burst at.*in \d+ times/],
+])("the limiter's checker fails when processes %s", async (_name, method, violation) => {
+  const plan = {
+    ...drawPlan(1),
+    size: 5,
+    most: 5,
+    minimum: 1,
+    roundTripMs: 0,
+    checkers: ['health', 'limiter'],
+    episodes: [{ faults: ['one blocked thread'] }],
+  }
+  vi.spyOn(LastSeen.prototype, method).mockReturnValue()
+  expect((await runSeed(1, plan)).violations).toEqual([expect.stringMatching(violation)])
+})

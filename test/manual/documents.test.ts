@@ -1,0 +1,136 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { describe, expect, it } from 'vitest'
+import { commands } from '../../packages/agent/src/commands/all.ts'
+import { documentPaths, halfSourced, withBounds } from '../../scripts/docs/bounds.ts'
+import { tuningDocuments, withSettingsTable } from '../../scripts/docs/settings-table.ts'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const read = (path: string): string => readFileSync(join(root, path), 'utf8')
+
+const documents = documentPaths().map((path) => relative(root, path).replaceAll('\\', '/'))
+
+const sourceWords = new Set(
+  readdirSync(join(root, 'packages')).flatMap((name) =>
+    readdirSync(join(root, 'packages', name, 'src'), { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.endsWith('.ts'))
+      .flatMap((file) => read(`packages/${name}/src/${file}`).match(/\w+/g) ?? []),
+  ),
+)
+
+/** Everything between single backticks. */
+function spans(text: string): string[] {
+  const prose = text.replace(/^```.*?^```/gms, '')
+  return [...prose.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span)
+}
+
+function links(text: string): string[] {
+  return [...text.matchAll(/\]\(([^)\s]+)\)/g)].map(([, target]) => target)
+}
+
+function anchors(text: string): string[] {
+  return [...text.matchAll(/^#+ (.+)$/gm)].map(([, heading]) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\p{L}\p{N}_ -]/gu, '')
+      .replaceAll(' ', '-'),
+  )
+}
+
+/** Bold text that Markdown shows with its asterisks: punctuation inside of one, and a letter outside. */
+function brokenBold(text: string): string[] {
+  const prose = text.replace(/^```.*?^```/gms, '')
+  return [...prose.matchAll(/(.?)\*\*([^*\n]+)\*\*(.?)/gu)]
+    .filter(([, before, inside, after]) =>
+      /\p{L}<[\p{P}\p{S}]|[\p{P}\p{S}]>\p{L}/u.test(`${before}<${inside}>${after}`),
+    )
+    .map(([shown]) => shown)
+}
+
+describe.each(documents)('%s', (document) => {
+  const text = read(document)
+
+  it('has bold text that is shown as such', () => {
+    expect(brokenBold(text)).toEqual([])
+  })
+
+  it('links to what exists', () => {
+    const broken = links(text)
+      .filter((target) => !/^https?:/.test(target))
+      .map((target) => target.split('#')[0])
+      .filter((target) => !existsSync(join(root, dirname(document), target)))
+    expect(broken).toEqual([])
+  })
+
+  it('links to headings that exist', () => {
+    const broken = links(text).filter((link) => {
+      const [file, anchor] = link.split('#')
+      if (anchor === undefined || /^https?:/.test(file)) return false
+      return !anchors(file === '' ? text : read(join(dirname(document), file))).includes(anchor)
+    })
+    expect(broken).toEqual([])
+  })
+
+  it('names files and folders that exist', () => {
+    const named = spans(text).filter((span) =>
+      /^(packages|deploy|docs|examples|interop|bench|scripts|test)\/[\w./-]*$/.test(span),
+    )
+    expect(named.filter((path) => !existsSync(join(root, path)))).toEqual([])
+  })
+
+  it('names npm scripts that exist', () => {
+    const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> }
+    const named = [...text.matchAll(/`npm run ([\w:-]+)/g)].map(([, name]) => name)
+    expect(named.filter((name) => !(name in scripts))).toEqual([])
+  })
+
+  it('names commands of the agent that exist', () => {
+    const named = [...text.matchAll(/(?:`|npx )hearsay ([a-z]+)/g)].map(([, name]) => name)
+    const exist = new Set(commands.map(({ name }) => name.split(' ')[0]))
+    expect(named.filter((name) => !exist.has(name))).toEqual([])
+  })
+
+  it('installs nothing by a name that is not ours yet', () => {
+    const commands = text.match(/\bnpm (?:install|i|exec|create) [^\n`&;|]+/g) ?? []
+    const byName = /\s(?:hearsay|@hearsay\/\w+)(?:@\S+)?(?=['"\s]|$)/
+    expect(commands.filter((command) => byName.test(command))).toEqual([])
+  })
+
+  it('names metrics that exist', () => {
+    const named = read('packages/memberlist/src/metrics.ts').replaceAll('.', '_')
+    const missing = spans(text)
+      .filter((span) => /^(hearsay|memberlist)_\w+$/.test(span))
+      .map((span) => span.replace(/^(memberlist_\w+)_(sum|count)$/, '$1'))
+      .filter((span) => !sourceWords.has(span) && !named.includes(`'${span}'`))
+    expect(missing).toEqual([])
+  })
+
+  it('names settings and error codes that exist', () => {
+    const name = /^(ERR_\w+|[a-z]\w*(IntervalMs|TimeoutMs|Multiplier|ThresholdMs|ReclaimMs))$/
+    expect(spans(text).filter((span) => name.test(span) && !sourceWords.has(span))).toEqual([])
+  })
+})
+
+describe('A bound in a document', () => {
+  it.each(documents)('of %s is the one in the code (npm run docs)', (path) => {
+    const document = read(path)
+    expect(document).toBe(withBounds(document))
+    expect(halfSourced(document)).toEqual([])
+  })
+
+  it('that the code does not have is told', () => {
+    expect(() => withBounds('at most 7<!--kv.nothing-->')).toThrow('kv.nothing')
+    expect(() => withBounds('at most 7 apples<!--kv.valueBytes-->')).toThrow('apples')
+    expect(withBounds('up to 7 KiB<!--kv.valueBytes--> each')).toBe(
+      'up to 16,384 KiB<!--kv.valueBytes--> each',
+    )
+  })
+})
+
+describe.each(tuningDocuments)('%s', (path, language) => {
+  it('has the settings as they are (npm run docs)', () => {
+    const document = read(path)
+    expect(document).toBe(withSettingsTable(document, language))
+  })
+})

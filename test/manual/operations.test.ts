@@ -1,0 +1,156 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { Metrics } from '../../packages/agent/src/agent/reporting/metrics.ts'
+import { deprecatedMetrics } from '../../packages/agent/src/deprecated.ts'
+import { FakeMemberlist } from '../../packages/agent/test/fakes/fake-memberlist.ts'
+import { FakeStore } from '../../packages/agent/test/fakes/fake-store.ts'
+import {
+  type RejectionReason,
+  rejectionReasons,
+  type WarningCode,
+} from '../../packages/memberlist/src/index.ts'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const read = (path: string): string => readFileSync(join(root, path), 'utf8')
+
+/** What there is beside the refusals. */
+const ownWarnings: Readonly<Record<Exclude<WarningCode, RejectionReason>, true>> = {
+  'udp-blocked': true,
+  'links-blocked': true,
+  'links-crowded': true,
+  transport: true,
+  'metadata-record': true,
+  'callback-failed': true,
+  'bad-argument': true,
+  'exchange-failed': true,
+  'name-taken': true,
+  stalled: true,
+}
+
+/** The codes of the store's warnings, of which there are types alone. */
+function storeWarnings(): string[] {
+  const [, codes = ''] =
+    /interface KvWarning \{\s*readonly code:([^/]+)/.exec(read('packages/kv/src/store.ts')) ?? []
+  return [...codes.matchAll(/'([\w-]+)'/g)].map(([, code]) => `kv-${code}`)
+}
+
+/** Names of metrics as `/metrics` has them. */
+let exposed: ReadonlySet<string> = new Set()
+beforeAll(async () => {
+  const list = new FakeMemberlist()
+  const stats = () => list.stats()
+  const agent = { stats, store: new FakeStore(), failures: { failed: [] } }
+  const metrics = new Metrics(agent, async () => [])
+  const text = await metrics.text()
+  exposed = new Set([...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name))
+})
+
+const metricsIn = (text: string): string[] => [
+  ...new Set(text.match(/\b(?:hearsay|memberlist|process|nodejs)_\w+/g)),
+]
+
+interface Panel {
+  readonly id: number
+  readonly title: string
+  readonly type: string
+  readonly gridPos: Readonly<Record<'x' | 'y' | 'w' | 'h', number>>
+  readonly targets?: readonly { readonly expr: string; readonly refId: string }[]
+}
+interface Dashboard {
+  readonly panels: readonly Panel[]
+  readonly templating: { readonly list: readonly { readonly name: string }[] }
+}
+
+describe.each(['docs/operations/monitoring.md', 'docs/zh/operations/monitoring.md'])(
+  '%s',
+  (page) => {
+    const operations = read(page)
+    const spans = new Set([...operations.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span))
+
+    it('has every metric', () => {
+      const documented = [...exposed].filter(
+        (name) => !/^(process|nodejs)_/.test(name) && !(name in deprecatedMetrics),
+      )
+      expect(documented.length).toBeGreaterThan(50)
+      expect(documented.filter((name) => !spans.has(name))).toEqual([])
+    })
+
+    it('has every warning and every reason of refusal', () => {
+      const agent = [...read('packages/agent/src/agent/run.ts').matchAll(/code: '([\w-]+)'/g)]
+      const codes = [
+        ...rejectionReasons,
+        ...Object.keys(ownWarnings),
+        ...storeWarnings(),
+        ...agent.map(([, code]) => code),
+      ]
+      expect(codes).toEqual(expect.arrayContaining(['events-missed', 'kv-clock', 'stalled']))
+      expect(codes.filter((code) => !spans.has(code))).toEqual([])
+    })
+
+    it('has every alert', () => {
+      const rules = read('deploy/prometheus/hearsay.rules.yml')
+      const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name]) => name)
+      expect(alerts.length).toBeGreaterThan(15)
+      expect(alerts.filter((name) => !spans.has(name))).toEqual([])
+    })
+  },
+)
+
+describe('deploy/', () => {
+  const rules = read('deploy/prometheus/hearsay.rules.yml')
+  const { panels, templating } = JSON.parse(read('deploy/grafana/hearsay.json')) as Dashboard
+  const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr))
+
+  it('alerts on metrics that exist', () => {
+    const used = metricsIn(rules.replaceAll(/^ +(summary|description):.*$/gm, ''))
+    expect(used.length).toBeGreaterThan(15)
+    expect(used.filter((name) => !exposed.has(name))).toEqual([])
+  })
+
+  it('tests every alert', () => {
+    const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name]) => name)
+    const tested = read('deploy/prometheus/hearsay.rules.test.yml')
+    expect(alerts.filter((name) => !tested.includes(`alertname="${name}"`))).toEqual([])
+  })
+
+  it('has a dashboard of metrics that exist', () => {
+    const used = metricsIn(queries.join('\n'))
+    expect(used.length).toBeGreaterThan(40)
+    expect(used.filter((name) => !exposed.has(name))).toEqual([])
+  })
+
+  it('has a dashboard whose panels are told apart, and do not overlap', () => {
+    expect(new Set(panels.map(({ id }) => id)).size).toBe(panels.length)
+    const covers = ({ gridPos: one }: Panel, { gridPos: other }: Panel): boolean =>
+      one.x < other.x + other.w &&
+      other.x < one.x + one.w &&
+      one.y < other.y + other.h &&
+      other.y < one.y + one.h
+    for (const [index, panel] of panels.entries()) {
+      expect(panel.gridPos.x + panel.gridPos.w).toBeLessThanOrEqual(24)
+      expect(panels.slice(index + 1).filter((other) => covers(panel, other))).toEqual([])
+      const references = panel.targets?.map(({ refId }) => refId) ?? []
+      expect(new Set(references).size).toBe(references.length)
+      expect(panel.type === 'row' || references.length > 0).toBe(true)
+    }
+  })
+
+  it('has a dashboard that uses no variable which it does not have', () => {
+    const names = templating.list.map(({ name }) => `$${name}`)
+    const used = queries.flatMap((query) => query.match(/\$(?!__)\w+/g) ?? [])
+    expect(used.length).toBeGreaterThan(40)
+    expect([...new Set(used)].filter((name) => !names.includes(name))).toEqual([])
+  })
+})
+
+it('requests for an agent on Kubernetes what the manual says that it needs', () => {
+  const sizing = read('docs/operations/agent.md')
+  const manifest = read('deploy/kubernetes/statefulset.yaml')
+  const baseMiB = Number(/(\d+) MiB plus four times `--kv-max-bytes`/.exec(sizing)?.[1])
+  const storeMiB = Number(/HEARSAY_KV_MAX_BYTES\s+value: (\d+)MiB/.exec(manifest)?.[1])
+  const [, cpu, memoryMiB] = /requests:\s+cpu: (\w+)\s+memory: (\d+)Mi/.exec(manifest) ?? []
+  expect(Number(memoryMiB)).toBe(baseMiB + 4 * storeMiB)
+  expect([cpu, /CPU \| (.+?)\./.exec(sizing)?.[1]]).toEqual(['500m', 'Half a core'])
+})

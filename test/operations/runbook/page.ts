@@ -1,0 +1,68 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+
+/** The translation has the same transcripts, which `npm test` checks. */
+const [path, translation] = ['docs', 'docs/zh'].map((folder) =>
+  fileURLToPath(new URL(`../../../${folder}/operations/runbook.md`, import.meta.url)),
+)
+/** What the runbook shows of a scene stands below a comment with its name. */
+const shown = /<!-- scene ([\w-]+): npm run runbook -->\n```text\n([\s\S]*?)\n```/g
+
+export function writePage(outputs: ReadonlyMap<string, string>): void {
+  for (const page of [path, translation])
+    writeFileSync(page, withOutputs(readFileSync(page, 'utf8'), outputs))
+}
+
+function withOutputs(page: string, outputs: ReadonlyMap<string, string>): string {
+  return page.replace(shown, (whole, name: string, before: string) => {
+    const output = outputs.get(name)
+    if (output === undefined || isSame(output, before)) return whole
+    return `<!-- scene ${name}: npm run runbook -->
+\`\`\`text
+${output}
+\`\`\``
+  })
+}
+
+/** Where the page says something else than what was seen today. */
+export function differences(outputs: ReadonlyMap<string, string>): string[] {
+  const page = new Map(
+    [...readFileSync(path, 'utf8').matchAll(shown)].map(([, name = '', text = '']) => [name, text]),
+  )
+  return [...outputs].flatMap(([name, output]) => {
+    const before = page.get(name)
+    if (before !== undefined && isSame(output, before)) return []
+    return [
+      `docs/operations/runbook.md is not what one sees when ${name}: run npm run runbook.\n${output}`,
+    ]
+  })
+}
+
+function isSame(one: string, other: string): boolean {
+  return stable(one) === stable(other)
+}
+
+/**
+ * What is the same in each run: commands, and what the doctor says first, but for figures and times.
+ * What it says after the repair depends on the moment: a member may still be suspected.
+ */
+function stable(text: string): string {
+  const kept: string[] = []
+  let isOurs = false
+  let hasAsked = false
+  for (const line of text.split('\n')) {
+    const command = /^[\w-]*\$ (.*)/.exec(line)
+    // Whom one in the smaller half has lost by then depends on the moment.
+    if (command !== null) {
+      const isDoctor = line.startsWith('$ hearsay doctor')
+      isOurs = (isDoctor && !hasAsked) || /^.*\$ hearsay (keys|kv)/.test(line)
+      hasAsked ||= isDoctor
+    }
+    if (command !== null || isOurs) kept.push(line)
+  }
+  return kept
+    .join('\n')
+    .replaceAll(/\b[\da-f-]{16,}\b/g, 'ID')
+    .replaceAll(/\d[\d.,]*( (d|h|min|s|ms)\b)?( \d+ (h|min|s)\b)?/g, 'N')
+    .replaceAll(/ +/g, ' ')
+}

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { TestContext } from 'node:test'
+import { Process } from '../../support/process.ts'
+import { untilNone } from '../../support/until.ts'
+
+/** Starts a process that ends with the test. It writes to a file, since pipes fail under Wine. */
+export function start(test: TestContext, folder: string, command: string[]) {
+  const log = join(folder, `${randomUUID()}.log`)
+  writeFileSync(log, '')
+  const toFile = ['sh', '-c', 'exec "$@" <"$0" >>"$0" 2>&1', log]
+  const started = new Process([...toFile, ...command], { cwd: folder, env: process.env })
+  const output = () => readFileSync(log, 'utf8')
+  const kill = () => started.kill()
+  test.after(kill)
+  const until = (isDone: (text: string) => boolean) =>
+    untilNone(() => {
+      assert.ok(started.isRunning, output())
+      return isDone(output()) ? [] : [`${command.join(' ')} printed only:\n${output()}`]
+    })
+  return { output, kill, until }
+}
+
+/** Runs the README's toolkit program three times: each hears all, and one sends the report. */
+export async function readmeProgramWorks(test: TestContext, folder: string, node: string[]) {
+  const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8')
+  writeFileSync(
+    join(folder, 'hello.mjs'),
+    /^```js\n(import \{ joinCluster .*?)^```/ms.exec(readme)[1],
+  )
+  const minute = () => Math.floor(Date.now() / 60_000)
+  const firstMinute = minute()
+  const runs = [1, 2, 3].map(() => start(test, folder, [...node, 'hello.mjs']))
+  for (const { until } of runs) {
+    await until((text) => new Set(text.match(/\S+ says hello/g)).size === 3)
+  }
+  const reports = () => runs.filter(({ output }) => output().includes('sends the report')).length
+  await runs[0].until(() => reports() > 0)
+  assert.ok(reports() <= 1 + minute() - firstMinute, 'a report was sent twice')
+}
+
+/** Kills an agent after a write, and reads the key from the next one on its data directory. */
+export async function agentKeepsKeys(test: TestContext, folder: string, hearsay: string[]) {
+  const startAgent = async () => {
+    const { until, output, kill } = start(test, folder, [
+      ...[...hearsay, 'agent', '--name', 'one', '--data-dir', 'my data', '--output', 'json'],
+      ...['--bind', '127.0.0.1:0', '--http', '127.0.0.1:0'],
+    ])
+    const ready = /"http":"(.+?)"/
+    await until((text) => ready.test(text))
+    return { url: `http://${ready.exec(output())[1]}`, kill }
+  }
+  const first = await startAgent()
+  assert.match(await (await fetch(first.url)).text(), /<script type="module"/)
+  const written = await fetch(`${first.url}/v1/kv/colour`, { method: 'PUT', body: 'blue' })
+  assert.ok(written.ok, await written.text())
+  await first.kill()
+  const second = await startAgent()
+  assert.equal(await (await fetch(`${second.url}/v1/kv/colour`)).text(), 'blue')
+}

@@ -1,0 +1,127 @@
+// The packed packages in other people's build tools and processes.
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { Process, run } from '../../support/index.ts'
+import { slowIt, variants } from '../../support/variants.ts'
+import { createProject, deploy, hosts, manifests } from './project.ts'
+
+const node = process.execPath
+/** Only Next.js loads its adapter, and it has a suite of its own. */
+const entryPoints = manifests
+  .flatMap(({ name, exports }) => Object.keys(exports).map((path) => name + path.slice(1)))
+  .filter((name) => name !== 'hearsay/next')
+let project = ''
+
+const inProject = (...command: string[]) => run([node, ...command], { cwd: project })
+const start = (app: string, ...command: string[]) =>
+  new Process([node, ...command], { cwd: project, env: { HEARSAY_LABEL: app } })
+const tool = (path: string) => join(project, '../node_modules', path)
+
+beforeAll(async () => {
+  project = await createProject()
+  const imports = entryPoints.map((name, index) => `import * as entry${index} from '${name}'\n`)
+  const all = `export const entries = [${entryPoints.map((_, index) => `entry${index}`).join()}]`
+  writeFileSync(join(project, 'entries.js'), imports.join('') + all)
+})
+
+describe('every entry point works', () => {
+  const works = `${entryPoints.length} entry points, heard hello`
+
+  it.for([
+    'esbuild esm',
+    'esbuild esm production',
+    'esbuild cjs production',
+    ...variants('vite', 'webpack'),
+  ])('bundled by %s', async (words) => {
+    const bundler = words.split(' ')
+    const output = join(project, `built-${bundler.join('-')}`)
+    await inProject('bundle.js', output, hosts.join(), ...bundler)
+    const programs = readdirSync(output).filter((file) => file.startsWith('main.'))
+    expect(await run([node, ...programs], { cwd: deploy(output, hosts) })).toBe(works)
+    // The text of one error shows whether the modules and CommonJS were both taken.
+    const files = readdirSync(output).map((file) => readFileSync(join(output, file), 'utf8'))
+    const copies = files.join().split('joinCluster was called before').length - 1
+    expect(copies).toBeLessThanOrEqual(bundler.includes('production') ? 2 : 1)
+  })
+
+  slowIt("in Nitro's default build, which Nuxt uses", async () => {
+    await inProject(tool('nitropack/dist/cli/index.mjs'), 'build')
+    const env = { HOST: '127.0.0.1', PORT: '3000' }
+    const cwd = deploy(join(project, '.output'))
+    await new Process([node, 'server/index.mjs'], { cwd, env }).printed('Listening')
+    expect(await (await fetch('http://127.0.0.1:3000')).text()).toBe(works)
+  })
+
+  it('in Jest', async () => {
+    // Jest cannot require a package that has only ES modules, as Nest has from version 12.
+    const names = entryPoints.filter((name) => name !== 'hearsay/nestjs')
+    writeFileSync(join(project, 'entries.json'), JSON.stringify(names))
+    const report = await inProject(tool('jest/bin/jest.js'), '--json', '--testTimeout=120000')
+    expect(JSON.parse(report)).toMatchObject({ numPassedTests: names.length + 1 })
+  })
+})
+
+describe('a process', () => {
+  it.for(['external', 'inlined'])('is reloaded by Vite, with hearsay %s', async (how) => {
+    expect(await inProject('reload.js', how)).toBe('runs 1\nruns 2\nruns 3\nlisteners 1')
+  })
+
+  it('runs no callback in the context of a request, even of the one that loaded hearsay', async () => {
+    const [one, two] = [1, 2].map(() => start('context', 'context.js'))
+    for (const each of [one, two]) {
+      const contexts = { listener: [], handler: [], map: [], singleton: [], serf: [], gossip: [] }
+      expect(await each.event({ type: 'contexts' })).toMatchObject(contexts)
+    }
+  })
+
+  it.for([
+    ['exits at once', 1],
+    ['leaves first', 0],
+  ] as const)('with close-with-grace that %s loses counts only aloud', async ([how, warnings]) => {
+    const [old, young] = [1, 2].map(() => start(how, 'shutdown.js', how))
+    await Promise.all([old, young].map((each) => each.printed('ready')))
+    old.writeLine('take')
+    await old.printed('first takes')
+    await old.stop()
+    expect(old.stderr.match(/rate limit counts of \d+ keys.*leave\(\)/g) ?? []).toHaveLength(
+      warnings,
+    )
+    young.writeLine('take')
+    expect((await young.printed('first takes')) === 'first takes 0').toBe(warnings === 0)
+  })
+
+  it('with signals: false has no signal listeners', async () => {
+    const program = `await (await import('hearsay')).joinCluster({ signals: false, join: [], logger: false })
+      console.log(process.eventNames().filter((name) => /^SIG/.test(String(name))).length)`
+    expect(await inProject('--input-type=module', '--eval', program)).toBe('0')
+  })
+
+  it('with a heap of 64 MiB drops limiter keys instead of aborting', async () => {
+    const program = start('heap', '--max-old-space-size=64', 'many-clients.js')
+    expect(await program.ended).toBe(0)
+    expect(program.events).toMatchObject([{ keys: 36_700, evicted: 500_000 - 36_700 }])
+  })
+
+  it('warns if a second thread joins', async () => {
+    await start('threads', 'threads.js').printed('Another thread of this process')
+  })
+
+  it('recognizes the errors of another copy', async () => {
+    const copy = join(project, 'library/node_modules/hearsay')
+    cpSync(join(project, 'node_modules/hearsay'), copy, { recursive: true })
+    expect(await inProject('copies.cjs')).toBe('true true false')
+  })
+
+  it("starts under Node's permission model, and with HEARSAY_JOIN=[]", async () => {
+    const has = (flag: string) => process.allowedNodeEnvironmentFlags.has(flag)
+    const flags = [
+      has('--permission') ? '--permission' : '--experimental-permission',
+      ...['--allow-net', '--allow-worker'].filter(has),
+      `--allow-fs-read=${project}/*`,
+    ]
+    const program = "require('hearsay').joinCluster().then((cluster) => cluster.leave())"
+    const options = { cwd: project, env: { HEARSAY_JOIN: '[]' } }
+    expect(await run([node, ...flags, '--eval', program], options)).toContain('looks for nobody')
+  })
+})

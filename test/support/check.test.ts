@@ -1,0 +1,63 @@
+// @module-tag slow
+import { spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { IDLE, schedule } from '../../scripts/check/schedule.ts'
+import { table } from '../../scripts/check/table.mjs'
+import { ON_SOURCES } from './process.ts'
+
+/** This check needs Go, which an empty PATH hides. */
+function checkWithoutGo(CI: string) {
+  const words = [...ON_SOURCES, 'scripts/check.mjs', 'migration-table']
+  const options = { cwd: join(import.meta.dirname, '../..'), env: { CI, PATH: '' } }
+  return spawnSync(process.execPath, words, { ...options, encoding: 'utf8' })
+}
+
+describe.runIf(process.platform === 'linux')(
+  'a check that cannot run',
+  { timeout: 120_000 },
+  () => {
+    it('fails in CI', () => {
+      const { status, stdout } = checkWithoutGo('true')
+      expect(stdout).toMatch(/Could not run: .*needs Go\n.*\n0 passed, 1 failed\n$/)
+      expect(status).toBe(1)
+    })
+
+    it('is named with its reason elsewhere', () => {
+      const { status, stdout } = checkWithoutGo('')
+      expect(stdout).toMatch(
+        /SKIPPED migration-table: .*needs Go\n0 passed, 0 failed, 1 skipped\n$/,
+      )
+      expect(status).toBe(0)
+    })
+  },
+)
+
+it.each(['build', 'unit-long', 'site', 'upgrade'])(
+  'the schedule runs every check once and in its turn, also if %s is late',
+  async (late) => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const namesOf = (checks) => checks.map(({ name }) => name)
+    const plan = Object.entries(table).map(([list, checks]) => [list, namesOf(checks)])
+    const runs = []
+    const done = schedule(Object.fromEntries(plan), (name, niceness) => {
+      const durationMs = name === late ? 1_000 : 1
+      runs.push({ name, niceness, from: Date.now(), to: Date.now() + durationMs })
+      return new Promise((resolve) => setTimeout(resolve, durationMs))
+    })
+    await Promise.all([done, vi.runAllTimersAsync()])
+    expect(namesOf(runs).sort()).toEqual(namesOf(Object.values(table).flat()).sort())
+    const runOf = (name) => runs.find((each) => each.name === name)
+    for (const [earlier, later] of [
+      ['build', 'real-hosts'],
+      ['unit-long', 'examples'],
+      ['site', 'site-pages'],
+    ]) {
+      expect(runOf(earlier).to).toBeLessThanOrEqual(runOf(later).from)
+    }
+    const { from, to } = runOf('chaos')
+    const beside = runs.filter((each) => each.from < to && each.to > from && each.niceness < IDLE)
+    expect(namesOf(beside)).toEqual(['chaos'])
+  },
+)
