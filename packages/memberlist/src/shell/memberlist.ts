@@ -79,6 +79,9 @@ export class Memberlist implements AsyncDisposable {
   }
 
   private constructor(node: MemberlistNode, reading: Reading) {
+    if (!(node instanceof MemberlistNode)) {
+      throw new MemberlistError('ERR_CONFIG', 'Call `await Memberlist.create(options)`, not `new`.')
+    }
     this.node = node
     this.messages = new Messages(node)
     this.joiner = new Joiner(node, reading)

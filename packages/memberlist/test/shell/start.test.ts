@@ -19,6 +19,10 @@ function create(options: MemberlistOptions = {}): Promise<Memberlist> {
 }
 
 describe('a member that starts', () => {
+  it('names the right call if it is constructed with new', () => {
+    expect(() => new Memberlist({ bind: loopback })).toThrow('Memberlist.create')
+  })
+
   it('is bound to one port for packets and streams, and says which', async () => {
     await using list = await create()
     expect(list.bound).toEqual({ host: '127.0.0.1', port: list.local.port })

@@ -29,5 +29,5 @@ export function checkedAddress(to: Endpoint, requireNodeNames: boolean): Endpoin
  */
 export function checkBytes(bytes: Uint8Array): void {
   if (bytes instanceof Uint8Array) return
-  throw badSetting('bytes', bytes, 'a Uint8Array; of a text, new TextEncoder().encode(text)')
+  throw badSetting('bytes', bytes, 'a Uint8Array, such as new TextEncoder().encode(text)')
 }
