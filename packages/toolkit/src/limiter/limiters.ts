@@ -65,7 +65,6 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   private readonly host: LimiterHost
   private readonly byName: Named<Limiter>
   private readonly totals = { allowed: 0, refused: 0, fallbacks: 0 }
-  private hasWarnedOfOptions = false
 
   constructor(node: ClusterNode) {
     const { clock } = node
@@ -95,7 +94,6 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
   }
 
   get(name: string, options: LimiterOptions): Limiter {
-    this.warnOfUnknown(name, options)
     const known = this.byName.get(name)
     if (known !== undefined) {
       known.change(options)
@@ -140,19 +138,6 @@ export class Limiters extends OwnedState<Take, Counted, Copy> {
     if (refusals.byKey.size === 0) return
     // A `lift` gets lost if its link is missing or breaks, or if its sender goes.
     for (const { openMs } of this.node.linkStates) refusals.doubt(this.node.clock.now() - openMs)
-  }
-
-  /** Earlier releases ignored unknown options, so they cannot be refused. */
-  private warnOfUnknown(name: string, options: LimiterOptions): void {
-    if (this.hasWarnedOfOptions) return
-    for (const option in options) {
-      if (option === 'limit' || option === 'windowMs') continue
-      if (option === 'exact' && typeof (options.exact ?? true) === 'boolean') continue
-      this.hasWarnedOfOptions = true
-      this.node.logger.warn(
-        `The limiter ${JSON.stringify(name)} ignores the option "${option}"; it has limit, windowMs, and exact as true or false.`,
-      )
-    }
   }
 
   private lift(key: string): void {

@@ -81,5 +81,5 @@ it('warns once of a misspelt option', async () => {
   const options = { limit: 1, windowMs: 1, blockMs: 5 }
   members[0].limiter('api', options)
   members[0].limiter('api', options)
-  expect(warnings).toEqual([expect.stringContaining('ignores the option "blockMs"')])
+  expect(warnings).toEqual([expect.stringContaining('ignores "blockMs"')])
 })
