@@ -24,6 +24,8 @@ export default defineConfig({
     execArgv: ['--import', new URL('scripts/typescript.mjs', import.meta.url).href],
     setupFiles: ['test/support/property-seed.ts'],
     tags,
+    // Many tests make a listener throw, which hearsay reports on stderr.
+    silent: 'passed-only',
     coverage: {
       include: ['packages/*/src/**/*.{ts,tsx}'],
       reporter: ['text-summary', 'json-summary', 'html'],

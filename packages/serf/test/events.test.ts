@@ -77,7 +77,9 @@ describe('a burst of events', () => {
     }
   })
 
-  test('from a sender that gossips the newest first is counted where it is missed', async () => {
+  test('from a sender that gossips the newest first is counted where it is missed', {
+    tags: 'slow',
+  }, async () => {
     const [a, b] = await pair()
     for (let time = 1_000; time > 0; time--) {
       const event = { type: 'event', time, name: 'e', payload: Uint8Array.of(), coalesce: false }

@@ -215,7 +215,7 @@ describe('hearsay events', () => {
     expect(stdout.trimEnd().split('\n')).toHaveLength(2)
   })
 
-  test('ends with 3 when the agent is gone', async () => {
+  test('ends with 3 when the agent is gone', { tags: 'slow' }, async () => {
     const { ask, events, server } = await listening()
     const asked = ask(['events', '--reconnect', '0s'])
     while (events.listeners === 0) await new Promise((resolve) => setImmediate(resolve))

@@ -162,7 +162,7 @@ describe('hearsay top', () => {
     expect(lines.find((line) => line.startsWith(' bob'))).toMatch(/✗ failed .* 0 of 1/)
   })
 
-  test('ends with 3 when the agent is gone and no person reads it', async () => {
+  test('ends with 3 when the agent is gone and no person reads it', { tags: 'slow' }, async () => {
     const { environment, server } = await withCrashed()
     const surroundings = fakeSurroundings({ environment })
     const ran = run(['top', '--interval', '500ms'], surroundings)

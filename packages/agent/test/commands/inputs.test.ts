@@ -61,6 +61,7 @@ it("does not take the parent's name for a package.json that cannot be read", () 
 
 it.each(['agent --check --config', 'agent --check --keyring-file', 'sim --scenario'])(
   '`%s` refuses a file that is in Latin-1, too deep, too large or missing',
+  { tags: 'slow' },
   async (command) => {
     const refusal = async (path: string) =>
       (await run([...command.split(' '), path])).failure?.message

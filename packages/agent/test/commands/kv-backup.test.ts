@@ -117,7 +117,9 @@ test('Of two lines with one key the later wins, whichever has the large value', 
   expect(store.list().entries.map(({ bytes }) => bytes)).toEqual([5, 700_000])
 })
 
-test('An import into a store that fills up says how many keys it wrote', async () => {
+test('An import into a store that fills up says how many keys it wrote', {
+  tags: 'slow',
+}, async () => {
   const { ask, file, store } = await agentWith([], () => openNativeStore({ maxBytes: 150_000 }))
   writeFileSync(file, exportOf(...numbered(2_500).map((key) => ({ key }))))
   const { failure } = await ask(['kv', 'import', file])

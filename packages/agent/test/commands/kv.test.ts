@@ -283,7 +283,7 @@ describe('hearsay kv watch', () => {
     expect(later.store.watched).toEqual([{ prefix: '', since: 'c7' }])
   })
 
-  test('ends with 3 when the agent is gone', async () => {
+  test('ends with 3 when the agent is gone', { tags: 'slow' }, async () => {
     const { asked, server } = await watching(['--reconnect', '0s'])
     await server[Symbol.asyncDispose]()
     expect((await asked).exitCode).toBe(3)

@@ -20,6 +20,7 @@ test.each(['kv delete', 'kv rm', 'del'])('hearsay %s deletes one key', async (co
 
 test.each(['kv list', 'kv ls', 'kv get -keys', 'kv list --prefix'])(
   'hearsay %s lists the keys with a prefix',
+  { tags: 'slow' },
   async (command) => {
     const { keys } = await withKeys()
     expect(await keys(`${command} fruit`)).toEqual(['fruit', 'fruit/apple'])
@@ -62,13 +63,17 @@ test.each([
   'get fruit --prefix',
   'watch fruit --prefix',
   'kv list fruit --prefix nut',
-])('hearsay %s is refused with a hint at --prefix, and changes nothing', async (line) => {
-  const { type, keys } = await withKeys()
-  const { exitCode, failure, stderr } = await type(line)
-  expect(exitCode).toBe(2)
-  expect(failure?.message ?? stderr).toMatch(/take --prefix TEXT|--prefix are both given/)
-  expect(await keys()).toHaveLength(3)
-})
+])(
+  'hearsay %s is refused with a hint at --prefix, and changes nothing',
+  { tags: 'slow' },
+  async (line) => {
+    const { type, keys } = await withKeys()
+    const { exitCode, failure, stderr } = await type(line)
+    expect(exitCode).toBe(2)
+    expect(failure?.message ?? stderr).toMatch(/take --prefix TEXT|--prefix are both given/)
+    expect(await keys()).toHaveLength(3)
+  },
+)
 
 test.each(['kv erase foo', 'map unset flags mode', 'limit unset logins 5', 'lease list'])(
   'the unknown hearsay %s suggests no write',

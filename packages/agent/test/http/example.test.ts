@@ -26,6 +26,7 @@ describe('As in the Go example, a key', () => {
 
   test.each(['/get?key=none', '/get', '/get?key=', '/del?key=none', '/del'])(
     'that is not there is no failure: %s',
+    { tags: 'slow' },
     async (path) => {
       const api = apiOf()
       const response = await get(api, path)

@@ -61,7 +61,7 @@ describe('A key', () => {
     ['a%5Cb%252F%23', 'a\\b%2F#'],
     ['+', '+'],
     ['k'.repeat(512), 'k'.repeat(512)],
-  ])('in the path %s is %j', async (path, key) => {
+  ])('in the path %s is %j', { tags: 'slow' }, async (path, key) => {
     const api = apiOf()
     expect((await put(api, path, 'x')).status).toBe(200)
     expect([...api.store.entries.keys()]).toEqual([key])
@@ -72,6 +72,7 @@ describe('A key', () => {
 
   test.each(['', '%FF', 'a%C3', '%ED%B3%BF', 'k'.repeat(513), '%E9%92%A5'.repeat(171)])(
     'in the path %s is none',
+    { tags: 'slow' },
     async (path) => {
       const api = apiOf()
       for (const method of ['GET', 'PUT', 'DELETE']) {

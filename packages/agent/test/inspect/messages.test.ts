@@ -310,7 +310,7 @@ const nestings: [string, Uint8Array][] = [
 ]
 
 describe('an inspection', () => {
-  it('says of a message what Go had put into it', () => {
+  it('says of a message what Go had put into it', { tags: 'slow' }, () => {
     const structs = [
       'ping',
       'indirectPing',

@@ -102,6 +102,7 @@ describe.each(['this release', 'an older release'])('Beside a peer of %s,', (rel
 
   it.each(['is idle', 'is busy', 'has a large value'])(
     'a successor knows of deletions once it has copied from a peer that %s',
+    { tags: 'slow' },
     (situation) => {
       const { world, nodes } = cluster(3)
       const [peer, away, successor] = nodes
@@ -461,7 +462,9 @@ it('keeps keys deleted while clients write all the time', { tags: 'slow' }, () =
   expect(counts(nodes)).toEqual([100, 100])
 })
 
-it('lets a write that a cut-off member made win against a key that is written again', () => {
+it('lets a write that a cut-off member made win against a key that is written again', {
+  tags: 'slow',
+}, () => {
   const { world, nodes } = cluster(3)
   const [, peer, away] = nodes
   world.partition((index) => (index === 2 ? 1 : 0))
@@ -499,6 +502,7 @@ describe('No key is even in doubt after', () => {
 
   it.each(['this', 'an older'])(
     'a source of %s release has restarted empty, unnoticed',
+    { tags: 'slow' },
     (release) => {
       const { world, nodes } = cluster(3, 0, Buffer.alloc(5_000))
       const [healthy, source, newcomer] = nodes

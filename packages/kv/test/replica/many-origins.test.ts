@@ -54,6 +54,7 @@ describe.each([
 ])('After more processes than a history holds have written %s,', (_name, keyOf) => {
   it.each(['runs on', 'restarts', 'is replaced'])(
     'keys stay deleted if their witness %s',
+    { tags: 'slow' },
     (fate) => {
       const { world, witness, away, successor, deploy, deleteUnseen, keysAfterReturn } = pair()
       deploy(MANY, keyOf)
@@ -74,7 +75,7 @@ describe.each([
     },
   )
 
-  it('a newcomer keeps a key that its peer then loses', () => {
+  it('a newcomer keeps a key that its peer then loses', { tags: 'slow' }, () => {
     const { world, witness, away, deploy } = pair()
     deploy(MANY, keyOf)
     away.crash()
@@ -94,7 +95,7 @@ it('keeps keys deleted however many processes add keys during the absence', () =
   expect(keysAfterReturn()).toEqual([0, 0])
 })
 
-it('keeps scattered keys of an old import deleted', () => {
+it('keeps scattered keys of an old import deleted', { tags: 'slow' }, () => {
   const half = kvLimits.ranges + 50
   const { keys, deploy, deleteUnseen, keysAfterReturn } = pair(2 * half)
   deploy(2 * MANY)

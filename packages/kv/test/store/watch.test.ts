@@ -89,7 +89,9 @@ describe('watching', () => {
     expect(empty).toMatchObject({ type: 'reset', last: true })
   })
 
-  it('does not fall behind by changes of other keys, but by a dropped one of its own', async () => {
+  it('does not fall behind by changes of other keys, but by a dropped one of its own', {
+    tags: 'slow',
+  }, async () => {
     await using store = await openNativeStore()
     const [quiet, missed] = ['quiet', 'missed'].map((key) => store.watch({ key }))
     void store.put('missed', bytes('v'))

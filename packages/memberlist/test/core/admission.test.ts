@@ -150,7 +150,7 @@ describe('invented members', () => {
     expect(told.filter((text) => text.startsWith('suspect'))).toHaveLength(joined.length)
   })
 
-  it('cost few packets: nobody can have us flood somebody else', () => {
+  it('cost few packets: nobody can have us flood somebody else', { tags: 'slow' }, () => {
     const { world, me } = wary()
     const before = me.packets.length
     for (let packet = 0; packet < 1_000; packet++) {

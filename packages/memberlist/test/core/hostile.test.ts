@@ -167,7 +167,7 @@ describe('hostile push/pull states', () => {
     check(me)
   })
 
-  it('may be looked at by the veto, which never throws either', () => {
+  it('may be looked at by the veto, which never throws either', { tags: 'slow' }, () => {
     const bits = bitsOf(4)
     const { me } = known()
     for (let round = 0; round < 1_000; round++) {

@@ -189,7 +189,9 @@ describe('a timer of a member that was forgotten', () => {
     expect(me.state('a')).toBe('dead')
   })
 
-  it('leaves nothing behind: timers do not pile up however often a member is accused', () => {
+  it('leaves nothing behind: timers do not pile up however often a member is accused', {
+    tags: 'slow',
+  }, () => {
     const { me, world } = solo()
     for (const name of ['a', 'b', 'c', 'd']) me.hear([alive(name, { incarnation: 5 })])
     for (let time = 0; time < 400; time++) {

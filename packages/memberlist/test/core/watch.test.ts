@@ -86,7 +86,9 @@ describe('a member watches', () => {
     }
   })
 
-  it("never a member with Go's incarnations, and one that declines only once", () => {
+  it("never a member with Go's incarnations, and one that declines only once", {
+    tags: 'slow',
+  }, () => {
     const ring = new Ring()
     ring.answers.set('c', 'declined')
     ring.start('abcde', (name) => (name === 'b' ? { incarnation: 1, rules: goRules } : {}))

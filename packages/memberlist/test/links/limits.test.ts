@@ -82,6 +82,7 @@ describe('many subscriptions', () => {
 
   it.each([1, 2, 3])(
     'get the message or a gap when a publisher of version %i leaves meanwhile',
+    { tags: 'slow' },
     (version) => {
       for (let delayMs = 0; delayMs < 200; delayMs += 10) {
         const { network, a, b } = linked({ subscriptionsAtOnce: 10 }, version)
@@ -95,7 +96,7 @@ describe('many subscriptions', () => {
     },
   )
 
-  it('all get their gap when the publisher fails, but not in one turn', () => {
+  it('all get their gap when the publisher fails, but not in one turn', { tags: 'slow' }, () => {
     const { network, a, b } = linked({ waitingBytes: 1e6 })
     for (const name of names(2_500)) b.subscribe(name)
     for (const name of names(2_500)) a.publish(name, '')

@@ -96,7 +96,9 @@ describe('a subscriber', () => {
 })
 
 describe('a process that ends at once', () => {
-  it('has told its last message or leaves a gap, at whatever moment of a reconnect', () => {
+  it('has told its last message or leaves a gap, at whatever moment of a reconnect', {
+    tags: 'slow',
+  }, () => {
     for (let delayMs = 0; delayMs < 400; delayMs += 5) {
       const { network, a, b } = pair()
       for (const end of [...a.ends]) end.reset()

@@ -286,7 +286,7 @@ describe('trying again in the background', () => {
     await cluster.until(() => b.list.members.length === 2, 6_000)
   })
 
-  it('tells each new outcome once, and that somebody was reached', async () => {
+  it('tells each new outcome once, and that somebody was reached', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const table: Record<string, string[]> = { seed: ['10.0.0.9'] }
     const a = await cluster.start('a', { resolver: tableResolver(table) })
@@ -322,7 +322,7 @@ describe('trying again in the background', () => {
     await cluster.until(() => a.members.length === 2 && b.members.length === 2, 10_000)
   })
 
-  it('does not happen by itself where reconnecting is turned off', async () => {
+  it('does not happen by itself where reconnecting is turned off', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { reconnectIntervalMs: 0 })
     await failure('ERR_JOIN', cluster.finish(a.join(['10.0.0.9'])))

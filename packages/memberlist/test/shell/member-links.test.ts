@@ -93,7 +93,9 @@ describe('links of members', () => {
     expect(a.stats().streams.opened).toBeLessThan(100)
   })
 
-  it('are passed by when a member has them and cannot be reached there', async () => {
+  it('are passed by when a member has them and cannot be reached there', {
+    tags: 'slow',
+  }, async () => {
     const [a, b] = [await member('a'), await member('b')]
     await linked(a)
     // Nothing listens where it says.

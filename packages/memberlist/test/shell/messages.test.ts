@@ -165,7 +165,7 @@ describe('a message to one member', () => {
     expect(a.stats().streams.opened).toBe(0)
   })
 
-  it('goes by stream as soon as it fits no packet', async () => {
+  it('goes by stream as soon as it fits no packet', { tags: 'slow' }, async () => {
     await using cluster = new VirtualCluster()
     const [a, b] = await cluster.startAll(['a', 'b'], { secretKey: new Uint8Array(16) })
     const received = inbox(b)

@@ -39,7 +39,9 @@ describe('encryption', () => {
     },
   )
 
-  it('rotates its key while the cluster runs, without losing anybody', async () => {
+  it('rotates its key while the cluster runs, without losing anybody', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = new VirtualCluster()
     const lists = await cluster.startAll(['a', 'b', 'c'], { secretKey: key(1) })
     const lost: string[] = []

@@ -48,7 +48,9 @@ describe('a member that starts', () => {
     expect(other.local.name).not.toBe(one.local.name)
   })
 
-  it('takes the next free port where none is given, and joins the first one there', async () => {
+  it('takes the next free port where none is given, and joins the first one there', {
+    tags: 'slow',
+  }, async () => {
     const bind = { host: '127.0.0.1' }
     await using one = await Memberlist.create({ bind })
     await using other = await Memberlist.create({ bind })
@@ -160,7 +162,7 @@ describe('a member that is bound to all addresses', () => {
 })
 
 describe('two members on real sockets', () => {
-  it('join, talk, and part', async () => {
+  it('join, talk, and part', { tags: 'slow' }, async () => {
     await using a = await create({ name: 'a' })
     await using b = await create({ name: 'b' })
     const heard = new Promise<string>((resolve) => {

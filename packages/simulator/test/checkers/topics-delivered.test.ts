@@ -74,7 +74,7 @@ describe('the checker of topics is green, and turns red when', () => {
     })
   })
 
-  it('messages come once more after a reconnect', () => {
+  it('messages come once more after a reconnect', { tags: 'slow' }, () => {
     const { subscribe } = Publisher.prototype
     expectRed([cutOff(8_000, 17_000)], /got message \d+ .* after/, () => {
       vi.spyOn(Publisher.prototype, 'subscribe').mockImplementation(function (

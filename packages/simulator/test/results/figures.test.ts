@@ -43,7 +43,7 @@ describe('The figures of a run', () => {
     expect(figures.convergenceMs).toBeUndefined()
   })
 
-  test('of broadcasts are when half, 99 % and all had them', () => {
+  test('of broadcasts are when half, 99 % and all had them', { tags: 'slow' }, () => {
     const { figures, spreadCurveMs } = figuresOf('spread', 8)
     expect(figures.spreadMissed).toBe(0)
     expect(figures.spreadP50Ms).toBe(spreadCurveMs[50])

@@ -74,7 +74,7 @@ it('lifts a block of rate-limiter-flexible, for one keyPrefix only', async () =>
   expect(await consume()).toEqual([true, false])
 })
 
-it("names Fastify's limits by their registration and route", async () => {
+it("names Fastify's limits by their registration and route", { tags: 'slow' }, async () => {
   const {
     members: [cluster],
   } = await virtualCluster(1)

@@ -31,7 +31,7 @@ it('with noOverlap, no replica starts a job while another still runs it', {
   expect(await starting(key(3), replicas.slice(0, 2))).toHaveLength(1)
 })
 
-it('each run of a job happens once, however many schedule it', async () => {
+it('each run of a job happens once, however many schedule it', { tags: 'slow' }, async () => {
   const cluster = await joinCluster({ app: 'jobs', thread: false, logger: false, join: [] })
   onTestFinished(async () => {
     cron.setRunCoordinator(undefined)

@@ -24,7 +24,9 @@ async function join(...given: Parameters<typeof joinCluster>) {
 }
 
 describe('joinCluster', () => {
-  it('gives the same cluster to each who calls it, and another one for another name', async () => {
+  it('gives the same cluster to each who calls it, and another one for another name', {
+    tags: 'slow',
+  }, async () => {
     const one = await join({ ...here, name: 'one' })
     expect(await joinCluster()).toBe(one)
     expect(await joinCluster({ name: 'one' })).toBe(one)
@@ -35,7 +37,7 @@ describe('joinCluster', () => {
     expect(await joinCluster()).toBe(two)
   })
 
-  it('counts no agent for its minimum', async () => {
+  it('counts no agent for its minimum', { tags: 'slow' }, async () => {
     const list = await Memberlist.create({
       name: 'agent',
       label: 'test',

@@ -78,7 +78,9 @@ describe('With only the first of two processes in `join`', () => {
     expect(newSeed.cluster.map('m').get('k')).toBe('real')
   })
 
-  test('the seed hands over to a former member that is 250 ms away and knows no address', async () => {
+  test('the seed hands over to a former member that is 250 ms away and knows no address', {
+    tags: 'slow',
+  }, async () => {
     await using deployment = new Deployment(1, 125)
     const seed = await ready(deployment, 0)
     const other = await ready(deployment, 1, [SEED], { name: 'second' })

@@ -53,7 +53,7 @@ describe('processes that block at the same moment', () => {
     },
   )
 
-  it('keep a singleton through steps of 3 s, also with a minimum', async () => {
+  it('keep a singleton through steps of 3 s, also with a minimum', { tags: 'slow' }, async () => {
     const { world, all } = await deploy(3, { minimum: 2 })
     const runs = new Runs()
     for (const each of all) runs.add(each)

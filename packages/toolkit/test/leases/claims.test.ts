@@ -263,7 +263,9 @@ it('malformed messages to an acceptor are counted and dropped', async () => {
   expect([all[0].cluster.stats().malformed, await winners(all, 'job')]).toEqual([12, 1])
 })
 
-it('a claim lasts its time although the wall clock jumped while it was being decided', async () => {
+it('a claim lasts its time although the wall clock jumped while it was being decided', {
+  tags: 'slow',
+}, async () => {
   const { world, all } = await deploy(3)
   const [leader, caller, other] = all
   leader.powerOff()

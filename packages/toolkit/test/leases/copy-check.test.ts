@@ -153,7 +153,9 @@ describe('one store', () => {
     expect(both.flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('decides at once after a failover that its processes notice one by one', async () => {
+  it('decides at once after a failover that its processes notice one by one', {
+    tags: 'slow',
+  }, async () => {
     const { world, original } = await inUse()
     const names = [nameOf(original), nameOf(original)]
     const both = [await world.join({ coordinator: names[0].coordinator })]

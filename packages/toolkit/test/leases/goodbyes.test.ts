@@ -150,7 +150,9 @@ describe.each(['stop', 'exit'])('a holder whose links are cut, at its %s', (end)
 })
 
 describe('a holder that exits', () => {
-  it('keeps its lock until its gossip port closes, if its links are cut', async () => {
+  it('keeps its lock until its gossip port closes, if its links are cut', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(3)
     const [waiter, , holder] = all
     holder.cluster.lock('x', forever).catch(() => undefined)
@@ -241,7 +243,7 @@ describe('a holder that exits', () => {
   it.each([
     ['frees its lock when the news of its end is late', 1_000, 2_000, 3_000],
     ['leaves its lease to run out if that news is lost', 60_000, 5_000, 7_500],
-  ])('%s', async (_title, delayMs, fromMs, toMs) => {
+  ])('%s', { tags: 'slow' }, async (_title, delayMs, fromMs, toMs) => {
     const { world, all } = await deploy(3)
     const [leader, , holder] = all
     holder.cluster.lock('x', forever).catch(() => undefined)
@@ -259,7 +261,9 @@ describe('a holder that exits', () => {
   })
 })
 
-it("a goodbye that was taken for a running holder's frees no lock in a later epoch", async () => {
+it("a goodbye that was taken for a running holder's frees no lock in a later epoch", {
+  tags: 'slow',
+}, async () => {
   const { world, all } = await deploy(3)
   const [leader, next, holder] = all
   next.node.use(Leasing).driver.machine.onDeparture(holder.node.use(Leasing).driver.self, 'left')

@@ -52,7 +52,7 @@ describe('a lock frame', () => {
     expect(decodeLockFrame(encodeLockFrame([{ ...acquire, leaseMs }], ends), ends)).toBeUndefined()
   })
 
-  it('gives only valid messages when it is damaged', () => {
+  it('gives only valid messages when it is damaged', { tags: 'slow' }, () => {
     expect(fuzzTarget(lockFrameTarget, 1, 5_000)).toBeUndefined()
   })
 })
@@ -68,7 +68,9 @@ describe('locks on the peers', () => {
     expect(envelopes).toEqual([])
   })
 
-  it('stay apart if their names differ only in half of a surrogate pair', async () => {
+  it('stay apart if their names differ only in half of a surrogate pair', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(3)
     void all[1].cluster.lock('\ud800', untilAborted).catch(() => undefined)
     await world.advance(100)

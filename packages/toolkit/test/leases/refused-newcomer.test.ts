@@ -47,7 +47,7 @@ describe('a newcomer that running processes refuse for under 5 s', () => {
     expect([...all, newcomer].flatMap(recoveriesOf)).toEqual([])
   })
 
-  it('does not mislead a second one that lists only the first', async () => {
+  it('does not mislead a second one that lists only the first', { tags: 'slow' }, async () => {
     const { world, all } = await deploy(2)
     expect(await winners(all, 'old')).toBe(1)
     reject(world, all)
@@ -57,7 +57,7 @@ describe('a newcomer that running processes refuse for under 5 s', () => {
     expect(second.cluster.stats().claims).toMatchObject({ lost: 1, undecided: 0 })
   })
 
-  it('finds them on fallback ports, although it has a neighbour', async () => {
+  it('finds them on fallback ports, although it has a neighbour', { tags: 'slow' }, async () => {
     const { world } = await deploy(0)
     const old = await world.join({ bind: { port: 7948 }, join: [] })
     const neighbour = { join: [old.machine.host, '10.0.9.8:7946', '10.0.9.9:7946'] }
@@ -68,7 +68,9 @@ describe('a newcomer that running processes refuse for under 5 s', () => {
     expect(await winners(pair, 'old')).toBe(0)
   })
 
-  it('does not take a coordinator that they lack for the only store', async () => {
+  it('does not take a coordinator that they lack for the only store', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deploy(2)
     expect(await winners(all, 'old')).toBe(1)
     reject(world, all)

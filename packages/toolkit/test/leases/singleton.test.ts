@@ -83,7 +83,9 @@ describe('a singleton', () => {
     expect(all[0].warnings).toEqual([expect.stringMatching(/"outbox" is aborted.*not be renewed/)])
   })
 
-  it('waits for a stopped run that does not end until the drain deadline, and warns', async () => {
+  it('waits for a stopped run that does not end until the drain deadline, and warns', {
+    tags: 'slow',
+  }, async () => {
     const { world, all, runs, stop } = await running(2, 1, () => new Promise(() => undefined))
     void stop()
     await world.advance(24_900)

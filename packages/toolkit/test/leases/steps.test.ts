@@ -136,7 +136,9 @@ describe.each([
   })
 })
 
-it('a stall that is long over does not slow down the replacement of a busy leader', async () => {
+it('a stall that is long over does not slow down the replacement of a busy leader', {
+  tags: 'slow',
+}, async () => {
   const { world, all } = await deploy(3)
   all[2].block(5_000)
   await world.advance(10_000)
@@ -232,7 +234,9 @@ describe.each(['stop', 'exit', 'crash'])('in a pair, the %s of the idle process'
   )
 })
 
-it('a holder that is lost in each step does not cause a new epoch in each', async () => {
+it('a holder that is lost in each step does not cause a new epoch in each', {
+  tags: 'slow',
+}, async () => {
   const { world, all } = await deploy(2, { leaseMs: 60_000 })
   await all[0].cluster.lock('batch', async () => {
     const stop = workInSteps(all[0], 12_000)

@@ -347,7 +347,9 @@ describe('a process that joins without the coordinator', () => {
     expect(codesOf(newcomer)).not.toContain('coordinator-mixed')
   })
 
-  it('does not make the others blame the coordinator if the peers fail', async () => {
+  it('does not make the others blame the coordinator if the peers fail', {
+    tags: 'slow',
+  }, async () => {
     const { world, all } = await deployWithCoordinator(3)
     await world.join()
     await world.advance(2_000)

@@ -52,7 +52,9 @@ describe.each([80, 400])('at a round trip of %i ms', (roundTripMs) => {
   })
 })
 
-it('an owner that keeps answering late shows in health(), and a single pause does not', async () => {
+it('an owner that keeps answering late shows in health(), and a single pause does not', {
+  tags: 'slow',
+}, async () => {
   const { network, members } = await virtualCluster(2)
   const [here, there] = members
   const codes = () => here.health().reasons.map(({ code }) => code)

@@ -54,7 +54,7 @@ describe('a key that another process tracks', () => {
     expect(changes).toEqual([{ joined: ['ann'], left: [] }])
   })
 
-  it('is known to a newcomer, and goes when its process ends', async () => {
+  it('is known to a newcomer, and goes when its process ends', { tags: 'slow' }, async () => {
     track('ann', 'home')
     const later = (await network.join()).presence('room')
     expect(later.list()).toEqual([{ key: 'ann', metas: ['home'] }])
@@ -78,7 +78,9 @@ describe.each([false, true])('metadata, with onDemand %s,', (onDemand) => {
     return { writer, reader, events, first }
   }
 
-  it('is updated with an event of its own, unless it stays the same', async () => {
+  it('is updated with an event of its own, unless it stays the same', {
+    tags: 'slow',
+  }, async () => {
     const { writer, events, first } = await open()
     writer.track('bob', 'online').update('busy')
     for (const status of ['away', 'away']) {
@@ -91,7 +93,9 @@ describe.each([false, true])('metadata, with onDemand %s,', (onDemand) => {
     expect(later.list().map(({ metas }) => metas)).toEqual([['away'], ['busy']])
   })
 
-  it('follows a second tab, and is that of the last tab in the grace period', async () => {
+  it('follows a second tab, and is that of the last tab in the grace period', {
+    tags: 'slow',
+  }, async () => {
     const { writer, reader, events, first } = await open()
     const second = writer.track('ann', 'phone')
     for (const close of [() => undefined, second, first]) {

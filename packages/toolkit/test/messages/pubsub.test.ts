@@ -109,7 +109,9 @@ describe('a slow listener', () => {
     expect(backlog).toEqual({ a: false })
   })
 
-  it('costs only the largest backlog its messages, whichever topic overflows the queue', () => {
+  it('costs only the largest backlog its messages, whichever topic overflows the queue', {
+    tags: 'slow',
+  }, () => {
     const { pubsub, heard, receive, finish } = open(2 ** 28)
     const gaps = []
     const topics = range(100).map((number) => `t${number}`)

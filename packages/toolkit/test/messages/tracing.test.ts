@@ -129,7 +129,7 @@ describe('the error event', () => {
 })
 
 describe('mayHaveRun', () => {
-  it('is false exactly when the handler certainly did not run', async () => {
+  it('is false exactly when the handler certainly did not run', { tags: 'slow' }, async () => {
     await using network = createTestNetwork()
     const [a, b] = [await network.join(), await network.join({ name: 'b' })]
     b.handle('throws', () => Promise.reject(new Error('no')))

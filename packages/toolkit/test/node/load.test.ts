@@ -35,7 +35,7 @@ describe('the memory budget', () => {
     )
   })
 
-  it('reports pressure before it refuses a lock, and recovers', async () => {
+  it('reports pressure before it refuses a lock, and recovers', { tags: 'slow' }, async () => {
     const { world, all } = await withHeaps(16)
     const [{ cluster }] = all
     const [codes, stop] = [[], new AbortController()]
@@ -140,7 +140,9 @@ it('a limiter that is flooded with new keys leaves the counts of another alone',
   expect((await logIn()).filter(({ allowed }) => allowed)).toEqual([])
 })
 
-it('a request to the owner of a key waits while a killed process restarts in its place', async () => {
+it('a request to the owner of a key waits while a killed process restarts in its place', {
+  tags: 'slow',
+}, async () => {
   const { world, all } = await deploy(3)
   for (const { cluster } of all) cluster.handle('echo', (value) => value)
   await world.advance(1_000)

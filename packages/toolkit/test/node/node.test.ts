@@ -88,7 +88,7 @@ it('owners checks its key, and ask names the minimum', async () => {
   await expect(cluster.ask({ owner: 'key' }, 'edit', 1)).rejects.toThrow('`minimum`')
 })
 
-it('a request to any process avoids one that cannot be reached', async () => {
+it('a request to any process avoids one that cannot be reached', { tags: 'slow' }, async () => {
   const { world, all } = await deploy(3)
   for (const { cluster, name } of all.slice(1)) cluster.handle('who', () => name)
   await world.advance(100)

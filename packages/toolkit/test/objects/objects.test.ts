@@ -148,7 +148,9 @@ describe('an object', () => {
     }
   })
 
-  it('is located, and does not idle while a local location is in use', async () => {
+  it('is located, and does not idle while a local location is in use', {
+    tags: 'slow',
+  }, async () => {
     const { world, open, events } = await setUp(2, { idleMs: 1_000 })
     const { home, local, remote } = await open()
     const far = await remote.locate('r')
@@ -279,7 +281,7 @@ describe('objects under faults', () => {
     await stopped
   })
 
-  it('open again after a crash, without the unsaved state', async () => {
+  it('open again after a crash, without the unsaved state', { tags: 'slow' }, async () => {
     const { world, open } = await setUp(3)
     const { home, remote } = await open()
     const room = remote.get('r')

@@ -61,20 +61,24 @@ it('names HEARSAY_BIND if it listens on all interfaces and the machine has only 
 it.each([
   ['a registry', 'is not', true],
   ['a join address', 'is', false],
-])('the next process at a local port that %s listed %s joined', async (_by, _is, hasRegistry) => {
-  const { world, all } = await deploy(1)
-  const environment = all[0].runtime.hostEnvironment()
-  const create = () =>
-    world.during(environment.createMember({ label: 'shop', bind: { port: 8_000 } }))
-  const host = new MemberHost(() => undefined, false, undefined, environment)
-  const request = { hosts: ['0.0.0.0'], otherThan: [], label: 'shop', keys: [], hasRegistry }
-  await world.during(host.hear({ type: 'open', request }))
-  const script = await create()
-  await world.during(host.hear({ type: 'join', id: 1, addresses: [`${script.local.host}:8000`] }))
-  await world.advance(1_000)
-  expect(script.members).toHaveLength(2)
-  await world.during(script.leave().then(() => script.shutdown()))
-  const next = await create()
-  await world.advance(60_000)
-  expect(next.members).toHaveLength(hasRegistry ? 1 : 2)
-})
+])(
+  'the next process at a local port that %s listed %s joined',
+  { tags: 'slow' },
+  async (_by, _is, hasRegistry) => {
+    const { world, all } = await deploy(1)
+    const environment = all[0].runtime.hostEnvironment()
+    const create = () =>
+      world.during(environment.createMember({ label: 'shop', bind: { port: 8_000 } }))
+    const host = new MemberHost(() => undefined, false, undefined, environment)
+    const request = { hosts: ['0.0.0.0'], otherThan: [], label: 'shop', keys: [], hasRegistry }
+    await world.during(host.hear({ type: 'open', request }))
+    const script = await create()
+    await world.during(host.hear({ type: 'join', id: 1, addresses: [`${script.local.host}:8000`] }))
+    await world.advance(1_000)
+    expect(script.members).toHaveLength(2)
+    await world.during(script.leave().then(() => script.shutdown()))
+    const next = await create()
+    await world.advance(60_000)
+    expect(next.members).toHaveLength(hasRegistry ? 1 : 2)
+  },
+)

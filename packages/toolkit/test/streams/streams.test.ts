@@ -67,7 +67,9 @@ describe('a stream', () => {
     expect(network.now - since).toBeLessThan(1_000)
   })
 
-  it('carries copies of rich values, and many chunks from a producer that never waits', async () => {
+  it('carries copies of rich values, and many chunks from a producer that never waits', {
+    tags: 'slow',
+  }, async () => {
     const { all } = await deploy(2)
     const value = { at: new Date(5), bytes: new Uint8Array([1]), big: 2n, text: '\0"é' }
     await answers(all[0]).start('rich', function* () {

@@ -110,7 +110,7 @@ describe('a test network', () => {
     expect(sizes([a, b, c])).toEqual([3, 3, 3])
   })
 
-  it('keeps the messages of a paused process until it wakes', async () => {
+  it('keeps the messages of a paused process until it wakes', { tags: 'slow' }, async () => {
     await using network = createTestNetwork()
     const [a, b] = await three(network)
     const got = []
@@ -162,7 +162,9 @@ describe('a test network', () => {
     expect(sizes([a, b, c])).toEqual([3, 3, 3])
   })
 
-  it('lets code that blocks continue before the messages that have waited', async () => {
+  it('lets code that blocks continue before the messages that have waited', {
+    tags: 'slow',
+  }, async () => {
     await using network = createTestNetwork()
     const [a, b] = await three(network)
     const got = []
