@@ -11,6 +11,12 @@ const standIns = {
   'node:zlib': path('site/cluster/node/zlib.ts'),
 }
 
+/** The checks of users' arguments need Node, and in the picture only our own code makes calls. */
+const withoutArgumentChecks = {
+  name: 'without-argument-checks',
+  load: (id) => (id.endsWith('calls.generated.ts') ? 'export const calls = { check() {} }' : null),
+}
+
 /**
  * The simulated cluster as one module. It comes in by the doors of the packages, which lead to sockets
  * and threads, too; only a bundler that drops what is not used makes it fit for a browser.
@@ -25,6 +31,7 @@ export function simulation() {
       const bundle = await rolldown({
         input: entry,
         platform: 'browser',
+        plugins: [withoutArgumentChecks],
         treeshake: { moduleSideEffects: false },
         resolve: {
           alias: {
