@@ -55,7 +55,8 @@ function readLabel(label: string): [name: string, value: string] {
 /** The silences in a message. Other messages, such as those about notifications, have none. */
 export function silencesIn(part: Uint8Array): Silence[] {
   const fields = read(part)
-  if (String(fields.get(1)?.[0]) !== KEY) return []
+  // An Alertmanager without silences leaves the second field out.
+  if (String(fields.get(1)?.[0]) !== KEY || !fields.has(2)) return []
   return [...readAll(fields.get(2)?.[0] as Buffer)].map((kept) => {
     const silence = read(read(kept).get(1)?.[0] as Buffer)
     const text = (number: number): string => String(silence.get(number)?.[0] ?? '')
