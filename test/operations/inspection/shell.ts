@@ -4,7 +4,7 @@ import type { ProcessOptions } from '../../support/process.ts'
 /** A shell in a pod has the variables of the process beside it, name and ports included. */
 export function shellOn(place: ProcessOptions) {
   return async (...words: string[]) => {
-    const command = new Process([...hearsayOf(), ...words, '--timeout', '10s'], place)
+    const command = new Process([...hearsayOf(), ...words, '--timeout', '15s'], place)
     command.child.stdin?.end()
     const code = await command.ended
     return { code, rows: command.events, text: command.output }

@@ -41,8 +41,8 @@ export interface Visitor {
   /** The base URL of its API, on loopback, and the token that only this process knows. */
   readonly http: string
   readonly token: string
-  /** Resolves when the links to all members that answer are open, or after two seconds. */
-  connected(): Promise<unknown>
+  /** Resolves when the links to all members that answer are open, by default within two seconds. */
+  connected(waitMs?: number): Promise<unknown>
 }
 
 const connectMs = 2_000
@@ -108,8 +108,8 @@ export async function visit<Result>(
       http: `http://127.0.0.1:${server.bound.port}`,
       token,
       // Any request opens a link, also one that nobody handles.
-      connected: () =>
-        Promise.all(peers.names.map((name) => peers.ask(name, 'hearsay:hello', null, connectMs))),
+      connected: (waitMs = connectMs) =>
+        Promise.all(peers.names.map((name) => peers.ask(name, 'hearsay:hello', null, waitMs))),
     }
   }
   try {

@@ -19,8 +19,11 @@ export const doctor = clusterCommand({
     ['hearsay doctor -o ndjson | jq -r .text', 'the verdicts alone, one a line'],
   ],
   run: async (invocation) => {
-    const { client, output, resolved, visitor } = invocation
-    await visitor?.connected()
+    const { client, output, resolved, values, visitor } = invocation
+    // A busy member that dials us through a firewall takes our link only once its own dial has ended.
+    // Waiting that long by default would delay every report on a frozen member.
+    const hasTimeout = resolved.origins.timeout.source !== 'default'
+    await visitor?.connected(hasTimeout ? values.timeout : undefined)
     const whole = await client.call({ path: '/v1/view' }, viewSchema.loose())
     const view =
       visitor === undefined
