@@ -22,7 +22,8 @@ test('Only a store that once had all keys of its peers counts as having copied t
   await cluster.virtual.elapse(1_000)
   await cluster.virtual.finish(store.put('large', new Uint8Array(300_000)))
   const late = await cluster.start('late', { maxBytes: 200_000 })
-  await cluster.virtual.elapse(3_000)
+  // The status after a change goes to random peers. Only the periodic one is sure to reach both.
+  await cluster.virtual.elapse(15_000)
   expect(early.store.stats().peersAhead).toBe(1)
   expect([hasCopiedPeers(early.store), hasCopiedPeers(late.store)]).toEqual([true, false])
 })
