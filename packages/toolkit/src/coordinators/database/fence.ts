@@ -1,7 +1,6 @@
+import { LONGEST_TIMEOUT_MS } from '@hearsay/memberlist/internal'
 import { HearsayError } from '../../common/errors.ts'
 import type { Grant } from '../../leases/store/lease-store.ts'
-
-const LONGEST_TIMEOUT_MS = 2 ** 31 - 1
 
 /** Writes into a lease's `resource` what an engine's `fence` needs to find its row. */
 export class Resources<Row> {

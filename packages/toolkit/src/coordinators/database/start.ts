@@ -1,4 +1,4 @@
-import type { CoordinatorConnection, CoordinatorContext } from '../../leases/store/coordinator.ts'
+import type { Coordinator } from '../../leases/store/coordinator.ts'
 import type { LeaseRequest, LeaseStore } from '../../leases/store/lease-store.ts'
 import { type Engine, startEngine } from '../engine.ts'
 import { LONGEST_CLAIM_MS, storedName } from '../records.ts'
@@ -6,13 +6,12 @@ import type { CurrentServer } from './current-server.ts'
 import { DatabaseDiscovery, type MemberTable } from './discovery.ts'
 import { type RecordTable, registryOf } from './registry.ts'
 
-export const DEFAULT_LEASE_MS = 8_000
+const DEFAULT_LEASE_MS = 8_000
 
 type BatchingStore = LeaseStore & { releaseAll: NonNullable<LeaseStore['releaseAll']> }
 
 /** The statements of one database engine. */
 export interface Tables extends Pick<Engine, 'verify' | 'sweep' | 'close'> {
-  readonly name: string
   /** Its names and holders are printable ASCII, and its times fit every date type. */
   readonly leases: BatchingStore
   readonly members: MemberTable
@@ -22,14 +21,19 @@ export interface Tables extends Pick<Engine, 'verify' | 'sweep' | 'close'> {
   readonly checkOtherStores?: (signal: AbortSignal) => Promise<void>
 }
 
-export function startDatabase(
-  { name, leases, members, record, server, sweep, checkOtherStores, ...engine }: Tables,
-  context: CoordinatorContext,
-): Promise<CoordinatorConnection> {
-  const discovery = new DatabaseDiscovery(name, members, context)
-  return startEngine(
-    {
-      ...engine,
+/** @param open gets the application's name as it is stored, and the `leaseMs` that applies */
+export function databaseCoordinator(
+  name: string,
+  ownLeaseMs: number | undefined,
+  open: (app: string, leaseMs: number, warn: (text: string) => void) => Promise<Tables>,
+): Coordinator {
+  const connect: Coordinator['connect'] = async (context) => {
+    const leaseMs = ownLeaseMs ?? context.leaseMs ?? DEFAULT_LEASE_MS
+    const tables = await open(storedName(context.app), leaseMs, (text) => context.warn(text))
+    const { leases, members, record, server, sweep, checkOtherStores, ...rest } = tables
+    const discovery = new DatabaseDiscovery(name, members, context)
+    const engine: Engine = {
+      ...rest,
       leases: server.guard(withStoredNames(leases), name),
       discovery,
       registry: { ...registryOf(record), serverId: () => server.id },
@@ -40,9 +44,10 @@ export function startDatabase(
         await checkOtherStores?.(signal).catch(() => undefined)
         await sweep(signal)
       },
-    },
-    context,
-  )
+    }
+    return startEngine(engine, context)
+  }
+  return { name, connect }
 }
 
 function withStoredNames(store: BatchingStore): LeaseStore {

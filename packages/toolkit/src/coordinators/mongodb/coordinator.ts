@@ -1,8 +1,8 @@
 import { checkOptionsOf } from '../../common/checks.ts'
 import type { Coordinator } from '../../leases/store/coordinator.ts'
 import { findDriver } from '../database/driver.ts'
-import { DEFAULT_LEASE_MS, startDatabase } from '../database/start.ts'
-import { checkLeaseMs, storedName } from '../records.ts'
+import { databaseCoordinator } from '../database/start.ts'
+import { checkLeaseMs } from '../records.ts'
 import { Database, type Driver } from './database.ts'
 import { MongodbLeases } from './leases.ts'
 import { membersOf } from './members.ts'
@@ -29,43 +29,30 @@ export function mongodbCoordinator(
   importDriver?: () => Promise<unknown>,
 ): Coordinator {
   checkOptionsOf('mongodb()', options, 'leaseMs', 'database')
-  const { leaseMs } = options
-  checkLeaseMs(leaseMs)
+  checkLeaseMs(options.leaseMs)
   // This stays in the closure, so that logging the coordinator does not show the password.
   const target = targetOf(connection, options.database)
-  return {
-    name: 'MongoDB',
-    connect: async (context) => {
-      const driver = await findDriver<Driver>(importDriver, {
-        name: 'mongodb',
-        entryPoint: 'mongodb',
-        // This error came with 6.11.
-        isUsable: (found) => 'MongoOperationTimeoutError' in found,
-        needed: 'MongoDB as a coordinator needs the package mongodb, 6.11 or later',
-      })
-      const database = new Database(driver, target, (text) => context.warn(text))
-      const app = storedName(context.app)
-      const leases = new MongodbLeases(
-        database,
-        app,
-        leaseMs ?? context.leaseMs ?? DEFAULT_LEASE_MS,
-      )
-      return startDatabase(
-        {
-          name: 'MongoDB',
-          leases,
-          members: membersOf(database, app, () => leases.fenced.endIdle()),
-          record: recordOf(database, app, target.hosts),
-          server: database.server,
-          verify: (signal) => database.run(() => Promise.resolve(), signal),
-          sweep: (signal) => sweep(database, signal),
-          close: () => {
-            leases.fenced.close()
-            return database.close()
-          },
-        },
-        context,
-      )
-    },
-  }
+  return databaseCoordinator('MongoDB', options.leaseMs, async (app, leaseMs, warn) => {
+    const driver = await findDriver<Driver>(importDriver, {
+      name: 'mongodb',
+      entryPoint: 'mongodb',
+      // This error came with 6.11.
+      isUsable: (found) => 'MongoOperationTimeoutError' in found,
+      needed: 'MongoDB as a coordinator needs the package mongodb, 6.11 or later',
+    })
+    const database = new Database(driver, target, warn)
+    const leases = new MongodbLeases(database, app, leaseMs)
+    return {
+      leases,
+      members: membersOf(database, app, () => leases.fenced.endIdle()),
+      record: recordOf(database, app, target.hosts),
+      server: database.server,
+      verify: (signal) => database.run(() => Promise.resolve(), signal),
+      sweep: (signal) => sweep(database, signal),
+      close: () => {
+        leases.fenced.close()
+        return database.close()
+      },
+    }
+  })
 }

@@ -2,8 +2,8 @@ import { endpointText } from '@hearsay/memberlist/internal'
 import { checkOptionsOf } from '../../common/checks.ts'
 import type { Coordinator } from '../../leases/store/coordinator.ts'
 import { findDriver } from '../database/driver.ts'
-import { DEFAULT_LEASE_MS, startDatabase } from '../database/start.ts'
-import { checkLeaseMs, storedName } from '../records.ts'
+import { databaseCoordinator } from '../database/start.ts'
+import { checkLeaseMs } from '../records.ts'
 import { type Driver, MysqlConnection } from './connection.ts'
 import { createDatabase } from './database.ts'
 import { watchers } from './fence.ts'
@@ -29,46 +29,33 @@ export function mysqlCoordinator(
   importDriver?: () => Promise<unknown>,
 ): Coordinator {
   checkOptionsOf('mysql()', options, 'leaseMs')
-  const { leaseMs } = options
-  checkLeaseMs(leaseMs)
+  checkLeaseMs(options.leaseMs)
   // This stays in the closure, so that logging the coordinator does not show the password.
   const config = driverOptions(connection)
   const { socketPath, host = 'localhost', port = 3306 } = config()
-  return {
-    name: 'MySQL',
-    connect: async (context) => {
-      const driver = await findDriver<Driver>(importDriver, {
-        name: 'mysql2',
-        entryPoint: 'mysql',
-        isUsable: (found) => 'createConnection' in found,
-        needed: 'MySQL as a coordinator needs the package mysql2, 3.0 or later',
-      })
-      const database = createDatabase(
-        (lost) => new MysqlConnection(driver, config(), lost),
-        (text) => context.warn(text),
-      )
-      const app = storedName(context.app)
-      const leases = new MysqlLeases(database, app, leaseMs ?? context.leaseMs ?? DEFAULT_LEASE_MS)
-      watchers.set(leases.watcher, database)
-      const endFences = (): Promise<void> =>
-        endIdleFences(database, { app, leaseMs: leases.leaseMs })
-      return startDatabase(
-        {
-          name: 'MySQL',
-          leases,
-          members: membersOf(database, app, endFences),
-          record: recordOf(database, app, socketPath ?? endpointText(host, port)),
-          server: database.server,
-          verify: (signal) => database.query(() => 'DO 0', signal),
-          sweep: (signal) => sweep(database, signal),
-          checkOtherStores: (signal) => checkOtherDatabases(database, app, signal),
-          close: () => {
-            watchers.delete(leases.watcher)
-            return database.close()
-          },
-        },
-        context,
-      )
-    },
-  }
+  return databaseCoordinator('MySQL', options.leaseMs, async (app, leaseMs, warn) => {
+    const driver = await findDriver<Driver>(importDriver, {
+      name: 'mysql2',
+      entryPoint: 'mysql',
+      isUsable: (found) => 'createConnection' in found,
+      needed: 'MySQL as a coordinator needs the package mysql2, 3.0 or later',
+    })
+    const database = createDatabase((lost) => new MysqlConnection(driver, config(), lost), warn)
+    const leases = new MysqlLeases(database, app, leaseMs)
+    watchers.set(leases.watcher, database)
+    const endFences = (): Promise<void> => endIdleFences(database, { app, leaseMs })
+    return {
+      leases,
+      members: membersOf(database, app, endFences),
+      record: recordOf(database, app, socketPath ?? endpointText(host, port)),
+      server: database.server,
+      verify: (signal) => database.query(() => 'DO 0', signal),
+      sweep: (signal) => sweep(database, signal),
+      checkOtherStores: (signal) => checkOtherDatabases(database, app, signal),
+      close: () => {
+        watchers.delete(leases.watcher)
+        return database.close()
+      },
+    }
+  })
 }

@@ -2,11 +2,12 @@ import { endpointText } from '@hearsay/memberlist/internal'
 import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { Coordinator } from '../../leases/store/coordinator.ts'
-import { DEFAULT_LEASE_MS, startDatabase } from '../database/start.ts'
+import { databaseCoordinator } from '../database/start.ts'
 import { parametersOf } from '../database/url.ts'
-import { checkLeaseMs, storedName } from '../records.ts'
+import { checkLeaseMs } from '../records.ts'
 import { createDatabase } from './database.ts'
 import { createClient, loadDriver } from './driver.ts'
+import { endIdleFences } from './idle-fences.ts'
 import { PostgresLeases } from './leases.ts'
 import { PostgresMembers } from './members.ts'
 import { checkOtherSchemas } from './other-schemas.ts'
@@ -33,8 +34,7 @@ export function postgresCoordinator(
   importDriver?: () => Promise<unknown>,
 ): Coordinator {
   checkOptionsOf('postgres()', options, 'leaseMs', 'schema')
-  const { leaseMs } = options
-  checkLeaseMs(leaseMs)
+  checkLeaseMs(options.leaseMs)
   // This stays in the closure, so that logging the coordinator does not show the password.
   const config = driverOptions(connection)
   const parameters = parametersOf(config.connectionString)
@@ -42,42 +42,31 @@ export function postgresCoordinator(
     schema: checkedSchema(options.schema ?? parameters.get('hearsay_schema') ?? undefined),
     ignored: parameters.get('schema') ?? undefined,
   }
-  return {
-    name: 'PostgreSQL',
-    connect: async (context) => {
-      const driver = await loadDriver(importDriver)
-      const { host, port, connectionParameters } = createClient(driver, config)
-      const warn = (text: string): void => context.warn(text)
-      const app = storedName(context.app)
-      const database = createDatabase(
-        () => createClient(driver, config),
-        { ...choice, app, options: connectionParameters?.options ?? '' },
-        warn,
-      )
-      const leases = new PostgresLeases(
-        database,
-        app,
-        leaseMs ?? context.leaseMs ?? DEFAULT_LEASE_MS,
-      )
-      return startDatabase(
-        {
-          name: 'PostgreSQL',
-          leases,
-          members: new PostgresMembers(database, app, () => leases.endAllIdleFences()),
-          record: new PostgresRecord(database, app, endpointText(host, port)),
-          server: database.server,
-          verify: (signal) => database.query(() => ({ text: 'SELECT' }), signal),
-          sweep: (signal) => sweep(database, signal).then(() => leases.endAllIdleFences()),
-          checkOtherStores: (signal) => checkOtherSchemas(database, app, signal),
-          close: () => {
-            leases.heartbeats.close()
-            return database.close()
-          },
-        },
-        context,
-      )
-    },
-  }
+  return databaseCoordinator('PostgreSQL', options.leaseMs, async (app, leaseMs, warn) => {
+    const driver = await loadDriver(importDriver)
+    const { host, port, connectionParameters } = createClient(driver, config)
+    const database = createDatabase(
+      () => createClient(driver, config),
+      { ...choice, app, options: connectionParameters?.options ?? '' },
+      warn,
+    )
+    const leases = new PostgresLeases(database, app, leaseMs)
+    // A frozen transaction also keeps its locks on the application's rows, if nobody wants its lease.
+    const endFences = (): Promise<void> => endIdleFences(database, { app, leaseMs })
+    return {
+      leases,
+      members: new PostgresMembers(database, app, endFences),
+      record: new PostgresRecord(database, app, endpointText(host, port)),
+      server: database.server,
+      verify: (signal) => database.query(() => ({ text: 'SELECT' }), signal),
+      sweep: (signal) => sweep(database, signal).then(endFences),
+      checkOtherStores: (signal) => checkOtherSchemas(database, app, signal),
+      close: () => {
+        leases.heartbeats.close()
+        return database.close()
+      },
+    }
+  })
 }
 
 /** PostgreSQL would cut a longer name short. */

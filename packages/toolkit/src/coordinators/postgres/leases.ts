@@ -152,11 +152,6 @@ export class PostgresLeases implements LeaseStore {
     )
   }
 
-  /** A frozen transaction also keeps its locks on the application's rows, if nobody wants its lease. */
-  endAllIdleFences(): Promise<void> {
-    return endIdleFences(this.database, { app: this.app, leaseMs: this.leaseMs })
-  }
-
   /** The values that `isHeldSql` takes. */
   private batchOf(leases: readonly HeldLease[]): unknown[] {
     const keys = Object.fromEntries(leases.map((lease) => [keyOf(lease), true]))
