@@ -83,16 +83,6 @@ export class LeaseObjects {
     return await this.put(name, previous, { labels, annotations, spec }, caller)
   }
 
-  /** Writes a Lease that has only annotations, and never expires. Gives undefined as `write` does. */
-  async annotate(
-    name: string,
-    previous: LeaseRecord | undefined,
-    annotations: Texts,
-    caller: Caller,
-  ): Promise<LeaseRecord | undefined> {
-    return await this.put(name, previous, { annotations }, caller)
-  }
-
   /** Gives false if somebody else wrote first. */
   async delete(record: LeaseRecord, signal: AbortSignal): Promise<boolean> {
     const { uid, resourceVersion } = record.version
@@ -112,7 +102,8 @@ export class LeaseObjects {
     }
   }
 
-  private async put(
+  /** Writes a Lease. One that has only annotations never expires. Gives undefined as `write` does. */
+  async put(
     name: string,
     previous: LeaseRecord | undefined,
     { labels, annotations, spec }: { labels?: Texts; annotations: Texts; spec?: object },

@@ -26,7 +26,7 @@ export class KubernetesRegistry implements StoreRegistry {
     const annotations = { [ESTABLISHED]: String(isEstablished) }
     const record = await this.find(signal)
     if (record.annotations[ESTABLISHED] === annotations[ESTABLISHED]) return
-    const written = await this.objects.annotate(NAME, record, annotations, { signal })
+    const written = await this.objects.put(NAME, record, { annotations }, { signal })
     if (written === undefined) throw unavailable('a write to one Lease met a conflict')
   }
 
@@ -34,7 +34,7 @@ export class KubernetesRegistry implements StoreRegistry {
     const { objects } = this
     return (
       (await objects.read(NAME, { signal })) ??
-      (await objects.annotate(NAME, undefined, {}, { signal })) ??
+      (await objects.put(NAME, undefined, { annotations: {} }, { signal })) ??
       (await this.find(signal))
     )
   }

@@ -33,12 +33,7 @@ export class OwnerPeers {
     this.remembersCounts = `${scope.name}Remembers`
     this.node = node
     this.roundTrips = roundTrips
-    this.progress = new Progress(
-      node,
-      scope,
-      () => this.view,
-      () => this.owners,
-    )
+    this.progress = new Progress(node, scope, this)
   }
 
   /**

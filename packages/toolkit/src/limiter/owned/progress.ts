@@ -29,8 +29,8 @@ export class Progress {
   /** A process that lacks it only announces digests. */
   private readonly asks: Capability
   private readonly handler: string
-  private readonly digest: () => string
-  private readonly currentOwners: () => readonly string[]
+  /** Its `view` is a digest, which tells views apart in which keys have different owners. */
+  private readonly peers: { readonly view: string; readonly owners: readonly string[] }
   private readonly advanced: Condition
   private readonly settled = new Set<string>()
   private readonly asked = new Set<string>()
@@ -42,19 +42,12 @@ export class Progress {
   private resets = 0
   private cached: readonly string[] | undefined
 
-  /** @param digest tells views apart in which keys have different owners */
-  constructor(
-    node: ClusterNode,
-    scope: Scope,
-    digest: () => string,
-    owners: () => readonly string[],
-  ) {
+  constructor(node: ClusterNode, scope: Scope, peers: Progress['peers']) {
     this.node = node
     this.scope = scope
     this.asks = `${scope.name}Asks`
     this.handler = `hearsay:${scope.name}:settled`
-    this.digest = digest
-    this.currentOwners = owners
+    this.peers = peers
     this.advanced = new Condition(node.clock)
     node.requests.handle(this.handler, anything, (_, { from }) =>
       this.advanced.until(() => this.isSettledFor(from), WAIT_MS),
@@ -62,7 +55,7 @@ export class Progress {
     node.state.watch(scope.name, anything, (member, id, value, former) => {
       this.cached = undefined
       if (id !== scope.name || former === undefined || member === node.self.name) return
-      if (this.areBothOwners(member) && value === digest()) this.settled.add(member)
+      if (this.areBothOwners(member) && value === peers.view) this.settled.add(member)
     })
     node.departures.add((member) => this.forget(member))
   }
@@ -83,7 +76,7 @@ export class Progress {
   report(stage: Stage): void {
     const { capabilities, state } = this.node
     this.stage = stage
-    this.stageView = this.digest()
+    this.stageView = this.peers.view
     this.advanced.notify()
     capabilities.announce(this.asks)
     const announced = state.get(this.node.self.name, this.scope.name)
@@ -125,12 +118,12 @@ export class Progress {
     if (progress === EMPTY || progress === MOVING) return progress === EMPTY
     return capabilities.has(member, this.asks)
       ? this.settled.has(member)
-      : progress === this.digest()
+      : progress === this.peers.view
   }
 
   private isSettledFor(member: string): boolean {
     if (!this.areBothOwners(member)) return false
-    return this.stage === 'empty' || (this.stage === 'done' && this.stageView === this.digest())
+    return this.stage === 'empty' || (this.stage === 'done' && this.stageView === this.peers.view)
   }
 
   private areBothOwners(member: string): boolean {
@@ -141,7 +134,7 @@ export class Progress {
   /** While one of two processes is no owner, the other takes over keys that it will have to return. */
   private followView(): void {
     const { self } = this.node
-    const owners = this.currentOwners()
+    const { owners } = this.peers
     if (owners === this.owners) return
     const staying = new Set(owners.includes(self.name) ? owners : [])
     for (const member of this.owners) if (!staying.has(member)) this.forget(member)
