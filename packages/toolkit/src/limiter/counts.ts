@@ -102,15 +102,12 @@ export class Counts {
   readonly logicalClock: LogicalClock
   private readonly clock: Pick<Clock, 'now'>
 
-  constructor(clock: Pick<Clock, 'now' | 'wallNow'>, share?: EntryBudget['share']) {
-    const budget = share && { share, entryBytes: KEY_BYTES }
+  constructor(clock: Pick<Clock, 'now' | 'wallNow'>, share: EntryBudget['share']) {
+    const budget = { share, entryBytes: KEY_BYTES }
     this.clock = clock
     this.logicalClock = new LogicalClock(clock)
-    this.entries = new Expiring(MAX_KEYS, budget && { ...budget, part: 7 / 8, nameOf: limiterOf })
-    this.tombstones = new Expiring(
-      MAX_TOMBSTONES,
-      budget && { ...budget, part: 1 / 32, isCache: true },
-    )
+    this.entries = new Expiring(MAX_KEYS, { ...budget, part: 7 / 8, nameOf: limiterOf })
+    this.tombstones = new Expiring(MAX_TOMBSTONES, { ...budget, part: 1 / 32, isCache: true })
   }
 
   get size(): number {

@@ -42,12 +42,17 @@ const checks: Record<string, (trial: Trial, fixture: LeaseStoreFixture) => Promi
     assert.equal(await trial.claim(1, 'job'), false)
   },
 
-  'any process can release leases, and a repeated release spares later holders': async (trial) => {
+  'any process can release leases, and a repeated release spares later holders': async (
+    trial,
+    { stores },
+  ) => {
     const old = await trial.granted(0, 'a')
     await trial.release(0, old)
     const later = await trial.granted(2, 'a')
     const others = [await trial.granted(0, 'b\n报告'), await trial.granted(2, 'c')]
-    await trial.releaseAll(1, old, ...others)
+    const leases = [old, ...others]
+    if (stores[1].releaseAll) await stores[1].releaseAll(leases, new AbortController().signal)
+    else for (const lease of leases) await trial.release(1, lease)
     await trial.refused(3, 'a')
     assert.deepEqual(await trial.renew(2, later), [true])
     for (const { name } of others) await trial.granted(3, name)

@@ -24,7 +24,7 @@ class Processes {
 
   constructor(options: LimiterOptions) {
     const clock = { now: () => this.now, wallNow: () => this.now }
-    const owner = new Counts(clock)
+    const owner = new Counts(clock, nodeParts(clock).memory.shares.limiters)
     this.refusals = Array.from({ length: PROCESSES }, () => new Refusals(clock))
     this.limiters = Array.from({ length: PROCESSES }, (_, index) => {
       const seen = new LastSeen(clock, nodeParts(clock).memory.shares.limiters)
@@ -240,7 +240,8 @@ describe('takes that travel together', () => {
 describe('a window', () => {
   it('lasts as long as its first take said, until it is set', () => {
     let now = -100
-    const counts = new Counts({ now: () => now, wallNow: () => now })
+    const clock = { now: () => now, wallNow: () => now }
+    const counts = new Counts(clock, nodeParts(clock).memory.shares.limiters)
     const take = (windowMs: number, operation: Take['operation'] = 'add') => {
       now += 100
       return counts.take({ key: 'ann', cost: 1, limit: 9, windowMs, operation })

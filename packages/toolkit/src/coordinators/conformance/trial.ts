@@ -75,12 +75,6 @@ export class Trial {
     return this.storeOf(holder).release(lease, signal())
   }
 
-  async releaseAll(holder: number, ...leases: HeldLease[]): Promise<void> {
-    const store = this.storeOf(holder)
-    if (store.releaseAll) await store.releaseAll(leases, signal())
-    else for (const lease of leases) await store.release(lease, signal())
-  }
-
   private storeOf(holder: number): LeaseStore {
     return this.fixture.stores[holder % this.fixture.stores.length]
   }
