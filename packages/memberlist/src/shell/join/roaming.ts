@@ -47,13 +47,15 @@ export class Roaming {
     const self = engine.self.record
     const present = engine.members().flatMap(({ record, state }) => (isGone(state) ? [] : record))
     const local = present.filter(({ host }) => host === self.host || this.hosts.has(host))
-    if (local.length < present.length && self.host !== LOOPBACK) {
+    const preferred = this.lost ?? self.host
+    const host = advertiseHost(transport.local.host, preferred, interfaces) ?? LOOPBACK
+    // The network is back. A temporary address, such as Docker's bridge, must not become final.
+    const isReturning = this.lost !== undefined && host !== self.host && host !== LOOPBACK
+    if (local.length < present.length && self.host !== LOOPBACK && !isReturning) {
       this.hosts.clear()
       cancel()
       return
     }
-    const preferred = this.lost ?? self.host
-    const host = advertiseHost(transport.local.host, preferred, interfaces) ?? LOOPBACK
     this.lost = host === preferred ? undefined : preferred
     if (!ownAddress.move(host)) return
     // Gossip would go to their old addresses. If this fails, discovery finds them later.
