@@ -2,7 +2,6 @@ import { Alarm } from './alarm.ts'
 import { fitted, type LinkBudgets, noBudgets } from './budget.ts'
 import { Connector, type ConnectorOptions } from './connector.ts'
 import { decodeFrame, type Frame, type FrameOf } from './frame.ts'
-import type { Pipe } from './lanes.ts'
 import { type LinkLimits, linkLimits } from './limits.ts'
 import {
   type Connection,
@@ -69,7 +68,7 @@ export class Links {
   readonly liveness: LinkLiveness
   readonly topics: LinkTopics
   readonly requests: LinkRequests
-  private readonly connector: Connector
+  readonly connector: Connector
   private readonly reassembly: Reassembly
   private readonly limits: LinkLimits
   private readonly alarm: Alarm
@@ -197,26 +196,6 @@ export class Links {
   }
 
   // Events of connections.
-
-  dialled(now: number, attempt: DialAttempt, pipe: Pipe): Connection {
-    return this.connector.dialled(now, attempt, pipe)
-  }
-
-  dialFailed(now: number, attempt: DialAttempt): void {
-    this.connector.dialFailed(now, attempt)
-  }
-
-  accepted(now: number, pipe: Pipe): Connection {
-    return this.connector.accepted(now, pipe)
-  }
-
-  closed(now: number, connection: Connection): void {
-    this.connector.closed(now, connection)
-  }
-
-  close(now: number, connection: Connection): void {
-    this.connector.close(now, connection)
-  }
 
   /** The socket takes the next write. Topics get a share of it, however many requests wait. */
   drained(now: number, connection: Connection): void {

@@ -127,14 +127,14 @@ export class Network implements NetworkWorld {
     dial(this, from, this.placeOf(target), {
       find: () => this.find(target),
       connected: (ours, theirs) => {
-        const connection = from.links.dialled(this.now, attempt, this.pipe(ours))
+        const connection = from.links.connector.dialled(this.now, attempt, this.pipe(ours))
         from.holds(ours, connection, target)
         const to = this.find(target)
         to?.act((now) => {
-          to.holds(theirs, to.links.accepted(now, this.pipe(theirs)), from.name)
+          to.holds(theirs, to.links.connector.accepted(now, this.pipe(theirs)), from.name)
         })
       },
-      failed: () => from.links.dialFailed(this.now, attempt),
+      failed: () => from.links.connector.dialFailed(this.now, attempt),
     })
   }
 
@@ -289,7 +289,7 @@ export class Process implements Host {
         links.received(network.now, connection, frame.subarray(4))
       },
       drained: () => links.drained(network.now, connection),
-      closed: () => links.closed(network.now, connection),
+      closed: () => links.connector.closed(network.now, connection),
     }
   }
 

@@ -161,7 +161,7 @@ export class LinkNode {
 
   /** Takes a connection that a peer has opened. */
   accept(pipe: LinkPipe): void {
-    this.attach(pipe, this.links.accepted(this.clock.now(), pipe))
+    this.attach(pipe, this.links.connector.accepted(this.clock.now(), pipe))
   }
 
   /** That member is there, and takes links at this address. */
@@ -314,8 +314,8 @@ export class LinkNode {
     const dialled = (pipe?: LinkPipe): void => {
       if (pipe === undefined) {
         address.keyIndex++
-        this.links.dialFailed(this.clock.now(), attempt)
-      } else this.attach(pipe, this.links.dialled(this.clock.now(), attempt, pipe))
+        this.links.connector.dialFailed(this.clock.now(), attempt)
+      } else this.attach(pipe, this.links.connector.dialled(this.clock.now(), attempt, pipe))
     }
     this.sockets.dial(address.host, address.port, address.keyIndex, dialled, address.handshake)
   }
@@ -331,7 +331,7 @@ export class LinkNode {
       drained: () => links.drained(this.clock.now(), connection),
       closed: () => {
         this.pipes.delete(pipe)
-        links.closed(this.clock.now(), connection)
+        links.connector.closed(this.clock.now(), connection)
         if (links.isIdle) this.idle()
       },
     })
@@ -358,7 +358,7 @@ export class LinkNode {
   private checkKeys(): void {
     for (const [{ keyId }, connection] of this.pipes) {
       if (keyId === undefined || this.secrets.isGood(keyId)) continue
-      this.links.close(this.clock.now(), connection)
+      this.links.connector.close(this.clock.now(), connection)
     }
     this.cancelKeyCheck = this.clock.after(1_000, () => this.checkKeys())
   }
