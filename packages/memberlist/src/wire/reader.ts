@@ -248,3 +248,9 @@ export class Reader {
     for (let index = 0; index < length && this.failure === undefined; index++) this.skip(depth + 1)
   }
 }
+
+export function readerOf({ bytes, start, end }: Pick<Span, 'bytes' | 'start' | 'end'>): Reader {
+  const reader = new Reader()
+  reader.reset(bytes, start, end)
+  return reader
+}

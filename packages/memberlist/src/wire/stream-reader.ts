@@ -24,7 +24,7 @@ import {
   streamAdditional,
 } from './stream.ts'
 import { StreamBuffer } from './stream-buffer.ts'
-import { refusals } from './stream-refusal.ts'
+import { refusals, StreamRejection } from './stream-refusal.ts'
 import { decodeUserStreamHeader, UserStreamHeaderView } from './user.ts'
 
 /** The longest message, compressed as badly as LZW can, to 12 bits for each byte, and its layers. */
@@ -34,18 +34,6 @@ const STRUCT_WORK = 50
 
 /** Reading goes on when more bytes have come, or at the next step. */
 type Steps<Result> = Generator<'more' | 'busy', Result, undefined>
-
-class Refused extends Error {
-  readonly reason: RejectionReason
-  /** What Go would send back; undefined: nothing. */
-  readonly reply: string | undefined
-
-  constructor(reason: RejectionReason, reply?: string) {
-    super(reason)
-    this.reason = reason
-    this.reply = reply
-  }
-}
 
 /**
  * Reads one message from the bytes of a stream as they come, in slices of work. The grammar is in
@@ -109,7 +97,7 @@ export class StreamReader {
       const { done, value } = this.steps.next()
       if (done !== true) return value
     } catch (error) {
-      if (!(error instanceof Refused)) throw error
+      if (!(error instanceof StreamRejection)) throw error
       this.failure = this.arrived.overflow ? 'too-large' : error.reason
       if (this.role === 'request') this.errReply = error.reply
       this.sealedLength = 0
@@ -124,10 +112,10 @@ export class StreamReader {
     while (this.position >= this.arrived.length) yield this.more()
     let type = this.arrived.bytes[this.position++]
     if (type === ENCRYPT) {
-      if (keyring.size === 0) throw new Refused('no-key', refusals.noKey)
+      if (keyring.size === 0) throw new StreamRejection('no-key', refusals.noKey)
       type = yield* this.decrypt(keyring)
     } else if (keyring.size > 0 && verifyIncoming) {
-      throw new Refused('plaintext', refusals.plaintext)
+      throw new StreamRejection('plaintext', refusals.plaintext)
     }
     if (type === COMPRESS) type = yield* this.expand()
     this.message = yield* this.readMessage(type)
@@ -141,8 +129,8 @@ export class StreamReader {
         this.position = result
         return
       }
-      if (result !== 'empty' && result !== 'truncated') throw new Refused(result)
-      if (result === 'truncated' && this.hasEnded) throw new Refused('label-malformed')
+      if (result !== 'empty' && result !== 'truncated') throw new StreamRejection(result)
+      if (result === 'truncated' && this.hasEnded) throw new StreamRejection('label-malformed')
       yield this.more()
     }
   }
@@ -154,14 +142,14 @@ export class StreamReader {
     while (arrived.length < start) yield this.more()
     const length = frameLength(arrived.bytes, position - 1)
     if (length > limits.encryptedStreamBytes) {
-      throw new Refused('too-large', refusals.sealedTooLarge(length))
+      throw new StreamRejection('too-large', refusals.sealedTooLarge(length))
     }
     this.sealedLength = length
     arrived.expected = start + length
     while (arrived.length < start + length) yield this.more()
     const sealed = arrived.bytes.subarray(start, start + length)
     const text = decrypt(keyring, sealed, streamAdditional(length, this.security.label))
-    if (typeof text === 'string') throw new Refused(text, refusals.sealed(text, sealed))
+    if (typeof text === 'string') throw new StreamRejection(text, refusals.sealed(text, sealed))
     this.sealedLength = 0
     this.budget -= length
     return this.enter(text)
@@ -174,7 +162,7 @@ export class StreamReader {
     const { algorithm, buffer } = view
     if (algorithm === LZW) return yield* this.expandLzw(buffer)
     if (algorithm === SNAPPY) return yield* this.expandSnappy(buffer)
-    throw new Refused('compression', refusals.algorithm(algorithm))
+    throw new StreamRejection('compression', refusals.algorithm(algorithm))
   }
 
   private *expandSnappy(buffer: Span): Steps<number> {
@@ -187,7 +175,7 @@ export class StreamReader {
       content = decoder.step(this.budget)
     }
     this.decoder = undefined
-    if (typeof content === 'string') throw new Refused(content)
+    if (typeof content === 'string') throw new StreamRejection(content)
     return this.enter(content, refusals.expandedEmpty)
   }
 
@@ -200,10 +188,10 @@ export class StreamReader {
       at = decoder.decode(buffer.bytes, at, Math.min(buffer.end, at + this.budget), this.budget)
       this.budget -= at + decoder.length - before
       const { failure } = decoder
-      if (failure === 'too-large') throw new Refused(failure, refusals.expandedTooLarge)
-      if (failure !== undefined) throw new Refused(failure, refusals.invalidCode)
+      if (failure === 'too-large') throw new StreamRejection(failure, refusals.expandedTooLarge)
+      if (failure !== undefined) throw new StreamRejection(failure, refusals.invalidCode)
       if (at === buffer.end && !decoder.finished) {
-        throw new Refused('compression', refusals.unfinished)
+        throw new StreamRejection('compression', refusals.unfinished)
       }
     }
     this.decoder = undefined
@@ -212,7 +200,7 @@ export class StreamReader {
 
   /** Goes on with what a layer held. Returns its type byte. */
   private enter(inner: Uint8Array, replyToNothing?: string): number {
-    if (inner.length === 0) throw new Refused('empty', replyToNothing)
+    if (inner.length === 0) throw new StreamRejection('empty', replyToNothing)
     this.inner = inner
     this.position = 1
     this.arrived.release()
@@ -233,7 +221,7 @@ export class StreamReader {
       tail = header.userStateLength
     } else if (type === USER && this.role === 'request') {
       const header = yield* this.struct(decodeUserStreamHeader, new UserStreamHeaderView())
-      if (header.sender.length > limits.nameBytes) throw new Refused('malformed')
+      if (header.sender.length > limits.nameBytes) throw new StreamRejection('malformed')
       if (header.sender.length > 0) sender = header.sender.copy()
       tail = header.length
       start = this.position
@@ -243,7 +231,8 @@ export class StreamReader {
       yield* this.struct(decodeAck, new AckView())
     } else if (type === ERR && this.role === 'reply') {
       yield* this.struct(decodeErr, new ErrView())
-    } else throw new Refused(type === COMPRESS || type === ENCRYPT ? 'nested' : 'unknown-type')
+    } else
+      throw new StreamRejection(type === COMPRESS || type === ENCRYPT ? 'nested' : 'unknown-type')
     const end = this.position + tail
     while (end > this.length) yield this.more()
     return { type, bytes: this.bytes, start, end, sender }
@@ -267,14 +256,14 @@ export class StreamReader {
       return true
     }
     const { failure = 'malformed', failureOffset } = reader
-    if (failure !== 'truncated') throw new Refused(failure, reply?.(failureOffset, failure))
+    if (failure !== 'truncated') throw new StreamRejection(failure, reply?.(failureOffset, failure))
     return false
   }
 
   /** To be yielded where bytes are missing. */
   private more(): 'more' {
     if (!this.isComplete) return 'more'
-    throw new Refused(this.length === 0 ? 'empty' : 'truncated')
+    throw new StreamRejection(this.length === 0 ? 'empty' : 'truncated')
   }
 
   /** What came is all there will be. */

@@ -29,3 +29,16 @@ export const refusals = {
   /** Ours: Go closes without a word. */
   overloaded: 'too many streams are open here; try again later',
 } as const
+
+/** A peer sent something that is not the protocol, or that we may not read. */
+export class StreamRejection extends Error {
+  readonly reason: RejectionReason
+  /** What we answer, if we answer. Go's words. */
+  readonly reply: string | undefined
+
+  constructor(reason: RejectionReason, reply?: string) {
+    super(`The peer's stream was refused: ${reason}.`)
+    this.reason = reason
+    this.reply = reply
+  }
+}

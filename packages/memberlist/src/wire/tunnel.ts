@@ -1,6 +1,6 @@
 import { AckView, decodeAck, writeAck } from './ack.ts'
 import { PING } from './message-type.ts'
-import { Fields, Reader } from './reader.ts'
+import { Fields, readerOf } from './reader.ts'
 import { Span } from './span.ts'
 import type { StreamMessage } from './stream.ts'
 import { Writer } from './writer.ts'
@@ -66,10 +66,4 @@ export function encodeReceipt(): Uint8Array {
 export function isReceipt(ack: StreamMessage): boolean {
   const view = new AckView()
   return decodeAck(readerOf(ack), view) && view.payload.equals(RECEIVED)
-}
-
-function readerOf({ bytes, start, end }: StreamMessage): Reader {
-  const reader = new Reader()
-  reader.reset(bytes, start, end)
-  return reader
 }

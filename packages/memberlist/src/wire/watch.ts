@@ -1,5 +1,5 @@
 import { PING } from './message-type.ts'
-import { Fields, Reader } from './reader.ts'
+import { Fields, readerOf } from './reader.ts'
 import type { StreamMessage } from './stream.ts'
 import { Writer } from './writer.ts'
 
@@ -31,9 +31,8 @@ export function encodeWatch(node: Uint8Array): Uint8Array {
   return writer.take()
 }
 
-export function isWatch({ bytes, start, end }: StreamMessage): boolean {
-  const reader = new Reader()
-  reader.reset(bytes, start, end)
+export function isWatch(ping: StreamMessage): boolean {
+  const reader = readerOf(ping)
   let wanted = false
   for (let left = reader.readMapHeader(); left > 0 && reader.failure === undefined; left--) {
     if (reader.readField(fields, 0) === WATCH) wanted = reader.readBoolean()

@@ -1,8 +1,7 @@
 import { limits } from '../../limits.ts'
 import type { Core } from '../core.ts'
-import { beginPacket, send } from '../packets/sender.ts'
 import { AckHandler } from '../probe/ack-handlers.ts'
-import { encodePing } from '../probe/ping.ts'
+import { sendPing } from '../probe/ping.ts'
 import type { Name, NodeRecord } from '../table/registry.ts'
 
 /** The pauses between further pings, and after the last, in probe time-outs: 32 s on a LAN. */
@@ -87,8 +86,7 @@ class LateAnswer extends AckHandler {
       return
     }
     if (this.mayPing()) {
-      encodePing(core, beginPacket(core), this.sequence, record.name.bytes)
-      send(core, record, false)
+      sendPing(core, record, this.sequence, false)
     }
     this.pause()
   }

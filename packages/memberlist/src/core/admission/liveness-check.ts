@@ -1,7 +1,6 @@
 import type { Core } from '../core.ts'
-import { beginPacket, send } from '../packets/sender.ts'
 import { AckHandler } from '../probe/ack-handlers.ts'
-import { encodePing } from '../probe/ping.ts'
+import { sendPing } from '../probe/ping.ts'
 import type { NodeRecord } from '../table/registry.ts'
 
 /** A ping every half probe time-out. Even if 30 % of the packets are lost, one of four gets through. */
@@ -50,8 +49,7 @@ export class LivenessCheck extends AckHandler {
   private ping(): void {
     const { core, record } = this
     this.pings++
-    encodePing(core, beginPacket(core), this.sequence, record.name.bytes)
-    send(core, record, false)
+    sendPing(core, record, this.sequence, false)
     core.effects.setTimer({ kind: 'liveness-check', task: this }, core.settings.probeTimeoutMs / 2)
   }
 }

@@ -17,9 +17,6 @@ export abstract class AckHandler {
   /** Called when it is over already. */
   abstract acked(ack: AckView): void
 
-  /** A timer with this task has fired, and it is not over. */
-  abstract timedOut(): void
-
   nacked(): void {
     // Only helpers send nacks, and only a probe asks them.
   }

@@ -2,7 +2,7 @@ import { limits } from '../../limits.ts'
 import { writeAck, writeNack } from '../../wire/ack.ts'
 import { hostFromBytes } from '../../wire/host.ts'
 import { decodePing, PingView } from '../../wire/ping.ts'
-import { Reader } from '../../wire/reader.ts'
+import { readerOf } from '../../wire/reader.ts'
 import type { Span } from '../../wire/span.ts'
 import type { StreamMessage } from '../../wire/stream.ts'
 import { Writer } from '../../wire/writer.ts'
@@ -66,13 +66,9 @@ export class PingResponder {
   }
 
   /** The ack for a ping that came by stream, without its type byte. Undefined: do not answer. */
-  answerStream(
-    { bytes, start, end }: Omit<StreamMessage, 'type'>,
-    from: Address,
-  ): Uint8Array | undefined {
-    const reader = new Reader()
+  answerStream(message: Omit<StreamMessage, 'type'>, from: Address): Uint8Array | undefined {
+    const reader = readerOf(message)
     const ping = new PingView()
-    reader.reset(bytes, start, end)
     if (!decodePing(reader, ping)) {
       this.core.reject(reader.failure ?? 'malformed', from)
       return undefined

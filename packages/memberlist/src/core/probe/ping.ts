@@ -13,9 +13,9 @@ export function encodePing(core: Core, writer: Writer, sequence: number, node: U
   writePing(writer, sequence, node, address, port, name.bytes)
 }
 
-export function sendPing(core: Core, to: NodeRecord, sequence: number): boolean {
+export function sendPing(core: Core, to: NodeRecord, sequence: number, withGossip = true): boolean {
   encodePing(core, beginPacket(core), sequence, to.name.bytes)
-  return send(core, to)
+  return send(core, to, withGossip)
 }
 
 /** Sends an indirect ping. @param nack whether the helper is to say that no ack has come */
@@ -48,10 +48,6 @@ export class AwaitedAck extends AckHandler {
   constructor(core: Core, acked: () => void) {
     super(core.ackHandlers)
     this.acked = acked
-  }
-
-  timedOut(): void {
-    this.end()
   }
 }
 

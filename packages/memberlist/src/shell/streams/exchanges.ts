@@ -9,7 +9,7 @@ import { writeErr } from '../../wire/err.ts'
 import { ACK, PING, PUSH_PULL, USER } from '../../wire/message-type.ts'
 import { copyBytes, EMPTY } from '../../wire/span.ts'
 import type { StreamMessage } from '../../wire/stream.ts'
-import { refusals } from '../../wire/stream-refusal.ts'
+import { refusals, StreamRejection } from '../../wire/stream-refusal.ts'
 import { bytesFromText } from '../../wire/text.ts'
 import { decodeTunnelled, encodeReceipt, encodeTunnelled, isReceipt } from '../../wire/tunnel.ts'
 import { isWatch } from '../../wire/watch.ts'
@@ -18,14 +18,7 @@ import type { OwnAddress } from '../join/own-address.ts'
 import type { Tunnel } from '../messaging/tunnel.ts'
 import type { Parts } from '../setup/parts.ts'
 import { StreamCounters } from '../statistics.ts'
-import {
-  answerRefused,
-  brokenOff,
-  checkReply,
-  readMessage,
-  StreamRejection,
-  writeMessage,
-} from './framing.ts'
+import { answerRefused, brokenOff, checkReply, readMessage, writeMessage } from './framing.ts'
 import { type Hold, ReadPacer } from './read-pacer.ts'
 import { StateTransfer } from './state-transfer.ts'
 import { type LimitedStream, type Shortage, StreamLimiter, shortageText } from './stream-limiter.ts'

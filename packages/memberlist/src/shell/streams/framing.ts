@@ -5,11 +5,12 @@ import type { StreamConnection } from '../../transport/transport.ts'
 import { decodeErr, ErrView } from '../../wire/err.ts'
 import { ERR } from '../../wire/message-type.ts'
 import type { PacketSecurity } from '../../wire/packet-security.ts'
-import { Reader } from '../../wire/reader.ts'
+import { readerOf } from '../../wire/reader.ts'
 import type { RejectionReason } from '../../wire/rejection.ts'
 import { EMPTY } from '../../wire/span.ts'
 import type { StreamMessage, StreamRole } from '../../wire/stream.ts'
 import { StreamReader } from '../../wire/stream-reader.ts'
+import { StreamRejection } from '../../wire/stream-refusal.ts'
 import { StreamSealer } from '../../wire/stream-sealer.ts'
 import { textFromBytes } from '../../wire/text.ts'
 import { refusalSentences } from '../events/warnings.ts'
@@ -67,19 +68,6 @@ export async function writeMessage(
   return bytes
 }
 
-/** A peer sent something that is not the protocol, or that we may not read. */
-export class StreamRejection extends Error {
-  readonly reason: RejectionReason
-  /** What we answer, if we answer. Go's words. */
-  readonly reply: string | undefined
-
-  constructor(reason: RejectionReason, reply: string | undefined) {
-    super(`The peer's stream was refused: ${reason}.`)
-    this.reason = reason
-    this.reply = reply
-  }
-}
-
 /**
  * Reads the one message of a stream.
  * @param hold resolves when the stream may use this much memory
@@ -123,10 +111,8 @@ export async function readMessage(
 export function checkReply(message: StreamMessage, expected: number, peer: string): void {
   if (message.type === expected) return
   if (message.type === ERR) {
-    const reader = new Reader()
     const view = new ErrView()
-    reader.reset(message.bytes, message.start, message.end)
-    const text = decodeErr(reader, view) ? reasonIn(view) : 'unreadable'
+    const text = decodeErr(readerOf(message), view) ? reasonIn(view) : 'unreadable'
     throw new MemberlistError('ERR_PROTOCOL', `${peer} refused: ${text}.`, {
       data: { peer, answer: text },
     })

@@ -1,7 +1,7 @@
 import type { StreamMessage } from '../../wire/stream.ts'
-import { refusals } from '../../wire/stream-refusal.ts'
+import { refusals, StreamRejection } from '../../wire/stream-refusal.ts'
 import type { Parts } from '../setup/parts.ts'
-import { StreamRejection, yieldToLoop } from './framing.ts'
+import { yieldToLoop } from './framing.ts'
 import { PeerQueues, type QueuedStream } from './peer-queues.ts'
 import type { LimitedStream, StreamLimiter } from './stream-limiter.ts'
 
