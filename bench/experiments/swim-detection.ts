@@ -84,7 +84,7 @@ export const swimDetection: Experiment = {
             x: { label: 'members', format: (value) => value.toLocaleString('en-US'), scale: 'log' },
             y: { label: 'periods', format: (value) => value.toFixed(2), show: [1.5, 1.65] },
             marks: [
-              { kind: 'rule', axis: 'y', at: EXPECTED, label: 'e/(e - 1)' },
+              { kind: 'rule', at: EXPECTED, label: 'e/(e - 1)' },
               ...columns.map(
                 (rules, index) =>
                   ({

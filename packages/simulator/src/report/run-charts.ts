@@ -1,6 +1,7 @@
 import type { Outcome } from '../comparison/candidate.ts'
 import { valueText } from '../results/figures.ts'
 import type { RunSummary } from '../results/run-summary.ts'
+import { mean } from '../statistics/estimate.ts'
 import type { Chart } from './chart/chart.ts'
 import type { Mark } from './chart/mark.ts'
 
@@ -100,7 +101,6 @@ function bySecond(runs: readonly RunSummary[], field: 'mean' | 'max'): [number, 
   if (!Number.isFinite(seconds)) return []
   return Array.from({ length: seconds }, (_, second) => {
     const values = runs.map((run) => run.bytesBySecond[second]?.[field] ?? 0)
-    const sum = values.reduce((total, value) => total + value, 0)
-    return [second * 1_000, field === 'max' ? Math.max(...values) : sum / runs.length]
+    return [second * 1_000, field === 'max' ? Math.max(...values) : mean(values)]
   })
 }

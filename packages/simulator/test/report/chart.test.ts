@@ -45,7 +45,7 @@ describe('A chart', () => {
         name: 'two',
         points: [{ x: 5, y: 5, label: '<p>', isChosen: true }],
       },
-      { kind: 'rule', axis: 'y', at: 3, label: 'goal' },
+      { kind: 'rule', at: 3, label: 'goal' },
     ],
   })
 

@@ -2,7 +2,7 @@ import { drawMark, type Frame } from './draw.ts'
 import { extentOf, type Mark } from './mark.ts'
 import { linearScale, logScale, type Range, type Scale } from './scale.ts'
 import { chartStyle } from './style.ts'
-import { markup, number, tag } from './svg.ts'
+import { line, markup, number, tag } from './svg.ts'
 
 export interface Axis {
   readonly label: string
@@ -75,13 +75,7 @@ function axes(chart: Chart, frame: Frame): string[] {
   const middle = (top + bottom) / 2
   return [
     ...y.ticks.flatMap((tick) => [
-      tag('line', {
-        class: 'grid',
-        x1: left,
-        x2: right,
-        y1: number(y.at(tick)),
-        y2: number(y.at(tick)),
-      }),
+      line('grid', left, right, y.at(tick), y.at(tick)),
       tag(
         'text',
         { class: 'tick', x: left - 8, y: number(y.at(tick) + 4), 'text-anchor': 'end' },
@@ -89,20 +83,14 @@ function axes(chart: Chart, frame: Frame): string[] {
       ),
     ]),
     ...x.ticks.flatMap((tick) => [
-      tag('line', {
-        class: 'tickmark',
-        x1: number(x.at(tick)),
-        x2: number(x.at(tick)),
-        y1: bottom,
-        y2: bottom + 5,
-      }),
+      line('tickmark', x.at(tick), x.at(tick), bottom, bottom + 5),
       tag(
         'text',
         { class: 'tick', x: number(x.at(tick)), y: bottom + 18, 'text-anchor': 'middle' },
         markup(chart.x.format(tick)),
       ),
     ]),
-    tag('line', { class: 'axis', x1: left, x2: right, y1: bottom, y2: bottom }),
+    line('axis', left, right, bottom, bottom),
     tag(
       'text',
       { class: 'label', x: (left + right) / 2, y: bottom + 38, 'text-anchor': 'middle' },

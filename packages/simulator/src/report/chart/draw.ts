@@ -1,6 +1,6 @@
 import type { Mark, Point } from './mark.ts'
 import type { Scale } from './scale.ts'
-import { markup, number, tag } from './svg.ts'
+import { line, markup, number, tag } from './svg.ts'
 
 /** The plotting area of a chart, and its scales. */
 export interface Frame {
@@ -21,16 +21,10 @@ export function drawMark(mark: Mark, frame: Frame): string {
       const points = mark.points.map(([px, py]) => `${number(x.at(px))},${number(y.at(py))}`)
       return tag('polyline', { class: `line ${series(mark.series)}`, points: points.join(' ') })
     }
-    case 'band': {
-      const upper = mark.points.map(([px, , high]) => `${number(x.at(px))},${number(y.at(high))}`)
-      const lower = mark.points.map(([px, low]) => `${number(x.at(px))},${number(y.at(low))}`)
-      const points = [...upper, ...lower.reverse()].join(' ')
-      return tag('polygon', { class: `band ${series(mark.series)}`, points })
-    }
     case 'points':
       return mark.points.map((point) => drawPoint(point, mark.series, frame)).join('')
     case 'rule':
-      return drawRule(mark.axis, mark.at, mark.label, frame)
+      return drawRule(mark.at, mark.label, frame)
   }
 }
 
@@ -41,20 +35,16 @@ function series(index: number): string {
 function drawPoint(point: Point, index: number, frame: Frame): string {
   const { x, y, formatX, formatY } = frame
   const [px, py] = [x.at(point.x), y.at(point.y)]
-  const whisker = (x1: number, x2: number, y1: number, y2: number) =>
-    tag('line', {
-      class: 'whisker',
-      x1: number(x1),
-      x2: number(x2),
-      y1: number(y1),
-      y2: number(y2),
-    })
   const { xLow, xHigh, yLow, yHigh, label, isChosen } = point
   const told = [label, formatX(point.x), formatY(point.y)].filter((text) => text !== undefined)
   const parts = [
     tag('title', {}, markup(told.join(', '))),
-    xLow === undefined || xHigh === undefined ? '' : whisker(x.at(xLow), x.at(xHigh), py, py),
-    yLow === undefined || yHigh === undefined ? '' : whisker(px, px, y.at(yLow), y.at(yHigh)),
+    xLow === undefined || xHigh === undefined
+      ? ''
+      : line('whisker', x.at(xLow), x.at(xHigh), py, py),
+    yLow === undefined || yHigh === undefined
+      ? ''
+      : line('whisker', px, px, y.at(yLow), y.at(yHigh)),
     isChosen === true
       ? tag('circle', { class: 'chosen', cx: number(px), cy: number(py), r: 9 })
       : '',
@@ -86,18 +76,10 @@ function shape(index: number, x: number, y: number): string {
   }
 }
 
-function drawRule(axis: 'x' | 'y', at: number, label: string, frame: Frame): string {
-  const { x, y, left, right, top, bottom } = frame
-  if (axis === 'x') {
-    const px = number(x.at(at))
-    return (
-      tag('line', { class: 'rule', x1: px, x2: px, y1: top, y2: bottom }) +
-      tag('text', { class: 'rule-label', x: number(x.at(at) + 4), y: top + 11 }, markup(label))
-    )
-  }
-  const py = number(y.at(at))
+function drawRule(at: number, label: string, frame: Frame): string {
+  const { y, left, right } = frame
   return (
-    tag('line', { class: 'rule', x1: left, x2: right, y1: py, y2: py }) +
+    line('rule', left, right, y.at(at), y.at(at)) +
     tag(
       'text',
       { class: 'rule-label', x: right, y: number(y.at(at) - 5), 'text-anchor': 'end' },

@@ -20,18 +20,13 @@ export type Mark =
       readonly points: readonly (readonly [x: number, y: number])[]
     }
   | {
-      readonly kind: 'band'
-      readonly series: number
-      readonly points: readonly (readonly [x: number, low: number, high: number])[]
-    }
-  | {
       readonly kind: 'points'
       readonly series: number
       readonly name?: string
       readonly points: readonly Point[]
     }
-  /** A reference line across the whole chart. */
-  | { readonly kind: 'rule'; readonly axis: 'x' | 'y'; readonly at: number; readonly label: string }
+  /** A horizontal reference line across the whole chart. */
+  | { readonly kind: 'rule'; readonly at: number; readonly label: string }
 
 export function extentOf(marks: readonly Mark[], axis: 'x' | 'y'): number[] {
   return marks.flatMap((mark) => (axis === 'x' ? valuesOnX(mark) : valuesOnY(mark)))
@@ -40,12 +35,11 @@ export function extentOf(marks: readonly Mark[], axis: 'x' | 'y'): number[] {
 function valuesOnX(mark: Mark): number[] {
   switch (mark.kind) {
     case 'line':
-    case 'band':
       return mark.points.map(([x]) => x)
     case 'points':
       return mark.points.flatMap(({ x, xLow = x, xHigh = x }) => [x, xLow, xHigh])
     case 'rule':
-      return mark.axis === 'x' ? [mark.at] : []
+      return []
   }
 }
 
@@ -53,11 +47,9 @@ function valuesOnY(mark: Mark): number[] {
   switch (mark.kind) {
     case 'line':
       return mark.points.map(([, y]) => y)
-    case 'band':
-      return mark.points.flatMap(([, low, high]) => [low, high])
     case 'points':
       return mark.points.flatMap(({ y, yLow = y, yHigh = y }) => [y, yLow, yHigh])
     case 'rule':
-      return mark.axis === 'y' ? [mark.at] : []
+      return [mark.at]
   }
 }

@@ -8,7 +8,7 @@ export const chartStyle = `
 .chart .grid{stroke:var(--grid)}.chart .axis,.chart .tickmark{stroke:var(--faint)}
 .chart .rule{stroke:var(--faint);stroke-dasharray:5 4}
 .chart .line{fill:none;stroke:var(--series);stroke-width:2;stroke-linejoin:round}
-.chart .band{fill:var(--series);opacity:.16}.chart .point{fill:var(--series)}
+.chart .point{fill:var(--series)}
 .chart .whisker{stroke:var(--series);stroke-width:1.5}.chart .chosen{fill:none;stroke:var(--series);stroke-width:2}
 .chart .s0{--series:var(--s0)}.chart .s1{--series:var(--s1)}.chart .s2{--series:var(--s2)}.chart .s3{--series:var(--s3)}.chart .s4{--series:var(--s4)}.chart .s5{--series:var(--s5)}
 .chart .line.s1{stroke-dasharray:7 3}.chart .line.s2{stroke-dasharray:2 3}.chart .line.s3{stroke-dasharray:9 3 2 3}.chart .line.s4{stroke-dasharray:12 4}

@@ -25,3 +25,8 @@ export function markup(text: string): string {
 export function number(value: number): string {
   return String(Math.round(value * 10) / 10)
 }
+
+export function line(className: string, x1: number, x2: number, y1: number, y2: number): string {
+  const ends = { x1: number(x1), x2: number(x2), y1: number(y1), y2: number(y2) }
+  return tag('line', { class: className, ...ends })
+}
