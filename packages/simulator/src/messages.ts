@@ -18,9 +18,8 @@ import {
   PING,
   PingView,
   Reader,
-  type Span,
   SUSPECT,
-  textFromBytes,
+  spanText,
   USER,
 } from '@hearsay/memberlist/wire'
 
@@ -65,7 +64,7 @@ function read({ type, bytes, start, end }: MessageCursor): PacketMessage | undef
     case types.indirectPing: {
       if (!decodePing(reader, ping)) return undefined
       const kind = type === types.ping ? 'ping' : 'indirectPing'
-      return { type: kind, sequence: ping.sequence, node: text(ping.node) }
+      return { type: kind, sequence: ping.sequence, node: spanText(ping.node) }
     }
     case types.ackResp:
     case types.nackResp: {
@@ -74,23 +73,19 @@ function read({ type, bytes, start, end }: MessageCursor): PacketMessage | undef
     }
     case types.alive:
       if (!decodeAlive(reader, alive)) return undefined
-      return { type: 'alive', node: text(alive.node), incarnation: alive.incarnation }
+      return { type: 'alive', node: spanText(alive.node), incarnation: alive.incarnation }
     case types.suspect:
     case types.dead: {
       if (!decodeAccusation(reader, accusation)) return undefined
       const { node, from, incarnation } = accusation
       const kind = type === types.dead ? 'dead' : 'suspect'
-      return { type: kind, node: text(node), incarnation, from: text(from) }
+      return { type: kind, node: spanText(node), incarnation, from: spanText(from) }
     }
     case types.user:
       return { type: 'user' }
     default:
       return undefined
   }
-}
-
-function text(span: Span): string {
-  return textFromBytes(span.bytes, span.start, span.end)
 }
 
 export const inTheClear: PacketSecurity = {

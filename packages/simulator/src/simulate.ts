@@ -3,7 +3,6 @@ import { calls } from './calls.generated.ts'
 import { makeCheckers } from './checkers/all.ts'
 import { stayed } from './checkers/checker.ts'
 import { AgreementWatch, allKnown } from './convergence.ts'
-import { drawTime } from './faults/choosing.ts'
 import { Director } from './faults/director.ts'
 import { startAll } from './faults/lives.ts'
 import { endFaults, perform } from './faults/perform.ts'
@@ -12,6 +11,7 @@ import { hasTopic, type Scenario } from './scenario.ts'
 import { writeAtRandom } from './world/random-writes.ts'
 import { TopicMember } from './world/topic-member.ts'
 import { settingsOf, World } from './world/world.ts'
+import { ActionEvent } from './world/world-event.ts'
 
 /** How often the checkers look, and we test whether all agree, in virtual ms. */
 const LOOK_EVERY_MS = 1_000
@@ -91,11 +91,8 @@ export class Run {
     world.isSettled = scenario.start === 'joined'
     if (scenario.keyValue === true) writeAtRandom(world, scenario.safetyMs)
     for (const step of scenario.steps) {
-      const at = drawTime(step.at, this.director.draws)
-      world.schedule(
-        Math.max(at, world.now),
-        world.action(() => this.step(step)),
-      )
+      const at = this.director.time(step.at)
+      world.schedule(Math.max(at, world.now), new ActionEvent(() => this.step(step)))
     }
     this.advanceTo(scenario.safetyMs)
     if (livenessMs > 0 && !this.isStopped) {

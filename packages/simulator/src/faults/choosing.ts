@@ -1,5 +1,5 @@
 import type { Generator } from '@hearsay/virtual'
-import type { Choice, Range, Time } from '../scenario.ts'
+import type { Choice } from '../scenario.ts'
 import type { SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
 
@@ -14,14 +14,6 @@ export function choose(world: World, choice: Choice, draws: Generator): Simulate
   const count = 'draw' in choice ? choice.draw : Math.round(candidates.length * choice.share)
   const drawn = draws.sample(candidates, count)
   return drawn.sort((one, other) => one.index - other.index)
-}
-
-export function drawTime(time: Time, draws: Generator): number {
-  return isRange(time) ? draws.between(time[0], time[1]) : time
-}
-
-function isRange(time: Time): time is Range {
-  return typeof time !== 'number'
 }
 
 export function indicesOf(members: readonly SimulatedMember[]): number[] {

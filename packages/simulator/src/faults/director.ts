@@ -2,7 +2,7 @@ import { columnOf, Generator, type LinkFault } from '@hearsay/virtual'
 import type { Network, Standstill, Step, Time } from '../scenario.ts'
 import type { SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
-import { choose, drawTime, indicesOf, namesOf } from './choosing.ts'
+import { choose, indicesOf, namesOf } from './choosing.ts'
 
 /** What the steps use: the choice of members, random numbers, and a way to end a fault. */
 export class Director {
@@ -28,7 +28,7 @@ export class Director {
   }
 
   time(time: Time): number {
-    return drawTime(time, this.draws)
+    return typeof time === 'number' ? time : this.draws.between(time[0], time[1])
   }
 
   column(members: readonly SimulatedMember[]): Uint8Array {

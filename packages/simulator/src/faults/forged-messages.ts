@@ -1,4 +1,4 @@
-import { bytesFromHost, bytesFromText } from '@hearsay/memberlist'
+import { bytesFromText } from '@hearsay/memberlist'
 import {
   PacketBuilder,
   Writer,
@@ -12,7 +12,7 @@ import {
   writeUserPacket,
 } from '@hearsay/memberlist/wire'
 import type { Generator } from '@hearsay/virtual'
-import { hostOf, PORT, type SimulatedMember } from '../world/member.ts'
+import { addressOf, hostOf, PORT, type SimulatedMember } from '../world/member.ts'
 import type { World } from '../world/world.ts'
 
 /** Invented members. There are few, since more would only fill tables up to their bound. */
@@ -137,12 +137,6 @@ export class ForgedMessages {
   private versions(): Uint8Array {
     return this.draws.chance(0.1) ? Uint8Array.of(3, 2, 9, 1, 0, 5) : VERSIONS
   }
-}
-
-function addressOf(host: string): Uint8Array {
-  const address = bytesFromHost(host)
-  if (address === undefined) throw new Error(`${host} is no address`)
-  return address
 }
 
 /** Damages overheard bytes: cuts them off, flips some bits, or joins two packets. */

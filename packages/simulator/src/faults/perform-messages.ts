@@ -37,7 +37,7 @@ function send(
   reliable: boolean | undefined,
 ): void {
   const bytes = bytesOf(message)
-  if (reliable === true) world.streams.send(member, to.host, bytes, () => undefined)
+  if (reliable === true) world.streams.send(member, to.host, bytes)
   else member.running.sendUserMessage(member.now, bytes, { host: to.host, port: to.port })
 }
 

@@ -1,4 +1,5 @@
 import type { Engine } from '@hearsay/memberlist/engine'
+import { EMPTY } from '@hearsay/memberlist/wire'
 
 /** The member below an application. */
 export interface Base {
@@ -13,7 +14,6 @@ export interface Spreading {
   readonly userMessages: readonly UserMessage[]
 }
 
-const EMPTY = new Uint8Array(0)
 /** Kind, id, length. */
 const HEADER_BYTES = 7
 const MESSAGE = 1
@@ -50,19 +50,12 @@ export class MessageApplication {
     this.member = member
   }
 
-  broadcast(message: UserMessage): void {
-    this.take(message)
-  }
-
   received(bytes: Uint8Array): void {
     this.noted.push(bytes)
   }
 
   act(): void {
-    if (this.noted.length === 0) return
-    const noted = this.noted
-    this.noted = []
-    for (const bytes of noted) this.takeBytes(bytes)
+    for (const bytes of this.noted.splice(0)) this.takeBytes(bytes)
   }
 
   /** The ids of all that it has. */
@@ -80,17 +73,17 @@ export class MessageApplication {
   mergeRemoteState(bytes: Uint8Array): void {
     for (let at = 0; at + 4 <= bytes.length; at += 4) {
       const message = this.world.userMessages[readNumber(bytes, at)]
-      if (message !== undefined) this.take(message)
+      if (message !== undefined) this.broadcast(message)
     }
   }
 
   private takeBytes(bytes: Uint8Array): void {
     if (bytes.length < HEADER_BYTES || bytes[0] !== MESSAGE) return
     const message = this.world.userMessages[readNumber(bytes, 1)]
-    if (message !== undefined && bytes.length === message.bytes) this.take(message)
+    if (message !== undefined && bytes.length === message.bytes) this.broadcast(message)
   }
 
-  private take(message: UserMessage): void {
+  broadcast(message: UserMessage): void {
     if (this.seen.has(message.id)) return
     this.seen.add(message.id)
     const { world, member } = this

@@ -104,9 +104,7 @@ export class KeyValueReplica implements ReplicaEffects {
 
   act(): void {
     while (this.noted.length > 0) {
-      const noted = this.noted
-      this.noted = []
-      for (const run of noted) run()
+      for (const run of this.noted.splice(0)) run()
     }
   }
 

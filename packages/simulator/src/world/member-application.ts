@@ -1,5 +1,5 @@
 import { MessageApplication, type Spreading } from './application.ts'
-import { type Directory, Disk, KeyValueReplica, type StoreBase } from './key-value.ts'
+import { type Directory, type Disk, KeyValueReplica, type StoreBase } from './key-value.ts'
 
 /**
  * All that runs on top of one instance of a member: its messages, and a store where there is one. It
@@ -37,32 +37,5 @@ export class MemberApplication {
     this.isNoted = false
     this.messages.act()
     this.keyValue?.act()
-  }
-
-  /** The ids of all its messages. */
-  localState(): Uint8Array {
-    return this.messages.localState()
-  }
-
-  mergeRemoteState(bytes: Uint8Array): void {
-    this.messages.mergeRemoteState(bytes)
-  }
-}
-
-/** By member; a process that starts with no memory gets an empty one. Bound: the members. */
-export class Disks {
-  private readonly disks = new Map<number, Disk>()
-
-  of(member: { readonly index: number }): Disk {
-    let disk = this.disks.get(member.index)
-    if (disk === undefined) {
-      disk = new Disk()
-      this.disks.set(member.index, disk)
-    }
-    return disk
-  }
-
-  wipe(member: { readonly index: number }): void {
-    this.disks.delete(member.index)
   }
 }

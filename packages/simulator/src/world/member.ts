@@ -21,6 +21,7 @@ import { Generator } from '@hearsay/virtual'
 import { memberName } from '../run.ts'
 import type { Scenario, Standstill } from '../scenario.ts'
 import { PausedWork } from './backlog.ts'
+import type { Disk } from './key-value.ts'
 import type { MemberApplication } from './member-application.ts'
 import type { StateMessage } from './state-message.ts'
 import { SimulatedWatches, type WatchWorld } from './watches.ts'
@@ -86,6 +87,8 @@ export class SimulatedMember implements Effects {
   private clockOffsetMs: number
   private readonly clockRate: number
   application: MemberApplication | undefined
+  /** Outlives a crash. A process that starts with no memory gets an empty one. */
+  disk: Disk | undefined
   /** States that are on their way but not encoded yet. */
   private unwritten: Set<StateMessage> | undefined
   readonly host: string
@@ -112,7 +115,7 @@ export class SimulatedMember implements Effects {
   /** The addresses that this process was told to join. */
   joined: readonly string[] = []
   private highestIncarnation = 0
-  private readonly backlog = new PausedWork()
+  private backlog = new PausedWork()
   /** Whether time-outs continue while it stands still. */
   private hasTimeouts = false
 
@@ -194,8 +197,7 @@ export class SimulatedMember implements Effects {
       rules: world.rules,
       watchStreams: this.watches,
     })
-    const address = bytesFromHost(this.host)
-    if (address === undefined) throw new Error(`${this.host} is no address`)
+    const address = addressOf(this.host)
     this.engine = engine
     this.application = world.newApplication(this)
     engine.start(this.now, {
@@ -219,7 +221,7 @@ export class SimulatedMember implements Effects {
     this.engine = undefined
     this.application = undefined
     this.isPaused = false
-    this.backlog.clear()
+    this.backlog = new PausedWork()
   }
 
   remember(addresses: readonly string[]): void {
@@ -261,13 +263,13 @@ export class SimulatedMember implements Effects {
   sendPacket(bytes: Uint8Array, host: string, _port: number): boolean {
     if (!this.isPaused) return this.world.send(this, bytes, host)
     const copy = bytes.slice()
-    this.backlog.addSend(() => this.world.send(this, copy, host))
+    this.backlog.sends.push(() => this.world.send(this, copy, host))
     return true
   }
 
   openStream(request: StreamRequest): void {
     if (this.isPaused) {
-      this.backlog.addSend(() => this.openStream(request))
+      this.backlog.sends.push(() => this.openStream(request))
       return
     }
     const { streams } = this.world
@@ -325,14 +327,14 @@ export class SimulatedMember implements Effects {
   timer(event: TimerEvent): void {
     if (event.life !== this.life || this.engine === undefined) return
     const isLate = this.isPaused && !(this.hasTimeouts && !loops.has(event.timer.kind))
-    if (isLate) this.backlog.addTimer(event)
+    if (isLate) this.backlog.timers.push(event)
     else this.fire(event)
   }
 
   /** Runs this now, or when the process continues; never if it ends before. */
   whenAwake(run: () => void): void {
     if (this.engine === undefined) return
-    if (this.isPaused) this.backlog.arrived.stream(run)
+    if (this.isPaused) this.backlog.arrived.stream(() => this.whenAwake(run))
     else run()
   }
 
@@ -350,7 +352,7 @@ export class SimulatedMember implements Effects {
   wake(): void {
     if (!this.isPaused || this.engine === undefined) return
     this.isPaused = false
-    const late = this.backlog.takeTimers()
+    const late = this.backlog.timers.splice(0)
     if (this.hasTimeouts) {
       this.resumeTraffic(late)
       return
@@ -359,16 +361,16 @@ export class SimulatedMember implements Effects {
     const verdict = this.world.rules.beyondGo
       ? judgeLateness(latenessMs, this.settings.latenessThresholdMs)
       : 'fire'
-    if (verdict !== 'fire') this.drain()
+    if (verdict !== 'fire') this.backlog.arrived.drain()
     if (verdict === 'stalled') this.beforeChange().stalled(this.now, latenessMs)
     for (const event of late) this.fire(event)
-    this.drain()
+    this.backlog.arrived.drain()
   }
 
   /** The network works again: send what waited. The process has lost no time. */
   private resumeTraffic(late: readonly TimerEvent[]): void {
-    this.backlog.sendAll()
-    this.drain()
+    for (const send of this.backlog.sends.splice(0)) send()
+    this.backlog.arrived.drain()
     for (const event of late) this.fire(event)
   }
 
@@ -379,19 +381,12 @@ export class SimulatedMember implements Effects {
     this.isPaused = true
     const late = pending.filter(({ dueAt }) => dueAt <= this.now)
     late.sort((one, other) => one.dueAt - other.dueAt)
-    for (const event of late) this.backlog.addTimer(event)
+    for (const event of late) this.backlog.timers.push(event)
     for (const event of pending) {
       if (event.dueAt <= this.now) continue
       this.world.schedule(this.world.now + (event.dueAt - this.now) / this.clockRate, event)
     }
     this.wake()
-  }
-
-  private drain(): void {
-    this.backlog.arrived.drain(
-      (event, host) => this.packet(event, host),
-      (run) => this.whenAwake(run),
-    )
   }
 
   private fire(event: TimerEvent): void {
@@ -417,3 +412,9 @@ export function hostOf(index: number): string {
 
 /** Periodic tasks, which send something. All other timers are time-outs. */
 const loops: ReadonlySet<Timer['kind']> = new Set(['probe', 'probe-again', 'gossip', 'sync'])
+
+export function addressOf(host: string): Uint8Array {
+  const address = bytesFromHost(host)
+  if (address === undefined) throw new Error(`${host} is no address`)
+  return address
+}

@@ -1,5 +1,7 @@
 import {
+  EMPTY,
   type PacketSecurity,
+  type StreamMessage,
   StreamReader,
   type StreamRole,
   StreamSealer,
@@ -19,11 +21,7 @@ const OPENED_UP_TO_BYTES = 64 * 1024
 const MAX_KNOWN_SIZES = 4_096
 
 /** A message as its receiver reads it: the bytes from start to end follow the type byte. */
-export interface Received {
-  readonly bytes: Uint8Array
-  readonly start: number
-  readonly end: number
-}
+export type Received = Pick<StreamMessage, 'bytes' | 'start' | 'end'>
 
 /** Decides which layers there are. */
 export interface Sealing {
@@ -68,7 +66,7 @@ export class StreamLayers {
     reader.end()
     reader.step(ALL)
     // Unreadable bytes become an empty message, which the receiver refuses.
-    return reader.message ?? { bytes: NOTHING, start: 0, end: 0 }
+    return reader.message ?? { bytes: EMPTY, start: 0, end: 0 }
   }
 
   private sizeOf(content: StreamContent, role: StreamRole): number {
@@ -83,5 +81,3 @@ export class StreamLayers {
     return sealer.output()
   }
 }
-
-const NOTHING = new Uint8Array(0)

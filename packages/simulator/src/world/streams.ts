@@ -1,6 +1,6 @@
 import type { PushPull, StateEncoder, StateMerge } from '@hearsay/memberlist/engine'
 import { linkLimits } from '@hearsay/memberlist/links'
-import { Writer, writeUserStreamHeader } from '@hearsay/memberlist/wire'
+import { EMPTY, Writer, writeUserStreamHeader } from '@hearsay/memberlist/wire'
 import { type Ending, Exchange, type NetworkWorld } from '@hearsay/virtual'
 import type { SimulatedMember } from './member.ts'
 import { PlainContent, StateMessage, type StreamContent } from './state-message.ts'
@@ -114,12 +114,7 @@ export class SimulatedStreams {
   }
 
   /** Sends a user message by stream. */
-  send(
-    from: SimulatedMember,
-    host: string,
-    payload: Uint8Array,
-    ended: (ok: boolean) => void,
-  ): void {
+  send(from: SimulatedMember, host: string, payload: Uint8Array): void {
     const writer = new Writer(payload.length + 32)
     writeUserStreamHeader(writer, payload.length)
     writer.raw(payload)
@@ -133,7 +128,7 @@ export class SimulatedStreams {
         to.application?.act()
         return READ
       },
-      ending: { answered: () => ended(true), failed: () => ended(false) },
+      ending: { answered: nothing, failed: nothing },
     })
   }
 
@@ -214,7 +209,7 @@ export class SimulatedStreams {
   }
 
   private mergeUserState(at: SimulatedMember, state: Uint8Array): void {
-    if (state.length > 0) at.application?.mergeRemoteState(state)
+    if (state.length > 0) at.application?.messages.mergeRemoteState(state)
     at.application?.act()
   }
 
@@ -264,7 +259,7 @@ export class SimulatedStreams {
 }
 
 function localStateOf(member: SimulatedMember): Uint8Array {
-  return member.application?.localState() ?? EMPTY
+  return member.application?.messages.localState() ?? EMPTY
 }
 
 /** A state with all members is encoded only when necessary. Others are short. */
@@ -276,8 +271,6 @@ function contentOf(
   if (!encoder.isComplete) return new PlainContent(encoder.whole())
   return new StateMessage(member, encoder, userState)
 }
-
-const EMPTY = new Uint8Array(0)
 
 function nothing(): void {
   // Nobody waits for it.

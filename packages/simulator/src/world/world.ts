@@ -5,13 +5,15 @@ import type { PacketSecurity } from '@hearsay/memberlist/wire'
 import { EventQueue, type Host, type VirtualMachine, VirtualNetwork } from '@hearsay/virtual'
 import type { Checked, Checker } from '../checkers/checker.ts'
 import { currentRules } from '../deprecated.ts'
+import { inTheClear } from '../messages.ts'
 import type { Observer, Violation } from '../run.ts'
 import type { CheckerName, Scenario } from '../scenario.ts'
 import type { UserMessage } from './application.ts'
 import { EventHash } from './event-hash.ts'
+import { Disk } from './key-value.ts'
 import { Measuring } from './measuring.ts'
 import { type MemberWorld, SimulatedMember } from './member.ts'
-import { Disks, MemberApplication } from './member-application.ts'
+import { MemberApplication } from './member-application.ts'
 import type { StreamContent } from './state-message.ts'
 import { SimulatedStreams, type StreamKind } from './streams.ts'
 import type { TopicMember, TopicWorld } from './topic-member.ts'
@@ -58,7 +60,6 @@ export class World implements Checked, MemberWorld, TopicWorld {
   readonly violations: Violation[] = []
   readonly faults: string[] = []
   readonly checkers: Checker[] = []
-  readonly disks = new Disks()
   readonly topicRecords: TopicRecord[] = []
   readonly topicMembers = new Map<string, TopicMember>()
   readonly machines = new Map<string, VirtualMachine>()
@@ -114,18 +115,14 @@ export class World implements Checked, MemberWorld, TopicWorld {
 
   newApplication(member: SimulatedMember): MemberApplication {
     if (this.startTopic !== undefined) this.topicMembers.set(member.name, this.startTopic(member))
-    const disk = this.scenario.keyValue === true ? this.disks.of(member) : undefined
-    return new MemberApplication(this, member, disk)
+    if (this.scenario.keyValue === true) member.disk ??= new Disk()
+    return new MemberApplication(this, member, member.disk)
   }
 
   // Time.
 
   schedule(at: number, event: WorldEvent): void {
     this.queue.add(at, event)
-  }
-
-  action(run: () => void): WorldEvent {
-    return new ActionEvent(run)
   }
 
   after(delayMs: number, run: () => void): void {
@@ -318,12 +315,9 @@ export function settingsOf({ profile, settings }: Scenario): Settings {
 
 function securityOf(settings: Settings): PacketSecurity {
   return {
-    label: new Uint8Array(0),
-    skipInboundLabelCheck: false,
-    keyring: undefined,
+    ...inTheClear,
     verifyIncoming: settings.gossipVerifyIncoming,
     verifyOutgoing: settings.gossipVerifyOutgoing,
-    encryptionVersion: 1,
     compression: settings.enableCompression,
   }
 }

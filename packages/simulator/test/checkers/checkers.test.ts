@@ -6,17 +6,14 @@ import type { CheckerName, Scenario } from '../../src/scenario.ts'
 import { Run } from '../../src/simulate.ts'
 import type { SimulatedMember } from '../../src/world/member.ts'
 import type { World } from '../../src/world/world.ts'
+import { ActionEvent } from '../../src/world/world-event.ts'
 import { smallScenario } from '../small-scenario.ts'
 
 /** The checkers that say something of a run in which that is done at that time. */
 function violated(scenario: Scenario, at = 0, spoil?: (world: World) => void): string[] {
   const run = new Run(scenario, 7, { stopAtViolation: false })
   const { world } = run
-  if (spoil !== undefined)
-    world.schedule(
-      at,
-      world.action(() => spoil(world)),
-    )
+  if (spoil !== undefined) world.schedule(at, new ActionEvent(() => spoil(world)))
   return [...new Set(run.run().violations.map(({ checker }) => checker))]
 }
 
