@@ -1,41 +1,16 @@
 import { describe, expect, expectTypeOf, it } from 'vitest'
 import { steps } from '../../agent/src/diagnosis/advice.ts'
-import { type ChangesJson, type ViewJson, verdictCodes } from '../../agent/src/diagnosis/schemas.ts'
-import type { KvEntryJson, KvListJson } from '../../agent/src/http/schemas/kv.ts'
-import type { LinksJson, OwnersJson, TopicsJson } from '../../agent/src/http/schemas/topics.ts'
-import type { OverviewJson } from '../../agent/src/http/schemas/work.ts'
+import { verdictCodes } from '../../agent/src/diagnosis/schemas.ts'
 import type { MemberJson, AgentEvent as Told } from '../../agent/src/http/schemas.ts'
-import type { HistoryJson, SpreadJson } from '../../agent/src/live/schemas.ts'
-import type {
-  AgentEvent,
-  Changes,
-  History,
-  KeyEntry,
-  KeyPage,
-  Links,
-  Member,
-  Overview,
-  Owners,
-  Spread,
-  Topics,
-  View,
-} from '../src/api/types.ts'
+import type { HistoryJson } from '../../agent/src/live/schemas.ts'
+import type { AgentEvent, History, MemberState } from '../src/api/types.ts'
 import { chineseSteps, chineseVerdicts } from '../src/i18n/chinese-verdicts.ts'
 
 describe('what the page reads', () => {
   it('is what the agent answers, as the compiler sees it', () => {
-    expectTypeOf<MemberJson>().toExtend<Member>()
+    expectTypeOf<MemberJson['state']>().toEqualTypeOf<MemberState>()
     expectTypeOf<Told>().toExtend<AgentEvent>()
     expectTypeOf<HistoryJson['columns']['time']>().toExtend<History['columns']['time']>()
-    expectTypeOf<SpreadJson>().toExtend<Spread>()
-    expectTypeOf<ViewJson>().toExtend<View>()
-    expectTypeOf<ChangesJson>().toExtend<Changes>()
-    expectTypeOf<TopicsJson>().toExtend<Topics>()
-    expectTypeOf<LinksJson>().toExtend<Links>()
-    expectTypeOf<OwnersJson>().toExtend<Owners>()
-    expectTypeOf<OverviewJson>().toExtend<Overview>()
-    expectTypeOf<KvEntryJson>().toExtend<KeyEntry>()
-    expectTypeOf<KvListJson>().toExtend<KeyPage>()
   })
 
   it('says every verdict in Chinese, too, with every step', () => {

@@ -13,8 +13,7 @@ export function isSpread(value: object): value is Spread {
 
 /** The more complete of two reports about a write. */
 export function newerSpread(known: Spread, more: Spread): Spread {
-  if (more.members.length < known.members.length) return known
-  return { ...more, startedAt: more.startedAt ?? known.startedAt }
+  return more.members.length < known.members.length ? known : more
 }
 
 export interface SpreadSummary {

@@ -25,9 +25,7 @@ export function SuspicionPanel({ member }: { readonly member: Member }) {
           </li>
         ))}
       </ul>
-      {suspicion.confirmations !== undefined && (
-        <p>{t('suspicionConfirmations', { count: suspicion.confirmations })}</p>
-      )}
+      <p>{t('suspicionConfirmations', { count: suspicion.confirmations })}</p>
     </section>
   )
 }
