@@ -2,28 +2,30 @@ import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { t } from '../i18n/index.ts'
 import { say } from '../state/announcements.ts'
+import { closeDialog } from '../state/open-dialog.ts'
 import { Dialog } from './dialog.tsx'
 import { Problem } from './notice.tsx'
 
 interface ActionDialogProps {
   readonly title: string
   /** Explains what will happen, and to whom. */
-  readonly intro: ComponentChildren
-  /** The text of the button: a verb, not "OK". */
-  readonly confirm: string
+  readonly intro: string
+  /** The text of the button: a verb, not "OK". By default the title. */
+  readonly confirm?: string
   readonly isDangerous?: boolean
   /**
    * Carries out the action, and resolves with a message. If it rejects, the dialog stays open with
    * the error.
    */
   readonly run: (form: FormData) => Promise<string>
-  readonly onClose: () => void
+  /** Only for a dialog that a view shows by itself, not through `openDialog`. */
+  readonly onClose?: () => void
   readonly children?: ComponentChildren
 }
 
 /** Asks before an action, and stays open until it has succeeded. */
 export function ActionDialog(props: ActionDialogProps) {
-  const { title, intro, confirm, isDangerous, run, onClose, children } = props
+  const { title, intro, confirm = title, isDangerous, run, onClose = closeDialog, children } = props
   const isBusy = useSignal(false)
   const problem = useSignal<unknown>(undefined)
 
@@ -48,7 +50,9 @@ export function ActionDialog(props: ActionDialogProps) {
           void submit(event.currentTarget)
         }}
       >
-        <div class="intro">{intro}</div>
+        <div class="intro">
+          <p>{intro}</p>
+        </div>
         {children}
         {problem.value !== undefined && <Problem error={problem.value} />}
         <div class="dialog-buttons">

@@ -1,16 +1,8 @@
 import { signal } from '@preact/signals'
+import type { JSX } from 'preact'
 
-/** The dialog that is open. */
-export type DialogName =
-  | 'help'
-  | 'join'
-  | 'leave'
-  | 'metadata'
-  | 'keyAdd'
-  | { readonly keyUse: string }
-  | { readonly keyRemove: string }
-
-export const openDialog = signal<DialogName | undefined>(undefined)
+/** The dialog that is open, over any view. */
+export const openDialog = signal<JSX.Element | undefined>(undefined)
 
 export function closeDialog(): void {
   openDialog.value = undefined

@@ -1,7 +1,9 @@
+import type { ComponentType } from 'preact'
 import { t } from '../../i18n/index.ts'
 import { localMember } from '../../state/members.ts'
-import { type DialogName, openDialog } from '../../state/open-dialog.ts'
+import { openDialog } from '../../state/open-dialog.ts'
 import { GossipKeys } from './gossip-keys.tsx'
+import { JoinDialog, LeaveDialog, MetadataDialog } from './member-dialogs.tsx'
 
 /** Actions on the agent's own member. Each asks for confirmation. */
 export function ActionsView() {
@@ -14,9 +16,18 @@ export function ActionsView() {
           <p class="hint">{t('actionsIntro', { name })}</p>
         </div>
         <div class="actions" tabindex={0}>
-          <Action title={t('actionJoin')} text={t('actionJoinText')} dialog="join" />
-          <Action title={t('actionMetadata')} text={t('actionMetadataText')} dialog="metadata" />
-          <Action title={t('actionLeave')} text={t('actionLeaveText')} dialog="leave" isDangerous />
+          <Action title={t('actionJoin')} text={t('actionJoinText')} Dialog={JoinDialog} />
+          <Action
+            title={t('actionMetadata')}
+            text={t('actionMetadataText')}
+            Dialog={MetadataDialog}
+          />
+          <Action
+            title={t('actionLeave')}
+            text={t('actionLeaveText')}
+            Dialog={LeaveDialog}
+            isDangerous
+          />
           <GossipKeys />
         </div>
       </section>
@@ -27,11 +38,11 @@ export function ActionsView() {
 interface ActionProps {
   readonly title: string
   readonly text: string
-  readonly dialog: DialogName
+  readonly Dialog: ComponentType
   readonly isDangerous?: boolean
 }
 
-function Action({ title, text, dialog, isDangerous = false }: ActionProps) {
+function Action({ title, text, Dialog, isDangerous = false }: ActionProps) {
   return (
     <section class="action">
       <h2>{title}</h2>
@@ -41,7 +52,7 @@ function Action({ title, text, dialog, isDangerous = false }: ActionProps) {
         class={isDangerous ? 'danger' : ''}
         aria-haspopup="dialog"
         onClick={() => {
-          openDialog.value = dialog
+          openDialog.value = <Dialog />
         }}
       >
         {title} …

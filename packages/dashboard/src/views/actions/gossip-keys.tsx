@@ -4,6 +4,7 @@ import { Problem } from '../../parts/notice.tsx'
 import { isLive } from '../../state/connection.ts'
 import { gossipKeys, keysProblem, readGossipKeys } from '../../state/gossip-keys.ts'
 import { openDialog } from '../../state/open-dialog.ts'
+import { KeyAddDialog, KeyRemoveDialog, KeyUseDialog } from './gossip-key-dialogs.tsx'
 
 /** The gossip keys, and how to rotate them without losing a member. */
 export function GossipKeys() {
@@ -29,7 +30,7 @@ export function GossipKeys() {
             type="button"
             aria-haspopup="dialog"
             onClick={() => {
-              openDialog.value = 'keyAdd'
+              openDialog.value = <KeyAddDialog />
             }}
           >
             {t('keyAdd')} …
@@ -55,7 +56,7 @@ function KeyList() {
                 type="button"
                 aria-label={`${t('keyUse')}: ${id}`}
                 onClick={() => {
-                  openDialog.value = { keyUse: id }
+                  openDialog.value = <KeyUseDialog id={id} />
                 }}
               >
                 {t('keyUse')} …
@@ -65,7 +66,7 @@ function KeyList() {
                 class="danger"
                 aria-label={`${t('keyRemove')}: ${id}`}
                 onClick={() => {
-                  openDialog.value = { keyRemove: id }
+                  openDialog.value = <KeyRemoveDialog id={id} />
                 }}
               >
                 {t('keyRemove')} …

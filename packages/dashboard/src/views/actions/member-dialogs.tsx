@@ -5,7 +5,6 @@ import { ActionDialog, formText } from '../../parts/action-dialog.tsx'
 import { Field } from '../../parts/field.tsx'
 import { readAll } from '../../state/connection.ts'
 import { allMembers, localMember } from '../../state/members.ts'
-import { closeDialog } from '../../state/open-dialog.ts'
 import { client } from '../../state/session.ts'
 
 /** Longer than the agent's own time-out. */
@@ -27,10 +26,8 @@ export function JoinDialog() {
   return (
     <ActionDialog
       title={t('actionJoin')}
-      intro={<p>{t('joinIntro', { name: localMember.value?.name ?? '?' })}</p>}
-      confirm={t('actionJoin')}
+      intro={t('joinIntro', { name: localMember.value?.name ?? '?' })}
       run={join}
-      onClose={closeDialog}
     >
       <Field label={t('joinAddresses')} hint={t('joinAddressesHint')}>
         {(ids) => (
@@ -58,11 +55,9 @@ export function LeaveDialog() {
   return (
     <ActionDialog
       title={t('actionLeave')}
-      intro={<p>{t('leaveIntro', { name, count: others })}</p>}
-      confirm={t('actionLeave')}
+      intro={t('leaveIntro', { name, count: others })}
       isDangerous
       run={leave}
-      onClose={closeDialog}
     >
       <Field label={t('leaveConfirm', { name })}>
         {(ids) => (
@@ -93,10 +88,8 @@ export function MetadataDialog() {
   return (
     <ActionDialog
       title={t('actionMetadata')}
-      intro={<p>{t('metadataIntro', { name: member?.name ?? '?' })}</p>}
-      confirm={t('actionMetadata')}
+      intro={t('metadataIntro', { name: member?.name ?? '?' })}
       run={change}
-      onClose={closeDialog}
     >
       <Field label={t('columnMeta')} hint={t('metadataHint')}>
         {(ids) => (

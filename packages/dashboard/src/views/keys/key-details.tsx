@@ -65,8 +65,7 @@ export function KeyDetails({ name }: { readonly name: string }) {
       {isDeleting.value && (
         <ActionDialog
           title={t('keyDelete')}
-          intro={<p>{t('keyDeleteIntro', { key: name })}</p>}
-          confirm={t('keyDelete')}
+          intro={t('keyDeleteIntro', { key: name })}
           isDangerous
           run={async () => {
             await keyApi.delete(name)

@@ -20,7 +20,7 @@ export function KeyDialog({ onClose }: { readonly onClose: () => void }) {
   return (
     <ActionDialog
       title={t('keyNew')}
-      intro={<p>{t('keyNewIntro')}</p>}
+      intro={t('keyNewIntro')}
       confirm={t('save')}
       run={write}
       onClose={onClose}

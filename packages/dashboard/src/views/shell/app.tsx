@@ -7,10 +7,10 @@ import { Loading } from '../../parts/notice.tsx'
 import { hasData, isLive, stream } from '../../state/connection.ts'
 import { matrix } from '../../state/matrix.ts'
 import { localMember } from '../../state/members.ts'
+import { openDialog } from '../../state/open-dialog.ts'
 import { type View, view } from '../../state/route.ts'
 import { signIn } from '../../state/session.ts'
 import { ActionsView } from '../actions/actions-view.tsx'
-import { Dialogs } from '../actions/dialogs.tsx'
 import { EventsView } from '../events/events-view.tsx'
 import { KeysView } from '../keys/keys-view.tsx'
 import { StoreFull } from '../keys/store-full.tsx'
@@ -76,7 +76,7 @@ export function App() {
           </>
         )}
       </main>
-      <Dialogs />
+      {openDialog.value}
       <LiveRegions />
     </div>
   )

@@ -1,8 +1,8 @@
 import { t } from '../../i18n/index.ts'
 import { Logo, Sign } from '../../parts/icons.tsx'
-import { openDialog } from '../../state/open-dialog.ts'
 import { signIn } from '../../state/session.ts'
 import { ConnectionState } from './connection-state.tsx'
+import { openHelp } from './help-dialog.tsx'
 import { Navigation } from './navigation.tsx'
 
 export function Header() {
@@ -19,9 +19,7 @@ export function Header() {
         class="quiet"
         aria-haspopup="dialog"
         title={t('settings')}
-        onClick={() => {
-          openDialog.value = 'help'
-        }}
+        onClick={openHelp}
       >
         <Sign name="settings" />
         <span class="hidden">{t('settings')}</span>

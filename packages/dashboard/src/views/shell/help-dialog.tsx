@@ -2,7 +2,7 @@ import { t } from '../../i18n/index.ts'
 import { languages } from '../../i18n/language.ts'
 import { Choice } from '../../parts/choice.tsx'
 import { Dialog } from '../../parts/dialog.tsx'
-import { closeDialog } from '../../state/open-dialog.ts'
+import { closeDialog, openDialog } from '../../state/open-dialog.ts'
 import { chooseLanguage, language, singleKeys, theme, themes } from '../../state/preferences.ts'
 import { views } from '../../state/route.ts'
 import { hasToken, signIn, useToken } from '../../state/session.ts'
@@ -18,7 +18,11 @@ function signOut(): void {
   location.reload()
 }
 
-export function HelpDialog() {
+export function openHelp(): void {
+  openDialog.value = <HelpDialog />
+}
+
+function HelpDialog() {
   const version = stats.value?.agent?.version
   return (
     <Dialog title={t('settings')} onClose={closeDialog}>

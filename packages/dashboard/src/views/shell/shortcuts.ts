@@ -1,6 +1,7 @@
-import { closeDialog, openDialog } from '../../state/open-dialog.ts'
+import { closeDialog } from '../../state/open-dialog.ts'
 import { singleKeys } from '../../state/preferences.ts'
 import { go, views } from '../../state/route.ts'
+import { openHelp } from './help-dialog.tsx'
 
 /** Shortcuts that work unless the reader is typing. */
 export function listenToKeys(): void {
@@ -14,7 +15,7 @@ export function listenToKeys(): void {
 }
 
 function pressed(key: string): boolean {
-  if (key === '?') openDialog.value = 'help'
+  if (key === '?') openHelp()
   else if (key === '/') document.querySelector<HTMLElement>('[data-search]')?.focus()
   else if (/^[1-7]$/.test(key)) {
     closeDialog()

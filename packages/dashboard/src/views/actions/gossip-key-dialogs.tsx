@@ -2,8 +2,7 @@ import { useSignal } from '@preact/signals'
 import { t } from '../../i18n/index.ts'
 import { ActionDialog, formText } from '../../parts/action-dialog.tsx'
 import { Field } from '../../parts/field.tsx'
-import { newGossipKey, putGossipKey } from '../../state/gossip-keys.ts'
-import { closeDialog } from '../../state/open-dialog.ts'
+import { newGossipKey, putGossipKey, removeGossipKey } from '../../state/gossip-keys.ts'
 
 /** The first step of a rotation: add a key that only decrypts. */
 export function KeyAddDialog() {
@@ -11,13 +10,11 @@ export function KeyAddDialog() {
   return (
     <ActionDialog
       title={t('keyAdd')}
-      intro={<p>{t('keyAddIntro')}</p>}
-      confirm={t('keyAdd')}
+      intro={t('keyAddIntro')}
       run={async (form) => {
         await putGossipKey(formText(form, 'key').trim(), false)
         return t('keyAdded')
       }}
-      onClose={closeDialog}
     >
       <Field label={t('gossipKey')} hint={t('gossipKeyHint')}>
         {(ids) => (
@@ -43,5 +40,46 @@ export function KeyAddDialog() {
         {t('keyGenerate')}
       </button>
     </ActionDialog>
+  )
+}
+
+export function KeyUseDialog({ id }: { readonly id: string }) {
+  return (
+    <ActionDialog
+      title={t('keyUse')}
+      intro={t('keyUseIntro', { id })}
+      run={async () => {
+        await putGossipKey(id, true)
+        return t('keyUsed', { id })
+      }}
+    >
+      <Confirmed text={t('keyUseConfirm')} />
+    </ActionDialog>
+  )
+}
+
+export function KeyRemoveDialog({ id }: { readonly id: string }) {
+  return (
+    <ActionDialog
+      title={t('keyRemove')}
+      intro={t('keyRemoveIntro', { id })}
+      isDangerous
+      run={async () => {
+        await removeGossipKey(id)
+        return t('keyRemoved', { id })
+      }}
+    >
+      <Confirmed text={t('keyRemoveConfirm')} />
+    </ActionDialog>
+  )
+}
+
+/** Something that only the operator knows, and must confirm. */
+function Confirmed({ text }: { readonly text: string }) {
+  return (
+    <label class="check">
+      <input type="checkbox" name="sure" required />
+      {text}
+    </label>
   )
 }
