@@ -3,6 +3,7 @@ import { t } from '../../i18n/index.ts'
 import { momentText } from '../../i18n/moment-text.ts'
 import { formatAddress } from '../../logic/format.ts'
 import { metadataLine } from '../../logic/metadata.ts'
+import { Fact } from '../../parts/fact.tsx'
 import { localMember } from '../../state/members.ts'
 import { routeHash } from '../../state/route.ts'
 
@@ -11,27 +12,21 @@ export function EventFacts({ event }: { readonly event: AgentEvent }) {
   const { event: _, from: __, member, time, ...others } = event
   return (
     <dl class="facts">
-      <dt>{t('time')}</dt>
-      <dd>{momentText(time, true)}</dd>
-      <dt>{t('whoSaidSo')}</dt>
-      <dd>{sourceOf(event)}</dd>
+      <Fact name={t('time')}>{momentText(time, true)}</Fact>
+      <Fact name={t('whoSaidSo')}>{sourceOf(event)}</Fact>
       {member !== undefined && (
         <>
-          <dt>{t('member')}</dt>
-          <dd>
+          <Fact name={t('member')}>
             <a href={routeHash('members', member.name)}>{member.name}</a>
-          </dd>
-          <dt>{t('columnAddress')}</dt>
-          <dd>{formatAddress(member.host, member.port)}</dd>
-          <dt>{t('columnMeta')}</dt>
-          <dd>{metadataLine(member.meta)}</dd>
+          </Fact>
+          <Fact name={t('columnAddress')}>{formatAddress(member.host, member.port)}</Fact>
+          <Fact name={t('columnMeta')}>{metadataLine(member.meta)}</Fact>
         </>
       )}
       {Object.entries(others).map(([name, value]) => (
-        <>
-          <dt key={`name ${name}`}>{name}</dt>
-          <dd key={`value ${name}`}>{typeof value === 'string' ? value : JSON.stringify(value)}</dd>
-        </>
+        <Fact key={name} name={name}>
+          {typeof value === 'string' ? value : JSON.stringify(value)}
+        </Fact>
       ))}
     </dl>
   )

@@ -6,6 +6,7 @@ import { formatBytes } from '../../logic/format.ts'
 import { ActionDialog } from '../../parts/action-dialog.tsx'
 import { Age } from '../../parts/age.tsx'
 import { DetailsPane } from '../../parts/details-pane.tsx'
+import { Fact } from '../../parts/fact.tsx'
 import { Loading, Problem } from '../../parts/notice.tsx'
 import { keyApi } from '../../state/keys.ts'
 import { usePolling } from '../../state/polling.ts'
@@ -85,22 +86,18 @@ function Facts({ value }: { readonly value: KeyValue }) {
   const { bytes, version, origin, modifiedAt, expiresAt } = value
   return (
     <dl class="facts">
-      <dt>{t('size')}</dt>
-      <dd>
+      <Fact name={t('size')}>
         {bytes.length < 1_000
           ? formatBytes(bytes.length)
           : t('sizeExact', { size: formatBytes(bytes.length), bytes: bytes.length })}
-      </dd>
-      <dt>{t('origin')}</dt>
-      <dd>{origin}</dd>
-      <dt>{t('modified')}</dt>
-      <dd>
+      </Fact>
+      <Fact name={t('origin')}>{origin}</Fact>
+      <Fact name={t('modified')}>
         <Age since={modifiedAt} isPast />
-      </dd>
-      <dt>{t('expires')}</dt>
-      <dd>
+      </Fact>
+      <Fact name={t('expires')}>
         <Expiry at={expiresAt} />
-      </dd>
+      </Fact>
       <dt>{t('version')}</dt>
       <dd class="code">{version}</dd>
     </dl>

@@ -5,6 +5,7 @@ import { momentText } from '../../i18n/moment-text.ts'
 import { formatAddress, formatMs } from '../../logic/format.ts'
 import { Age } from '../../parts/age.tsx'
 import { DetailsPane } from '../../parts/details-pane.tsx'
+import { Fact } from '../../parts/fact.tsx'
 import { StateBadge } from '../../parts/icons.tsx'
 import { Problem } from '../../parts/notice.tsx'
 import { members } from '../../state/members.ts'
@@ -47,30 +48,19 @@ function Facts({ member }: { readonly member: Member }) {
     t('versionRange', { current, min, max })
   return (
     <dl class="facts">
-      <dt>{t('columnAddress')}</dt>
-      <dd>{formatAddress(host, port)}</dd>
+      <Fact name={t('columnAddress')}>{formatAddress(host, port)}</Fact>
       {lastSeen !== undefined && (
-        <>
-          <dt>{t('columnLastHeard')}</dt>
-          <dd>{t('lastHeardBy', { time: momentText(lastSeen), name: lastSeenBy ?? '?' })}</dd>
-        </>
+        <Fact name={t('columnLastHeard')}>
+          {t('lastHeardBy', { time: momentText(lastSeen), name: lastSeenBy ?? '?' })}
+        </Fact>
       )}
-      {roundTripMs != null && (
-        <>
-          <dt>{t('columnRoundTrip')}</dt>
-          <dd>{formatMs(roundTripMs)}</dd>
-        </>
-      )}
-      <dt>{t('columnHeard')}</dt>
-      <dd>
+      {roundTripMs != null && <Fact name={t('columnRoundTrip')}>{formatMs(roundTripMs)}</Fact>}
+      <Fact name={t('columnHeard')}>
         <HeardBy name={member.name} />
-      </dd>
-      <dt>{t('columnIncarnation')}</dt>
-      <dd>{incarnation}</dd>
-      <dt>{t('columnProtocol')}</dt>
-      <dd>{versions(protocol)}</dd>
-      <dt>{t('delegateProtocol')}</dt>
-      <dd>{versions(delegate)}</dd>
+      </Fact>
+      <Fact name={t('columnIncarnation')}>{incarnation}</Fact>
+      <Fact name={t('columnProtocol')}>{versions(protocol)}</Fact>
+      <Fact name={t('delegateProtocol')}>{versions(delegate)}</Fact>
     </dl>
   )
 }

@@ -3,6 +3,7 @@ import { t } from '../../i18n/index.ts'
 import { bytesOfBase64, hexDump } from '../../logic/bytes.ts'
 import { formatBytes } from '../../logic/format.ts'
 import { pairsOf } from '../../logic/metadata.ts'
+import { Fact } from '../../parts/fact.tsx'
 
 /** Pairs as a list, other text as it is, other bytes as a dump. */
 export function Metadata({ meta }: { readonly meta: Bytes }) {
@@ -32,10 +33,9 @@ function Content({ meta }: { readonly meta: Bytes }) {
   return (
     <dl class="facts">
       {pairs.map(([name, value]) => (
-        <>
-          <dt key={`name ${name}`}>{name}</dt>
-          <dd key={`value ${name}`}>{value}</dd>
-        </>
+        <Fact key={name} name={name}>
+          {value}
+        </Fact>
       ))}
     </dl>
   )

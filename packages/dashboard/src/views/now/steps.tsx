@@ -2,6 +2,7 @@ import { useSignal } from '@preact/signals'
 import type { Verdict } from '../../api/types.ts'
 import { t } from '../../i18n/index.ts'
 import { formatMs } from '../../logic/format.ts'
+import { Fact } from '../../parts/fact.tsx'
 import { matrix } from '../../state/matrix.ts'
 import { health, store } from '../../state/stats.ts'
 import { failuresOfHour } from './hour.ts'
@@ -60,25 +61,17 @@ export function Calm() {
     <>
       <h2>{t('summary')}</h2>
       <dl>
-        <dt>{t('factFailures')}</dt>
-        <dd>{failures === 0 ? t('factNone') : t('factSome', { count: failures })}</dd>
+        <Fact name={t('factFailures')}>
+          {failures === 0 ? t('factNone') : t('factSome', { count: failures })}
+        </Fact>
         {far !== undefined && (
-          <>
-            <dt>{t('factFarthest')}</dt>
-            <dd>{t('pair', { ...far, time: formatMs(far.ms) })}</dd>
-          </>
+          <Fact name={t('factFarthest')}>{t('pair', { ...far, time: formatMs(far.ms) })}</Fact>
         )}
-        {keys !== undefined && (
-          <>
-            <dt>{t('factKeys')}</dt>
-            <dd>{keys}</dd>
-          </>
-        )}
+        {keys !== undefined && <Fact name={t('factKeys')}>{keys}</Fact>}
         {score !== undefined && (
-          <>
-            <dt>{t('factHealth')}</dt>
-            <dd>{score === 0 ? t('factHealthGood') : t('factHealthScore', { score })}</dd>
-          </>
+          <Fact name={t('factHealth')}>
+            {score === 0 ? t('factHealthGood') : t('factHealthScore', { score })}
+          </Fact>
         )}
       </dl>
     </>
