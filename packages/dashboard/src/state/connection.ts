@@ -1,6 +1,6 @@
 import { batch, computed, signal } from '@preact/signals'
 import { EventStream, type StreamState } from '../api/event-stream.ts'
-import { ApiProblem, problemOfError } from '../api/problem.ts'
+import { problemOfError } from '../api/problem.ts'
 import type { AgentEvent, Member } from '../api/types.ts'
 import type { ListedEvent } from '../logic/event-filter.ts'
 import { announceEvents } from './announcements.ts'
@@ -83,8 +83,8 @@ function opened(): void {
   repeat(readAll, () => (allMembers.value.length > 300 ? 10_000 : 5_000), signal, lost)
   repeat(pollSuspects, () => 1_000, signal, lost)
   repeat(pollStats, () => 3_000, signal, lost)
-  repeat(pollHistory, () => 2_000, signal, notThere)
-  repeat(pollMatrix, () => (allMembers.value.length > 300 ? 5_000 : 1_500), signal, notThere)
+  repeat(pollHistory, () => 2_000, signal, lost)
+  repeat(pollMatrix, () => (allMembers.value.length > 300 ? 5_000 : 1_500), signal, lost)
 }
 
 function stopPolling(): void {
@@ -128,13 +128,11 @@ function flush(): void {
   if (!isCatchingUp) announceEvents(told)
 }
 
-/** If a poll gets no answer, the stream is lost, too. */
+/**
+ * If a poll gets no answer, the stream is lost, too. If the agent's version does not have what is
+ * polled, that shows as missing, not as lost.
+ */
 function lost(error: unknown): void {
   const problem = problemOfError(error)
   if (problem.isUnreachable) events.lost(problem)
-}
-
-/** If the agent's version does not have this, show it as missing, not as lost. */
-function notThere(error: unknown): void {
-  if (!(error instanceof ApiProblem) || error.status !== 404) lost(error)
 }

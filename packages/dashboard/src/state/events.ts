@@ -1,6 +1,5 @@
 import { computed, signal } from '@preact/signals'
 import type { AgentEvent } from '../api/types.ts'
-import { appendBounded } from '../logic/bounded-list.ts'
 import { filterEvents, type ListedEvent, withoutRepeats } from '../logic/event-filter.ts'
 import { objectOf } from '../logic/json.ts'
 
@@ -23,7 +22,7 @@ export function listed(json: string): ListedEvent | undefined {
 }
 
 export function addEvents(more: readonly ListedEvent[]): void {
-  events.value = appendBounded(events.value, more, maxEvents)
+  events.value = [...events.value, ...more].slice(-maxEvents)
 }
 
 /** What the list has while nothing is filtered. */

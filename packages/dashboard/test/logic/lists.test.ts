@@ -1,18 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { appendBounded } from '../../src/logic/bounded-list.ts'
 import { eventDetail, filterEvents, ndjson, withoutRepeats } from '../../src/logic/event-filter.ts'
 import { mergeHistory } from '../../src/logic/history.ts'
 import { foldersBelow } from '../../src/logic/key-list.ts'
 import { newerSpread, summarizeSpread } from '../../src/logic/spread.ts'
 
 const now = '2026-01-01T00:00:00.000Z'
-
-describe('a bounded list', () => {
-  it('keeps the last, and no more than it may', () => {
-    expect(appendBounded([1, 2, 3], [4, 5], 4)).toEqual([2, 3, 4, 5])
-    expect(appendBounded([1], [2, 3, 4], 2)).toEqual([3, 4])
-  })
-})
 
 describe('the search for folders', () => {
   const entry = (key: string) => ({ key, version: '1', origin: 'n', bytes: 1, modifiedAt: now })
