@@ -1,5 +1,7 @@
 import type { KvError } from '@hearsay/kv'
-import { MemberlistError } from '@hearsay/memberlist'
+import { MemberlistError, reasonOf } from '@hearsay/memberlist'
+
+export { reasonOf }
 
 /** The exit codes of all commands. Scripts rely on them, and `--help` documents them. */
 export const exitCodes = {
@@ -32,8 +34,13 @@ export function usageFailure(message: string, hint?: string, code = 'ERR_CONFIG'
   return new CommandFailure(exitCodes.usage, code, message, hint)
 }
 
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
+/** Reads a user's input. Whatever is wrong with it is bad usage. */
+export function asUsage<Value>(read: () => Value): Value {
+  try {
+    return read()
+  } catch (error) {
+    throw usageFailure(reasonOf(error))
+  }
 }
 
 /** Turns any error into such a failure. An unexpected error keeps its stack, for a bug report. */

@@ -1,5 +1,5 @@
 import { readJsonFile } from '@hearsay/input'
-import { reasonOf, usageFailure } from '../failure.ts'
+import { asUsage, usageFailure } from '../failure.ts'
 import { flagName } from './flag.ts'
 import type { Given } from './resolve.ts'
 
@@ -23,11 +23,7 @@ export function readConfigurationFile(path: string, known: ReadonlyMap<string, s
 
 /** Reads a JSON file of at most 1 MiB, or `maxBytes`. Whatever is wrong with it is bad usage. */
 export function readSettingsFile(path: string, maxBytes?: number): unknown {
-  try {
-    return readJsonFile(path, maxBytes)
-  } catch (error) {
-    throw usageFailure(reasonOf(error))
-  }
+  return asUsage(() => readJsonFile(path, maxBytes))
 }
 
 function parse(path: string): object {

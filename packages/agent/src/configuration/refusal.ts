@@ -1,3 +1,5 @@
+import { usageFailure } from '../failure.ts'
+
 export type RefusalCode = 'ERR_CONFIG' | 'ERR_ADDRESS' | 'ERR_KEY'
 
 /** A value that is refused. Readers of flags throw it, and `resolve` adds the flag's name. */
@@ -22,4 +24,11 @@ export function readOr<Value>(read: () => Value, problem: (refusal: Refusal) => 
   } catch (error) {
     throw error instanceof Refusal ? problem(error) : error
   }
+}
+
+/** Reports a refusal as bad usage. `label` says where the value came from, and `quoted` shows it. */
+export function readGiven<Value>(label: string, read: () => Value, quoted = 'not valid'): Value {
+  return readOr(read, ({ code, got = quoted, takes }) =>
+    usageFailure(`${label} is ${got}; expected ${takes}.`, undefined, code),
+  )
 }

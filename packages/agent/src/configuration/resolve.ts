@@ -1,7 +1,6 @@
 import { isEmptyList, isServiceLink, splitList } from '@hearsay/input'
-import { usageFailure } from '../failure.ts'
 import { environmentName, type Flag, type Flags, flagName, type Values } from './flag.ts'
-import { Refusal, readOr } from './refusal.ts'
+import { Refusal, readGiven } from './refusal.ts'
 
 export type Source = 'flag' | 'environment' | 'file' | 'default'
 
@@ -77,14 +76,11 @@ function find(
 
 function readOrRefuse(flag: Flag<unknown>, texts: readonly string[], origin: Origin): unknown {
   const quoted = flag.secret ? 'a value that is not shown' : `"${texts.at(-1) ?? ''}"`
-  return readOr(
-    () => {
-      if (texts.length === 0) throw new Refusal('at least one value')
-      return flag.read(texts)
-    },
-    ({ code, got = quoted, takes }) =>
-      usageFailure(`${origin.label} is ${got}; expected ${takes}.`, undefined, code),
-  )
+  const read = (): unknown => {
+    if (texts.length === 0) throw new Refusal('at least one value')
+    return flag.read(texts)
+  }
+  return readGiven(origin.label, read, quoted)
 }
 
 /** What Kubernetes sets for services whose name begins with `hearsay`. */

@@ -3,8 +3,8 @@ import { Keyring } from '@hearsay/memberlist'
 import { z } from 'zod'
 import { addressText } from '../configuration/address.ts'
 import { readKey } from '../configuration/key.ts'
-import { readOr } from '../configuration/refusal.ts'
-import { reasonOf, usageFailure } from '../failure.ts'
+import { readGiven } from '../configuration/refusal.ts'
+import { asUsage, usageFailure } from '../failure.ts'
 import { type Channel, channels } from './inspection.ts'
 import { readCapture } from './pcap.ts'
 
@@ -51,12 +51,7 @@ export function* textInputs(
 }
 
 function jsonInput(line: string, where: string, defaults: InspectDefaults): InspectInput {
-  let value: unknown
-  try {
-    value = parseJsonInput(line, where)
-  } catch (error) {
-    throw usageFailure(reasonOf(error))
-  }
+  const value = asUsage(() => parseJsonInput(line, where))
   const parsed = lineSchema.safeParse(value)
   if (!parsed.success) {
     const [issue] = parsed.error.issues
@@ -80,11 +75,7 @@ function hexOf(text: string, where: string): Uint8Array {
 }
 
 function keyOf(text: string, where: string): Uint8Array {
-  return readOr(
-    () => readKey(text),
-    ({ code, got = 'no key', takes }) =>
-      usageFailure(`${where}: key is ${got}; expected ${takes}.`, undefined, code),
-  )
+  return readGiven(`${where}: key`, () => readKey(text))
 }
 
 /** What is in a pcap or pcapng, and notes that say what is not shown. */

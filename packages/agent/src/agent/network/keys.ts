@@ -3,8 +3,8 @@ import { Keyring } from '@hearsay/memberlist'
 import { z } from 'zod'
 import type { AgentConfiguration } from '../../configuration/agent-configuration.ts'
 import { keyId, keyText, readKey } from '../../configuration/key.ts'
-import { readOr } from '../../configuration/refusal.ts'
-import { reasonOf, usageFailure } from '../../failure.ts'
+import { readGiven, readOr } from '../../configuration/refusal.ts'
+import { asUsage, reasonOf, usageFailure } from '../../failure.ts'
 import { HttpProblem } from '../../http/problem.ts'
 import type { KeysJson } from '../../http/schemas.ts'
 import { readIfThere, writePrivately } from '../disk/private-file.ts'
@@ -153,23 +153,12 @@ const schema = z.array(z.string()).min(1).max(1_024)
 export function readKeyringFile(path: string): readonly Uint8Array[] | undefined {
   const bytes = readIfThere(path)
   if (bytes === undefined) return undefined
-  let parsed: unknown
-  try {
-    parsed = parseJsonInput(decodeText(bytes, path), path)
-  } catch (error) {
-    throw usageFailure(reasonOf(error))
-  }
+  const parsed = asUsage(() => parseJsonInput(decodeText(bytes, path), path))
   const list = schema.safeParse(parsed)
   if (!list.success) {
     throw usageFailure(`${path} is not a JSON list of at least one key; it must be ["base64…", …].`)
   }
-  return list.data.map((each, index) =>
-    readOr(
-      () => readKey(each),
-      ({ code, got = 'not a key', takes }) =>
-        usageFailure(`${path}: key ${index + 1} is ${got}; expected ${takes}.`, undefined, code),
-    ),
-  )
+  return list.data.map((each, index) => readGiven(`${path}: key ${index + 1}`, () => readKey(each)))
 }
 
 export function writeKeyringFile(path: string, keys: readonly Uint8Array[]): void {
