@@ -137,12 +137,14 @@ async function openHttp(
   { http }: AgentConfiguration,
   log: StartOptions['log'],
 ): Promise<HttpServer> {
-  const { thing: server, insteadOf } = await place(http.port, defaultHttpPort, (port) =>
+  const server = await place(http.port, defaultHttpPort, (port) =>
     HttpServer.listen({ host: http.host, port }, app.answer),
   )
-  if (insteadOf !== undefined) {
+  if (http.port === undefined && server.bound.port !== defaultHttpPort) {
     const taken = addressText(server.bound.host, server.bound.port)
-    log.info(`Port ${insteadOf} is taken, so the HTTP API is at ${taken}. Give --http to choose.`)
+    log.info(
+      `Port ${defaultHttpPort} is taken, so the HTTP API is at ${taken}. Give --http to choose.`,
+    )
   }
   return server
 }

@@ -34,17 +34,11 @@ function unheardMembers({ members, reach, reports }: Snapshot): MissingMember[] 
     const reachability = reach.get(name) ?? 'silent'
     if (reports.has(name) || reachability === 'answers') continue
     const observations = [...reports.values()].map((each) => observationOf(each, name))
-    if (observations.some((observation) => observation?.state === 'left')) continue
-    const knowing = observations.filter(
-      (observation) => observation !== undefined && observation.state !== 'never',
-    )
+    if (observations.some(({ state }) => state === 'left')) continue
+    const knowing = observations.filter(({ state }) => state !== 'never')
     const ages = (...states: string[]) =>
       knowing.flatMap((observation) =>
-        states.includes(observation?.state ?? '') &&
-        observation !== undefined &&
-        'sinceMs' in observation
-          ? [observation.sinceMs]
-          : [],
+        states.includes(observation.state) && 'sinceMs' in observation ? [observation.sinceMs] : [],
       )
     const isMost = (count: number) => count * 2 > knowing.length
     const isFailed = isMost(ages('failed').length)

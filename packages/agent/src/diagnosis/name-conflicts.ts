@@ -1,15 +1,12 @@
 import type { MemberlistEvent } from '@hearsay/memberlist'
 import type { AgentMemberlist } from '../agent/network/memberlist-port.ts'
 import { addressText } from '../configuration/address.ts'
-import { PortProbe } from './port-probe.ts'
+import { PortProbe, type Target } from './port-probe.ts'
 import { type Report, warningLastsMs } from './report.ts'
 
 const maxConflicts = 64
 
-interface Conflict {
-  readonly name: string
-  readonly host: string
-  readonly port: number
+interface Conflict extends Target {
   readonly since: number
   readonly lastAt: number
 }

@@ -52,9 +52,8 @@ export type Observation =
   | { readonly state: 'never' }
   | Report['sees'][number]
 
-/** How one observer sees one member. Undefined if the observer sent no report. */
-export function observationOf(report: Report | undefined, name: string): Observation | undefined {
-  if (report === undefined) return undefined
+/** How one observer sees one member. */
+export function observationOf(report: Report, name: string): Observation {
   const seen = report.sees.find((each) => each.name === name)
   if (seen !== undefined) return seen
   return { state: report.knows === undefined || report.knows.includes(name) ? 'alive' : 'never' }

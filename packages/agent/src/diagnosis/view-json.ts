@@ -9,7 +9,7 @@ export function viewJson(snapshot: Snapshot, verdicts: VerdictJson[]): ViewJson 
   const sees = [...reports].map(([observer, report]) => {
     const seen = names.flatMap((name): [string, Seen][] => {
       const observation = observationOf(report, name)
-      if (name === observer || observation === undefined || observation.state === 'alive') return []
+      if (name === observer || observation.state === 'alive') return []
       return [[name, seenJson(observation)]]
     })
     return [observer, Object.fromEntries(seen)] as const

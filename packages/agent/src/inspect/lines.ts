@@ -1,10 +1,7 @@
 import type { Paint } from '../output/color.ts'
 import { printable } from '../output/printable.ts'
 import type { InspectInput } from './inputs.ts'
-import type { Inspection } from './inspection.ts'
-
-type Layer = Inspection['layers'][number]
-type Message = Inspection['messages'][number]
+import type { InspectedLayer, InspectedMessage, Inspection } from './inspection.ts'
 
 export function inspectionLines(
   { channel, layers, messages }: Inspection,
@@ -18,7 +15,7 @@ export function inspectionLines(
   return [paint('bold', head) + wrapping, ...messages.flatMap((each) => messageLines(each, paint))]
 }
 
-function layerText(layer: Layer): string {
+function layerText(layer: InspectedLayer): string {
   switch (layer.type) {
     case 'label':
       return `label ${JSON.stringify(printable(layer.label))}`
@@ -33,7 +30,7 @@ function layerText(layer: Layer): string {
   }
 }
 
-function messageLines(message: Message, paint: Paint): string[] {
+function messageLines(message: InspectedMessage, paint: Paint): string[] {
   if (message.type === 'error') {
     return [`   ${paint('red', 'error')}  ${message.reason} at byte ${message.offset}`]
   }

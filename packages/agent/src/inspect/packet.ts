@@ -4,10 +4,7 @@ import { type Labelled, peelCompression, peelLabel } from './layers.ts'
 import { hexOf, inspectStruct } from './message.ts'
 import { Undecodable } from './undecodable.ts'
 
-interface Position {
-  readonly bytes: Uint8Array
-  readonly position: number
-}
+type Position = Omit<Labelled, 'label'>
 
 /** Reads a packet as a member does: the same layers as `PacketOpener` and `MessageCursor`. */
 export function inspectPacket(

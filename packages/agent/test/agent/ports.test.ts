@@ -17,24 +17,18 @@ function opener(...takenPorts: number[]) {
 
 describe('A port', () => {
   test('that is free is the default one', async () => {
-    expect(await place(undefined, 7_946, opener().open)).toEqual({
-      thing: 7_946,
-      insteadOf: undefined,
-    })
+    expect(await place(undefined, 7_946, opener().open)).toBe(7_946)
   })
 
-  test('that is taken is replaced by the next free one, which is told', async () => {
+  test('that is taken is replaced by the next free one', async () => {
     const { open, tried } = opener(7_946, 7_947)
-    expect(await place(undefined, 7_946, open)).toEqual({ thing: 7_948, insteadOf: 7_946 })
+    expect(await place(undefined, 7_946, open)).toBe(7_948)
     expect(tried).toEqual([7_946, 7_947, 7_948])
   })
 
   test('is any free one when all near the default one are taken', async () => {
     const all = Array.from({ length: 64 }, (_, index) => 7_946 + index)
-    expect(await place(undefined, 7_946, opener(...all).open)).toEqual({
-      thing: 0,
-      insteadOf: 7_946,
-    })
+    expect(await place(undefined, 7_946, opener(...all).open)).toBe(0)
   })
 
   test('that was given is not replaced', async () => {

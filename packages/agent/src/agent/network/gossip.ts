@@ -50,12 +50,11 @@ async function openTransport({
   transport,
 }: AgentConfiguration): Promise<Transport | undefined> {
   if (transport === 'udp') return undefined
-  const { thing } = await place(bind.port, defaultGossipPort, (port) => {
+  return await place(bind.port, defaultGossipPort, (port) => {
     const maxStreams = settings.maxStreams * limits.streamsPerPlace + limits.closingStreams
     const options = { host: bind.host, port, maxStreams, streamTimeoutMs: settings.tcpTimeoutMs }
     return transport === 'tls' && tls
       ? openTlsTransport({ ...options, tls })
       : openTcpTransport({ ...options, tls })
   })
-  return thing
 }
