@@ -162,7 +162,9 @@ export class ObjectHost implements Feature {
     const { clock, leaving, state, slices } = this.node
     for (const name of names) state.set(HANDLES + DEFINES + name, undefined)
     const endsAt = Math.min(deadline, leaving.killedAt)
-    const queues = new Map(names.map((name) => [name, new CloseQueue(clock, endsAt)]))
+    const queues = new Map(
+      names.map((name) => [name, new CloseQueue(clock, endsAt, leaving.signalledAt)]),
+    )
     // Each aborts a signal, whose listeners are the application's.
     const closings = new TaskQueue(slices)
     for (const instance of this.instances.values()) {

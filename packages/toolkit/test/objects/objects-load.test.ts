@@ -75,11 +75,11 @@ describe('objects under load', () => {
   })
 })
 
-describe('600 objects of a process that leaves', () => {
+describe('the objects of a process that leaves', () => {
   const COUNT = 600
 
   /** `save` gets the number of its object. `pooled` waits up to 2 s for one of ten connections. */
-  async function setUpCarts(save, sender = undefined) {
+  async function setUpCarts(save, { sender = undefined, count = COUNT, delayMs = 0 } = {}) {
     const { world, host, caller } = await setUp()
     const { clock } = host.node
     const sleep = (ms) => new Promise((resolve) => clock.after(ms, resolve))
@@ -98,11 +98,12 @@ describe('600 objects of a process that leaves', () => {
       saved.push({ id, afterMs: clock.now() - leftAt })
     }
     const carts = host.cluster.objects('cart', { open, close })
-    await Promise.all(upTo(COUNT).map((id) => carts.get(`${id}`).ping()))
+    await Promise.all(upTo(count).map((id) => carts.get(`${id}`).ping()))
     const remote = caller.cluster.objects('cart', { open })
     await world.advance(500)
     const leftAt = clock.now()
     if (sender) host.node.use(Shutdown).signalled(false, false, sender)
+    if (delayMs > 0) await world.advance(delayMs)
     return { world, host, saved, remote, stopped: host.stop() }
   }
 
@@ -131,9 +132,40 @@ describe('600 objects of a process that leaves', () => {
     [4_000, 1_900],
   ])('are saved before PM2 kills the process after %i ms', async (killTimeoutMs, longestMs) => {
     const save = (id, { sleep }) => sleep((id * 7_919) % longestMs)
-    const { saved, stopped } = await setUpCarts(save, { killTimeoutMs })
+    const { saved, stopped } = await setUpCarts(save, { sender: { killTimeoutMs } })
     await stopped
     expect(saved.filter(({ afterMs }) => afterMs < killTimeoutMs).length).toBe(COUNT)
+  })
+
+  it.each([
+    { count: 1_700, fromMs: 0, toMs: 2_500, delayMs: 0 },
+    { count: 1_700, fromMs: 0, toMs: 2_500, delayMs: 5_000 },
+    { count: 3_000, fromMs: 1_000, toMs: 1_050, delayMs: 7_000 },
+  ])(
+    'are saved before Docker kills it, if $count independent closes of $fromMs to $toMs ms begin $delayMs ms after the signal',
+    async ({ count, fromMs, toMs, delayMs }) => {
+      const save = (id, { sleep }) => sleep(fromMs + ((id * 7_919) % (toMs - fromMs)))
+      const { saved, stopped } = await setUpCarts(save, { sender: {}, count, delayMs })
+      await stopped
+      expect(saved.filter(({ afterMs }) => afterMs < 10_000).length).toBe(count)
+    },
+  )
+
+  it.each([
+    ['8.5 s', (_, { pooled }) => pooled(50)],
+    ["more than Docker's 10 s", (_, { pooled }) => pooled(80)],
+    ['13 s for the half that has changed', (id, { pooled }) => id % 2 && pooled(150)],
+  ])('are all saved if 1,700 share a pool that needs %s', async (_, save) => {
+    const { saved, stopped } = await setUpCarts(save, { sender: {}, count: 1_700 })
+    await stopped
+    expect(saved.length).toBe(1_700)
+  })
+
+  it('are all saved if the queue of their pool builds up just before Docker would kill', async () => {
+    const options = { sender: {}, delayMs: 8_000 }
+    const { saved, stopped } = await setUpCarts((_, { pooled }) => pooled(100), options)
+    await stopped
+    expect(saved.length).toBe(COUNT)
   })
 
   it('are saved through a pool behind closes that hang', async () => {

@@ -18,6 +18,7 @@ export class Leaving {
   isRelaying = (): boolean => false
   /** The time by which all steps together have to end. */
   endsBy = Number.POSITIVE_INFINITY
+  signalledAt: number | undefined
   /** When the platform kills the process, if it has said so. */
   killedAt = Number.POSITIVE_INFINITY
   private readonly clock: Clock

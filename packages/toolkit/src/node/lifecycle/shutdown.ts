@@ -66,7 +66,6 @@ export class Shutdown {
   private readonly node: Node
   private readonly plans: ShutdownOptions[] = []
   private readonly begun = new Map<Step, Promise<unknown> | undefined>()
-  private signalledAt = 0
   private sender: Sender = {}
   private delayMs = 0
   private isHurried = false
@@ -118,7 +117,8 @@ export class Shutdown {
     const { clock, drainTimeoutMs } = this.node
     const { killTimeoutMs = Number.POSITIVE_INFINITY } = this.sender
     const holdMs = Math.min(HANDOVER_SHARE * drainTimeoutMs, (killTimeoutMs - this.delayMs) / 2)
-    return clock.now() < this.signalledAt + holdMs ? this.maxAgeMs : Math.min(this.maxAgeMs, holdMs)
+    const { signalledAt = 0 } = this.node.leaving
+    return clock.now() < signalledAt + holdMs ? this.maxAgeMs : Math.min(this.maxAgeMs, holdMs)
   }
 
   private get abandoned(): string[] {
@@ -157,11 +157,12 @@ export class Shutdown {
   signalled(isHurried: boolean, isDelayed: boolean, sender: Sender = {}): void {
     const delayMs = Math.max(0, ...this.plans.map((each) => each.delayMs ?? 0))
     this.delayMs = isDelayed ? allowedDelay(delayMs, sender, this.node.logger) : 0
-    this.signalledAt = this.node.clock.now()
+    const { clock, leaving } = this.node
+    leaving.signalledAt = clock.now()
     this.sender = sender
     this.isHurried = isHurried
-    this.node.leaving.isDeploy = !isHurried
-    this.node.leaving.killedAt = this.signalledAt + (sender.killTimeoutMs ?? Infinity)
+    leaving.isDeploy = !isHurried
+    leaving.killedAt = leaving.signalledAt + (sender.killTimeoutMs ?? Infinity)
   }
 
   /** Goes through the phases of this cause. It never rejects. */
