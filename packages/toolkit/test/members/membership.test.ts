@@ -17,6 +17,6 @@ it('a process is told when the thread that keeps it in the cluster fails', async
   const rest = { host: '127.0.0.1', port: 1, linkPort: 2, keepsMaps: true, isStuck: false }
   threadSays({ type: 'opened', self: { name: 'one', meta, ...rest } })
   await opening
-  threadSays({ type: 'not-opened', problem: { code: '', reason: 'out of memory' } })
+  threadSays({ type: 'not-opened', reason: 'out of memory' })
   expect(warnings).toEqual([expect.stringMatching(/out of memory.*Restart this process/)])
 })

@@ -55,7 +55,7 @@ it('names HEARSAY_BIND if it listens on all interfaces and the machine has only 
   const host = new MemberHost((message) => messages.push(message), false, undefined, environment)
   await host.hear({ type: 'open', request: { hosts: ['::', '0.0.0.0'], keys: [] } })
   const reason = expect.stringMatching(/HEARSAY_BIND=127\.0\.0\.1 .* HEARSAY_ADVERTISE /)
-  expect(messages).toEqual([{ type: 'not-opened', problem: { code: 'ERR_CONFIG', reason } }])
+  expect(messages).toEqual([{ type: 'not-opened', reason }])
 })
 
 it.each([

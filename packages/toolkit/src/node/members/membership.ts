@@ -120,7 +120,7 @@ export class Membership {
     this.thread.send({ type: 'open', request })
     const message = await answer
     if (message.type === 'opened') return this.self
-    const reason = message.type === 'not-opened' ? message.problem.reason : 'its thread ended'
+    const reason = message.type === 'not-opened' ? message.reason : 'its thread ended'
     throw new HearsayError('ERR_START', `This process could not become a member: ${reason}`)
   }
 
@@ -263,7 +263,7 @@ export class Membership {
       case 'not-opened':
         if (this.isOpen) {
           this.logger.warn(
-            `The thread that keeps this process in the cluster failed: ${message.problem.reason}. ` +
+            `The thread that keeps this process in the cluster failed: ${message.reason}. ` +
               'The others take it for crashed. Restart this process.',
           )
         }

@@ -18,7 +18,6 @@ import type {
   Leave,
   OpenRequest,
   PlainMember,
-  Problem,
   StoreAnnouncement,
   ToMember,
 } from './messages.ts'
@@ -158,7 +157,7 @@ export class MemberHost {
       }
       this.tell({ type: 'opened', self: plain(list.local), boundPort: list.bound.port })
     } catch (error) {
-      this.tell({ type: 'not-opened', problem: problemOf(error) })
+      this.tell({ type: 'not-opened', reason: reasonOf(error) })
     }
   }
 
@@ -272,11 +271,11 @@ async function openList(environment: HostEnvironment, request: OpenRequest): Pro
   throw failure
 }
 
-function problemOf(error: unknown): Problem {
+function reasonOf(error: unknown): string {
   const reason = error instanceof Error ? error.message : String(error)
-  if (!(error instanceof MemberlistError)) return { code: '', reason }
+  if (!(error instanceof MemberlistError)) return reason
   const hasNoAddress = error.data['name'] === 'advertise.host' && error.data['value'] === undefined
-  return { code: error.code, reason: hasNoAddress ? NO_ADDRESS : reason }
+  return hasNoAddress ? NO_ADDRESS : reason
 }
 
 function plain({ name, host, port, meta, speaks }: Member): PlainMember {

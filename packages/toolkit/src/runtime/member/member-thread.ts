@@ -37,7 +37,7 @@ export function onWorker(hear: (message: FromMember) => void): MemberThread {
     worker.postMessage(message)
   }
   const failed = (reason: string): void => {
-    hear({ type: 'not-opened', problem: { code: '', reason } })
+    hear({ type: 'not-opened', reason })
   }
   // Ticks are counted instead of time, because a worker may not get started while this thread is
   // blocked. However long a block lasts, it costs one tick.

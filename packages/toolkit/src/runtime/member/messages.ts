@@ -86,11 +86,6 @@ export interface PlainMember {
   readonly storeTag: number | undefined
 }
 
-export interface Problem {
-  readonly code: string
-  readonly reason: string
-}
-
 /** What happened at one address. A DNS name has one outcome for each of its addresses. */
 export interface AddressOutcome {
   readonly address: string
@@ -151,7 +146,7 @@ export type ToMember =
 
 export type FromMember =
   | { readonly type: 'opened'; readonly self: PlainMember; readonly boundPort: number }
-  | { readonly type: 'not-opened'; readonly problem: Problem }
+  | { readonly type: 'not-opened'; readonly reason: string }
   /** One more, or one that changed. */
   | { readonly type: 'present'; readonly member: PlainMember }
   | {
