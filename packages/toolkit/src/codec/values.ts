@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer'
 import { types } from 'node:util'
 import { type Content, type Messages, PARSED } from '@hearsay/memberlist/links'
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
-import { HearsayError } from '../common/errors.ts'
+import { HearsayError, messageOf } from '../common/errors.ts'
 
 // How values of the application are encoded. The `form` of a run of messages is one of these:
 //
@@ -311,7 +311,7 @@ function textOf(value: unknown, marks?: Marks): string {
     if (text !== undefined) return text
   } catch (cause) {
     // A `toJSON` may throw, or return what holds itself.
-    const why = cause instanceof Error ? cause.message : String(cause)
+    const why = messageOf(cause)
     throw new HearsayError('ERR_DATA', `The value cannot be sent: ${why}. Nothing was sent.`, cause)
   }
   throw notData(value)

@@ -2,23 +2,24 @@ import { settingDefinitions } from '@hearsay/memberlist'
 import { encodeValue, JSON_VALUES } from '../codec/values.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
+import { either, flag, text as isText, list } from '../common/shapes.ts'
 import { isAddressList } from '../discovery/custom.ts'
 import { isObject, refuse } from './readers.ts'
 import type { JoinClusterOptions } from './settings.ts'
 
 type Check = readonly [takes: string, isGood: (given: never) => boolean]
 const text: Check = ['text', (given: unknown) => typeof given === 'string' && given !== '']
-const yesOrNo: Check = ['true or false', (given: unknown) => typeof given === 'boolean']
+const yesOrNo: Check = ['true or false', flag]
 const address: Check = ["an object such as { host: '10.0.0.5', port: 7946 }", isObject]
 const duration: Check = ['a number of milliseconds', (given: unknown) => typeof given === 'number']
 const any: Check = ['', () => true]
 
 /** The type of each option. Values that are parsed from text are checked by their parser. */
 const checks: Readonly<Record<keyof JoinClusterOptions, Check>> = {
-  app: ['text', (given: unknown) => typeof given === 'string'],
+  app: ['text', isText],
   name: text,
   join: ["'auto' or a list such as ['10.0.0.5'], or a function that returns one", isJoin],
-  key: ['text or a list of texts', (given: unknown) => isText(given) || isListOf(given, isText)],
+  key: ['text or a list of texts', either(isText, list(isText))],
   meta: ['an object that JSON can hold', isJson],
   minimum: any,
   insecure: yesOrNo,
@@ -70,14 +71,6 @@ function checkCoordinator(given: unknown): void {
   const text =
     "`coordinator` must be a database's URL or a Coordinator, such as postgres(url) from 'hearsay/postgres'."
   throw new HearsayError('ERR_CONFIG', text)
-}
-
-function isText(given: unknown): boolean {
-  return typeof given === 'string'
-}
-
-function isListOf(given: unknown, isOne: (each: unknown) => boolean): boolean {
-  return Array.isArray(given) && given.every(isOne)
 }
 
 function isJoin(given: unknown): boolean {

@@ -1,5 +1,5 @@
 import { HearsayError } from '../common/errors.ts'
-import { readJoinAddresses } from '../config/readers.ts'
+import { type Environment, readJoinAddresses } from '../config/readers.ts'
 import type { Discovery } from './discovery.ts'
 
 /** How this process finds the others. */
@@ -14,8 +14,6 @@ export type DiscoveryPlan =
       /** A test or a build is running, which has to end by itself. */
       readonly isTest?: boolean
     }
-
-type Environment = Readonly<Record<string, string | undefined>>
 
 export interface Circumstances {
   /** There is a gossip key, or `insecure` is set. */

@@ -1,4 +1,4 @@
-import { HearsayError } from '../common/errors.ts'
+import { HearsayError, messageOf } from '../common/errors.ts'
 import { within } from '../common/timing.ts'
 import type { Logger } from '../config/settings.ts'
 import type { JoinReport } from '../runtime/member/messages.ts'
@@ -207,9 +207,7 @@ export class Search {
     const round: Round = await this.lookUp(poll, (addresses) => (suggested = addresses))
       .finally(() => this.schedule(poll))
       .then((addresses) => (this.isStopped ? { outcomes: [] } : this.join(addresses, suggested)))
-      .catch((error: unknown) => {
-        return { outcomes: [], failure: error instanceof Error ? error.message : String(error) }
-      })
+      .catch((error: unknown) => ({ outcomes: [], failure: messageOf(error) }))
     if (!this.isStopped && number > poll.finished) {
       poll.finished = number
       poll.round = round

@@ -1,6 +1,6 @@
 import { constants } from 'node:os'
 
-interface Reporter {
+export interface Reporter {
   readonly leftMs: number
   describeRequests(): string
   warn(text: string): void

@@ -4,7 +4,7 @@ import { HearsayError } from '../common/errors.ts'
 import { hasDenoListener, watchDenoExit, watchDenoSignals } from './deno.ts'
 import { isHurried, type Sender, senderOf } from './hurry.ts'
 import { deferExit, nextOwnsExit } from './next-server.ts'
-import { OtherListeners } from './other-listeners.ts'
+import { OtherListeners, type Reporter } from './other-listeners.ts'
 import { type Servers, watchRequests } from './servers/servers.ts'
 
 /** What the end of the process needs from a node. */
@@ -16,19 +16,16 @@ interface Leaver {
 }
 
 /** How a node stops at a signal. */
-interface Shutdown {
+interface Shutdown extends Reporter {
   readonly servers: Servers
   /** Whether the application has called `shutDownOnSignal`. */
   readonly isPlanned: boolean
   readonly planned: { add(listener: () => void): unknown }
   readonly hasFailed: boolean
-  readonly leftMs: number
   signalled(isHurried: boolean, isDelayed: boolean, sender: Sender): void
   run(cause: 'planned' | 'unhandled', graceMs?: number): Promise<void>
   waitForAbandoned(): Promise<void>
   keepCuttingSubscriptions(): unknown
-  describeRequests(): string
-  warn(text: string): void
 }
 
 interface Ending {
