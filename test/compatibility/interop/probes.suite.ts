@@ -51,12 +51,9 @@ for (const [asking, helping] of bothWays(NEW_AND_OLD)) {
   clusterTest(
     `nacks of ${helping} keep the health of ${asking} when a third member fails`,
     async (cluster) => {
-      // Go's nack comes a whole time-out after the ping, too late for its own defaults; ours in time.
-      const timing =
-        helping === 'node'
-          ? { probeIntervalMs: 1_000, probeTimeoutMs: 500 }
-          : { probeIntervalMs: 500, probeTimeoutMs: 150 }
-      const settings = { ...timing, suspicionMultiplier: 40 }
+      // A nack comes up to two time-outs into the probe, and counts only until the interval ends.
+      // The rest is for a busy machine. That ours also fits Go's defaults is shown in virtual time.
+      const settings = { probeIntervalMs: 1_000, probeTimeoutMs: 100, suspicionMultiplier: 40 }
       cluster.settings = { ...hasty, ...settings, disableTcpPings: true }
       cluster.expectFailures()
       const kinds = { asking, ...helpers(helping), target: 'node' }
