@@ -3,8 +3,9 @@ import { hasCopiedPeers } from '@hearsay/kv/internal'
 import type { FirstCopy } from '../agent/lifecycle/first-copy.ts'
 import { httpLimits } from '../http/limits.ts'
 
-/** Long enough for a comparison to find a write that was refused before. */
 const CHECK_MS = 5_000
+/** Long enough for a comparison to find a write that was refused before. They pause for up to 30 s. */
+const COMPARED_MS = 45_000
 const POLL_MS = 20
 const full = 'its store had no room for some keys'
 const behind = 'it has not caught up with the other members'
@@ -18,6 +19,7 @@ export class Completeness implements Disposable {
   /** It lasts until the store has caught up with a member, even if all members go away. */
   private loss: string | undefined
   private refusals = 0
+  private comparedAt = 0
   private isSourceGone = false
 
   /** @param wasLast whether it was the last member and had all keys, before its restart */
@@ -74,9 +76,12 @@ export class Completeness implements Disposable {
     const { full: isFull, peers, peersAhead, refused } = this.store.stats()
     this.isSourceGone &&= isFull
     // The Go example's protocol does not compare stores.
-    const isBehind = this.store.wire === 'native' ? peersAhead > 0 : isFull
-    if (refused.full > this.refusals) this.loss = full
-    else if (peers > 0 && !isBehind && !this.isSourceGone) this.loss = undefined
+    const isCompared = this.store.wire === 'native' && performance.now() >= this.comparedAt
+    const isBehind = peersAhead > 0 || (isFull && !isCompared)
+    if (refused.full > this.refusals) {
+      this.loss = full
+      this.comparedAt = performance.now() + COMPARED_MS
+    } else if (peers > 0 && !isBehind && !this.isSourceGone) this.loss = undefined
     this.refusals = refused.full
   }
 }

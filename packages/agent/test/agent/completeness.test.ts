@@ -78,6 +78,13 @@ test('A full store that had all keys when a member went away can catch up later'
   const { completeness, reason, stats } = agentWith({ full: true })
   completeness.sourceLost()
   stats.refused.full++
-  vi.advanceTimersByTime(10_000)
+  vi.advanceTimersByTime(60_000)
   expect(await reason()).toBeUndefined()
+})
+
+test('A store that has just filled lacks keys during the longest pause between comparisons', async () => {
+  const { reason, stats } = agentWith({ full: true })
+  stats.refused.full++
+  vi.advanceTimersByTime(35_000)
+  expect(await reason()).toContain('no room')
 })
