@@ -10,23 +10,25 @@ import { printSlowest } from './quick.ts'
 const MESSAGE_LINES = 8
 const runVitest = [process.execPath, 'node_modules/vitest/vitest.mjs', 'run']
 
-export const unitTests = () => vitest('unit', ['npm', 'test', '--'], { tier: 'quick' })
-export const longUnitTests = () =>
-  vitest('unit-long', [...runVitest, '--project=long'], { tier: 'slow' })
-export const simulations = () =>
-  vitest('simulations', [...runVitest, '--project=simulations'], { tier: 'simulation' })
-
 const PROJECTS = { quick: ['together', 'alone'], slow: ['long'], simulation: ['simulations'] }
+
+export const unitTests = () => vitest('unit', ['npm', 'test', '--'], { tier: 'quick' })
+export const longUnitTests = () => runTier('unit-long', 'slow')
+export const simulations = () => runTier('simulations', 'simulation')
+
+function runTier(name, tier, node = process.execPath) {
+  const flags = PROJECTS[tier].map((project) => `--project=${project}`)
+  return vitest(name, [node, ...runVitest.slice(1), ...flags], { tier })
+}
 
 /** The unit tests on another release of Node. Only the newest also runs the simulations. */
 export async function unitTestsOn(major) {
   const node = await nodeOf(major)
   if (node === undefined) return skip(`Node ${major} cannot be installed on this machine.`)
   const results = []
-  for (const [tier, projects] of Object.entries(PROJECTS)) {
+  for (const tier of Object.keys(PROJECTS)) {
     if (tier === 'simulation' && major !== NODE_RELEASES.at(-1)) continue
-    const flags = projects.map((project) => `--project=${project}`)
-    results.push(await vitest(`node-${major}`, [node, ...runVitest.slice(1), ...flags], { tier }))
+    results.push(await runTier(`node-${major}`, tier, node))
   }
   return add(...results)
 }
