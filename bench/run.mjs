@@ -27,6 +27,7 @@ const published = [
   'memory',
   'ping',
   'store',
+  'store-runs',
 ]
 const all = [
   ...published,

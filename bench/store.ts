@@ -1,16 +1,13 @@
 // The key/value store over HTTP, beside the Go example, etcd and a bare handler of node:http.
 //   npm run bench -- store
 //   npm run bench -- store --turns 3 --keys 1000 --backup 100000
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { install, missing } from '../scripts/testing/debian.mjs'
 import { backupTable } from './store/backup.ts'
-import { CONNECTIONS, calls, hasValue, keyOf, send, sendAll, VALUE } from './store/calls.ts'
+import { CONNECTIONS, calls, VALUE } from './store/calls.ts'
 import { answersPer, type Load, runTurn, type Turn } from './store/load.ts'
-import { type Store, startBare, startEtcd, startGoExample, startHearsay } from './store/servers.ts'
+import { startBare, startEtcd, startGoExample, startHearsay } from './store/servers.ts'
+import { dataFolder, fill, installPrograms } from './store/setup.ts'
 import { BURST, shareOfBurst, spreadMs } from './store/spread.ts'
-import { median, progress, Report, ratio, readFlags, whole } from './support/report.mjs'
+import { median, Report, ratio, readFlags, whole } from './support/report.mjs'
 import { inTurns } from './support/turns.ts'
 
 const TITLE = 'The key/value store'
@@ -37,31 +34,13 @@ async function measure(
   return (load) => series[loads.indexOf(load)]
 }
 
-async function fill(stores: readonly Store[], from: number, to: number): Promise<void> {
-  const keys = Array.from({ length: to - from }, (_, place) => keyOf('k', from + place))
-  for (const { name, ports, read, write } of stores) {
-    progress(`${name}, writing ${whole(keys.length)} keys`)
-    await sendAll(ports[0], write, keys)
-    // `/get` answers with 200 for a missing key too, so wrk would not notice.
-    if (!hasValue(await send(ports[0], read, keys.at(-1)))) throw new Error(`${name} lacks a key.`)
-  }
-}
-
 const perCpu = (turns: readonly Turn[]): number => answersPer('cpuSeconds', turns)
 const ms = (value: number): string => (Number.isFinite(value) ? value.toFixed(2) : 'never')
 const latency = (turns: readonly Turn[], name: 'medianMs' | 'p99Ms'): string =>
   ms(median(turns.map((turn) => turn[name])))
 
-const installed = await install('wrk', 'etcd', 'etcdctl')
-if (installed !== undefined) console.log(installed)
-const lacking = missing('wrk') || missing('etcd') || missing('etcdctl')
-if (lacking !== false) throw new Error(lacking)
-// The temporary folder may be in memory, where a sync costs nothing.
-const cache = fileURLToPath(new URL('../.cache/bench', import.meta.url))
-mkdirSync(cache, { recursive: true })
-const folder = mkdtempSync(join(cache, 'store-'))
-process.setMaxListeners(0)
-process.once('SIGINT', () => process.exit(130))
+await installPrograms()
+const folder = dataFolder()
 
 const report = new Report(TITLE, flags, {
   setup: 'three members of each store on 127.0.0.1, without encryption; one bare process',
@@ -74,7 +53,6 @@ const report = new Report(TITLE, flags, {
 
 const [memory, disk] = [await startHearsay(), await startHearsay(folder)]
 const [go, etcd, bare] = [await startGoExample(), await startEtcd(folder), await startBare()]
-process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }))
 
 const floor = { name: 'A bare `node:http` handler', server: bare, call: calls.get }
 const goRead = { name: 'Read, the Go example', server: go, call: calls.get }
@@ -95,8 +73,6 @@ await measure('warming up', loads, flags.warmup)
 const busy = await measure('rates', loads, flags.turns)
 const times = (load: Load, other: Load | undefined): string =>
   other === undefined || other === load ? '' : ratio(perCpu(busy(load)) / perCpu(busy(other)))
-report.keep('reads', { ours: perCpu(busy(kvRead)), go: perCpu(busy(goRead)) })
-report.keep('durable', { ours: perCpu(busy(diskWrite)), etcd: perCpu(busy(etcdWrite)) })
 report.plainTable(
   ['Answers', 'Per second', 'Per CPU second', 'Times Go or etcd', 'Times the bare handler'],
   loads.map((load) => [

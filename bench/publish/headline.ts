@@ -28,13 +28,13 @@ const headlines: readonly Headline[] = [
     zh: '同上，三分之一的进程同时被杀死（中位数）',
   },
   {
-    benchmark: 'store',
+    benchmark: 'store-runs',
     id: 'reads',
     en: 'Reads of a key over HTTP, per CPU second',
     zh: '每 CPU 秒通过 HTTP 读取键的次数',
   },
   {
-    benchmark: 'store',
+    benchmark: 'store-runs',
     id: 'durable',
     en: 'Writes of a key to two disks, per CPU second',
     zh: '每 CPU 秒写入两块磁盘的次数',
@@ -91,11 +91,13 @@ const words = {
     head: ['Measured', 'hearsay', 'Compared with', 'hearsay is'],
     better: (times: string) => `${times}× better`,
     worse: (times: string) => `**${times}× worse**`,
+    range: (least: string, most: string) => `${least} to ${most}× as fast`,
   },
   zh: {
     head: ['指标', 'hearsay', '对比对象', '结果'],
     better: (times: string) => `领先 ${times}×`,
     worse: (times: string) => `**落后 ${times}×**`,
+    range: (least: string, most: string) => `对方的 ${least} 至 ${most} 倍`,
   },
 }
 
@@ -127,7 +129,9 @@ function cellsOf(pair: Pair, { unit }: Headline, language: Language): string[] {
   const rounded = (value: number): string => (value < 10 ? value.toPrecision(2) : whole(value))
   const amount = (value: number): string => rounded(value) + (unit === undefined ? '' : ` ${unit}`)
   const lead = unit === undefined ? pair.ours / theirs : theirs / pair.ours
-  const { better, worse } = words[language]
+  const { better, worse, range } = words[language]
   const verdict = lead >= 1 ? better(rounded(lead)) : worse(rounded(1 / lead))
-  return [amount(pair.ours), `${rival}: ${amount(theirs)}`, verdict]
+  const { leads } = pair
+  const ofRuns = leads && range(Math.min(...leads).toFixed(2), Math.max(...leads).toFixed(2))
+  return [amount(pair.ours), `${rival}: ${amount(theirs)}`, ofRuns ?? verdict]
 }

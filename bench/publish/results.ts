@@ -6,11 +6,11 @@ export interface Table {
 }
 
 /** The same figure for hearsay and for its rival. */
-export type Pair = { readonly ours: number } & (
-  | { readonly redis: number }
-  | { readonly go: number }
-  | { readonly etcd: number }
-)
+export type Pair = {
+  readonly ours: number
+  /** How many times better hearsay was in each run, if the figures are those of the median run. */
+  readonly leads?: readonly number[]
+} & ({ readonly redis: number } | { readonly go: number } | { readonly etcd: number })
 
 /** What `Report.finish` writes. */
 export interface Results {

@@ -99,7 +99,8 @@ async function leaderFirst(ports: readonly number[]): Promise<number[]> {
 
 export function start(program: string, flags: readonly string[]): ChildProcess {
   const child = spawn(program, flags, { stdio: ['ignore', 'pipe', 'ignore'] })
-  process.once('exit', () => child.kill('SIGKILL'))
+  // Before its data directory is removed.
+  process.prependOnceListener('exit', () => child.kill('SIGKILL'))
   return child
 }
 

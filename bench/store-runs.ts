@@ -1,0 +1,89 @@
+// How far the store's ratios to Go and etcd differ between runs, each with new processes.
+//   npm run bench -- store-runs
+import { CONNECTIONS, calls } from './store/calls.ts'
+import { answersPer, type Load, runTurn } from './store/load.ts'
+import { startEtcd, startGoExample, startHearsay } from './store/servers.ts'
+import { dataFolder, fill, installPrograms } from './store/setup.ts'
+import { Report, ratio, readFlags, whole } from './support/report.mjs'
+import { inTurns } from './support/turns.ts'
+
+const TITLE = 'The key/value store, run by run'
+const KEYS = 5_000
+const COLD_TURNS = 3
+const flags = readFlags(TITLE, {
+  runs: [3, 'runs, each with new processes'],
+  warmup: [10, 'seconds for which each row warms up'],
+  turns: [8, 'turns of one second for each row'],
+})
+
+/** Answers per CPU second. */
+interface Rates {
+  readonly ours: number
+  readonly theirs: number
+}
+
+async function measure(step: string): Promise<Record<'reads' | 'durable' | 'cold', Rates>> {
+  const folder = dataFolder()
+  const [memory, disk] = [await startHearsay(), await startHearsay(folder)]
+  const [go, etcd] = [await startGoExample(), await startEtcd(folder)]
+  const stores = [memory, go, disk, etcd]
+  const loads = [calls.kvGet, go.read, disk.write, etcd.write].map(
+    (call, place): Load => ({ name: stores[place].name, server: stores[place], call }),
+  )
+  await fill(stores, 0, KEYS)
+  const series = await inTurns(step, loads, flags.warmup + flags.turns, (load) =>
+    runTurn(load, CONNECTIONS, KEYS),
+  )
+  await Promise.all(stores.map((store) => store.stop()))
+  const [read, goRead, write, etcdWrite] = series.map((turns) =>
+    answersPer('cpuSeconds', turns.slice(flags.warmup)),
+  )
+  const [, , ours, theirs] = series.map((turns) =>
+    answersPer('cpuSeconds', turns.slice(0, COLD_TURNS)),
+  )
+  return {
+    reads: { ours: read, theirs: goRead },
+    durable: { ours: write, theirs: etcdWrite },
+    cold: { ours, theirs },
+  }
+}
+
+const leadOf = ({ ours, theirs }: Rates): number => ours / theirs
+const cellsOf = (rates: Rates): string[] => [
+  whole(rates.ours),
+  whole(rates.theirs),
+  ratio(leadOf(rates)),
+]
+
+await installPrograms()
+const report = new Report(TITLE, flags, {
+  runs: `each with new processes, ${flags.warmup} s to warm up each load, and ${flags.turns} turns of 1 s`,
+})
+const runs = []
+for (let run = 1; run <= flags.runs; run++) runs.push(await measure(`run ${run}`))
+report.plainTable(
+  [
+    'Per CPU second',
+    'Reads by `/v1/kv`',
+    'Go',
+    'Ratio',
+    'Writes to two disks',
+    'etcd',
+    'Ratio',
+    `Ratio in the first ${COLD_TURNS} s`,
+  ],
+  runs.map(({ reads, durable, cold }, place) => [
+    `Run ${place + 1}`,
+    ...[reads, durable].flatMap(cellsOf),
+    ratio(leadOf(cold)),
+  ]),
+)
+for (const [name, rival] of [
+  ['reads', 'go'],
+  ['durable', 'etcd'],
+] as const) {
+  const sorted = runs.map((run) => run[name]).sort((one, other) => leadOf(one) - leadOf(other))
+  const { ours, theirs } = sorted[(sorted.length - 1) >> 1]
+  report.keep(name, { ours, [rival]: theirs, leads: sorted.map(leadOf) })
+}
+report.finish()
