@@ -35,8 +35,8 @@ export class Leaving {
   }
 
   /**
-   * Runs the tasks. Then the last tasks and the queued broadcasts get half of the remaining time at
-   * most, and then the others are told that this member leaves.
+   * Runs the tasks. Then the last tasks and the queued broadcasts and messages get half of the
+   * remaining time at most, and then the others are told that this member leaves.
    */
   private async leave(timeoutMs: number): Promise<void> {
     const { node, joiner, tasks, lastTasks } = this
@@ -54,6 +54,8 @@ export class Leaving {
     const last: Promise<number>[] = []
     if (lastTasks.size > 0) last.push(runTasks(node, lastTasks, lastMs))
     if (node.flush.isNeeded) last.push(sendLastBroadcasts(node, lastMs))
+    const { backlog } = node.exchanges.userStreams
+    if (backlog.size > 0) last.push(runTasks(node, [() => Promise.allSettled(backlog)], lastMs))
     if (last.length > 0) spentMs += Math.max(...(await Promise.all(last)))
     await sayGoodbye(node, timeoutMs, spentMs)
   }
@@ -80,7 +82,7 @@ async function sayGoodbye(node: MemberlistNode, timeoutMs: number, spentMs: numb
 /** Returns how much of the time they have taken. One that fails or hangs does not stop the leave. */
 async function runTasks(
   { clock, warnings }: MemberlistNode,
-  tasks: ReadonlySet<LeaveTask>,
+  tasks: Iterable<LeaveTask>,
   timeoutMs: number,
 ): Promise<number> {
   const startedAt = clock.now()

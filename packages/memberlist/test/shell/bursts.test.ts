@@ -60,6 +60,30 @@ async function sendAsGo(
 }
 
 describe('a burst of messages by stream', () => {
+  it('arrives before its sender leaves, although nobody awaits it', async () => {
+    await using cluster = new VirtualCluster()
+    const [a, b] = await cluster.startAll(['a', 'b'], quiet)
+    const heard = sendersAt(a)
+    a.on('leave', () => heard.push('leave'))
+    void Promise.allSettled(times(200, () => b.sendReliable('a', ONE)))
+    await cluster.finish(b.leave().then(() => b.shutdown()))
+    expect(heard.indexOf('leave')).toBe(200)
+  })
+
+  it.each([
+    [1, 1_000],
+    [200, 5_000],
+  ])('of %i to a frozen peer lets its sender leave within %i ms', async (count, ms) => {
+    await using cluster = new VirtualCluster()
+    const [a] = await cluster.startAll(['a', 'b'], { ...quiet, tcpTimeoutMs: 10_000 })
+    await using frozen = await barePort(cluster)
+    void Promise.allSettled(times(count, () => a.sendReliable(frozen.local, ONE)))
+    const left = vi.fn()
+    void a.leave({ timeoutMs: 8_000 }).then(left)
+    await cluster.elapse(ms)
+    expect(left).toHaveBeenCalled()
+  })
+
   it('arrives exactly once from several senders, although the receiver refuses streams', async () => {
     await using cluster = new VirtualCluster()
     const a = await cluster.start('a', { ...quiet, maxStreams: 4 })

@@ -64,7 +64,9 @@ export class Messages {
   ): Promise<void> {
     // It may wait for a connection, while the caller reuses its buffer.
     const bytes = new Uint8Array(given)
-    const isSent = 'name' in to && (await this.sendByLink(to.name.text, bytes, signal))
+    // Without a link it is queued within this call, so that a `leave` right after it waits for it.
+    const hasLink = 'name' in to && this.links?.mayDeliver(to.name.text) === true
+    const isSent = hasLink && (await this.sendByLink(to.name.text, bytes, signal))
     if (!isSent) await this.node.exchanges.sendUserMessage(to, bytes, signal)
   }
 
@@ -88,7 +90,7 @@ export class Messages {
     signal: AbortSignal | undefined,
   ): Promise<boolean> {
     const { links } = this
-    if (bytes.length > linkLimits.requestBytes || links?.mayDeliver(member) !== true) return false
+    if (bytes.length > linkLimits.requestBytes || links === undefined) return false
     const outcome = signal?.aborted ? 'aborted' : await this.request(links, member, bytes, signal)
     if (signal !== undefined && outcome === 'aborted') {
       throw abortedError(signal, `Sending to ${member}`)

@@ -47,7 +47,7 @@ export class Exchanges {
   private readonly limiter: StreamLimiter
   /** Push/pulls that peers have begun. Bound: `limits.concurrentPushPulls`. */
   private serving = 0
-  private readonly userStreams: UserStreams
+  readonly userStreams: UserStreams
   private readonly pacer: ReadPacer
 
   constructor(parts: Parts, tunnel: Tunnel, ownAddress: OwnAddress, watches: WatchConnections) {

@@ -21,6 +21,8 @@ type Attempt = (message: Uint8Array, connected: () => void) => Promise<void>
 
 /** Sends the application's messages no faster than each peer reads them. Unlike Go. */
 export class UserStreams {
+  /** The unfinished messages that had to wait for their turn. */
+  readonly backlog = new Set<Promise<void>>()
   private readonly parts: Parts
   private readonly queues: PeerQueues
 
@@ -43,13 +45,17 @@ export class UserStreams {
     const free = 2 * limits.userStreams - this.queues.size
     if (this.queues.sizeOf(peer) >= free) throw overloaded(`${this.queues.size} messages by stream`)
     const queued = this.queues.add(peer, (queue) => widthFor(queue, length))
+    const sent = untilAborted(queued.turn, signal, `Sending to ${peer}`).then((isTurn) => {
+      if (!isTurn) throw timeoutError(to, settings.tcpTimeoutMs)
+      return this.deliver(encodeUserStream(payload, nameBytes), queued.queue, attempt, signal)
+    })
+    if (queued.queue.waiting.size > 0) this.backlog.add(sent)
     let hasArrived = false
     try {
-      const isTurn = await untilAborted(queued.turn, signal, `Sending to ${peer}`)
-      if (!isTurn) throw timeoutError(to, settings.tcpTimeoutMs)
-      await this.deliver(encodeUserStream(payload, nameBytes), queued.queue, attempt, signal)
+      await sent
       hasArrived = true
     } finally {
+      this.backlog.delete(sent)
       queued.end(hasArrived)
     }
   }
