@@ -10,6 +10,14 @@ const STREAMS = 8
 /** How many members get each update directly, in a packet. */
 const MAX_TOLD = 256
 
+interface Streamed {
+  update: Uint8Array
+  /** The members that have yet to be sent this update. */
+  readonly due: Set<string>
+  /** The members to which this update or an earlier one is on its way. */
+  readonly busy: Set<string>
+}
+
 /**
  * Sends local writes to the other members.
  *
@@ -18,12 +26,13 @@ const MAX_TOLD = 256
  * three others, or six of a hundred. That is why each update is also sent to every member directly.
  *
  * The example never sends updates that fit into no packet. Here they go to each member by stream.
- * Later updates of the same key wait behind them, so that the last one arrives last.
+ * Later updates of the same key wait behind them, so that the last one arrives last. They wait for
+ * each member separately, so a frozen member does not hold up the others.
  */
 export class Spreader {
   private readonly list: Memberlist
-  /** The latest update of each key that goes by stream; `undefined` while it is on its way. */
-  private readonly streamed = new Map<string, Uint8Array | undefined>()
+  /** The latest update of each key that goes by stream. */
+  private readonly streamed = new Map<string, Streamed>()
   private streamedBytes = 0
   private readonly streams = new Set<Promise<void>>()
   /** The latest update of each key that is still being gossiped. */
@@ -89,28 +98,28 @@ export class Spreader {
   }
 
   private stream(key: string, update: Uint8Array): void {
-    const isUnderWay = this.streamed.has(key)
-    this.streamedBytes += update.length - (this.streamed.get(key)?.length ?? 0)
-    this.streamed.set(key, update)
-    if (isUnderWay) return
-    const stream = this.streamAll(key).finally(() => this.streams.delete(stream))
-    this.streams.add(stream)
-  }
-
-  private async streamAll(key: string): Promise<void> {
-    for (let update = this.streamed.get(key); update; update = this.streamed.get(key)) {
-      this.streamed.set(key, undefined)
-      const members = this.others().values()
-      await Promise.all(Array.from({ length: STREAMS }, () => this.sendEach(members, update)))
-      this.streamedBytes -= update.length
+    const before = this.streamed.get(key)
+    this.streamedBytes += update.length - (before?.update.length ?? 0)
+    const streamed: Streamed = before ?? { update, due: new Set(), busy: new Set() }
+    streamed.update = update
+    this.streamed.set(key, streamed)
+    for (const { name } of this.others()) streamed.due.add(name)
+    for (let count = streamed.busy.size; count < STREAMS; count++) {
+      const stream = this.sendDue(key, streamed).finally(() => this.streams.delete(stream))
+      this.streams.add(stream)
     }
-    this.streamed.delete(key)
   }
 
-  private async sendEach(members: Iterable<Member>, update: Uint8Array): Promise<void> {
-    for (const member of members) {
+  private async sendDue(key: string, streamed: Streamed): Promise<void> {
+    const { due, busy } = streamed
+    for (const member of due) {
+      if (busy.has(member)) continue
+      due.delete(member)
+      busy.add(member)
       // If a member cannot be reached, it misses this until it joins again. So it is in the example.
-      await this.list.sendReliable(member, update).catch(() => undefined)
+      await this.list.sendReliable(member, streamed.update).catch(() => undefined)
+      busy.delete(member)
     }
+    if (busy.size === 0 && this.streamed.delete(key)) this.streamedBytes -= streamed.update.length
   }
 }

@@ -19,6 +19,8 @@ export class FakeList {
   isGossiping = true
   /** Streams wait for this. */
   gate: Promise<void> = Promise.resolve()
+  /** Streams to this member wait for this, as they do for a frozen process. */
+  thawed: Promise<void> | undefined
   private readonly emitter = new EventEmitter()
 
   constructor(name: string, port: number) {
@@ -79,7 +81,9 @@ export class FakeList {
 
   async sendReliable(to: string | { name: string }, bytes: Uint8Array): Promise<void> {
     await this.gate
-    await this.deliver('stream', typeof to === 'string' ? { name: to } : to, bytes)
+    const name = typeof to === 'string' ? to : to.name
+    await this.others.find(({ local }) => local.name === name)?.thawed
+    await this.deliver('stream', { name }, bytes)
   }
 
   private deliver(by: Sent['by'], { name }: { name: string }, bytes: Uint8Array): Promise<void> {

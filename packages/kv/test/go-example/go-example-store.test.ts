@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { MemoryStorage } from '../../src/deprecated.ts'
 import { KvError } from '../../src/errors.ts'
@@ -41,6 +42,20 @@ function join(one: KeyValueStore, two: KeyValueStore): void {
 }
 
 describe('a write', () => {
+  test('of a large value reaches the others while a member is frozen, and that one later', async () => {
+    const { one, stores, twoList } = await cluster('one', 'two', 'three')
+    const held = () => stores.map((store) => text(store, 'large')?.[0])
+    let thaw = (): void => undefined
+    twoList.thawed = new Promise((resolve) => (thaw = resolve))
+    for (const letter of 'abc') await put(one, 'large', letter.repeat(3_000))
+    await nextTurn()
+    const whileFrozen = held()
+    thaw()
+    await nextTurn()
+    expect(whileFrozen).toEqual(['c', undefined, 'c'])
+    expect(held()).toEqual(['c', 'c', 'c'])
+  })
+
   test('is gossiped under its key, and sent to everybody', async () => {
     const { one, oneList, stores } = await cluster('one', 'two', 'three')
     await put(one, 'foo', 'bar')
