@@ -274,7 +274,7 @@ export class Agent implements Disposable {
     this.narrator.isCopy = true
     this.keep((data) => data.forgetMembers())
     this.saveMembers()
-    const text = `The data directory is a copy: it was written by ${original}, which still runs. This agent does not join the members that were saved there. To join them, give --join.`
+    const text = `The data directory is a copy: it was written by ${original}, which still runs. This agent joins the members that were saved there only if it has --join.`
     this.warn('data-copy', text)
   }
 

@@ -20,6 +20,7 @@ export class Completeness implements Disposable {
   private loss: string | undefined
   private refusals = 0
   private comparedAt = 0
+  private peers = 0
   private isSourceGone = false
 
   /** @param wasLast whether it was the last member and had all keys, before its restart */
@@ -74,6 +75,9 @@ export class Completeness implements Disposable {
 
   private check(): void {
     const { full: isFull, peers, peersAhead, refused } = this.store.stats()
+    // The store reports a lost source only if a comparison has shown that it was ahead.
+    if (peers < this.peers) this.sourceLost()
+    this.peers = peers
     this.isSourceGone &&= isFull
     // The Go example's protocol does not compare stores.
     const isCompared = this.store.wire === 'native' && performance.now() >= this.comparedAt

@@ -88,3 +88,12 @@ test('A store that has just filled lacks keys during the longest pause between c
   vi.advanceTimersByTime(35_000)
   expect(await reason()).toContain('no room')
 })
+
+test('A full store lacks a refused key whose writer went away before they compared', async () => {
+  const { reason, stats } = agentWith({ full: true, peers: 2 })
+  vi.advanceTimersByTime(5_000)
+  stats.refused.full++
+  stats.peers--
+  vi.advanceTimersByTime(60_000)
+  expect(await reason()).toContain('no room')
+})
