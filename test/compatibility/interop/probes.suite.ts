@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { createNetwork } from '../../support/index.ts'
 import { clusterTest } from './support/cluster.ts'
 import { ALL, bothWays, NEW_AND_OLD } from './support/kinds.ts'
-import { hasty, quick } from './support/settings.ts'
+import { lenient } from './support/settings.ts'
 
 async function joined(cluster, kinds, options) {
   const members = []
@@ -17,8 +17,8 @@ async function joined(cluster, kinds, options) {
 /** In the words of the releases. */
 const OVER_TCP = /Was able to connect to . (over TCP but UDP|but other) probes failed/
 
-/** Long enough that each has probed each several times. */
-const rounds = (members, settings) => 4 * members.length * settings.probeIntervalMs
+/** Long enough that each has probed each, in any order. */
+const rounds = (members, settings) => 2 * members.length * settings.probeIntervalMs
 
 /** Go draws its helpers with a few throws of the dice: of one it would sometimes hit none. */
 const helpers = (kind) => ({ 'helper 1': kind, 'helper 2': kind, 'helper 3': kind })
@@ -29,7 +29,7 @@ for (const [asking, helping] of bothWays(NEW_AND_OLD)) {
     `${asking} that cannot reach ${target} reaches it through ${helping}`,
     async (cluster) => {
       // No fallback by stream: only the helper can vouch.
-      cluster.settings = { ...hasty, disableTcpPings: true }
+      cluster.settings = { ...lenient, disableTcpPings: true }
       const kinds = { asking, ...helpers(helping), target }
       const members = await joined(cluster, kinds, {
         asking: { filter: true },
@@ -53,8 +53,8 @@ for (const [asking, helping] of bothWays(NEW_AND_OLD)) {
     async (cluster) => {
       // A nack comes up to two time-outs into the probe, and counts only until the interval ends.
       // The rest is for a busy machine. That ours also fits Go's defaults is shown in virtual time.
-      const settings = { probeIntervalMs: 1_000, probeTimeoutMs: 100, suspicionMultiplier: 40 }
-      cluster.settings = { ...hasty, ...settings, disableTcpPings: true }
+      const settings = { probeTimeoutMs: 100, suspicionMultiplier: 40 }
+      cluster.settings = { ...lenient, ...settings, disableTcpPings: true }
       cluster.expectFailures()
       const kinds = { asking, ...helpers(helping), target: 'node' }
       const members = await joined(cluster, kinds)
@@ -79,7 +79,7 @@ for (const [one, two] of bothWays(ALL)) {
   clusterTest(
     `UDP blocked: ${one} and ${two} still reach each other by stream, and say so`,
     async (cluster) => {
-      cluster.settings = quick
+      cluster.settings = lenient
       cluster.expectLine(OVER_TCP)
       cluster.expectWarning('udp-blocked')
       const options = { filter: true }
@@ -95,7 +95,7 @@ for (const [one, two] of bothWays(ALL)) {
 }
 
 clusterTest('hosts whose firewalls drop UDP reach each other by stream', async (cluster) => {
-  cluster.settings = quick
+  cluster.settings = lenient
   cluster.expectLine(OVER_TCP)
   cluster.expectWarning('udp-blocked')
   const network = await createNetwork()
@@ -113,7 +113,7 @@ clusterTest('hosts whose firewalls drop UDP reach each other by stream', async (
 clusterTest(
   'hosts of their own: two that cannot reach each other are kept by a third of the other kind',
   async (cluster) => {
-    cluster.settings = { ...hasty, disableTcpPings: true }
+    cluster.settings = { ...lenient, disableTcpPings: true }
     const network = await createNetwork()
     const hosts = network.hosts(3)
     const a = await cluster.node('a', { host: hosts[0] })

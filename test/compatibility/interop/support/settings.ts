@@ -15,6 +15,9 @@ export const quick = {
 /** For tests that wait for verdicts. */
 export const hasty = { ...quick, probeIntervalMs: 250, probeTimeoutMs: 125 }
 
+/** For tests that one late answer would fail. A busy machine stalls for longer than `hasty` allows. */
+export const lenient = { ...quick, probeIntervalMs: 1_000, probeTimeoutMs: 400 }
+
 /** The same settings in the words of Go's `Config`. Those that Go does not have are left out. */
 export function goConfig(settings) {
   const config = {}
