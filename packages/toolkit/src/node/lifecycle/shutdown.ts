@@ -235,7 +235,7 @@ export class Shutdown {
   warnOfCut(requests: string): void {
     const advice =
       this.sender.isWatcher === true
-        ? `Under a file watcher they get ${WATCHED_MS / 1_000} s.`
+        ? `Under a file watcher or after SIGUSR2 they get ${WATCHED_MS / 1_000} s.`
         : 'Raise `drainTimeoutMs` if they need longer.'
     this.warn(`The shutdown cuts off requests that are still running: ${requests}. ${advice}`)
   }
