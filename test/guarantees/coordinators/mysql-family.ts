@@ -3,6 +3,7 @@ import { inspect } from 'node:util'
 import { fence, mysql, schemaSql } from 'hearsay/mysql'
 import { createConnection, createPool } from 'mysql2/promise'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { sweep } from '../../../packages/toolkit/src/coordinators/mysql/sweep.ts'
 import { defer } from '../../support/index.ts'
 import { checkBackoff } from './backoff.ts'
 import { checkFailover, holding, testDatabase } from './every-database.ts'
@@ -274,6 +275,20 @@ export function testMysql(flavour: Flavour) {
     const { leases } = await connect(mysql(url))
     const claims = [1, 2, 3, 4].map(() => leases.claim({ ...job, name: unique() }, never()))
     expect(await Promise.all(claims)).toEqual([true, true, true, true])
+  })
+
+  it('locks no lease that is in use while it sweeps', async () => {
+    const url = await server.newDatabase()
+    const { leases, lease, take } = await holding(url)
+    await leases.release(lease, never())
+    // At this level, a transaction keeps the lock of every row that it has passed.
+    const sweeper = await createConnection({ uri: url, multipleStatements: true })
+    defer(() => sweeper.end())
+    await sweeper.query('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; BEGIN')
+    const query = async (statement) =>
+      (await sweeper.query(statement()))[0].flat().filter((row) => !('affectedRows' in row))
+    await sweep({ query }, never())
+    expect(await take()).toBeDefined()
   })
 
   it('sweeps old rows, and tokens still grow if the clock was set back', async () => {

@@ -19,17 +19,22 @@ const deleteExpired = (table: string, ...key: string[]): string => `
     ON ${key.map((column) => `${table}.${column} = old.${column}`).join(' AND ')};
   SELECT ROW_COUNT() AS deleted`
 
-const DELETE_LEASES = `
+// A locking scan holds every row for a moment, in which `acquire` would take a free lease for busy.
+const FIND_LEASES = `
+  SELECT HEX(id) AS id FROM hearsay_leases
+  WHERE part = 'lease' AND expires_at < ${LONG_AGO} LIMIT ${BATCH_ROWS}`
+
+const deleteLeases = (ids: string): string => `
   INSERT INTO hearsay_stores
   SELECT ${TOKEN_FLOOR}, '', '', highest FROM (
     SELECT MAX(token) AS highest FROM hearsay_leases WHERE part = 'lease' AND expires_at < ${LONG_AGO}
   ) AS old WHERE highest IS NOT NULL
   ON DUPLICATE KEY UPDATE value = GREATEST(value, highest);
   DELETE hearsay_leases FROM (
-    SELECT lease.id FROM hearsay_leases AS lease
+    SELECT lease.id FROM hearsay_leases AS lease FORCE INDEX (PRIMARY)
     STRAIGHT_JOIN hearsay_leases AS guard FORCE INDEX (PRIMARY)
       ON guard.part = 'guard' AND guard.id = lease.id
-    WHERE lease.part = 'lease' AND lease.expires_at < ${LONG_AGO}
+    WHERE lease.part = 'lease' AND lease.id IN (${ids}) AND lease.expires_at < ${LONG_AGO}
       AND lease.token <= (SELECT value FROM hearsay_stores WHERE id = ${TOKEN_FLOOR})
     LIMIT ${BATCH_ROWS} FOR UPDATE SKIP LOCKED) AS old
   STRAIGHT_JOIN (SELECT 'lease' AS part UNION ALL SELECT 'guard') AS parts
@@ -37,17 +42,19 @@ const DELETE_LEASES = `
     ON hearsay_leases.part = parts.part AND hearsay_leases.id = old.id;
   SELECT ROW_COUNT() AS deleted`
 
-const STATEMENTS = [
+const DELETE_OTHERS = [
   deleteExpired('hearsay_members', 'id'),
   deleteExpired('hearsay_claims', 'id'),
   deleteExpired('hearsay_fences', 'id', 'connection_id'),
-  DELETE_LEASES,
 ].join(';')
 
 /** Deletes the expired rows of all applications, since one that was retired cannot do it. */
 export async function sweep(database: Database, signal: AbortSignal): Promise<void> {
   for (;;) {
-    const counts = await database.query<'deleted'>(() => STATEMENTS, signal)
+    const old = await database.query<'id'>(() => FIND_LEASES, signal)
+    const ids = old.map(({ id }) => `x'${id}'`).join()
+    const statements = ids === '' ? DELETE_OTHERS : `${DELETE_OTHERS};${deleteLeases(ids)}`
+    const counts = await database.query<'deleted'>(() => statements, signal)
     if (counts.every(({ deleted }) => Number(deleted) < BATCH_ROWS)) return
   }
 }
