@@ -33,6 +33,8 @@ export class Spreader {
   private readonly list: Memberlist
   /** The latest update of each key that goes by stream. */
   private readonly streamed = new Map<string, Streamed>()
+  /** How many keys and streams use each update. It counts once in `streamedBytes` while any does. */
+  private readonly uses = new WeakMap<Uint8Array, number>()
   private streamedBytes = 0
   private readonly streams = new Set<Promise<void>>()
   /** The latest update of each key that is still being gossiped. */
@@ -99,7 +101,8 @@ export class Spreader {
 
   private stream(key: string, update: Uint8Array): void {
     const before = this.streamed.get(key)
-    this.streamedBytes += update.length - (before?.update.length ?? 0)
+    this.countUse(update, 1)
+    if (before !== undefined) this.countUse(before.update, -1)
     const streamed: Streamed = before ?? { update, due: new Set(), busy: new Set() }
     streamed.update = update
     this.streamed.set(key, streamed)
@@ -116,10 +119,19 @@ export class Spreader {
       if (busy.has(member)) continue
       due.delete(member)
       busy.add(member)
+      const { update } = streamed
+      this.countUse(update, 1)
       // If a member cannot be reached, it misses this until it joins again. So it is in the example.
-      await this.list.sendReliable(member, streamed.update).catch(() => undefined)
+      await this.list.sendReliable(member, update).catch(() => undefined)
+      this.countUse(update, -1)
       busy.delete(member)
     }
-    if (busy.size === 0 && this.streamed.delete(key)) this.streamedBytes -= streamed.update.length
+    if (busy.size === 0 && this.streamed.delete(key)) this.countUse(streamed.update, -1)
+  }
+
+  private countUse(update: Uint8Array, change: 1 | -1): void {
+    const before = this.uses.get(update) ?? 0
+    this.uses.set(update, before + change)
+    if (before === 0 || before + change === 0) this.streamedBytes += change * update.length
   }
 }
