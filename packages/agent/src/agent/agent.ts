@@ -103,7 +103,7 @@ export class Agent implements Disposable {
     this.spreads = new SpreadEvents(this)
     this.readiness = new Readiness(parts.list, parts.store)
     const wasLast = parts.data?.wasLast() === true
-    this.completeness = new Completeness(parts.store, this.readiness.firstCopy, wasLast)
+    this.completeness = new Completeness(parts.list, parts.store, this.readiness.firstCopy, wasLast)
     this.successors = new SuccessorSearch({ ...parts, isLeaving: () => this.isLeaving })
     parts.peers.answer(dismissal, isText, (name) => this.failures.dismiss(name))
     this.narrator = new Narrator(parts.log, parts.narratesEvents)

@@ -1,6 +1,7 @@
 import type { KeyValueStore } from '@hearsay/kv'
 import { hasCopiedPeers } from '@hearsay/kv/internal'
 import type { FirstCopy } from '../agent/lifecycle/first-copy.ts'
+import type { AgentMemberlist } from '../agent/network/memberlist-port.ts'
 import { httpLimits } from '../http/limits.ts'
 
 const CHECK_MS = 5_000
@@ -20,16 +21,24 @@ export class Completeness implements Disposable {
   private loss: string | undefined
   private refusals = 0
   private comparedAt = 0
-  private peers = 0
   private isSourceGone = false
 
   /** @param wasLast whether it was the last member and had all keys, before its restart */
-  constructor(store: KeyValueStore, copy: FirstCopy, wasLast: boolean) {
+  constructor(
+    list: Pick<AgentMemberlist, 'on'>,
+    store: KeyValueStore,
+    copy: FirstCopy,
+    wasLast: boolean,
+  ) {
     this.store = store
     this.copy = copy
     this.wasLast = wasLast && store.stats().keys > 0
     // That store loads only the keys that fit.
     if (store.wire === 'go-example' && store.stats().full) this.loss = full
+    // The store reports a lost source only if a comparison has shown that it was ahead.
+    list.on('event', ({ type }) => {
+      if (type === 'leave' || type === 'fail') this.sourceLost()
+    })
   }
 
   /** Undefined if nothing shows that keys are missing. */
@@ -75,9 +84,6 @@ export class Completeness implements Disposable {
 
   private check(): void {
     const { full: isFull, peers, peersAhead, refused } = this.store.stats()
-    // The store reports a lost source only if a comparison has shown that it was ahead.
-    if (peers < this.peers) this.sourceLost()
-    this.peers = peers
     this.isSourceGone &&= isFull
     // The Go example's protocol does not compare stores.
     const isCompared = this.store.wire === 'native' && performance.now() >= this.comparedAt

@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { Completeness } from '../../src/backup/completeness.ts'
 
@@ -6,13 +7,14 @@ afterEach(() => void vi.useRealTimers())
 
 function agentWith(given = {}, copy = { state: 'complete' }, wasLast = false) {
   const stats = { keys: 1, full: false, peers: 1, peersAhead: 0, refused: { full: 0 }, ...given }
-  const completeness = new Completeness({ wire: 'native', stats: () => stats }, copy, wasLast)
+  const list = new EventEmitter()
+  const completeness = new Completeness(list, { wire: 'native', stats: () => stats }, copy, wasLast)
   const reason = async () => {
     const waiting = completeness.reasonAfterWaiting(new AbortController().signal)
     if (stats.peersAhead > 0) await vi.advanceTimersByTimeAsync(15_000)
     return waiting
   }
-  return { completeness, reason, stats }
+  return { completeness, list, reason, stats }
 }
 
 test.each([0, 1])(
@@ -90,10 +92,9 @@ test('A store that has just filled lacks keys during the longest pause between c
 })
 
 test('A full store lacks a refused key whose writer went away before they compared', async () => {
-  const { reason, stats } = agentWith({ full: true, peers: 2 })
-  vi.advanceTimersByTime(5_000)
+  const { list, reason, stats } = agentWith({ full: true })
   stats.refused.full++
-  stats.peers--
+  list.emit('event', { type: 'fail' })
   vi.advanceTimersByTime(60_000)
   expect(await reason()).toContain('no room')
 })
