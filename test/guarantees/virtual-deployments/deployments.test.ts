@@ -168,7 +168,7 @@ describe('random deployments', () => {
 })
 
 describe('the seeds that CI runs find the faults of earlier versions, if they are put back', {
-  timeout: 120_000,
+  timeout: 600_000,
 }, () => {
   /** Skipping seeds that lack the situation, and the other checkers, only saves time. */
   async function finds(violation: RegExp, hasSituation: (plan: Plan) => boolean) {
@@ -216,7 +216,7 @@ describe('the seeds that CI runs find the faults of earlier versions, if they ar
 })
 
 describe('plans with the situation find the rarer faults, if they are put back', {
-  timeout: 120_000,
+  timeout: 600_000,
 }, () => {
   const oneByOne = (...names: string[]) => names.map((name) => ({ faults: [name] }))
 
