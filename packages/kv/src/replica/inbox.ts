@@ -12,6 +12,8 @@ interface Fetch {
   until: number
   /** The member that we asked, until it has sent the value. */
   member: string | undefined
+  /** It came and did not fit. The pause then ends as soon as there is room. */
+  lackedRoom?: boolean
 }
 
 /** Takes writes of other members. Large values are fetched, each from one member at a time. */
@@ -72,6 +74,8 @@ export class IncomingWrites {
       } else if (outcome === 'known') counters.superseded++
       else if (outcome === 'value-missing') toFetch.push(write)
       else if (outcome !== 'unsettled') core.refuse(outcome, peer.name)
+      const refused = outcome === 'full' ? this.fetches.get(write.key) : undefined
+      if (refused !== undefined) refused.lackedRoom = true
       if (outcome === 'deleted') deleted.push(write.withoutValue())
       if (outcome !== 'taken' && outcome !== 'known' && outcome !== 'deleted') isWhole = false
     }
@@ -99,7 +103,7 @@ export class IncomingWrites {
       const held = this.core.state.entries.get(key)
       if (held !== undefined && !write.isLaterThan(held)) continue
       const before = this.fetches.get(key)
-      const isSame = before?.digest === digest
+      const isSame = before?.digest === digest && (!before.lackedRoom || this.core.state.isFull)
       if (isSame && before.until > now) continue
       const pauseMs = isSame ? before.pauseMs * 2 : this.core.settings.answerMs
       if (before === undefined && this.fetches.size >= kvLimits.fetches) this.forgetFetches()

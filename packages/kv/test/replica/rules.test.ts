@@ -343,6 +343,19 @@ describe('a full store', () => {
     expect([other.replica.state.isFull, other.replica.counters.refused.full]).toEqual([true, 1])
   })
 
+  it('fetches a large overwrite soon after there is room, however long it was full', () => {
+    const { world, nodes } = cluster(2)
+    const [one, other] = nodes
+    one.write('large', new Uint8Array(1))
+    world.run(2_000)
+    other.replica.state.memory = { room: 1_000, tombstones: Infinity }
+    one.write('large', new Uint8Array(200_000))
+    world.run(1_000_000)
+    other.replica.state.memory = { room: Infinity, tombstones: Infinity }
+    world.run(40_000)
+    expect(other.replica.state.entries.get('large')?.valueBytes).toBe(200_000)
+  })
+
   it('gets what it had to refuse once there is room again', () => {
     const { world, nodes } = cluster(2, { maxBytes })
     const [one, other] = nodes
