@@ -41,6 +41,8 @@ function plan(steps: readonly (Step | Step[])[], setting: Partial<Plan> = {}): P
 
 const three: Partial<Plan> = { kinds: ['agent', 'agent', 'memory'] }
 const evict = [stop(b), remove(a), limit(a), ...skip(3 * HOUR_MS), put(a, 'k1'), wait()]
+const stampInFuture = [clock(a, 365 * DAY_MS), put(a), wait()]
+const expireFutureStamp = [...stampInFuture, stop(a), put(b, 'k0', 2_000), wait()]
 const deploy = [stop(a), ...start(a), put(a, 'k1'), wait(600)]
 
 /** A newcomer gets the history of a full member, and then the deleted value from a stale one. */
@@ -72,6 +74,18 @@ export const GUARDED: Readonly<Record<string, Plan>> = {
   'the clock of one of two members is set back': plan([
     put(a, 'k0', 2_000), wait(), clock(a, -20_000), put(a),
   ]),
+  'a value with a stamp in the future is replaced by one that expires': plan([
+    expireFutureStamp, skip(),
+  ]),
+  'such a value is replaced in a full store': plan([
+    expireFutureStamp, limit(b), skip(3 * HOUR_MS),
+  ], { faults: ['eviction'] }),
+  'a member loses a key while such a value is overwritten many times': plan([
+    put(b, 'k1'), stampInFuture,
+  ], { faults: ['lost-entries'], seed: 3 }),
+  'a member loses such a value and keeps its history': plan([
+    clock(a, 365 * DAY_MS), put(a, 'k1'), wait(),
+  ], { faults: ['lost-entries'], seed: 3 }),
 }
 
 /** An excuse stays in the checker only while a plan needs it. */

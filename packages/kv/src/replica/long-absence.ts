@@ -44,9 +44,12 @@ export class LongAbsence {
   /** Remembers a write from which on the peer's writes are too young for a forgotten deletion. */
   pushed(peer: ReplicaPeer, { writes }: MessageOf<'push'>): void {
     const first = writes.at(0)
-    if (first?.origin.name !== peer.name || !this.isYoung(first)) return
+    if (first?.origin.name !== peer.name) return
+    // A stamp in the future shows no age. Nor does the arrival, since this process may have been frozen.
+    const ms = first.ms < this.core.time + this.core.settings.maxSkewMs ? first.ms : peer.answeredMs
+    if (!this.isYoung({ ms })) return
     if (peer.recent?.origin.id === first.origin.id && this.isYoung(peer.recent)) return
-    peer.recent = { origin: first.origin, number: first.number, ms: first.ms }
+    peer.recent = { origin: first.origin, number: first.number, ms }
   }
 
   /** The peer has refused these writes. It does so in each of its comparisons, so it will repeat. */
@@ -71,7 +74,9 @@ export class LongAbsence {
     // A doubt lasts, or the last few of the lost keys would pass for deleted ones.
     if (absent.length > this.countMissed(history)) peer.doubtedSince ??= at.now
     if (peer.doubtedSince === undefined) {
-      const old = absent.filter((write) => state.isOld(write, time)).slice(0, KEYS_AT_ONCE)
+      const old = absent
+        .filter((write) => state.isOld(write, time) || state.isAhead(write, time))
+        .slice(0, KEYS_AT_ONCE)
       if (old.length > 0) this.drop(peer, old)
       for (const write of absent) if (write.isHeld) this.explained.add(write)
       return old.length === absent.length

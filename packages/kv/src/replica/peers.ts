@@ -5,6 +5,8 @@ export class ReplicaPeer {
   readonly name: string
   /** How far its clock is ahead of our monotonic clock. Undefined until we know. */
   clockLead: number | undefined
+  /** Our time when it last answered promptly. A later push was sent after that. */
+  answeredMs = 0
   /** Whether we have had everything that it had, at some time since it came. */
   isCaughtUpWith = false
   /** Whether that was so before. A comparison that meets values still on their way resets only the above. */

@@ -138,7 +138,8 @@ export class ReplicaState {
     if (current === undefined && isOver && this.isForgotten(write, time)) return 'known'
     // An earlier tombstone changes nothing: the write came after it, and is gone too.
     const isGone = current?.hasValue !== true && this.history.has(write.origin.id, write.number)
-    if (!isOver && isGone && this.mayBeDeleted(write, time)) return 'deleted'
+    if (!isOver && isGone && (this.mayBeDeleted(write, time) || this.isAhead(write, time)))
+      return 'deleted'
     if (!this.makeRoom(write.key, cost(write), current, time)) return 'full'
     this.own(write)
     this.replace(current?.isHeld === true ? current : undefined, write, time)
@@ -251,6 +252,11 @@ export class ReplicaState {
   /** Another member's store may be full, and then keeps a tombstone for an hour only. */
   mayBeDeleted(write: Write, time: number): boolean {
     return write.ms + leastTombstoneLifeMs(this.settings) <= time || this.isOld(write, time)
+  }
+
+  /** A value with such a stamp can have any age. What replaced it may have expired long ago. */
+  isAhead(write: Write, time: number): boolean {
+    return write.ms > time + leastTombstoneLifeMs(this.settings)
   }
 
   /** Whether we should have had this value long ago, and our history may have forgotten that we did. */

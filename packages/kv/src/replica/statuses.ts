@@ -63,6 +63,7 @@ export class Statuses {
     if (isUnsure) return
     const delayMs = at.now - (status.answerTo - WANTS_EVIDENCE)
     if (status.answerTo > 0 && delayMs >= 0 && delayMs <= MOST_CLOCK_DELAY_MS) {
+      peer.answeredMs = this.core.time
       peer.clockLead = status.clockMs + delayMs / 2 - at.now
       const leads = peers.speakers.map(({ clockLead }) => clockLead)
       clock.compare(leads.filter((lead) => lead !== undefined))

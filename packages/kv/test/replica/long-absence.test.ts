@@ -158,6 +158,21 @@ it('does not take the overwritten writes of a busy key for deletions', () => {
   expect([counts(nodes), dropped(member)]).toEqual([[KEYS + 1, KEYS + 1], []])
 })
 
+it('keeps keys deleted if a push with a stamp in the future has waited for a frozen member', () => {
+  const { world, nodes } = cluster(2)
+  const [member, peer] = nodes
+  member.pausedUntil = world.now + LIFE_MS + 10_000
+  const { wallMs } = world
+  peer.replica.state.write('ahead', value, 0, wallMs, wallMs + 10 * LIFE_MS)
+  world.run(100)
+  world.partition((index) => index)
+  deleteWithout(world, [], peer, 200)
+  world.run(4_900)
+  world.heal()
+  world.run(70_000)
+  expect(counts(nodes)).toEqual([101, 101])
+})
+
 it('keeps keys deleted if two members were away together, and meet each other first', () => {
   const { world, nodes } = cluster(3)
   const [witness, ...away] = nodes
