@@ -140,8 +140,12 @@ export const once: Record<string, Scenario> = {
     const second = await world.start(hosts[1], { HEARSAY_ADVERTISE: `${world.network.subnet}.9.2` })
     await world.until('the setting is named', () => second.reports('HEARSAY_ADVERTISE'))
     await world.until('gossip loses the first', () => second.saw('fail', 'app1'))
-    await world.jobs(10)
+    // The first decides nothing while its gossip lists the second, so no job needs to run yet.
+    const tries = () => world.history.of('tried').filter(({ who }) => who === second.name).length
+    const goal = tries() + 20
+    await world.until('the second tries more jobs', () => tries() >= goal)
     await second.stop()
+    await world.checkNoJobLost()
   },
 
   'many live claims do not hold up a singleton': async (world) => {
