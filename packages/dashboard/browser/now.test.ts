@@ -55,7 +55,7 @@ describe('the first view', () => {
     expect(await page.title()).toContain('cache-1 crashed.')
     expect(await page.locator('.side').innerText()).toContain('hearsay forget cache-1')
     const lost = page.locator('.rows tr', { hasText: 'cache-1' })
-    expect(await lost.locator('.cell-lost').count()).toBe(5)
+    await expect.poll(() => lost.locator('.cell-lost').count()).toBe(5)
     expect(await violations(page)).toEqual([])
     await screenshot(page, 'now-light', /, for 1\d s/)
   })
@@ -65,7 +65,8 @@ describe('the first view', () => {
     await page.locator('.cell-lost').first().waitFor()
     await page.getByLabel('Time shown').selectOption('2')
     const slider = page.getByLabel('Moment shown')
-    await slider.fill('1')
+    // The board moves on, and returns to now when the moment passes its left edge.
+    await slider.fill('30')
     await expect.poll(() => page.locator('.cell-lost').count()).toBe(0)
     expect(await page.locator('.ticks .now').innerText()).toMatch(/^at /)
     await slider.press('Escape')
