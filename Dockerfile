@@ -61,7 +61,8 @@ USER 1000
 VOLUME /data
 EXPOSE 7946/tcp 7946/udp 8946/tcp 4001/tcp
 STOPSIGNAL SIGTERM
+# Starting Node for each check would cost more than the idle agent does.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=20s --retries=3 \
-  CMD ["node", "-e", "fetch('http://127.0.0.1:4001/healthz').then(({ok}) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
+  CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/4001 && printf 'GET /healthz HTTP/1.0\\r\\nHost: 127.0.0.1:4001\\r\\n\\r\\n' >&3 && mapfile -u 3 answer && [[ $answer == *' 200 '* ]]"]
 ENTRYPOINT ["hearsay"]
 CMD ["agent"]

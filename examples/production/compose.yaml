@@ -19,9 +19,9 @@ services:
     restart: unless-stopped
     # More than the shutdown's delay (5 s) plus drainTimeoutMs (25 s).
     stop_grace_period: 40s
-    # A deploy waits for this before it stops an old replica.
+    # A deploy waits for this before it stops an old replica. Bash starts far faster than Node.
     healthcheck:
-      test: [CMD, node, -e, "fetch('http://127.0.0.1:3000/ready').then((r) => process.exit(r.ok ? 0 : 1))"]
+      test: [CMD, bash, -c, "exec 3<>/dev/tcp/127.0.0.1/3000 && printf 'GET /ready HTTP/1.0\\r\\nHost: 127.0.0.1:3000\\r\\n\\r\\n' >&3 && mapfile -u 3 answer && [[ $$answer == *' 200 '* ]]"]
       interval: 2s
       start_period: 40s
     depends_on:
