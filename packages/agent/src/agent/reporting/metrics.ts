@@ -1,12 +1,13 @@
 import type { KeyValueStore, KvStats } from '@hearsay/kv'
 import { memberlistMetrics } from '@hearsay/memberlist'
-import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
+import { Counter, Gauge, Registry } from 'prom-client'
 import { deprecatedMetrics } from '../../deprecated.ts'
 import type { FailureTracker } from '../../diagnosis/failure-tracker.ts'
 import type { VerdictJson } from '../../diagnosis/schemas.ts'
 import { printable } from '../../output/printable.ts'
 import { version } from '../../version.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import { addProcessMetrics } from './process-metrics.ts'
 
 type Stats = ReturnType<AgentMemberlist['stats']>
 
@@ -139,7 +140,7 @@ export class Metrics {
       ),
     )
     this.add('hearsay_build_info', 'Always 1', ['version'], () => [[{ version }, 1]])
-    collectDefaultMetrics({ register: this.registry })
+    addProcessMetrics(this.registry)
   }
 
   get contentType(): string {

@@ -1,0 +1,42 @@
+import hooks from 'node:perf_hooks'
+import { collectDefaultMetrics, Registry } from 'prom-client'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { addProcessMetrics } from '../../src/agent/reporting/process-metrics.ts'
+
+let histogram: hooks.RecordableHistogram
+let registry: Registry
+
+beforeEach(() => {
+  histogram = Object.assign(hooks.createHistogram(), { enable: () => true })
+  vi.spyOn(hooks, 'monitorEventLoopDelay').mockReturnValue(histogram)
+  registry = new Registry()
+  addProcessMetrics(registry)
+})
+
+afterEach(() => {
+  vi.restoreAllMocks()
+})
+
+async function lagsMs() {
+  const lines = (await registry.metrics()).matchAll(/^nodejs_eventloop_lag_(\w+)_seconds (.*)/gm)
+  return Object.fromEntries([...lines].map(([, name, value]) => [name, Math.round(1_000 * value)]))
+}
+
+it('samples the event loop every 100 ms, and reports only the time beyond that as lag', async () => {
+  expect(hooks.monitorEventLoopDelay).toHaveBeenCalledExactlyOnceWith({ resolution: 100 })
+  for (const betweenMs of [99, 100, 101, 180]) histogram.record(betweenMs * 1e6)
+  expect(await lagsMs()).toMatchObject({ min: 0, p50: 0, mean: 20, p90: 80, p99: 80, max: 80 })
+})
+
+it('reports no lag to a scrape that follows another at once', async () => {
+  histogram.record(500e6)
+  await lagsMs()
+  expect(await lagsMs()).toMatchObject({ min: 0, p50: 0, mean: 0, p90: 0, p99: 0, max: 0 })
+})
+
+it("has all of prom-client's default metrics", () => {
+  const usual = new Registry()
+  collectDefaultMetrics({ register: usual })
+  const described = (of) => of.getMetricsAsArray().map(({ name, type }) => `${name} ${type}`)
+  expect(described(registry).sort()).toEqual(described(usual).sort())
+})
