@@ -28,7 +28,7 @@ export async function runProgram(
 ): Promise<ExitCode> {
   let exitCode: ExitCode = exitCodes.done
   const named = withOurCommand(words[0] === 'help' ? [...words.slice(1), '--help'] : words)
-  const asked = await loadCommands(named[0] ?? '')
+  const asked = await loadCommands(named)
   const line = withOurFlags(named, asked)
   const given: Record<string, string[]> = {}
   const program = createProgram(asked, surroundings, given, async (specification, operands) => {

@@ -1,41 +1,15 @@
 import { lookup, resolveSrv } from 'node:dns/promises'
-import { cleanEnvironment, cleanJoinAddress, isEmptyList, splitList } from '@hearsay/input'
+import { cleanJoinAddress, splitList } from '@hearsay/input'
 import { parseJoinAddress, systemClock, within } from '@hearsay/memberlist/internal'
 import { z } from 'zod'
 import { isLoopback } from '../configuration/address.ts'
 import { keyId, readKey } from '../configuration/key.ts'
 import { coordinatorId, idsIn } from '../configuration/report.ts'
 import { configSchema, keysSchema, memberSchema } from '../http/schemas.ts'
-import type { Surroundings } from '../output/streams.ts'
 import type { ApiClient } from './api-client.ts'
-
-const clusterVariables = [
-  'HEARSAY_LABEL',
-  'HEARSAY_KEY',
-  'HEARSAY_JOIN',
-  'HEARSAY_COORDINATOR',
-] as const
-
-/** A variable that says which cluster a process belongs to. */
-export type ClusterVariable = (typeof clusterVariables)[number]
-export type ClusterVariables = ReadonlyMap<ClusterVariable, string>
+import { type ClusterVariables, clusterVariables } from './cluster-variables.ts'
 
 const lookupMs = 2_000
-
-/** The cluster's variables that are set. */
-export function clusterVariablesOf(
-  environment: Surroundings['environment'],
-  except?: ClusterVariable,
-): ClusterVariables {
-  const cleaned = cleanEnvironment(environment)
-  return new Map(
-    clusterVariables.flatMap((name) => {
-      const text = cleaned[name]
-      const namesNobody = name === 'HEARSAY_JOIN' && isEmptyList(text ?? '')
-      return text === undefined || name === except || namesNobody ? [] : [[name, text] as const]
-    }),
-  )
-}
 
 /** Which cluster a running agent belongs to. It uses only routes that every release has. */
 export class AgentIdentity {

@@ -1,14 +1,12 @@
 import { once, setMaxListeners } from 'node:events'
 import { type IncomingMessage, request as overHttp, STATUS_CODES } from 'node:http'
-import { request as overHttps } from 'node:https'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { bytesFromText } from '@hearsay/memberlist'
 import type { z } from 'zod'
 import { systemCode } from '../agent/disk/private-file.ts'
 import { CommandFailure, exitCodes, usageFailure } from '../failure.ts'
-import { incompleteHeader } from '../http/schemas/kv.ts'
-import { problemSchema } from '../http/schemas.ts'
+import { incompleteHeader } from '../http/incomplete-header.ts'
 import { printable } from '../output/printable.ts'
 import { partsOf } from '../output/streams.ts'
 
@@ -80,7 +78,7 @@ export class ApiClient {
       ...(bytes !== undefined && { 'content-type': type, 'content-length': bytes.length }),
       ...call.headers,
     }
-    const request = http.startsWith('https:') ? overHttps : overHttp
+    const request = http.startsWith('https:') ? (await import('node:https')).request : overHttp
     const outgoing = request(`${http}${path}`, {
       method,
       headers,
@@ -106,7 +104,7 @@ export class ApiClient {
       this.onIncomplete = undefined
     }
     if ((incoming.statusCode ?? 500) < 300) return incoming
-    throw this.refused((await this.read(incoming)).toString('utf8'), incoming.statusCode)
+    throw await this.refused((await this.read(incoming)).toString('utf8'), incoming.statusCode)
   }
 
   read(incoming: IncomingMessage): Promise<Buffer> {
@@ -131,7 +129,9 @@ export class ApiClient {
     )
   }
 
-  private refused(text: string, status = 500): CommandFailure {
+  private async refused(text: string, status = 500): Promise<CommandFailure> {
+    // A command whose answer is not JSON needs zod only here.
+    const { problemSchema } = await import('../http/schemas.ts')
     try {
       const { code, detail, hint } = problemSchema.parse(JSON.parse(text))
       const exitCode = code === 'ERR_JOIN' ? exitCodes.unreachable : exitCodes.failed

@@ -6,7 +6,9 @@ const topics: File = () => import('./topics.ts')
 const work: File = () => import('./work.ts')
 const limit: File = () => import('./limit.ts')
 const map: File = () => import('./map.ts')
-const kv: File = () => import('./kv.ts')
+const kvRead: File = () => import('./kv-read.ts')
+const kvWrite: File = () => import('./kv-write.ts')
+const kvBackup: File = () => import('./kv-backup.ts')
 const messages: File = () => import('./messages.ts')
 const membership: File = () => import('./membership.ts')
 const keys: File = () => import('./keys.ts')
@@ -42,13 +44,13 @@ const all: Readonly<Record<string, readonly [summary: string, file: File]>> = {
   pub: ['publish a message on a topic', topics],
   sub: ['subscribe to a topic and print its messages', topics],
   ask: ['ask a process and print its answer', topics],
-  'kv get': ['print the value of a key', kv],
-  'kv put': ['write a key', kv],
-  'kv del': ['delete a key', kv],
-  'kv list': ['list keys, without their values', kv],
-  'kv watch': ['print changes of one key, some keys, or all', kv],
-  'kv export': ['save all keys to a file', kv],
-  'kv import': ['write the keys of an exported file', kv],
+  'kv get': ['print the value of a key', () => import('./kv-get.ts')],
+  'kv put': ['write a key', kvWrite],
+  'kv del': ['delete a key', kvWrite],
+  'kv list': ['list keys, without their values', kvRead],
+  'kv watch': ['print changes of one key, some keys, or all', kvRead],
+  'kv export': ['save all keys to a file', kvBackup],
+  'kv import': ['write the keys of an exported file', kvBackup],
   events: ['print what happens in the cluster, as it happens', () => import('./events.ts')],
   ping: ['ping a member from an agent, and print the round trip', messages],
   join: ['make an agent join other members', membership],
@@ -76,9 +78,14 @@ const all: Readonly<Record<string, readonly [summary: string, file: File]>> = {
 
 export const commands = Object.entries(all).map(([name, [summary]]) => ({ name, summary }))
 
-export async function loadCommands(firstWord?: string): Promise<NamedCommand[]> {
+/** The commands that a command line may mean, or all of them. */
+export async function loadCommands(words?: readonly string[]): Promise<NamedCommand[]> {
+  const [first = '', second = ''] = words ?? []
+  const exact = `${first} ${second}`
+  const isMeant = (name: string): boolean =>
+    exact in all ? name === first || name === exact : name.split(' ')[0] === first
   const loaded = Object.entries(all).map(async ([name, [summary, file]]) => {
-    if (firstWord !== undefined && name.split(' ')[0] !== firstWord) return []
+    if (words !== undefined && !isMeant(name)) return []
     const exported = name.replace(/ (\w)/, (_, letter: string) => letter.toUpperCase())
     const command = (await file())[exported]
     if (command === undefined) throw new Error(`No file exports ${exported}.`)

@@ -1,9 +1,6 @@
-import {
-  AgentIdentity,
-  type ClusterVariable,
-  clusterVariablesOf,
-} from '../client/agent-identity.ts'
+import type { AgentIdentity } from '../client/agent-identity.ts'
 import { ApiClient } from '../client/api-client.ts'
+import { type ClusterVariable, clusterVariablesOf } from '../client/cluster-variables.ts'
 import { clientFlags } from '../configuration/common-flags.ts'
 import type { Flags, Values } from '../configuration/flag.ts'
 import type { Resolved } from '../configuration/resolve.ts'
@@ -85,7 +82,7 @@ export function clientCommand<Own extends Flags>(
       client.onIncomplete = () => invocation.output.narrate(incompleteWarning)
       const variables = clusterVariablesOf(surroundings.environment, changes)
       if (resolved.origins.http.source === 'default' && variables.size > 0) {
-        const mismatch = await (await AgentIdentity.read(client)).mismatch(variables)
+        const mismatch = await (await identify(client)).mismatch(variables)
         if (mismatch !== undefined) throw otherCluster(values.http, mismatch)
       }
       if (introducesAgent !== true) await introduceAgent(invocation)
@@ -104,9 +101,14 @@ export async function introduceAgent({
   const timeout = Math.min(values.timeout, probeMs)
   const client = new ApiClient({ ...values, timeout }, surroundings.interrupted)
   // If the agent does not answer, the command's own call says so.
-  const agent = await AgentIdentity.read(client).catch(() => undefined)
+  const agent = await identify(client).catch(() => undefined)
   if (agent?.label === undefined) return
   output.narrate(`Cluster "${agent.label}", through the agent ${agent.name} at ${values.http}.`)
+}
+
+/** Loaded on demand, because zod takes longer to load than all the rest of `kv get`. */
+async function identify(client: ApiClient): Promise<AgentIdentity> {
+  return await (await import('../client/agent-identity.ts')).AgentIdentity.read(client)
 }
 
 function otherCluster(http: string, mismatch: string): CommandFailure {

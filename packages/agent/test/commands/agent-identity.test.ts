@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
-import { AgentIdentity, clusterVariablesOf } from '../../src/client/agent-identity.ts'
+import { AgentIdentity } from '../../src/client/agent-identity.ts'
 import { ApiClient } from '../../src/client/api-client.ts'
+import { clusterVariablesOf } from '../../src/client/cluster-variables.ts'
 import { agentFlags } from '../../src/configuration/agent-flags.ts'
 import { reportValues } from '../../src/configuration/report.ts'
 import { resolveFlags } from '../../src/configuration/resolve.ts'

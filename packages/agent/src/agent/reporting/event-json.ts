@@ -1,6 +1,7 @@
 import type { JoinResult, Member, MemberlistEvent } from '@hearsay/memberlist'
 import type { AgentEvent, JoinedJson } from '../../http/schemas.ts'
-import { base64, memberJson } from './member-json.ts'
+import { base64 } from '../../output/bytes-json.ts'
+import { memberJson } from './member-json.ts'
 
 export type Untimed<Event> = Event extends { time: string } ? Omit<Event, 'time'> : never
 

@@ -1,22 +1,7 @@
 import type { Member } from '@hearsay/memberlist'
-import type { BytesJson, MemberJson } from '../../http/schemas.ts'
-import { isPrintable } from '../../output/printable.ts'
+import type { MemberJson } from '../../http/schemas.ts'
+import { bytesJson } from '../../output/bytes-json.ts'
 import { serfTags } from '../network/serf.ts'
-
-const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
-
-/** Printable UTF-8 as text, anything else as base64. */
-export function bytesJson(bytes: Uint8Array): BytesJson {
-  try {
-    const text = strict.decode(bytes)
-    if (isPrintable(text)) return { text }
-  } catch {}
-  return { base64: base64(bytes) }
-}
-
-export function base64(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64')
-}
 
 // A member is an immutable snapshot, so that its JSON form is made once, but for the time that a
 // suspicion still has. Bounded by the snapshots that are alive.

@@ -1,12 +1,12 @@
 import { listPacked } from '@hearsay/kv/internal'
 import type { Agent } from '../../agent/agent.ts'
 import { entryLine, intactEntry } from '../../backup/export-format.ts'
+import { incompleteHeader } from '../incomplete-header.ts'
 import { httpLimits } from '../limits.ts'
 import { HttpProblem, problemOf } from '../problem.ts'
 import { Reply } from '../reply.ts'
 import { type Route, route } from '../route.ts'
 import {
-  incompleteHeader,
   type KvImportedJson,
   type KvImportJson,
   type KvPageEndJson,

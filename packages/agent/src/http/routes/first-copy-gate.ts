@@ -1,9 +1,9 @@
 import type { Agent } from '../../agent/agent.ts'
 import type { FirstCopy } from '../../agent/lifecycle/first-copy.ts'
+import { incompleteHeader } from '../incomplete-header.ts'
 import { HttpProblem, problemOf } from '../problem.ts'
 import { Reply, StreamReply } from '../reply.ts'
 import type { Replied, Route } from '../route.ts'
-import { incompleteHeader } from '../schemas/kv.ts'
 import type { RequestHead } from '../server/exchange.ts'
 
 const incomplete = { [incompleteHeader]: 'true' }

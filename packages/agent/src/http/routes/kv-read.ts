@@ -1,6 +1,6 @@
 import { type Change, type KeyValueStore, KvError, type WriteOptions } from '@hearsay/kv'
 import { getPacked } from '@hearsay/kv/internal'
-import { bytesJson } from '../../agent/reporting/member-json.ts'
+import { bytesJson } from '../../output/bytes-json.ts'
 import { isoTime } from '../../output/iso-time.ts'
 import { jsonText } from '../../output/printable.ts'
 import { HttpProblem } from '../problem.ts'

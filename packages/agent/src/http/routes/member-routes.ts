@@ -1,6 +1,7 @@
 import { limits, type Member, MemberlistError } from '@hearsay/memberlist'
 import type { Agent } from '../../agent/agent.ts'
-import { bytesJson, memberJson } from '../../agent/reporting/member-json.ts'
+import { memberJson } from '../../agent/reporting/member-json.ts'
+import { bytesJson } from '../../output/bytes-json.ts'
 import { HttpProblem } from '../problem.ts'
 import { type Route, route } from '../route.ts'
 import {

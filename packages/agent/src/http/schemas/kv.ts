@@ -9,9 +9,6 @@ const key = text.describe('1 to 512 bytes of UTF-8')
 const version = text.describe('Changes with every write; the ETag without its quotes')
 const origin = text.describe('The member that took the write')
 
-/** Set to `true` on answers of an agent that has not copied the keys of the others yet. */
-export const incompleteHeader = 'hearsay-incomplete'
-
 export const kvEntrySchema = z.strictObject({
   key,
   version,
