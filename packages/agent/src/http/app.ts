@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Agent } from '../agent/agent.ts'
+import { rateLimited } from '../agent/reporting/rate-limited.ts'
 import { deprecatedRoutes } from '../deprecated.ts'
 import { viewRoutes } from '../live/routes.ts'
 import { CrossOrigin, createGuard, type Guard } from './guard.ts'
@@ -45,6 +46,7 @@ export class App {
   private readonly room = new Room()
   private readonly turns = new Turns()
   private readonly pipelines = new WeakMap<Socket, Pipeline>()
+  private readonly logWrongToken = rateLimited((text) => this.parts.agent.log.warn(text))
 
   constructor(parts: AppParts) {
     const { agent, corsOrigins, hasStore = true, page, report, token } = parts
@@ -168,6 +170,10 @@ export class App {
         { error: error instanceof Error ? error.stack : error },
         'A request failed.',
       )
+    }
+    // A request without any token is how the dashboard learns that it needs one.
+    if (problem.code === 'ERR_UNAUTHORIZED' && exchange.header('authorization') !== undefined) {
+      this.logWrongToken(`A request from ${exchange.address} was refused for its wrong token.`)
     }
     if (outgoing.headersSent) outgoing.destroy()
     else write(outgoing, problemReply(problem), this.crossOrigin.headers(exchange))

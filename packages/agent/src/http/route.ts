@@ -41,7 +41,10 @@ export interface Answer {
 
 export interface RouteInput<Query, Body> {
   /** The headers of the client, and signals that abort when it disconnects. */
-  readonly client: Pick<HttpExchange, 'header' | 'gone' | 'connectionClosed' | 'tookEffect'>
+  readonly client: Pick<
+    HttpExchange,
+    'address' | 'header' | 'gone' | 'connectionClosed' | 'tookEffect'
+  >
   /** The parts of the path that are in braces, decoded like names of members. */
   readonly parameters: Readonly<Record<string, string>>
   /** Requests with the same query may share this object. */

@@ -9,6 +9,7 @@ import { HttpProblem } from '../../http/problem.ts'
 import type { KeysJson } from '../../http/schemas.ts'
 import { readIfThere, writePrivately } from '../disk/private-file.ts'
 import type { Log } from '../reporting/log.ts'
+import { rateLimited } from '../reporting/rate-limited.ts'
 
 /**
  * The gossip keys at the start. If there is a keyring file, they come from there, because it has
@@ -31,7 +32,9 @@ export function openKeys(
   }
   const initial = kept ?? key
   if (initial.length === 0) return new Keys(undefined, () => {})
+  const logChange = changeLogger(initial, log)
   const save = (keys: readonly Uint8Array[]) => {
+    logChange(keys)
     if (path !== undefined) writeKeyringFile(path, keys)
   }
   if (kept === undefined) {
@@ -42,6 +45,18 @@ export function openKeys(
     }
   }
   return new Keys(new Keyring(initial), save)
+}
+
+/** Gets the keys after each operation, whether it came from the API or from a Serf cluster. */
+function changeLogger(initial: readonly Uint8Array[], log: Log): Keys['save'] {
+  const write = rateLimited((text) => log.info(text))
+  let before = initial.map(keyId).join(', ')
+  return (keys) => {
+    const ids = keys.map(keyId).join(', ')
+    if (ids === before) return
+    write(`The keyring changed from [${before}] to [${ids}]. The first key encrypts.`)
+    before = ids
+  }
 }
 
 /** Changes nothing on disk, so `agent --check` can use it too. */

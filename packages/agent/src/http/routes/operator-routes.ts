@@ -1,4 +1,5 @@
 import type { Agent } from '../../agent/agent.ts'
+import { rateLimited } from '../../agent/reporting/rate-limited.ts'
 import { addressText } from '../../configuration/address.ts'
 import { version } from '../../version.ts'
 import { HttpProblem } from '../problem.ts'
@@ -27,18 +28,20 @@ export function operatorRoutes(
   const { list, metrics } = agent
   const body = { json: keyRequestSchema }
   const answer = { description: 'The keys, the one that encrypts first', json: keysSchema }
+  const logReveal = rateLimited((text) => agent.log.warn(text))
   return [
     route({
       call: 'GET /v1/keys',
       summary: 'The gossip keys, by their ids',
       query: revealQuery,
       answer,
-      handle: ({ query }) => {
+      handle: ({ client, query }) => {
         if (query.reveal && !hasToken) {
           const hint = 'Start the agent with HEARSAY_TOKEN, or tell keys apart by their ids.'
           const detail = 'Keys are revealed only where the API asks for a token.'
           throw new HttpProblem('ERR_KEY', detail, { status: 403, hint })
         }
+        if (query.reveal) logReveal(`The gossip keys were revealed to ${client.address}.`)
         return agent.keys.list(query.reveal)
       },
     }),

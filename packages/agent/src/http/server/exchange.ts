@@ -32,6 +32,11 @@ export class HttpExchange implements RequestHead {
     this.search = end === -1 ? '' : url.slice(end + 1)
   }
 
+  /** The IP address of the client, or of its proxy. */
+  get address(): string {
+    return this.incoming.socket.remoteAddress ?? 'an unknown address'
+  }
+
   header(name: string): string | undefined {
     const value = this.incoming.headers[name]
     return Array.isArray(value) ? value.join(', ') : value
