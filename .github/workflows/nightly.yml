@@ -23,3 +23,13 @@ jobs:
           cache: npm
       - run: npm run setup
       - run: npm run leases -- --depth 2
+  # Known vulnerabilities in what users install. It needs only the lock file.
+  audit:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - run: npm audit --omit=dev
