@@ -48,6 +48,10 @@ export class CheckedEntries {
     this.onProgress?.(this.count / Math.max(1, this.count, this.expected) / 2)
   }
 
+  discard(): void {
+    for (const { memory } of this.parts.splice(0)) memory.resize(0)
+  }
+
   /** Gives each part once. Its entries are views of one buffer. */
   *take(): Generator<StoredEntry[]> {
     let taken = 0

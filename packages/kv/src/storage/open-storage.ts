@@ -53,7 +53,8 @@ export async function openStorageWithProgress(
       if (!isMarked) await markFormat(directory)
       return new DiskStorage(path, found)
     } finally {
-      await removeAll(snapshot)
+      // Windows refuses if another process has the database open. The next start removes it then.
+      await removeAll(snapshot).catch(() => undefined)
     }
   } catch (error) {
     if (diskRefuses(error)) return new DiskStorage(path, await readOnly(path, error))
@@ -69,11 +70,26 @@ async function openOrRebuild(
 ): Promise<Found> {
   const { files, entries, fault, sequence = 0 } = await openOrFault(path, onProgress)
   if (files !== undefined) {
-    await removeSnapshots(path).catch(closeAndThrow(files))
-    return { files, entries, meta: files.meta }
+    try {
+      await removeSnapshots(path)
+      return { files, entries, meta: files.meta }
+    } catch {
+      // Windows may refuse to delete any link to a table that LevelDB has open.
+      await files[Symbol.asyncDispose]()
+      entries.discard()
+      await removeSnapshots(path)
+      return reopened(path, onProgress)
+    }
   }
   const confirmed = await readConfirmed(confirmedPath(path))
   return rebuilt(path, snapshot, Math.max(sequence, confirmed ?? 0), fault, onProgress)
+}
+
+/** Reads everything again, since another process may have written while we did not hold the lock. */
+async function reopened(path: string, onProgress: OnProgress | undefined): Promise<Found> {
+  const { files, entries, fault } = await openOrFault(path, onProgress)
+  if (files !== undefined) return { files, entries, meta: files.meta }
+  throw new Error(`it is damaged (${fault}); start again, and it is rebuilt`)
 }
 
 function closeAndThrow(files: Files): (error: unknown) => Promise<never> {

@@ -20,7 +20,7 @@ export function snapshotPath(original: string): string {
   return `${original}${MARK}${process.pid}`
 }
 
-/** Also removes what processes left that were killed while opening. Needs the lock. */
+/** Also removes those of other processes, so the database must have been found undamaged. */
 export async function removeSnapshots(original: string): Promise<void> {
   const directory = dirname(original)
   for (const name of await readdir(directory)) {

@@ -1,0 +1,64 @@
+// Windows may refuse to delete any name of a file that is open, also a hard link in another folder.
+import { existsSync, promises, readdirSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import { ClassicLevel } from 'classic-level'
+import { beforeEach, expect, test, vi } from 'vitest'
+import { openStorage } from '../../src/storage/open-storage.ts'
+import { batchOf, contents, temporaryDirectory } from './contents.ts'
+
+const OWN_FILES = ['confirmed', 'entries', 'format']
+let afterRemoval: (() => Promise<void>) | undefined
+
+beforeEach(() => {
+  const { rm } = promises
+  const opened = vi.spyOn(ClassicLevel.prototype, 'open')
+  vi.spyOn(promises, 'rm').mockImplementation(async (path, options) => {
+    const hasTable = existsSync(path) && readdirSync(path).some((name) => name.endsWith('.ldb'))
+    if (hasTable && opened.mock.contexts.some(({ status }) => status === 'open')) {
+      throw Object.assign(new Error('EBUSY: resource busy or locked'), { code: 'EBUSY' })
+    }
+    await rm(path, options)
+    if (hasTable) await afterRemoval?.()
+  })
+  syncBuiltinESMExports()
+  return () => {
+    vi.restoreAllMocks()
+    syncBuiltinESMExports()
+  }
+})
+
+async function startAndWrite(directory: string, ...keys: string[]): Promise<void> {
+  for (const key of keys) {
+    await using storage = await openStorage(directory)
+    expect(storage.damage).toBeUndefined()
+    expect(readdirSync(directory).sort()).toEqual(OWN_FILES)
+    await storage.write(batchOf({ [key]: '1' }))
+  }
+}
+
+test('a store whose open tables cannot be unlinked restarts with all keys, and leaves no links', async () => {
+  const directory = temporaryDirectory()
+  await startAndWrite(directory, 'a', 'b', 'c')
+  await using storage = await openStorage(directory)
+  expect(await contents(storage)).toEqual({ a: '1', b: '1', c: '1' })
+})
+
+test('a store that another one wrote to while the links were deleted has that write', async () => {
+  const directory = temporaryDirectory()
+  await startAndWrite(directory, 'a', 'b')
+  afterRemoval = () => {
+    afterRemoval = undefined
+    return startAndWrite(directory, 'other')
+  }
+  await using storage = await openStorage(directory)
+  expect(await contents(storage)).toEqual({ a: '1', b: '1', other: '1' })
+})
+
+test('a store in use says so although the links stay, which its next start deletes', async () => {
+  const directory = temporaryDirectory()
+  await startAndWrite(directory, 'a')
+  await using storage = await openStorage(directory)
+  await expect(openStorage(directory)).rejects.toMatchObject({ data: { reason: 'in-use' } })
+  await storage.close()
+  await startAndWrite(directory, 'b')
+})
