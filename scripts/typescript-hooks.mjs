@@ -7,6 +7,7 @@ import {
   readdirSync,
   readFileSync,
   renameSync,
+  rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs'
@@ -63,7 +64,11 @@ function withoutTypes(path) {
   const { mtimeMs, size } = statSync(path)
   const name = createHash('sha1').update(`${path} ${mtimeMs} ${size}`).digest('hex')
   const file = `${cache}/${name}.js`
-  if (existsSync(file)) return readFileSync(file, 'utf8')
+  try {
+    return readFileSync(file, 'utf8')
+  } catch {
+    // It is not cached yet, or Windows refuses because another process is replacing it.
+  }
   const { transformSync } = require('rolldown/utils')
   const options = { sourceType: 'module', sourcemap: true, target: TARGET }
   const { code, map, errors } = transformSync(path, readFileSync(path, 'utf8'), options)
@@ -76,6 +81,11 @@ function withoutTypes(path) {
   // In one step: another process may read it now.
   const unfinished = `${file}.${randomUUID()}`
   writeFileSync(unfinished, mapped)
-  renameSync(unfinished, file)
+  try {
+    renameSync(unfinished, file)
+  } catch {
+    // Windows refuses while another process reads the file, which then has the same text already.
+    rmSync(unfinished, { force: true })
+  }
   return mapped
 }

@@ -1,6 +1,5 @@
 import { Buffer } from 'node:buffer'
 import {
-  cpSync,
   existsSync,
   mkdtempSync,
   readdirSync,
@@ -14,6 +13,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { beforeAll, describe, expect, test } from 'vitest'
+import { copyFolder } from '../../../../test/support/copy-folder.ts'
 import { openGoExampleStore } from '../../src/go-example/go-example-store.ts'
 import { openStorage } from '../../src/storage/open-storage.ts'
 import type { KvWarning } from '../../src/store.ts'
@@ -42,7 +42,7 @@ beforeAll(async () => {
 /** A copy to break; as after a kill, nothing in it was closed in good order. */
 function copyOfOriginal(): string {
   const directory = temporaryDirectory()
-  cpSync(original, directory, { recursive: true })
+  copyFolder(original, directory)
   return directory
 }
 

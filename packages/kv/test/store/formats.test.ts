@@ -1,6 +1,7 @@
-import { cpSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { copyFolder } from '../../../../test/support/copy-folder.ts'
 import { KvError, openNativeStore, openStorage } from '../../src/index.ts'
 import { decodeRecord } from '../../src/wire/write.ts'
 import { CommandedStorage } from '../storage/commanded-storage.ts'
@@ -11,7 +12,7 @@ const fixture = (format, name) => join(import.meta.dirname, `../fixtures/format-
 
 function copyOf(format, member = 'a') {
   const directory = temporaryDirectory()
-  cpSync(fixture(format, member), directory, { recursive: true })
+  copyFolder(fixture(format, member), directory)
   return directory
 }
 
