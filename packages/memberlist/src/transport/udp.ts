@@ -1,4 +1,4 @@
-import { createSocket, type RemoteInfo } from 'node:dgram'
+import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { setImmediate } from 'node:timers'
 import { MemberlistError } from '../errors.ts'
 import { isIPv6Host, unmappedHost } from './address.ts'
@@ -13,6 +13,9 @@ export const MAX_UDP_PACKET_BYTES = 65_507
 
 /** What Go asks for. If the kernel refuses, we ask for half, and so on. */
 const RECEIVE_BUFFER_BYTES = 2 * 1024 * 1024
+
+/** Room for the largest packet and its headers. */
+const SEND_BUFFER_BYTES = 64 * 1024
 
 /** If more bytes than this wait for the network card, packets are dropped. */
 const MAX_QUEUED_BYTES = 4 * 1024 * 1024
@@ -206,6 +209,7 @@ export function openPacketSocket(
     socket.bind({ address: host, port, exclusive: true }, () => {
       socket.removeListener('error', refused)
       growReceiveBuffer(socket)
+      growSendBuffer(socket)
       const used = process.versions['bun'] === undefined ? socket : withoutIcmpErrors(socket)
       resolve(new PacketSocket(used, { host, port: socket.address().port }, counters))
     })
@@ -220,5 +224,16 @@ function growReceiveBuffer(socket: { setRecvBufferSize(bytes: number): void }): 
     } catch {
       // Too much for this kernel: try half of it. In the end its default is good enough.
     }
+  }
+}
+
+/** macOS and the BSDs refuse a datagram that exceeds the send buffer, 9,216 bytes by default. */
+function growSendBuffer(socket: Socket): void {
+  // Linux has no such rule, and would double or cap the size that it is given.
+  if (process.platform === 'linux') return
+  try {
+    socket.setSendBufferSize(Math.max(socket.getSendBufferSize(), SEND_BUFFER_BYTES))
+  } catch {
+    // Gossip fits into the default. A larger packet is counted as a failure when it is sent.
   }
 }
