@@ -87,6 +87,8 @@ export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
     })
     tell({ event: 'ready', name: first.name, gossip: first.gossip, http: first.http, agents }, '')
     if (!isLive) {
+      // This table is never redrawn.
+      await supervisor.converged(interrupted)
       const size = { columns: 120, rows: children.length + 16 }
       for (const line of frame(size, output.narrationPaint)) output.narratePainted(line)
     }

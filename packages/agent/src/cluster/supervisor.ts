@@ -14,6 +14,7 @@ export interface SupervisorOptions {
 /** Up to so many start one after the other, so that the ports are in the order of the names. */
 const mostInOrder = 5
 const startTimeoutMs = 30_000
+const convergenceTimeoutMs = 5_000
 const stopTimeoutMs = 8_000
 
 export class Supervisor implements AsyncDisposable {
@@ -34,10 +35,21 @@ export class Supervisor implements AsyncDisposable {
       if (nodes <= mostInOrder) await this.ready(child, signal)
     }
     await Promise.all(this.children.map((child) => this.ready(child, signal)))
-    const isAlive = ({ state }: MemberJson) => state === 'alive'
-    const alive = () => [...(this.reporter?.view.values() ?? [])].filter(isAlive).length
-    await this.until(() => alive() >= nodes, signal)
+    await this.until(() => this.seesAll(this.reporter), signal)
     return first
+  }
+
+  /** Waits until every agent sees all the others, or gossip has had enough time for that. */
+  async converged(signal: AbortSignal): Promise<void> {
+    const deadline = performance.now() + convergenceTimeoutMs
+    while (!this.children.every((child) => this.seesAll(child)) && performance.now() < deadline) {
+      await sleep(20, undefined, { signal })
+    }
+  }
+
+  private seesAll(child: ChildAgent | undefined): boolean {
+    const isAlive = ({ state }: MemberJson) => state === 'alive'
+    return [...(child?.view.values() ?? [])].filter(isAlive).length >= this.options.nodes
   }
 
   /** The first agent that runs: the table shows its view of the others. */
