@@ -11,6 +11,7 @@ import {
   rejectionReasons,
   type WarningCode,
 } from '../../packages/memberlist/src/index.ts'
+import { needs } from '../support/platform.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -104,6 +105,7 @@ describe('deploy/', () => {
   const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr))
 
   it('alerts on metrics that exist', () => {
+    needs('/proc')
     const used = metricsIn(rules.replaceAll(/^ +(summary|description):.*$/gm, ''))
     expect(used.length).toBeGreaterThan(15)
     expect(used.filter((name) => !exposed.has(name))).toEqual([])
@@ -116,6 +118,7 @@ describe('deploy/', () => {
   })
 
   it('has a dashboard of metrics that exist', () => {
+    needs('/proc')
     const used = metricsIn(queries.join('\n'))
     expect(used.length).toBeGreaterThan(40)
     expect(used.filter((name) => !exposed.has(name))).toEqual([])

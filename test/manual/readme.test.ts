@@ -1,11 +1,12 @@
 // @module-tag slow
+
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
 import { runOnSources } from '../../packages/memberlist/test/shell/programs.ts'
 import { Machine, MEMBER } from '../../packages/toolkit/test/support/processes.ts'
-import { hasManyLoopbackAddresses, hasSignals } from '../support/platform.ts'
+import { needs } from '../support/platform.ts'
 
 const path = (name: string): string => fileURLToPath(new URL(`../../${name}`, import.meta.url))
 
@@ -35,7 +36,8 @@ it.each(['README.md', 'README.zh-CN.md'])('%s stays short enough to be read', (d
 })
 
 describe('the membership program in the README', () => {
-  it.runIf(hasManyLoopbackAddresses)('finds the other, and tells when it is killed', async () => {
+  it('finds the other, and tells when it is killed', async () => {
+    needs('loopback addresses')
     const code = membership.replaceAll('127.0.0.1', '127.46.79.48')
     const both = [runExample('membership.mjs', code), runExample('membership.mjs', code)]
     for (const each of both) onTestFinished(() => each.kill())
@@ -84,21 +86,20 @@ describe('the code in the README of the library', () => {
 })
 
 describe('the example of a service in it', () => {
-  it.runIf(hasManyLoopbackAddresses && hasSignals)(
-    'finds the others on its host, and says farewell when it is stopped',
-    async () => {
-      // On an address of its own, so that it meets no other test.
-      const code = service.replaceAll('127.0.0.1', '127.46.79.46')
-      const first = runExample('service.mjs', code)
-      const found = first.line((line) => line.endsWith('is here'))
-      const second = runExample('service.mjs', code)
-      const name = (await found).replace(' is here', '')
-      await second.line((line) => line.endsWith('is here'))
-      second.child.kill('SIGTERM')
-      expect(await second.ended).toBe(0)
-      await first.line((line) => line === `${name} left`)
-      first.child.kill('SIGINT')
-      expect(await first.ended).toBe(0)
-    },
-  )
+  it('finds the others on its host, and says farewell when it is stopped', async () => {
+    needs('loopback addresses')
+    needs('signals')
+    // On an address of its own, so that it meets no other test.
+    const code = service.replaceAll('127.0.0.1', '127.46.79.46')
+    const first = runExample('service.mjs', code)
+    const found = first.line((line) => line.endsWith('is here'))
+    const second = runExample('service.mjs', code)
+    const name = (await found).replace(' is here', '')
+    await second.line((line) => line.endsWith('is here'))
+    second.child.kill('SIGTERM')
+    expect(await second.ended).toBe(0)
+    await first.line((line) => line === `${name} left`)
+    first.child.kill('SIGINT')
+    expect(await first.ended).toBe(0)
+  })
 })

@@ -1,9 +1,11 @@
 // @module-tag slow
+
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { IDLE, schedule } from '../../scripts/check/schedule.ts'
 import { table } from '../../scripts/check/table.mjs'
+import { needs } from './platform.ts'
 import { ON_SOURCES } from './process.ts'
 
 /** This check needs Go, which an empty PATH hides. */
@@ -13,25 +15,21 @@ function checkWithoutGo(CI: string) {
   return spawnSync(process.execPath, words, { ...options, encoding: 'utf8' })
 }
 
-describe.runIf(process.platform === 'linux')(
-  'a check that cannot run',
-  { timeout: 120_000 },
-  () => {
-    it('fails in CI', () => {
-      const { status, stdout } = checkWithoutGo('true')
-      expect(stdout).toMatch(/Could not run: .*needs Go\n.*\n0 passed, 1 failed\n$/)
-      expect(status).toBe(1)
-    })
+describe('a check that cannot run', { timeout: 120_000 }, () => {
+  beforeEach(() => needs('checks'))
 
-    it('is named with its reason elsewhere', () => {
-      const { status, stdout } = checkWithoutGo('')
-      expect(stdout).toMatch(
-        /SKIPPED migration-table: .*needs Go\n0 passed, 0 failed, 1 skipped\n$/,
-      )
-      expect(status).toBe(0)
-    })
-  },
-)
+  it('fails in CI', () => {
+    const { status, stdout } = checkWithoutGo('true')
+    expect(stdout).toMatch(/Could not run: .*needs Go\n.*\n0 passed, 1 failed\n$/)
+    expect(status).toBe(1)
+  })
+
+  it('is named with its reason elsewhere', () => {
+    const { status, stdout } = checkWithoutGo('')
+    expect(stdout).toMatch(/SKIPPED migration-table: .*needs Go\n0 passed, 0 failed, 1 skipped\n$/)
+    expect(status).toBe(0)
+  })
+})
 
 it.each(['build', 'unit-long', 'site', 'upgrade'])(
   'the schedule runs every check once and in its turn, also if %s is late',

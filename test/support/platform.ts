@@ -1,12 +1,36 @@
-import { TestRunner } from 'vitest'
+// What some systems lack. A test that needs it is skipped there, and the run ends with the reason.
+import { networkInterfaces } from 'node:os'
+import { type TestContext, TestRunner } from 'vitest'
 
-/** macOS answers only at 127.0.0.1; Linux and Windows answer at all of 127.0.0.0/8. */
-export const hasManyLoopbackAddresses = process.platform !== 'darwin'
+const { platform } = process
+const hasIPv6 = Object.values(networkInterfaces())
+  .flat()
+  .some((each) => each?.address === '::1')
 
-/** Windows cannot pause a process or ask it to end: every signal kills it, or is refused. */
-export const hasSignals = process.platform !== 'win32'
+const obstacles = {
+  '/proc': platform !== 'linux' && 'only Linux has /proc',
+  '/dev/full': platform !== 'linux' && 'macOS and Windows have no /dev/full',
+  '/dev/zero': platform === 'win32' && 'Windows has no /dev/zero',
+  'abstract sockets': platform !== 'linux' && 'only Linux has abstract Unix sockets',
+  checks: platform !== 'linux' && '`npm run check` needs Linux',
+  'file modes': platform === 'win32' && 'Windows has no file modes',
+  IPv6: !hasIPv6 && 'this machine has no ::1',
+  'Linux routing': platform !== 'linux' && 'the test relies on how Linux picks a source address',
+  'loopback addresses': platform === 'darwin' && 'macOS answers only at 127.0.0.1',
+  'self-connection': platform === 'darwin' && 'macOS refuses to connect a TCP port to itself',
+  shell: platform === 'win32' && 'Windows has no POSIX shell',
+  signals: platform === 'win32' && 'Windows has no signals',
+}
 
-/** Skips the rest of the running test on a system without signals. */
-export function needsSignals(): void {
-  if (!hasSignals) TestRunner.getCurrentTest().context.skip('Windows has no signals')
+type Feature = keyof typeof obstacles
+
+export const has = (feature: Feature): boolean => obstacles[feature] === false
+
+/**
+ * Skips the rest of the running test on a system without this feature.
+ * @param test must be given by a test that runs concurrently with others
+ */
+export function needs(feature: Feature, test?: Pick<TestContext, 'skip'>): void {
+  const reason = obstacles[feature]
+  if (reason !== false) (test ?? TestRunner.getCurrentTest().context).skip(reason)
 }

@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { needs } from '../../../test/support/platform.ts'
 import { readInputFile } from '../src/file.ts'
 import { parseJsonInput } from '../src/json.ts'
 import { decodeText, TextReader } from '../src/text.ts'
@@ -39,7 +39,8 @@ it('takes 1,000 levels of JSON, and does not count brackets in strings', () => {
   expect(() => parseJsonInput(nested(1_001), 'file')).toThrow('limit of 1000 levels')
 })
 
-it.runIf(existsSync('/dev/zero'))('stops reading a file that has no size and no end', () => {
+it('stops reading a file that has no size and no end', () => {
+  needs('/dev/zero')
   expect(() => readInputFile('/dev/zero')).toThrow('larger than the limit of 1 MiB')
 })
 

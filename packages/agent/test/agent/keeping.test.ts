@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Keyring } from '@hearsay/memberlist'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import { DataDirectory } from '../../src/agent/disk/data-directory.ts'
 import { Keys, readKeyringFile, writeKeyringFile } from '../../src/agent/network/keys.ts'
 import { keyId, keyText } from '../../src/configuration/key.ts'
@@ -24,8 +25,9 @@ describe('A keyring file', () => {
     const path = join(directory, 'new', 'keys.json')
     writeKeyringFile(path, [first, second])
     expect(readKeyringFile(path)).toEqual([first, second])
-    expect(statSync(path).mode & 0o777).toBe(0o600)
     expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual([keyText(first), keyText(second)])
+    needs('file modes')
+    expect(statSync(path).mode & 0o777).toBe(0o600)
   })
 
   test('that is not there is told apart from an empty one', async () => {
@@ -192,14 +194,12 @@ describe('A data directory', () => {
     expect(() => statSync(join(directory, 'agent.pid'))).toThrow('ENOENT')
   })
 
-  test.runIf(process.platform === 'linux')(
-    'is taken over when the process id went to another program since',
-    async () => {
-      writeFileSync(join(directory, 'agent.pid'), `${process.ppid} 1\n`)
-      await new DataDirectory(directory).release()
-      expect(() => statSync(join(directory, 'agent.pid'))).toThrow('ENOENT')
-    },
-  )
+  test('is taken over when the process id went to another program since', async () => {
+    needs('/proc')
+    writeFileSync(join(directory, 'agent.pid'), `${process.ppid} 1\n`)
+    await new DataDirectory(directory).release()
+    expect(() => statSync(join(directory, 'agent.pid'))).toThrow('ENOENT')
+  })
 
   test('that was deleted and is used by another agent since is left to that one', async () => {
     const data = new DataDirectory(directory)
@@ -216,14 +216,10 @@ describe('A data directory', () => {
     expect(failure.message).toContain(join(directory, 'file'))
   })
 
-  test.runIf(process.platform === 'linux')(
-    'where the system lets none be made is bad usage, told at once',
-    async () => {
-      const failure = await failureOf(() => new DataDirectory('/proc/hearsay/data'))
-      expect(failure.exitCode).toBe(2)
-      expect(failure.message).toMatch(
-        /^--data-dir got \/proc\/hearsay\/data, which cannot be used: /,
-      )
-    },
-  )
+  test('where the system lets none be made is bad usage, told at once', async () => {
+    needs('/proc')
+    const failure = await failureOf(() => new DataDirectory('/proc/hearsay/data'))
+    expect(failure.exitCode).toBe(2)
+    expect(failure.message).toMatch(/^--data-dir got \/proc\/hearsay\/data, which cannot be used: /)
+  })
 })

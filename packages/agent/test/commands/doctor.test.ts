@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { createServer } from 'node:net'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import type { FakeCluster } from '../fakes/fake-cluster.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
@@ -110,9 +111,10 @@ describe('hearsay forget', () => {
     expect(await ask(['doctor'])).toMatchObject({ exitCode: 0 })
   })
 
-  test.skipIf(process.platform === 'win32').each(['bob', '-x', "a -- b's --http $&"])(
+  test.each(['bob', '-x', "a -- b's --http $&"])(
     'reaches the agent that doctor asked, when a shell reads the advice for %s',
     async (name) => {
+      needs('shell')
       const { environment } = await withCrashed(name)
       const doctor = ['doctor', '--http', environment.HEARSAY_HTTP]
       const [{ steps }] = JSON.parse((await run(doctor)).stdout)

@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import { steps } from '../../src/diagnosis/advice.ts'
 import { reportSchema } from '../../src/diagnosis/report.ts'
 import { verdictsOf } from '../../src/diagnosis/verdicts.ts'
@@ -41,10 +42,11 @@ test('a lock with waiters, a stuck object and a failed job each get a verdict wi
   ])
 })
 
-test.skipIf(process.platform === 'win32').each(['a\nb', "it's\t\\n", '锁\u202e\u001bf', 'a b;c'])(
+test.each(['a\nb', "it's\t\\n", '锁\u202e\u001bf', 'a b;c'])(
   'a suggested command gives the shell the name %j, also through ssh',
   { tags: 'slow' },
   (name) => {
+    needs('shell')
     const stubs =
       'hearsay() { printf %s "$2"; }; df() { printf %s "$2"; }; ssh() { shift; eval "$*"; }'
     const place = { host: '10.0.0.1' }

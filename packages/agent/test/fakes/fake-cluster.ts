@@ -15,7 +15,7 @@ export class FakeCluster implements AgentCluster {
   /** Nobody else is there. */
   readonly peers: Peers = { names: [], ask: async () => undefined, answer: () => undefined }
 
-  private readonly emitter = new EventEmitter()
+  private readonly emitter = new EventEmitter().setMaxListeners(0)
 
   topic<Data>(name: string): Topic<Data> {
     if (name.startsWith('hearsay:')) throw new HearsayError('ERR_NAME', 'One clear sentence.')

@@ -53,7 +53,7 @@ export class FakeMemberlist implements AgentMemberlist {
   /** What leaving waits for. */
   leaving: Promise<void> = Promise.resolve()
   joinErrors: { readonly address: string; readonly error: MemberlistError }[] = []
-  private readonly emitter = new EventEmitter()
+  private readonly emitter = new EventEmitter().setMaxListeners(0)
 
   constructor(members: readonly Member[] = [], keys: readonly Uint8Array[] = []) {
     this.allMembers = [memberOf('self', { local: true }), ...members]

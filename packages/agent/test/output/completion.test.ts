@@ -2,7 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeEach, describe, expect, test } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import { groups, loadCommands } from '../../src/commands/all.ts'
 import { completionScript, type Shell, shells } from '../../src/commands/completion.ts'
 
@@ -44,6 +45,8 @@ function complete(shell: Shell, words: readonly string[]): string[] {
 }
 
 describe.each(installed)('In %s', (shell) => {
+  beforeEach(() => needs('shell'))
+
   test('commands are completed', () => {
     const top = complete(shell, ['hearsay', ''])
     for (const { name } of commands) expect(top).toContain(name.split(' ')[0])
@@ -105,6 +108,7 @@ describe.each(installed)('In %s', (shell) => {
 })
 
 test('A script is made for a shell whether it is installed here or not', () => {
-  expect(installed).toContain('bash')
   for (const shell of shells) expect(completionScript(shell, commands, groups)).toContain('hearsay')
+  needs('shell')
+  expect(installed).toContain('bash')
 })

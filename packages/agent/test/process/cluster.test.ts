@@ -1,6 +1,7 @@
 // @module-tag slow
+
 import { describe, expect, test } from 'vitest'
-import { needsSignals } from '../../../../test/support/platform.ts'
+import { needs } from '../../../../test/support/platform.ts'
 import type { SharedKey } from '../../src/cluster/shared-keys.ts'
 import { Hearsay, isRunning } from './hearsay.ts'
 
@@ -31,6 +32,7 @@ describe('hearsay cluster', { timeout: 60_000 }, () => {
     const response = await fetch(`http://${first?.http ?? ''}/v1/members`)
     expect(((await response.json()) as object[]).length).toBe(3)
     await cluster.narrated(`Dashboard  http://${first?.http ?? ''}/`)
+    expect(cluster.stderr.match(/\d of 3/g)).toEqual(['3 of 3', '3 of 3', '3 of 3'])
     const shared = (await cluster.event('shared')) as unknown as SharedKey
     expect(shared).toMatchObject({ key: 'greeting', writtenOn: 'node-1' })
     expect(shared.readOn.map(({ name }) => name)).toEqual(['node-2', 'node-3'])
@@ -39,7 +41,7 @@ describe('hearsay cluster', { timeout: 60_000 }, () => {
         timeout: 10_000,
       })
       .toMatchObject(agents.map(() => ({ from: 'node-1', data: 'hello, everyone' })))
-    needsSignals()
+    needs('signals')
     await cluster.narrated(`kill -9 ${agents[2]?.pid ?? ''}`)
     await cluster.narrated('agent --profile local')
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { onTestFailed, onTestFinished } from 'vitest'
 import { programs } from '../../../../scripts/testing/programs.mjs'
-import { needsSignals } from '../../../../test/support/platform.ts'
+import { needs } from '../../../../test/support/platform.ts'
 import { Process } from '../../../../test/support/process.ts'
 
 const main = join(await programs(), 'hearsay.js')
@@ -19,7 +19,7 @@ export class Hearsay extends Process {
   }
 
   override signal(signal: NodeJS.Signals): void {
-    if (signal !== 'SIGKILL') needsSignals()
+    if (signal !== 'SIGKILL') needs('signals')
     super.signal(signal)
   }
 

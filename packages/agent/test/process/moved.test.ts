@@ -1,6 +1,7 @@
 // @module-tag slow
-import { describe, expect, test } from 'vitest'
-import { hasManyLoopbackAddresses } from '../../../../test/support/platform.ts'
+
+import { beforeEach, describe, expect, test } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import type { MemberJson } from '../../src/http/schemas.ts'
 import { agent, type Hearsay } from './hearsay.ts'
 
@@ -14,30 +15,26 @@ const comesAt = (seer: Hearsay, name: string, host: string) => {
   return Promise.any([seer.event('join', isIt), seer.event('update', isIt)])
 }
 
-describe.runIf(hasManyLoopbackAddresses)(
-  'A member that comes back under its name at another address',
-  patience,
-  () => {
-    test('is believed when it left, and also after a crash, without any settings for that', async () => {
-      const first = pod('127.0.0.1', '--name', 'pod-0')
-      const { gossip } = await first.event('ready')
-      const second = pod('127.0.0.2', '--name', 'pod-1', '--join', gossip)
-      await comesAt(first, 'pod-1', '127.0.0.2')
-      second.signal('SIGTERM')
-      expect(await second.ended).toBe(0)
-      const third = pod('127.0.0.3', '--name', 'pod-1', '--join', gossip)
-      await comesAt(first, 'pod-1', '127.0.0.3')
-      await comesAt(third, 'pod-0', '127.0.0.1')
-      expect(first.events.filter(({ event }) => event === 'fail' || event === 'conflict')).toEqual(
-        [],
-      )
+describe('A member that comes back under its name at another address', patience, () => {
+  beforeEach(() => needs('loopback addresses'))
 
-      third.signal('SIGKILL')
-      await third.ended
-      const fourth = pod('127.0.0.4', '--name', 'pod-1', '--join', gossip)
-      await comesAt(first, 'pod-1', '127.0.0.4')
-      await comesAt(fourth, 'pod-0', '127.0.0.1')
-      expect(first.events.filter(({ event }) => event === 'conflict')).toEqual([])
-    })
-  },
-)
+  test('is believed when it left, and also after a crash, without any settings for that', async () => {
+    const first = pod('127.0.0.1', '--name', 'pod-0')
+    const { gossip } = await first.event('ready')
+    const second = pod('127.0.0.2', '--name', 'pod-1', '--join', gossip)
+    await comesAt(first, 'pod-1', '127.0.0.2')
+    second.signal('SIGTERM')
+    expect(await second.ended).toBe(0)
+    const third = pod('127.0.0.3', '--name', 'pod-1', '--join', gossip)
+    await comesAt(first, 'pod-1', '127.0.0.3')
+    await comesAt(third, 'pod-0', '127.0.0.1')
+    expect(first.events.filter(({ event }) => event === 'fail' || event === 'conflict')).toEqual([])
+
+    third.signal('SIGKILL')
+    await third.ended
+    const fourth = pod('127.0.0.4', '--name', 'pod-1', '--join', gossip)
+    await comesAt(first, 'pod-1', '127.0.0.4')
+    await comesAt(fourth, 'pod-0', '127.0.0.1')
+    expect(first.events.filter(({ event }) => event === 'conflict')).toEqual([])
+  })
+})

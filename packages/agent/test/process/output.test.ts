@@ -1,14 +1,17 @@
 // @module-tag slow
+
 import { spawnSync } from 'node:child_process'
-import { existsSync, openSync } from 'node:fs'
+import { openSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { programs } from '../../../../scripts/testing/programs.mjs'
+import { needs } from '../../../../test/support/platform.ts'
 
 const main = join(await programs(), 'hearsay.js')
 
 describe('An answer', () => {
-  test.runIf(existsSync('/dev/full'))('that finds no room on the disk ends with 1', () => {
+  test('that finds no room on the disk ends with 1', () => {
+    needs('/dev/full')
     const { status, stderr } = spawnSync(process.execPath, [main, 'keygen'], {
       stdio: ['ignore', openSync('/dev/full', 'w'), 'pipe'],
       encoding: 'utf8',

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test } from 'vitest'
 import { temporaryDirectory } from './contents.ts'
 
 const fromSources = new URL('../../../../scripts/typescript.mjs', import.meta.url).href
@@ -17,7 +17,9 @@ function onSmallDisk(directory: string, ...command: string[]) {
 
 const canMount = onSmallDisk(import.meta.dirname, 'true').status === 0
 
-describe.skipIf(!canMount)('A disk that takes no writes', { timeout: 60_000 }, () => {
+describe('A disk that takes no writes', { timeout: 60_000 }, () => {
+  beforeEach(({ skip }) => skip(!canMount, 'a small disk needs the mount namespaces of Linux'))
+
   test.each([
     ['loses nothing that was stored, and takes writes again', 'under writes'],
     ['is retried without reading the tables again', 'retried'],

@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { Buffer } from 'node:buffer'
 import { execFile } from 'node:child_process'
 import { connect, Socket } from 'node:net'
@@ -6,7 +7,8 @@ import * as tls from 'node:tls'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import fc from 'fast-check'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import { linkLimits } from '../../src/links/limits.ts'
 import { LinkPort } from '../../src/links/sockets/link-port.ts'
 import { linkSecret, writePreamble } from '../../src/links/sockets/preamble.ts'
@@ -119,7 +121,9 @@ describe('a link between two that have the same key', () => {
   })
 })
 
-describe.runIf(process.platform === 'linux')('two on the same machine', () => {
+describe('two on the same machine', () => {
+  beforeEach(() => needs('abstract sockets'))
+
   it.each([
     ['with a key', [one]],
     ['without one', []],

@@ -1,7 +1,7 @@
 // @module-tag slow
-import { networkInterfaces } from 'node:os'
+
 import { afterEach, describe, expect, it } from 'vitest'
-import { hasManyLoopbackAddresses } from '../../../../test/support/platform.ts'
+import { needs } from '../../../../test/support/platform.ts'
 import {
   Memberlist,
   type MemberlistEvent,
@@ -56,10 +56,6 @@ async function until(list: Memberlist, holds: (event?: MemberlistEvent) => boole
   throw new Error(`${list.local.name} was shut down before it came about`)
 }
 
-const hasIPv6 = Object.values(networkInterfaces()).some((each) =>
-  each?.some(({ address }) => address === '::1'),
-)
-
 describe.each([
   ['in the clear', {}],
   ['encrypted, with a label', { secretKey: noise(32), label: 'blue' }],
@@ -98,13 +94,15 @@ describe.each([
 })
 
 describe('on real sockets', () => {
-  it.runIf(hasIPv6)('members on IPv6 form a cluster', async () => {
+  it('members on IPv6 form a cluster', async () => {
+    needs('IPv6')
     const [a, b] = await cluster(['a', 'b'], { bind: { host: '::1', port: 0 } })
     expect(a.member('b')).toMatchObject({ host: '::1', port: b.bound.port })
     expect((await a.ping('b')).roundTripMs).toBeGreaterThan(0)
   })
 
-  it.runIf(hasIPv6)('a member bound to :: is reached by IPv4, too', async () => {
+  it('a member bound to :: is reached by IPv4, too', async () => {
+    needs('IPv6')
     const advertise = { host: '127.0.0.1' }
     const a = await start('a', { bind: { host: '::', port: 0 }, advertise })
     const b = await start('b')
@@ -114,35 +112,31 @@ describe('on real sockets', () => {
     expect((await a.ping('b')).roundTripMs).toBeGreaterThan(0)
   })
 
-  it.runIf(process.platform === 'linux')(
-    'a member answers from another address of its host than the one that was asked',
-    async () => {
-      const a = await start('a', { bind: { host: '127.0.0.2', port: 0 } })
-      // To 127.0.0.2 the kernel sends from 127.0.0.1.
-      const advertise = { host: '127.0.0.3' }
-      const b = await start('b', { bind: { host: '0.0.0.0', port: 0 }, advertise })
-      await b.join([addressOf(a)])
-      expect((await a.ping('b')).roundTripMs).toBeGreaterThan(0)
-      expect(a.stats().rejected['unexpected-ack']).toBe(0)
-    },
-  )
+  it('a member answers from another address of its host than the one that was asked', async () => {
+    needs('Linux routing')
+    const a = await start('a', { bind: { host: '127.0.0.2', port: 0 } })
+    // To 127.0.0.2 the kernel sends from 127.0.0.1.
+    const advertise = { host: '127.0.0.3' }
+    const b = await start('b', { bind: { host: '0.0.0.0', port: 0 }, advertise })
+    await b.join([addressOf(a)])
+    expect((await a.ping('b')).roundTripMs).toBeGreaterThan(0)
+    expect(a.stats().rejected['unexpected-ack']).toBe(0)
+  })
 
-  it.runIf(hasManyLoopbackAddresses)(
-    'names with several addresses are joined at all of them',
-    async () => {
-      const a = await start('a')
-      const resolver = {
-        addresses: async () => ['127.0.0.2', '127.0.0.1'],
-        services: async () => [],
-      }
-      const b = await start('b', { resolver })
-      const { outcomes } = await b.join([`seeds.example:${a.bound.port}`])
-      expect(outcomes.map(({ resolved, error }) => [resolved?.host, error?.code])).toEqual([
-        ['127.0.0.2', 'ERR_UNREACHABLE'],
-        ['127.0.0.1', undefined],
-      ])
-    },
-  )
+  it('names with several addresses are joined at all of them', async () => {
+    needs('loopback addresses')
+    const a = await start('a')
+    const resolver = {
+      addresses: async () => ['127.0.0.2', '127.0.0.1'],
+      services: async () => [],
+    }
+    const b = await start('b', { resolver })
+    const { outcomes } = await b.join([`seeds.example:${a.bound.port}`])
+    expect(outcomes.map(({ resolved, error }) => [resolved?.host, error?.code])).toEqual([
+      ['127.0.0.2', 'ERR_UNREACHABLE'],
+      ['127.0.0.1', undefined],
+    ])
+  })
 
   it('localhost resolves by the system', async () => {
     const a = await start('a')

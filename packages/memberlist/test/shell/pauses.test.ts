@@ -1,6 +1,7 @@
 // @module-tag slow
+
 import { describe, it } from 'vitest'
-import { hasSignals } from '../../../../test/support/platform.ts'
+import { needs } from '../../../../test/support/platform.ts'
 import { Memberlist } from '../../src/index.ts'
 import { type Program, runProgram } from './programs.ts'
 import { quick } from './quick.ts'
@@ -51,7 +52,7 @@ describe.concurrent.each([
     expect,
     skip,
   }) => {
-    skip(how === 'stop' && !hasSignals)
+    if (how === 'stop') needs('signals', { skip })
     const lines = await livedThrough(how)
     const pause = lines.findIndex(({ type }) => type === 'pause')
     expect(lines[pause].pausedMs).toBeGreaterThan(PAUSE_MS / 2)

@@ -1,27 +1,18 @@
-import { createSocket } from 'node:dgram'
+import { createSocket, Socket as UdpSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
-import { networkInterfaces } from 'node:os'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import { transportChecks } from '../../src/checks/checks.ts'
 import { bytes, codeOf, eventually, Recorder, readAll, text } from '../../src/checks/recorder.ts'
 import { isConnectedToItself } from '../../src/transport/streams.ts'
 import { UdpTcpTransport } from '../../src/transport/udp-tcp.ts'
 
-const hasIPv6 = Object.values(networkInterfaces())
-  .flat()
-  .some((address) => address?.address === '::1')
-
-describe.each(hasIPv6 ? ['127.0.0.1', '::1'] : ['127.0.0.1'])('UDP and TCP on %s', (host) => {
+describe.each(['127.0.0.1', '::1'])('UDP and TCP on %s', (host) => {
+  if (host === '::1') beforeEach(() => needs('IPv6'))
   const open = ({ port = 0, ...options }) => UdpTcpTransport.open({ host, port, ...options })
   for (const { name, run } of transportChecks({ open })) it(name, run)
 })
-
-if (!hasIPv6) {
-  describe('UDP and TCP on ::1 and ::', () => {
-    it.skip('are not tested: this machine has no ::1', () => undefined)
-  })
-}
 
 const opened: { close(): unknown }[] = []
 afterEach(async () => {
@@ -130,7 +121,9 @@ describe('binding UDP and TCP', () => {
   })
 })
 
-describe.runIf(hasIPv6)('a transport on ::', () => {
+describe('a transport on ::', () => {
+  beforeEach(() => needs('IPv6'))
+
   it.each(['127.0.0.1', '::1'])('talks with %s, and never shows a mapped address', async (host) => {
     const [dual, other] = [await open('::'), await open(host)]
     const [dualRecorder, otherRecorder] = [new Recorder(), new Recorder()]
@@ -252,6 +245,7 @@ describe('streams on TCP', () => {
   })
 
   it('are known for their own echo when TCP connects a port to itself', async () => {
+    needs('self-connection')
     const { local } = await open('127.0.0.1')
     const connectToItself = async (): Promise<Socket> => {
       const proper = connect(local.port, local.host)
@@ -273,4 +267,17 @@ describe('streams on TCP', () => {
     expect(echo && isConnectedToItself(echo)).toBe(true)
     echo?.destroy()
   })
+})
+
+it.each([
+  ['darwin', 9_216, 65_536],
+  ['darwin', 1_000_000, 1_000_000],
+  ['linux', 212_992, undefined],
+])('on %s, a UDP send buffer of %d bytes is set to %s', async (platform, before, after) => {
+  onTestFinished(() => void vi.restoreAllMocks())
+  vi.spyOn(process, 'platform', 'get').mockReturnValue(platform)
+  vi.spyOn(UdpSocket.prototype, 'getSendBufferSize').mockReturnValue(before)
+  const set = vi.spyOn(UdpSocket.prototype, 'setSendBufferSize')
+  await open('127.0.0.1')
+  expect(set.mock.lastCall?.[0]).toBe(after)
 })

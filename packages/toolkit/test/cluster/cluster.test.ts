@@ -1,22 +1,19 @@
 // @module-tag slow
+
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
-import { constants, networkInterfaces } from 'node:os'
+import { constants } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { test as base, describe, expect, vi } from 'vitest'
-import { hasSignals } from '../../../../test/support/platform.ts'
+import { has, needs } from '../../../../test/support/platform.ts'
 import { Machine, MEMBER, type Program, WORKERS } from '../support/processes.ts'
 
 // Starting a process takes its time on a busy machine.
 vi.setConfig({ testTimeout: 90_000 })
-
-const hasIPv6 = Object.values(networkInterfaces()).some((each) =>
-  each?.some(({ address }) => address === '::1'),
-)
 
 const it = base.extend<{ machine: Machine }>({
   // Vitest reads from the parameter what a fixture needs.
@@ -48,7 +45,8 @@ describe('processes of one checkout', () => {
     await one.says('published 2')
   })
 
-  it.runIf(hasIPv6)('find each other at an IPv6 address, too', async ({ machine }) => {
+  it('find each other at an IPv6 address, too', async ({ machine, skip }) => {
+    needs('IPv6', { skip })
     const shop = machine.checkout('shop')
     const one = machine.start(shop, { HEARSAY_BIND: '::1' })
     await one.says('ready')
@@ -128,53 +126,55 @@ const endings = {
 
 // They wait for others to see it, so they do it together.
 describe.concurrent('a process that stops', () => {
-  it.runIf(hasSignals)(
-    'has no keys while its thread is blocked, or once it is about to end',
-    async ({ machine }) => {
-      const shop = machine.checkout('shop')
-      const one = machine.start(shop)
-      await one.says('ready')
-      const two = machine.start(shop)
-      await two.says('ready')
-      await one.says('join')
-      for (const each of [one, two]) {
-        each.tell('own')
-        await each.says('owns')
-      }
-      const freed = join(shop, 'freed')
-      one.tell(`block ${freed}`)
-      await two.says('owns 100')
-      writeFileSync(freed, '')
-      await one.says('blocked')
-      two.tell('drain')
-      await two.says('will drain')
-      two.child.kill('SIGTERM')
-      await two.says('owns 0')
-      await one.says('owns 100')
-    },
-  )
+  it('has no keys while its thread is blocked, or once it is about to end', async ({
+    machine,
+    skip,
+  }) => {
+    needs('signals', { skip })
+    const shop = machine.checkout('shop')
+    const one = machine.start(shop)
+    await one.says('ready')
+    const two = machine.start(shop)
+    await two.says('ready')
+    await one.says('join')
+    for (const each of [one, two]) {
+      each.tell('own')
+      await each.says('owns')
+    }
+    const freed = join(shop, 'freed')
+    one.tell(`block ${freed}`)
+    await two.says('owns 100')
+    writeFileSync(freed, '')
+    await one.says('blocked')
+    two.tell('drain')
+    await two.says('will drain')
+    two.child.kill('SIGTERM')
+    await two.says('owns 0')
+    await one.says('owns 100')
+  })
 
-  it.runIf(hasSignals)(
-    'is seen to leave when it is asked to end while it is still joining',
-    async ({ machine }) => {
-      const shop = machine.checkout('shop')
-      const stays = machine.start(shop)
-      const port = /-(\d+) /.exec(await stays.says('ready'))?.[1]
-      // It takes connections and never answers, which is waited for.
-      const silent = createServer().listen(0, '127.0.0.1')
-      await once(silent, 'listening')
-      const silentPort = (silent.address() as AddressInfo).port
-      const joins = machine.start(shop, {
-        HEARSAY_JOIN: `127.0.0.1:${port},127.0.0.1:${silentPort}`,
-      })
-      const name = (await stays.says('join')).split(' ')[1]
-      joins.child.kill('SIGTERM')
-      expect(await joins.ended).toBe(143)
-      expect(joins.lines).toEqual([])
-      expect(await stays.says('leave')).toBe(`leave ${name}`)
-      silent.close()
-    },
-  )
+  it('is seen to leave when it is asked to end while it is still joining', async ({
+    machine,
+    skip,
+  }) => {
+    needs('signals', { skip })
+    const shop = machine.checkout('shop')
+    const stays = machine.start(shop)
+    const port = /-(\d+) /.exec(await stays.says('ready'))?.[1]
+    // It takes connections and never answers, which is waited for.
+    const silent = createServer().listen(0, '127.0.0.1')
+    await once(silent, 'listening')
+    const silentPort = (silent.address() as AddressInfo).port
+    const joins = machine.start(shop, {
+      HEARSAY_JOIN: `127.0.0.1:${port},127.0.0.1:${silentPort}`,
+    })
+    const name = (await stays.says('join')).split(' ')[1]
+    joins.child.kill('SIGTERM')
+    expect(await joins.ended).toBe(143)
+    expect(joins.lines).toEqual([])
+    expect(await stays.says('leave')).toBe(`leave ${name}`)
+    silent.close()
+  })
 
   it('leaves its place to no test or other checkout when it crashed', async ({ machine }) => {
     const shop = machine.checkout('shop')
@@ -253,7 +253,7 @@ describe.concurrent('a process that stops', () => {
       await stays.says('subscribed')
       const crashes = machine.start(shop, key)
       const possible = Object.entries(endings).filter(
-        ([how]) => hasSignals || !how.startsWith('SIG'),
+        ([how]) => has('signals') || !how.startsWith('SIG'),
       )
       const leaving = possible.map(([, ending]) => ({
         ...ending,

@@ -1,6 +1,7 @@
 // @module-tag slow
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { needsSignals } from '../../../../test/support/platform.ts'
+import { needs } from '../../../../test/support/platform.ts'
 import { type Cluster, joinCluster, type MapChange, type ReplicatedMap } from '../../src/index.ts'
 import { Machine, type Program } from '../support/processes.ts'
 
@@ -145,7 +146,7 @@ describe('the maps of processes', () => {
     await two.ended
     const four = machine.start(shop)
     await expectAll(four)
-    needsSignals()
+    needs('signals')
     three.child.kill('SIGTERM')
     await three.ended
     await expectAll(four)
