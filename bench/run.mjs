@@ -29,18 +29,7 @@ const published = [
   'store',
   'store-runs',
 ]
-const all = [
-  ...published,
-  'overview',
-  'fan-out',
-  'large-value',
-  'socket.io',
-  'run-once',
-  'codec',
-  'kv-load',
-  'kv-crash',
-  'simulator',
-]
+const all = [...published, 'overview', 'codec', 'kv-crash']
 const isPublishing = process.argv.includes('--publish')
 const given = process.argv.slice(2).filter((each) => each !== '--publish')
 const firstFlag = given.findIndex((each) => each.startsWith('-'))

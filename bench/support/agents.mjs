@@ -1,6 +1,5 @@
 // Agents as processes of their own, as a user starts them, joined with each other.
 import { execFileSync, spawn } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
@@ -62,7 +61,6 @@ export async function startAgent(name, flags, profile = undefined, ports = {}) {
     gossip: ready.gossip,
     pid: child.pid,
     json: async (path) => (await fetch(`http://127.0.0.1:${port}${path}`)).json(),
-    cpuMs: () => cpuMs(child.pid),
     stop: async () => {
       child.kill('SIGTERM')
       await ended
@@ -72,11 +70,4 @@ export async function startAgent(name, flags, profile = undefined, ports = {}) {
       await ended
     },
   }
-}
-
-/** User and system time of a process by now; the kernel counts in hundredths of a second. */
-export function cpuMs(pid) {
-  const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  return (Number(fields[11]) + Number(fields[12])) * 10
 }

@@ -1,14 +1,13 @@
-// One simulated run, or some seeds of the swarm, in a process of its own: what it took, on stdout as JSON.
+// One simulated run, in a process of its own: what it took, on stdout as JSON.
 //   node bench/support/simulate.mjs '{"scenario":"steady","nodes":1000,"forMs":60000,"seed":1}'
-//   node bench/support/simulate.mjs '{"swarm":{"from":1,"seeds":20}}'
-import { drawScenario, namedScenarios, simulate } from '@hearsay/simulator'
+import { namedScenarios, simulate } from '@hearsay/simulator'
 
 const task = JSON.parse(process.argv[2])
 const cpuSince = (before) => {
   const { user, system } = process.cpuUsage(before)
   return (user + system) / 1e6
 }
-const outcome = task.swarm === undefined ? cluster(task) : swarm(task.swarm)
+const outcome = cluster(task)
 const cpuSeconds = cpuSince()
 const mebibytes = process.resourceUsage().maxRSS / 1_024
 console.log(JSON.stringify({ ...outcome, cpuSeconds, mebibytes }))
@@ -40,17 +39,4 @@ function cluster({ scenario: name, nodes, forMs, seed, settledMs = 0, untilAllKn
   })
   const settled = { virtualSeconds: (end.now - begin.now) / 1e3, cpuSeconds: end.cpuSeconds }
   return { events, virtualSeconds: virtualMs / 1e3, settled, allKnowMs, isDone: missing === 0 }
-}
-
-function swarm({ from, seeds }) {
-  let events = 0
-  let virtualMs = 0
-  let failed = 0
-  for (let seed = from; seed < from + seeds; seed++) {
-    const run = simulate(drawScenario(seed), seed)
-    events += run.events
-    virtualMs += run.virtualMs
-    if (run.violations.length > 0) failed++
-  }
-  return { events, virtualSeconds: virtualMs / 1e3, isDone: failed === 0 }
 }
