@@ -27,8 +27,8 @@ const stressTurns = Math.max(1, flags.turns - 1)
 
 const report = new Report('Many members join at once', flags, {
   setup: `${flags.members} members talk over loopback, with the default settings for a LAN. The seed runs in one process, and all other members share a second process`,
-  stress: `in the rows with user state, that state consists of random bytes. In the rows with a starved seed, the seed's process is paused for ${STOPPED_MS} ms out of every ${STOPPED_MS + RUNNING_MS} ms`,
-  figures: `Go and hearsay run alternately, and the table shows the medians. The number of runs is ${flags.turns} for the rows "No user state", and ${stressTurns} for the rows with user state or a starved seed. The CPU time is that of both processes together`,
+  stress: `user state consists of random bytes. A starved seed is paused for ${STOPPED_MS} ms out of every ${STOPPED_MS + RUNNING_MS} ms`,
+  figures: `medians. The number of runs is ${flags.turns} for the rows "No user state", and ${stressTurns} for the rows with user state or a starved seed. The CPU time is that of both processes together`,
   idle: `the idle CPU usage is measured in only one run, for ${flags.rest} s. That measurement begins ${SETTLE_MS / 1_000} s after all members see each other. False suspicions are counted over that whole run, which has no user state and no starved seed`,
 })
 

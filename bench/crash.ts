@@ -12,7 +12,7 @@ const SETTLE_MS = 2_000
 const KEY = randomBytes(32).toString('base64')
 const flags = readFlags(TITLE, {
   turns: [3, 'runs in which one member is killed'],
-  many: [5, 'runs in which a third of the members are killed'],
+  many: [5, 'runs in which several members are killed'],
   small: [5, 'members of the first cluster'],
   large: [20, 'members of the second cluster; 0: none'],
   largest: [60, 'members of the third cluster; 0: none'],
@@ -22,8 +22,6 @@ interface Row {
   readonly size: number
   readonly killed: number
   readonly turns: number
-  /** The name under which the READMEs' table finds it. */
-  readonly headline?: string
 }
 
 /** One process for each member. */
@@ -87,10 +85,11 @@ const report = new Report(TITLE, flags, {
 })
 const thirdOf = (size: number): Row => ({ size, killed: Math.round(size / 3), turns: flags.many })
 const plan: Row[] = [
-  { size: flags.small, killed: 1, turns: flags.turns, headline: 'headline' },
+  { size: flags.small, killed: 1, turns: flags.turns },
   { size: flags.large, killed: 1, turns: flags.turns },
-  { ...thirdOf(flags.large), headline: 'many' },
+  thirdOf(flags.large),
   thirdOf(flags.largest),
+  { size: 3, killed: 2, turns: flags.many },
 ]
 const rows: string[][] = []
 for (const row of plan.filter(({ size, turns }) => size > 1 && turns > 0)) {
@@ -111,7 +110,7 @@ for (const row of plan.filter(({ size, turns }) => size > 1 && turns > 0)) {
   }
   const series = clusters.map(({ seconds }) => seconds)
   const [go, ours] = series.map(median)
-  if (row.headline !== undefined) report.keep(row.headline, { ours, go })
+  report.keep(`median, ${title}`, { ours, go })
   report.keep(title, { go: series[0], ours: series[1] })
   const cells = series.flatMap((each) => [median(each).toFixed(2), Math.max(...each).toFixed(2)])
   rows.push([title, `${row.turns}`, ...cells, (go / ours).toFixed(1)])

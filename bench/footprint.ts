@@ -29,7 +29,7 @@ const report = new Report(TITLE, flags, {
   setup:
     'the hearsay process connects to two other processes over encrypted TCP. ioredis opens two connections to its server, and the NATS client opens one',
   figures: `each of the four programs is started ${flags.turns} times, and the rows about starting and joining show the medians`,
-  idling: `for the two rows about idling, each program is started once and left idle for ${flags.settle + flags.idle} s. Its CPU time is measured during the last ${flags.idle} s`,
+  idling: `each program is started once and left idle for ${flags.settle + flags.idle} s. Its CPU time is measured during the last ${flags.idle} s`,
 })
 const seed = await start({ kind: 'hearsay', port: 0 })
 await start({ kind: 'hearsay', port: seed.port, members: 2 })

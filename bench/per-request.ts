@@ -30,7 +30,7 @@ let serial = 0
 installPeers()
 const report = new Report(TITLE, flags, {
   setup: `the web server has ${REPLICAS} replicas, which get requests from ${flags.clients} HTTP clients. hearsay encrypts its traffic, and Redis does not`,
-  figures: `each is the mean of ${flags.turns} measurements (turns), with ${whole(flags.requests)} requests in each turn. Before those, ${flags.warmup} turns warm the system up and are not counted`,
+  figures: `each is the mean of ${flags.turns} turns of ${whole(flags.requests)} requests, after ${flags.warmup} turns to warm up`,
 })
 try {
   await start('hearsay', 'hearsay')

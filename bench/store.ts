@@ -62,41 +62,19 @@ const write = { name: 'Write in memory, hearsay', server: memory, call: memory.w
 const etcdWrite = { name: 'Write to two disks, etcd', server: etcd, call: etcd.write }
 const diskWrite = { name: 'Write to two disks, hearsay', server: disk, call: disk.write }
 const loads: Load[] = [floor, goRead, read, kvRead, write, etcdWrite, diskWrite]
-const peers = new Map<Load, Load>([
-  [read, goRead],
-  [kvRead, goRead],
-  [diskWrite, etcdWrite],
-])
 
 await fill([memory, disk, go, etcd], 0, flags.keys)
 await measure('warming up', loads, flags.warmup)
 const busy = await measure('rates', loads, flags.turns)
-const times = (load: Load, other: Load | undefined): string =>
-  other === undefined || other === load ? '' : ratio(perCpu(busy(load)) / perCpu(busy(other)))
+const lone = await measure('one connection', loads, LONE_TURNS, { connections: 1 })
 report.plainTable(
-  ['Answers', 'Per second', 'Per CPU second', 'Times Go or etcd', 'Times the bare handler'],
+  ['Answers', 'Per second', 'Median, ms', '99th percentile, ms', 'Median with one connection, ms'],
   loads.map((load) => [
     load.name,
     whole(answersPer('seconds', busy(load))),
-    whole(perCpu(busy(load))),
-    times(load, peers.get(load)),
-    times(load, floor),
-  ]),
-)
-
-const lone = await measure('one connection', loads, LONE_TURNS, { connections: 1 })
-report.plainTable(
-  [
-    'Latency, ms',
-    'One connection, median',
-    `${CONNECTIONS} connections, median`,
-    '99th percentile',
-  ],
-  loads.map((load) => [
-    load.name,
-    latency(lone(load), 'medianMs'),
     latency(busy(load), 'medianMs'),
     latency(busy(load), 'p99Ms'),
+    latency(lone(load), 'medianMs'),
   ]),
 )
 
@@ -122,8 +100,8 @@ report.plainTable(
 )
 
 const keys = 10 * flags.keys
-const grown = [floor, read, kvRead, write, etcdWrite, diskWrite]
-await fill([memory, disk, etcd], flags.keys, keys)
+const grown = [floor, read, kvRead, write, diskWrite]
+await fill([memory, disk], flags.keys, keys)
 await measure('warming up again', grown, REWARM_TURNS, { keys })
 const large = await measure(`${whole(keys)} keys`, grown, flags.turns, { keys })
 report.plainTable(

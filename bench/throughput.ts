@@ -21,7 +21,7 @@ const flags = readFlags(TITLE, {
 installPeers()
 const report = new Report(TITLE, flags, {
   network: 'TCP on 127.0.0.1; Redis and NATS are unencrypted except in the columns that say TLS',
-  figures: `each is the mean of ${flags.turns} short measurements (turns). Before those, ${flags.warmup} turns warm the system up and are not counted`,
+  figures: `each is the mean of ${flags.turns} turns, after ${flags.warmup} turns to warm up`,
 })
 const contenders = await startContenders(['hearsay', ...RIVALS, 'Redis again'])
 const timeOf = (results: Result[]): number => mean(results.map(({ timeUs }) => timeUs))

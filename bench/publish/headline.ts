@@ -15,17 +15,17 @@ interface Headline extends Record<Language, string> {
 const headlines: readonly Headline[] = [
   {
     benchmark: 'crash',
-    id: 'headline',
+    id: 'median, 1 of 5',
     unit: 's',
-    en: 'A process is killed, until all others know',
-    zh: '进程被杀死后，其余成员全部得知所需的时间',
+    en: '1 of 5 processes is killed, until all others know',
+    zh: '5 个进程中有 1 个被杀死，其余成员全部得知所需的时间',
   },
   {
     benchmark: 'crash',
-    id: 'many',
+    id: 'median, 20 of 60',
     unit: 's',
-    en: 'The same for a third of all processes (median)',
-    zh: '同上，三分之一的进程同时被杀死（中位数）',
+    en: 'The same for 20 of 60',
+    zh: '同上，60 个中有 20 个被杀死',
   },
   {
     benchmark: 'store-runs',
@@ -36,8 +36,8 @@ const headlines: readonly Headline[] = [
   {
     benchmark: 'store-runs',
     id: 'durable',
-    en: 'Writes of a key to two disks, per CPU second',
-    zh: '每 CPU 秒写入两块磁盘的次数',
+    en: 'Writes of a key to two disks, per CPU second, over 32 connections',
+    zh: '每 CPU 秒写入两块磁盘的次数，32 条连接',
   },
   {
     benchmark: 'store',
@@ -63,14 +63,14 @@ const headlines: readonly Headline[] = [
   {
     benchmark: 'throughput',
     id: 'json',
-    en: 'Small messages per second, to three subscribers',
-    zh: '每秒发给三个订阅者的小消息',
+    en: 'Small messages per second, 200 at once, to three subscribers',
+    zh: '每秒发给三个订阅者的小消息，每批 200 条',
   },
   {
     benchmark: 'throughput',
     id: 'large',
-    en: 'The same with 64 KiB each',
-    zh: '同上，每条 64 KiB',
+    en: 'The same with 64 KiB each, 20 at once',
+    zh: '同上，每条 64 KiB，每批 20 条',
   },
   {
     benchmark: 'throughput',
