@@ -5,11 +5,13 @@ import { fileURLToPath } from 'node:url'
 const [path, translation] = ['docs', 'docs/zh'].map((folder) =>
   fileURLToPath(new URL(`../../../${folder}/operations/runbook.md`, import.meta.url)),
 )
+/** The scenes that the runbook leaves out. */
+const others = fileURLToPath(new URL('transcripts.md', import.meta.url))
 /** What the runbook shows of a scene stands below a comment with its name. */
 const shown = /<!-- scene ([\w-]+): npm run runbook -->\n```text\n([\s\S]*?)\n```/g
 
 export function writePage(outputs: ReadonlyMap<string, string>): void {
-  for (const page of [path, translation])
+  for (const page of [path, translation, others])
     writeFileSync(page, withOutputs(readFileSync(page, 'utf8'), outputs))
 }
 
@@ -26,15 +28,14 @@ ${output}
 
 /** Where the page says something else than what was seen today. */
 export function differences(outputs: ReadonlyMap<string, string>): string[] {
+  const recorded = readFileSync(path, 'utf8') + readFileSync(others, 'utf8')
   const page = new Map(
-    [...readFileSync(path, 'utf8').matchAll(shown)].map(([, name = '', text = '']) => [name, text]),
+    [...recorded.matchAll(shown)].map(([, name = '', text = '']) => [name, text]),
   )
   return [...outputs].flatMap(([name, output]) => {
     const before = page.get(name)
     if (before !== undefined && isSame(output, before)) return []
-    return [
-      `docs/operations/runbook.md is not what one sees when ${name}: run npm run runbook.\n${output}`,
-    ]
+    return [`The transcript of the scene ${name} is out of date: run npm run runbook.\n${output}`]
   })
 }
 

@@ -1,5 +1,5 @@
 // Breaks a real cluster in eight ways. Each alert of deploy/prometheus must fire, and
-// docs/operations/runbook.md must say what one sees. `npm run runbook` records its transcripts anew.
+// the transcripts must say what one sees. `npm run runbook` records them anew.
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, expect, it } from 'vitest'
