@@ -2,7 +2,14 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Application, normalizePath, PageEvent, type TypeDocOptions } from 'typedoc'
+import {
+  Application,
+  type DeclarationReflection,
+  normalizePath,
+  PageEvent,
+  ReflectionGroup,
+  type TypeDocOptions,
+} from 'typedoc'
 import type { PluginOptions } from 'typedoc-plugin-markdown'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -25,6 +32,34 @@ function entryPointsOf(folder: string): [file: string, name: string][] {
       [normalizePath(join(root, 'packages', folder, 'src', `${file}.ts`)), name + path.slice(1)],
     ]
   })
+}
+
+/** What a page begins with, where the alphabet would put something else first. */
+const mainExports: Readonly<Record<string, readonly string[] | undefined>> = {
+  '@hearsay/memberlist': ['Memberlist'],
+  '@hearsay/memberlist/transport': ['openTcpTransport', 'openTlsTransport'],
+  '@hearsay/kv': ['openNativeStore', 'KeyValueStore'],
+  '@hearsay/serf': ['Serf'],
+  '@hearsay/simulator': ['simulate'],
+  hearsay: ['joinCluster', 'Cluster'],
+  'hearsay/mongodb': ['mongodb'],
+  'hearsay/mysql': ['mysql'],
+  'hearsay/nestjs': ['HearsayModule'],
+  'hearsay/postgres': ['postgres'],
+}
+
+function putMainExportsFirst(page: DeclarationReflection): void {
+  const main = new ReflectionGroup('Start here', page)
+  main.children = (mainExports[page.name] ?? []).map((name) => {
+    const found = page.children?.find((each) => each.name === name)
+    if (found === undefined) throw new Error(`${page.name} does not export ${name}.`)
+    return found
+  })
+  const others = page.groups ?? []
+  for (const group of others) {
+    group.children = group.children.filter((each) => !main.children.includes(each))
+  }
+  page.groups = [main, ...others].filter(({ children }) => children.length > 0)
 }
 
 const markdown: PluginOptions = {
@@ -54,7 +89,7 @@ function withPlainAnchors(page: string): string {
 }
 
 export async function writeApiReference(out: string = apiFolder): Promise<void> {
-  const names = new Map(['toolkit', 'memberlist', 'kv', 'serf', 'simulator'].flatMap(entryPointsOf))
+  const names = new Map(['memberlist', 'kv', 'serf', 'toolkit', 'simulator'].flatMap(entryPointsOf))
   const options: TypeDocOptions = {
     name: 'API reference',
     entryPoints: [...names.keys()],
@@ -80,7 +115,9 @@ export async function writeApiReference(out: string = apiFolder): Promise<void> 
   })
   const entryPoints = app.getEntryPoints() ?? []
   for (const each of entryPoints) each.displayName = names.get(each.sourceFile.fileName) ?? ''
-  await app.generateOutputs(app.converter.convert(entryPoints))
+  const project = app.converter.convert(entryPoints)
+  for (const page of project.children ?? []) putMainExportsFirst(page)
+  await app.generateOutputs(project)
   if (app.logger.hasErrors()) throw new Error('TypeDoc could not write the API reference.')
 }
 
