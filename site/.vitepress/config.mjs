@@ -65,8 +65,9 @@ export default defineConfig({
       lang: 'en',
       themeConfig: {
         nav: [
-          { text: 'Start', link: '/guides/start' },
-          { text: 'Toolkit', link: '/guides/topics', activeMatch: '^/guides/(?!start)' },
+          { text: 'Library', link: '/packages/memberlist' },
+          { text: 'Store', link: '/operations/keys-and-values' },
+          { text: 'Toolkit', link: '/guides/start', activeMatch: '^/guides/(?!migration-from-go)' },
           { text: 'Operations', link: '/operations/agent' },
           { text: 'Reference', link: '/reference/options', activeMatch: '^/reference/' },
         ],
@@ -82,8 +83,13 @@ export default defineConfig({
       description: '让你的 Node 进程彼此相识。不需要 Redis，也不需要消息中间件。',
       themeConfig: {
         nav: [
-          { text: '上手', link: '/zh/guides/start' },
-          { text: '工具包', link: '/zh/guides/topics', activeMatch: '^/zh/guides/(?!start)' },
+          { text: '成员管理库', link: '/zh/packages/memberlist' },
+          { text: '存储', link: '/zh/operations/keys-and-values' },
+          {
+            text: '工具包',
+            link: '/zh/guides/start',
+            activeMatch: '^/zh/guides/(?!migration-from-go)',
+          },
           { text: '运维', link: `/${addressOf(inChinese('docs/operations/agent.md'))}` },
           { text: '参考', link: '/zh/reference/options' },
         ],

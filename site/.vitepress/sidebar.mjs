@@ -4,8 +4,18 @@ import { addressOf, inChinese, root } from './pages.mjs'
 /** Groups of the menu, and the documents in them, with titles in English and in Chinese where that differs. */
 const menu = [
   [
-    'Start and deploy',
-    '上手与部署',
+    'Library and store',
+    '成员管理库与存储',
+    [
+      ['packages/memberlist/README.md', 'Members and messages', '成员与消息'],
+      ['docs/guides/migration-from-go.md', 'Join Go programs', '与 Go 程序互通'],
+      ['packages/kv/README.md', 'The store in your program', '在程序中使用存储'],
+      ['docs/operations/keys-and-values.md', 'The store over HTTP', '通过 HTTP 使用存储'],
+    ],
+  ],
+  [
+    'Toolkit: start and deploy',
+    '工具包：上手与部署',
     [
       ['docs/guides/start.md', 'Start in five minutes', '五分钟上手'],
       ['docs/guides/production.md', 'A production service', '一个生产级服务'],
@@ -67,7 +77,6 @@ const menu = [
     '迁移',
     [
       ['docs/guides/from-redis.md', 'Redis, etcd, Consul'],
-      ['docs/guides/migration-from-go.md', 'Go programs', 'Go 程序'],
       ['docs/upgrading.md', 'Earlier releases', '旧版本'],
     ],
   ],
@@ -79,7 +88,6 @@ const menu = [
       ['docs/operations/monitoring.md', 'Monitoring', '监控'],
       ['docs/operations/runbook.md', 'Runbook', '故障处理'],
       ['docs/operations/coordinators.md', 'Operate a coordinator', '协调器的运维'],
-      ['docs/operations/keys-and-values.md', 'Key/value store', '键值存储'],
       ['docs/operations/systems.md', 'Systems and networks', '系统与网络'],
       ['docs/operations/security.md', 'Security', '安全'],
       ['docs/operations/tuning.md', 'Tuning', '调优'],
@@ -129,11 +137,11 @@ const menu = [
     'API',
     [
       ['docs/api/index.md', 'All entry points', '全部入口'],
-      ['docs/api/hearsay.md', 'hearsay'],
-      ['docs/api/hearsay.testing.md', 'hearsay/testing'],
       ['docs/api/@hearsay.memberlist.md', '@hearsay/memberlist'],
       ['docs/api/@hearsay.kv.md', '@hearsay/kv'],
       ['docs/api/@hearsay.serf.md', '@hearsay/serf'],
+      ['docs/api/hearsay.md', 'hearsay'],
+      ['docs/api/hearsay.testing.md', 'hearsay/testing'],
       ['site/reference/http-api.md', 'HTTP API'],
       ['site/reference/metrics.md', 'Metrics', '指标'],
       ['site/reference/commands.md', 'Commands', '命令'],

@@ -73,6 +73,19 @@ describe('The cluster on the first page', () => {
 })
 
 it.each([
+  ['English', ''],
+  ['Chinese', 'zh/'],
+])('The first page, the top bar and the menu lead with the library in %s', async (_, folder) => {
+  const page = await pages.open(`${origin}/${folder}index.html`)
+  const firstLink = (part: string) => page.locator(`${part} a`).first()
+  const library = `/${folder}packages/memberlist.html`
+  expect(await firstLink('.VPNavBarMenu').getAttribute('href')).toBe(library)
+  await firstLink('.promise p').click()
+  await page.waitForURL(origin + library)
+  expect(await firstLink('.VPSidebar').getAttribute('href')).toBe(library)
+})
+
+it.each([
   ['index', 'limit requests', 'Limit requests'],
   ['zh/index', '限流', '限流'],
   ['index', 'distributed lock', 'Run it once'],
