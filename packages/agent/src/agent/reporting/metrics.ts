@@ -70,7 +70,7 @@ const ofStore: Rows<KvStats> = {
     (stats) => stats.dropped,
   ],
   hearsay_kv_rewritten_total: [
-    'Always 0; see hearsay_kv_dropped_total',
+    'Keys written again because another member took them for deleted without evidence',
     (stats) => stats.rewritten,
   ],
   hearsay_kv_messages_sent_total: ['Messages sent', (stats) => stats.messagesSent],
