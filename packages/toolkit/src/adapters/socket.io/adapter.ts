@@ -134,6 +134,8 @@ class SharedAdapter extends ClusterAdapterWithHeartbeat {
       () => countNamespaces(cluster, -1),
       () => this.recovery?.close(),
       this.clients.add(namespace),
+      // The base class has timers, which would keep the process running after it has left.
+      node.closed.add(() => super.close()),
       every(clock, SWEEP_MS, () => {
         this.recovery?.sweep()
         if (this.isConnected) return
