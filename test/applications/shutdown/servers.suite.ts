@@ -105,9 +105,11 @@ it('reports a hook that throws, goes on, and exits with 1', async () => {
   expect(steps().at(-1)).toBe('afterLeave ERR_CLOSED')
 })
 
-it('cleans up although a timer still publishes after the leave', async () => {
+it('cleans up, and warns once, if a timer still publishes on two topics after the leave', async () => {
   const { child, steps } = await start({ hook: 'publishes' })
   expect(await child.stop()).toBe(0)
-  expect(child.output).toContain('nothing can be published on "ticks". Stop the timer')
+  expect(child.output.match(/nothing can be published.*/g)).toEqual([
+    expect.stringContaining('"ticks". In `beforeLeave`, await the handler or stop the timer'),
+  ])
   expect(steps().at(-1)).toBe('afterLeave ERR_CLOSED')
 })

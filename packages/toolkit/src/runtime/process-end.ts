@@ -1,6 +1,7 @@
 import nodeCluster from 'node:cluster'
 import { constants } from 'node:os'
 import { HearsayError } from '../common/errors.ts'
+import { WarningInterval } from '../common/warning-interval.ts'
 import { hasDenoListener, watchDenoExit, watchDenoSignals } from './deno.ts'
 import { isHurried, type Sender, senderOf } from './hurry.ts'
 import { deferExit, nextOwnsExit } from './next-server.ts'
@@ -116,14 +117,18 @@ function unwatch(node: Leaver): void {
 }
 
 /**
- * A timer of the application may publish between the leave and the exit. If nobody handles that
- * rejection, it would end the process before its goodbye and its clean-up.
+ * A timer or handler of the application may publish between the leave and the exit. If nobody handles
+ * that rejection, it would end the process before its goodbye and its clean-up.
  */
 function surviveLateCalls(shutdown: Shutdown): void {
   if (process.listenerCount('unhandledRejection') > 0) return
+  const warnings = new WarningInterval()
   process.on('unhandledRejection', (error) => {
     if (!(error instanceof HearsayError && error.code === 'ERR_CLOSED')) throw error
-    shutdown.warn(`${error.message} Stop the timer that made this call in \`beforeLeave\`.`)
+    if (!warnings.admit(performance.now())) return
+    shutdown.warn(
+      `${error.message} In \`beforeLeave\`, await the handler or stop the timer that made this call. Further late calls are not logged for a minute.`,
+    )
   })
 }
 
