@@ -25,6 +25,7 @@ import {
 } from './join/join.ts'
 import type { FormerMember } from './join/join-rule.ts'
 import { Joiner } from './join/joiner.ts'
+import { findMismatch, type Mismatch } from './join/mismatch.ts'
 import type { SavedBy } from './join/seeds.ts'
 import { Leaving } from './leave.ts'
 import type { Member } from './member.ts'
@@ -245,6 +246,17 @@ export class Memberlist implements AsyncDisposable {
   async reconnect(member: FormerMember, timeoutMs: number): Promise<boolean> {
     this.checkPresent()
     return await this.joiner.reconnect(member, timeoutMs)
+  }
+
+  /** @internal Looks for proof that a join has failed because of the key or the label. Never rejects. */
+  findMismatch(outcome: JoinOutcome): Promise<Mismatch | undefined> {
+    return findMismatch(this.node, outcome)
+  }
+
+  /** @internal Whether the transport uses a TLS certificate that has expired. */
+  get isCertificateExpired(): boolean {
+    const { transport } = this.node
+    return 'isCertificateExpired' in transport && transport.isCertificateExpired === true
   }
 
   /** @internal Follows this machine's address, for as long as all members are on this machine. */

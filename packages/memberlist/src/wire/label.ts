@@ -18,6 +18,11 @@ export function writeLabel(label: Uint8Array, target: Uint8Array, offset: number
   return offset + 2 + label.length
 }
 
+/** A copy of the label in the complete header at the beginning of `bytes`. */
+export function readLabel(bytes: Uint8Array): Uint8Array {
+  return Uint8Array.from(bytes.subarray(2, 2 + bytes[1]))
+}
+
 export interface LabelExpectation {
   readonly label: Uint8Array
   /** A proxy in front of us removes labels. So none may arrive, and ours is assumed. */

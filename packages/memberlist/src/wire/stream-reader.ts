@@ -5,7 +5,7 @@ import { CompressView, decodeCompress, LZW, SNAPPY } from './compress.ts'
 import { decrypt } from './encryption.ts'
 import { decodeErr, ErrView } from './err.ts'
 import { Keyring } from './keyring.ts'
-import { checkLabel } from './label.ts'
+import { checkLabel, readLabel } from './label.ts'
 import { LzwDecoder } from './lzw-decoder.ts'
 import { ACK, COMPRESS, ENCRYPT, ERR, PING, PUSH_PULL, USER } from './message-type.ts'
 import type { PacketSecurity } from './packet-security.ts'
@@ -48,6 +48,8 @@ export class StreamReader {
   failure: RejectionReason | undefined = undefined
   /** What Go would send back in an err message for this failure; undefined: nothing. */
   errReply: string | undefined = undefined
+  /** The label that the stream was refused for. */
+  otherLabel: Uint8Array | undefined = undefined
   message: StreamMessage | undefined = undefined
   private readonly security: PacketSecurity
   private readonly role: StreamRole
@@ -128,6 +130,9 @@ export class StreamReader {
       if (typeof result === 'number') {
         this.position = result
         return
+      }
+      if (result === 'label-mismatch' || result === 'label-unexpected') {
+        this.otherLabel = readLabel(bytes)
       }
       if (result !== 'empty' && result !== 'truncated') throw new StreamRejection(result)
       if (result === 'truncated' && this.hasEnded) throw new StreamRejection('label-malformed')

@@ -35,10 +35,13 @@ export class StreamRejection extends Error {
   readonly reason: RejectionReason
   /** What we answer, if we answer. Go's words. */
   readonly reply: string | undefined
+  /** The label that the stream was refused for. */
+  readonly otherLabel: Uint8Array | undefined
 
-  constructor(reason: RejectionReason, reply?: string) {
+  constructor(reason: RejectionReason, reply?: string, otherLabel?: Uint8Array) {
     super(`The peer's stream was refused: ${reason}.`)
     this.reason = reason
     this.reply = reply
+    this.otherLabel = otherLabel
   }
 }

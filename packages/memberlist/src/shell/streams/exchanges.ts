@@ -29,6 +29,7 @@ import type { WatchConnections } from './watch-connections.ts'
 const FAREWELL_MS = 1_000
 /** A tunnelled packet that takes longer counts as lost. It allows for one repeated SYN. */
 const PACKET_TIMEOUT_MS = 2_000
+const MAX_OTHER_LABELS = 4
 
 type PushPullKind = 'join' | 'periodic' | 'members-only'
 type PingRequest = Extract<StreamRequest, { readonly kind: 'ping' }>
@@ -39,6 +40,8 @@ type PingRequest = Extract<StreamRequest, { readonly kind: 'ping' }>
  */
 export class Exchanges {
   readonly counters = new StreamCounters()
+  /** The first labels that streams were refused for. Bound: `MAX_OTHER_LABELS`. */
+  readonly otherLabels: Uint8Array[] = []
   private readonly parts: Parts
   private readonly stateTransfer: StateTransfer
   private readonly tunnel: Tunnel
@@ -82,6 +85,7 @@ export class Exchanges {
       this.counters.failed++
       if (limited.isEvicted) return
       if (error instanceof StreamRejection) {
+        if (error.otherLabel !== undefined) this.rememberLabel(error.otherLabel)
         this.parts.warnings.rejected(error.reason, host, port)
         await this.sendRefusal(stream, error.reply)
       }
@@ -190,6 +194,11 @@ export class Exchanges {
 
   private get settings() {
     return this.parts.prepared.settings
+  }
+
+  private rememberLabel(label: Uint8Array): void {
+    const isKnown = this.otherLabels.some((each) => Buffer.compare(each, label) === 0)
+    if (!isKnown && this.otherLabels.length < MAX_OTHER_LABELS) this.otherLabels.push(label)
   }
 
   /** Opens a stream, runs `talk` on it and closes it. The signal aborts any part of that. */

@@ -91,7 +91,7 @@ export async function readMessage(
     if (waits !== undefined) await waits
     const progress = reader.step(READ_BYTES)
     if (progress === 'rejected') {
-      throw new StreamRejection(reader.failure ?? 'malformed', reader.errReply)
+      throw new StreamRejection(reader.failure ?? 'malformed', reader.errReply, reader.otherLabel)
     }
     if (progress === 'done' && reader.message !== undefined) return reader.message
     if (progress === 'busy') {

@@ -27,6 +27,7 @@ export interface TlsOptions {
 export interface Credentials {
   readonly options: SecureContextOptions
   readonly context: SecureContext
+  readonly expiresAt: number
 }
 
 /**
@@ -44,7 +45,8 @@ export async function loadCredentials(
     new MemberlistError('ERR_CONFIG', `The TLS certificate ${certFile} ${reason}.`, {
       data: { file: certFile },
     })
-  if (Date.parse(leaf.validTo) < Date.now()) throw refusal(`expired on ${leaf.validTo}`)
+  const expiresAt = Date.parse(leaf.validTo)
+  if (expiresAt < Date.now()) throw refusal(`expired on ${leaf.validTo}`)
   if (Date.parse(leaf.validFrom) > Date.now())
     throw refusal(`is not valid before ${leaf.validFrom}`)
   if (!leaf.checkPrivateKey(privateKey)) throw refusal(`does not belong to the key ${keyFile}`)
@@ -57,7 +59,7 @@ export async function loadCredentials(
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
   }
   try {
-    return { options, context: createSecureContext(options) }
+    return { options, context: createSecureContext(options), expiresAt }
   } catch (error) {
     throw refusal(`cannot be used: ${systemCode(error)}`)
   }

@@ -137,6 +137,10 @@ export class FramedTransport implements TcpTransport {
     }
   }
 
+  get isCertificateExpired(): boolean {
+    return this.sockets.isCertificateExpired
+  }
+
   reloadCertificates(): Promise<void> {
     return this.sockets.reload()
   }

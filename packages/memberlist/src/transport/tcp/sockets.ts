@@ -19,6 +19,7 @@ const SERVER_OPTIONS = { ...SOCKET_OPTIONS, keepAlive: true, keepAliveInitialDel
 
 /** Makes and accepts connections, with or without TLS. */
 export interface Sockets {
+  readonly isCertificateExpired: boolean
   /** Creates the listener, which the caller binds and closes. Called once. */
   serve(events: SocketEvents): Server
   /** Calls `ready` once the peer is connected and authenticated. */
@@ -40,6 +41,7 @@ export function remoteOf({ remoteAddress = '', remotePort = 0 }: Socket): Endpoi
 }
 
 export const plainSockets: Sockets = {
+  isCertificateExpired: false,
   serve: (events) => createServer(SERVER_OPTIONS, (socket) => events.accepted(socket)),
   connect: ({ host, port }, ready) => connect({ host, port, ...SOCKET_OPTIONS }, ready),
   reload: () => Promise.resolve(),
@@ -77,6 +79,10 @@ export class TlsSockets implements Sockets {
       // `serve` refuses these clients itself, because Node would do so without telling why.
       rejectUnauthorized: false,
     })
+  }
+
+  get isCertificateExpired(): boolean {
+    return this.credentials.expiresAt < Date.now()
   }
 
   serve(events: SocketEvents): Server {

@@ -1,0 +1,103 @@
+import { MemberlistError } from '../../errors.ts'
+import { endpointText } from '../../transport/address.ts'
+import type { Endpoint, StreamConnection } from '../../transport/transport.ts'
+import { Keyring } from '../../wire/keyring.ts'
+import { ACK } from '../../wire/message-type.ts'
+import { writePing } from '../../wire/ping.ts'
+import { EMPTY } from '../../wire/span.ts'
+import { StreamRejection } from '../../wire/stream-refusal.ts'
+import { Writer } from '../../wire/writer.ts'
+import { refusalSentences } from '../events/warnings.ts'
+import type { MemberlistNode } from '../node.ts'
+import { checkReply, readMessage, writeMessage } from '../streams/framing.ts'
+import type { JoinOutcome } from './join.ts'
+
+/** Far more than an ack or a refusal takes. */
+const MAX_REPLY_BYTES = 4_096
+
+/** Proof that the member at an address has another gossip key or label. */
+export interface Mismatch {
+  readonly kind: 'key' | 'label'
+  readonly address: string
+  /** Asks that member again. Never rejects. */
+  persists(): Promise<boolean>
+}
+
+/** Whether the join got a connection, which then was closed or brought an unusable answer. */
+export function wasTurnedAway({ error }: JoinOutcome): boolean {
+  const isBrokenOff = error?.code === 'ERR_UNREACHABLE' && error.cause instanceof MemberlistError
+  return isBrokenOff || error?.code === 'ERR_PROTOCOL'
+}
+
+/**
+ * Finds out whether a member has turned a join away because of its key or label. Never rejects.
+ *
+ * The join's error is no proof. A web server also answers in plain text, and a proxy without a backend
+ * also closes the stream. So this sends pings, which change nothing at the peer. A member answers only
+ * under its own label, which we can know in two cases: it has called us, or it has none.
+ */
+export async function findMismatch(
+  node: MemberlistNode,
+  { resolved: to, error }: JoinOutcome,
+): Promise<Mismatch | undefined> {
+  if (to === undefined) return undefined
+  const address = endpointText(to.host, to.port)
+  const own = node.prepared.security.label
+  const hasOtherKey = async (): Promise<boolean> => (await ping(node, to, own)) === 'other key'
+  // A member with our label would have sent its reason.
+  if (error?.data['reason'] !== 'empty' && (await hasOtherKey())) {
+    return { kind: 'key', address, persists: hasOtherKey }
+  }
+  for (const label of [...node.exchanges.otherLabels, EMPTY]) {
+    if (Buffer.compare(label, own) === 0) continue
+    const persists = async (): Promise<boolean> => {
+      if ((await ping(node, to, label)) === undefined) return false
+      const ifLabelled = own.length === 0 ? 'label-unexpected' : 'label-mismatch'
+      const code = label.length === 0 ? 'label-missing' : ifLabelled
+      node.warnings.warn(code, `${to.host} ${refusalSentences[code]}.`, to.host, to.port)
+      return true
+    }
+    if (await persists()) return { kind: 'label', address, persists }
+  }
+  return undefined
+}
+
+/** Undefined unless a member answers under this label. */
+async function ping(
+  { clock, prepared, transport }: MemberlistNode,
+  to: Endpoint,
+  label: Uint8Array,
+): Promise<'ack' | 'other key' | undefined> {
+  const timeoutMs = prepared.settings.tcpTimeoutMs
+  const security = { ...prepared.security, label }
+  // Without any key, the reader would call a reply encrypted because of its first byte alone.
+  const keyring = security.keyring?.size ? security.keyring : new Keyring([new Uint8Array(16)])
+  const lenient = { ...security, keyring, verifyIncoming: false }
+  // Every member answers a ping that names nobody.
+  const request = new Writer(32)
+  writePing(request, 0, EMPTY)
+  let replyBytes = 0
+  const received = (bytes: number): void => {
+    replyBytes += bytes
+    if (replyBytes > MAX_REPLY_BYTES) throw new StreamRejection('too-large')
+  }
+  let stream: StreamConnection | undefined
+  try {
+    stream = await transport.dial(to, { timeoutMs })
+    stream.deadline(timeoutMs)
+    await writeMessage(clock, stream, request.take(), security, 'request')
+    const reply = await readMessage(clock, stream, lenient, 'reply', received, () => undefined)
+    checkReply(reply, ACK, to.host)
+    return 'ack'
+  } catch (error) {
+    return isAboutKey(error) ? 'other key' : undefined
+  } finally {
+    stream?.destroy()
+  }
+}
+
+/** Either we cannot decrypt the reply, or it says that the peer could not decrypt the request. */
+function isAboutKey(error: unknown): boolean {
+  if (error instanceof StreamRejection) return error.reason === 'undecryptable'
+  return error instanceof MemberlistError && /(en|de)crypt/i.test(String(error.data['answer']))
+}
