@@ -65,3 +65,4 @@ export async function connectCluster(
     throw error
   }
 }
+export { plaintextWarning } from './config/plaintext.ts'

@@ -3,6 +3,7 @@ import { createInternals } from './adapters/support/create-internals.ts'
 import { type Cluster, createCluster } from './cluster.ts'
 import { HearsayError } from './common/errors.ts'
 import { internalsByCluster } from './common/internals.ts'
+import { plaintextWarning } from './config/plaintext.ts'
 import type { ClusterSettings } from './config/settings.ts'
 import { coordinatorFrom } from './coordinators/from-environment.ts'
 import type { Discovery } from './discovery/discovery.ts'
@@ -63,6 +64,8 @@ async function start(node: ClusterNode, settings: ClusterSettings): Promise<void
     registry = await leasing.connect(engine, { app, leaseMs: leaseMs && Math.ceil(leaseMs) })
     if (discovery.by !== 'nobody') sources.push(registry)
   }
+  const warning = settings.keys.length > 0 ? plaintextWarning(settings.settings) : undefined
+  if (warning !== undefined) logger.warn(warning)
   await node.open(openRequestOf(settings), linkOptionsOf(settings))
   await node.start()
   node.slices.limit = new SliceLimit(leasing)
@@ -109,6 +112,7 @@ function describeStart(node: ClusterNode, { discovery, app, keys }: ClusterSetti
   const found = others === 0 ? 'alone so far' : `with ${others} other${others === 1 ? '' : 's'}`
   const verb = node.phase === 'joining' ? 'is still joining' : 'is in'
   const how = discovery.by === 'nobody' ? `looks for nobody, since ${discovery.why}` : discovery.why
-  const secured = keys.length > 0 ? 'encrypted' : 'without a key'
+  const withKey = node.allowsPlaintext ? 'with a key that is not enforced' : 'encrypted'
+  const secured = keys.length > 0 ? withKey : 'without a key'
   return `${node.self.name} ${verb} "${app}", ${found} (${how}; ${secured})`
 }

@@ -38,6 +38,7 @@ export function resolveFlags<F extends Flags>(flags: F, layers: Layers): Resolve
   const notes: string[] = []
   for (const [key, flag] of Object.entries(flags)) {
     const { texts, origin } = find(key, flag, layers, notes)
+    if (key === 'set') notes.push(...replacedSettings(origin, layers))
     origins[key] = origin
     values[key] = texts === undefined ? flag.initial : readOrRefuse(flag, texts, origin)
     if (texts !== undefined) given[key] = texts
@@ -72,6 +73,20 @@ function find(
     return { texts: split(filed), origin: { source: 'file', label } }
   }
   return { texts: undefined, origin: { source: 'default', label: 'default' } }
+}
+
+/** Settings look as if they added up. Merging them could switch on a forgotten insecure one. */
+function replacedSettings(used: Origin, { environment, file }: Layers): string[] {
+  const sources = [
+    ...(environment['HEARSAY_SET'] ? ['HEARSAY_SET'] : []),
+    ...(file?.given['set'] ? [`${file.path}: set`] : []),
+  ]
+  return sources
+    .filter((label) => label !== used.label)
+    .map(
+      (label) =>
+        `${label} is ignored, because ${used.label} replaces it as a whole. Put all settings in one of the two.`,
+    )
 }
 
 function readOrRefuse(flag: Flag<unknown>, texts: readonly string[], origin: Origin): unknown {

@@ -129,3 +129,23 @@ describe('A bad value is refused with its name, what it got and what it takes', 
     expect(failure.message).not.toContain(value)
   })
 })
+
+test.each([
+  [
+    ['flag', 'variable', 'file'],
+    ['HEARSAY_SET', 'a.json: set'],
+  ],
+  [['variable', 'file'], ['a.json: set']],
+  [['flag'], []],
+  [['variable'], []],
+  [['file'], []],
+])('Settings in %j are not merged, and the warnings name %j', (places, ignored) => {
+  const at = (place, given) => (places.includes(place) ? given : {})
+  const { notes, values } = resolveFlags(agentFlags, {
+    commandLine: at('flag', { set: ['suspicionMultiplier=6'] }),
+    environment: at('variable', { HEARSAY_SET: 'gossipVerifyIncoming=false' }),
+    file: { path: 'a.json', given: at('file', { set: ['probeIntervalMs=900'] }) },
+  })
+  expect(Object.keys(values.set)).toHaveLength(1)
+  expect(notes.map((note) => note.split(' is ignored')[0])).toEqual(ignored)
+})

@@ -170,7 +170,14 @@ export function clusterSettings(
     given.advertise ??
     readAddress('HEARSAY_ADVERTISE', environment['HEARSAY_ADVERTISE'] ?? flyAddress)
   const { logger = onConsole } = given
-  calls.check('joinCluster', [given], logger === false ? silent : escaping(logger))
+  const log = logger === false ? silent : escaping(logger)
+  calls.check('joinCluster', [given], log)
+  // Merging the two could switch on an insecure setting that was forgotten in the variable.
+  if (given.settings && environment['HEARSAY_SET']) {
+    log.warn(
+      'HEARSAY_SET is ignored, because the option `settings` replaces it as a whole. Put all settings in one of the two.',
+    )
+  }
   const app = appName(given.app ?? environment['HEARSAY_LABEL'], found, folder)
   return {
     app,
@@ -199,7 +206,7 @@ export function clusterSettings(
     thread: given.thread ?? readSwitch('HEARSAY_THREAD', environment['HEARSAY_THREAD']) ?? true,
     signals: given.signals ?? readSwitch('HEARSAY_SIGNALS', environment['HEARSAY_SIGNALS']) ?? true,
     settings: given.settings ?? readSettings(environment['HEARSAY_SET']),
-    logger: logger === false ? silent : escaping(logger),
+    logger: log,
   }
 }
 

@@ -29,6 +29,13 @@ export function reportVisibility(node: ClusterNode): void {
     })
     const knows = [...membership.members.map(({ name }) => name), ...lost.keys()]
     const health = node.isStarted ? node.health() : undefined
-    return { now: clock.wallNow(), sees, health, ...(knows.length <= MAX_KNOWN && { knows }) }
+    const { allowsPlaintext } = node
+    return {
+      now: clock.wallNow(),
+      sees,
+      health,
+      allowsPlaintext,
+      ...(knows.length <= MAX_KNOWN && { knows }),
+    }
   })
 }

@@ -101,6 +101,8 @@ export class ClusterNode {
   phase: Phase = 'joining'
   /** The number of messages from other processes that were dropped as malformed. */
   malformed = 0
+  /** It has a key, but sends or accepts unencrypted traffic. */
+  allowsPlaintext = false
   /** False for an agent's node, whose features never start. */
   isStarted = false
   isClosed = false
@@ -247,6 +249,8 @@ export class ClusterNode {
   async open(request: OpenRequest | undefined, options: LinkOptions): Promise<void> {
     const { name, host, port } = await this.membership.open(request)
     const { hosts, security, messages } = options
+    const isEnforced = security.verifyIncoming && security.verifyOutgoing
+    this.allowsPlaintext = Boolean(security.keyring?.size) && !isEnforced
     this.state.start(name)
     // A link port that is not mapped is the same inside and outside, so it follows the outside.
     const gossipPort = options.advertisePort === undefined ? port : this.membership.boundPort

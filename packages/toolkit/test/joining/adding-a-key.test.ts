@@ -1,0 +1,55 @@
+import { expect, it, onTestFinished } from 'vitest'
+import { clusterSettings } from '../../src/config/settings.ts'
+import { createTestNetwork } from '../../src/testing.ts'
+
+const key = Buffer.alloc(32, 1).toString('base64')
+
+function recorder() {
+  const infos = []
+  const warnings = []
+  return { infos, warnings, info: (text) => infos.push(text), warn: (text) => warnings.push(text) }
+}
+
+async function start(options) {
+  const network = createTestNetwork()
+  onTestFinished(() => network.close())
+  const logger = recorder()
+  const cluster = await network.join({ ...options, logger })
+  return { ...logger, report: await cluster.ask(cluster.self.name, 'hearsay:sees', null) }
+}
+
+it.each(['gossipVerifyIncoming', 'gossipVerifyOutgoing'])(
+  'a process with a key warns and tells doctor while %s is off',
+  async (name) => {
+    const { infos, warnings, report } = await start({ key, settings: { [name]: false } })
+    expect(warnings).toEqual([expect.stringContaining(`${name} is off`)])
+    expect(infos).toEqual([expect.stringContaining('; with a key that is not enforced)')])
+    expect(report.allowsPlaintext).toBe(true)
+  },
+)
+
+it.each([
+  ['encrypted', { key }],
+  ['without a key', { settings: { gossipVerifyIncoming: false } }],
+])('a process that runs %s says so without a warning', async (text, options) => {
+  const { infos, warnings, report } = await start(options)
+  expect(warnings).toEqual([])
+  expect(infos).toEqual([expect.stringContaining(`; ${text})`)])
+  expect(report.allowsPlaintext).toBe(false)
+})
+
+it.each([
+  [{ suspicionMultiplier: 6 }, 'gossipVerifyIncoming=false', 1],
+  [{ suspicionMultiplier: 6 }, '', 0],
+  [undefined, 'suspicionMultiplier=6', 0],
+])(
+  'settings %j beside HEARSAY_SET=%s are not merged, with %i warnings',
+  (settings, text, count) => {
+    const logger = recorder()
+    const read = clusterSettings({ app: 'shop', settings, logger }, { HEARSAY_SET: text })
+    expect(read.settings).toEqual({ suspicionMultiplier: 6 })
+    expect(
+      logger.warnings.filter((each) => each.startsWith('HEARSAY_SET is ignored')),
+    ).toHaveLength(count)
+  },
+)
