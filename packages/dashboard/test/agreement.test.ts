@@ -16,9 +16,9 @@ describe('what the page reads', () => {
   it('says every verdict in Chinese, too, with every step', () => {
     expect(verdictCodes.filter((code) => !(code in chineseVerdicts))).toEqual([])
     const figure = { host: '10.0.0.1', port: 1, sinceMs: 0, hasLinks: true, isStuck: false }
-    const key = steps.key(figure)
-    const { key: _, ...others } = steps
-    const all = [...key, ...Object.values(others).flatMap((make) => make('a', figure))]
+    const label = steps.label(figure)
+    const { label: _, ...others } = steps
+    const all = [...label, ...Object.values(others).flatMap((make) => make('a', figure))]
     expect(all.length).toBeGreaterThan(25)
     expect(all.filter(({ text }) => !(text in chineseSteps))).toEqual([])
   })

@@ -164,11 +164,25 @@ export const steps = {
     ),
   ],
   name: (): Step[] => [step('Stop one of the two, or start it with another --name.')],
-  key: (place: Place): Step[] => [
+  key: (): Step[] => [
     step('Compare the ids of the keys, here and there.', 'hearsay keys list'),
     step(
-      'Restart that member with the key and the label of this cluster.',
-      commandFor('restart', place),
+      'On an agent that has a key, set the right one with `hearsay keys add` and `hearsay keys use`. A restart would keep its saved keys.',
+    ),
+    step('Restart any other process with the right HEARSAY_KEY.'),
+  ],
+  label: (place: Place): Step[] => [
+    step('Restart that member with the label of this cluster.', commandFor('restart', place)),
+  ],
+  unencrypted: (): Step[] => [
+    step(
+      'Once all members have the key, remove gossipVerifyOutgoing=false and restart them in turn.',
+    ),
+    step('Then remove gossipVerifyIncoming=false, and restart them again.'),
+  ],
+  certificate: (): Step[] => [
+    step(
+      'Renew its certificate files. An agent reads them within five seconds, without a restart.',
     ),
   ],
   stuck: (_name: string, info: MemberInfo): Step[] => [

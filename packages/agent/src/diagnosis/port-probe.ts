@@ -1,13 +1,15 @@
 import { connect, type Socket } from 'node:net'
+import { MemberlistError } from '@hearsay/memberlist'
 
 /**
  * The result of connecting to a member's gossip port.
  * - `refused`: the host is up and the process is gone.
  * - `open`: the port accepts connections, but no member answers there.
+ * - `expired`: the port presents a TLS certificate that has expired.
  * - `silent`: not even the host answers.
  * - `answers`: the member answers, so it is about to rejoin.
  */
-export type Reachability = 'refused' | 'open' | 'silent' | 'answers'
+export type Reachability = 'refused' | 'open' | 'expired' | 'silent' | 'answers'
 
 export interface Target {
   readonly name: string
@@ -110,7 +112,13 @@ export class PortProbe implements Disposable {
             if (isThere) this.disconnect(key)
             found(isThere ? 'answers' : 'open')
           },
-          () => found('open'),
+          (error: unknown) => {
+            const isExpired =
+              error instanceof MemberlistError && error.data['reason'] === 'CERT_HAS_EXPIRED'
+            // A kept connection would stop the probes that notice a renewal.
+            if (isExpired) this.disconnect(key)
+            found(isExpired ? 'expired' : 'open')
+          },
         )
       })
       socket.once('close', () => {

@@ -76,6 +76,9 @@ export const reportSchema = z.object({
     })
     .optional()
     .catch(undefined),
+  /** It has a key, but sends or accepts unencrypted traffic. */
+  allowsPlaintext: z.boolean().optional(),
+  isCertificateExpired: z.boolean().optional(),
   /** Members whose map it cannot read. */
   unreadable: z.array(name).max(64).optional(),
   /** Members that write keys on the Go example's wire, which it ignores. */

@@ -1,4 +1,5 @@
 import type { KeyValueStore } from '@hearsay/kv'
+import { plaintextWarning } from 'hearsay/internal'
 import type { AgentMemberlist } from '../agent/network/memberlist-port.ts'
 import { MemberChangeLog } from './change-log.ts'
 import { EventLoopDelay } from './event-loop-delay.ts'
@@ -98,6 +99,8 @@ export class Reporter implements Disposable {
           path: this.parts.dataDir,
         },
       }),
+      allowsPlaintext: Boolean(list.keyring?.size && plaintextWarning(list.settings)),
+      isCertificateExpired: list.isCertificateExpired,
       unreadable: store.unreadableMembers?.slice(0, 64),
       goExampleWriters: this.parts.goExampleWriters?.names,
       overloadMs: this.delay.overloadMs,

@@ -14,6 +14,8 @@ export const verdictCodes = [
   'flaps',
   'name-conflict',
   'wrong-key',
+  'unencrypted',
+  'certificate',
   'stuck',
   'clock',
   'store',

@@ -85,7 +85,7 @@ function keyMismatches(snapshot: Snapshot): VerdictJson[] {
       text: `${members.length === 0 ? `Somebody at ${host}` : namesText(members)} has another gossip ${kind}.`,
       why: text,
       members,
-      steps: steps.key(snapshot.members.get(members[0] ?? '') ?? { host }),
+      steps: steps[kind](snapshot.members.get(members[0] ?? '') ?? { host }),
     }
     return verdict(snapshot, about, { agree: reported.length, sinceMs })
   })
@@ -99,7 +99,7 @@ function otherKeyHere(snapshot: Snapshot, own: readonly Mismatch[], first: Misma
     text: `This member has another gossip ${first.kind} than ${hosts}.`,
     why: `${first.text} Until then ${snapshot.self} is alone.`,
     members: [snapshot.self],
-    steps: steps.key(infoOf(snapshot, snapshot.self)),
+    steps: steps[first.kind](infoOf(snapshot, snapshot.self)),
   }
   return verdict(snapshot, about, { sinceMs: Math.max(...own.map(({ sinceMs }) => sinceMs)) })
 }

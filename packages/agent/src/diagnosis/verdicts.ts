@@ -1,6 +1,7 @@
 import { namesText, steps } from './advice.ts'
 import { applicationHealth } from './application-health.ts'
 import { disagreements } from './disagreements.ts'
+import { expiredCertificates, unencrypted } from './encryption.ts'
 import { groupByTime, type MissingMember, missingMembers } from './missing-members.ts'
 import { overload, overloadedMembers } from './overload.ts'
 import type { VerdictJson } from './schemas.ts'
@@ -27,11 +28,14 @@ export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
   const isExplained = ({ members }: VerdictJson) => members.some((name) => overloaded.has(name))
   // If this agent is overloaded, its other verdicts are unreliable, so that comes first.
   const isFirst = overloaded.has(snapshot.self)
+  // No member answers an agent whose certificate has expired, so silence does not show a hang.
+  const isRefused = snapshot.reports.get(snapshot.self)?.isCertificateExpired === true
   return [
     ...(isFirst ? overload(snapshot) : []),
+    ...expiredCertificates(snapshot, missing),
     ...(isAlone ? [alone(snapshot, latest)] : []),
     ...apart.map((group) => cutOff(snapshot, group, present.length + 1)),
-    ...groupByTime(missing.filter(({ reach }) => reach === 'open')).map((group) =>
+    ...groupByTime(missing.filter(({ reach }) => reach === 'open' && !isRefused)).map((group) =>
       hangs(snapshot, group),
     ),
     ...groupByTime(missing.filter(({ reach }) => reach === 'refused')).map((group) =>
@@ -43,6 +47,7 @@ export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
     ...applicationHealth(snapshot),
     ...workVerdicts(snapshot),
     ...flapping(snapshot).filter((each) => !isExplained(each)),
+    ...unencrypted(snapshot),
   ]
 }
 

@@ -319,12 +319,37 @@ describe('Who has another key', () => {
     ])
   })
 
+  test.each([
+    ['key', 'hearsay keys use', undefined],
+    ['label', 'with the label', 'kubectl delete pod it'],
+  ])('is advised to correct its %s in a way that takes effect', (kind, advice, restart) => {
+    const says = { a: { strangers: [{ ...mismatch, kind }] } }
+    const infos = { c: { launch: { by: 'kubernetes', name: 'it', pid: 1 } } }
+    const [{ steps }] = verdicts({ failed: { a: {}, b: {} }, silent: ['c'], says, infos })
+    expect(steps.map(({ text }) => text).join()).toContain(advice)
+    expect(steps.at(-1).command).toBe(restart)
+  })
+
   test('may be no member at all', () => {
     const says = { a: { strangers: [{ ...mismatch, host: '10.9.9.9' }] } }
     expect(verdicts({ failed: { a: {}, b: {} }, says })).toMatchObject([
       { code: 'wrong-key', members: [], text: 'Somebody at 10.9.9.9 has another gossip key.' },
     ])
   })
+})
+
+test('An agent whose certificate has expired reports that and a crash, but no hang', () => {
+  const lost = { failed: { a: { b: minute, c: minute } }, silent: ['b', 'c'] }
+  const says = { a: { isCertificateExpired: true } }
+  expect(short({ ...lost, reach: { b: 'open', c: 'refused' }, says })).toEqual([
+    ['certificate', 'a'],
+    ['failed', 'c'],
+  ])
+})
+
+test('A member that presents an expired certificate does not count as hanging', () => {
+  const given = { failed: { a: { b: minute } }, silent: ['b'], reach: { b: 'expired' } }
+  expect(short(given)).toEqual([['certificate', 'b']])
 })
 
 test('Where all hear each other there is no verdict', () => {

@@ -29,6 +29,14 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
   ],
   'name-conflict': ['有两个进程使用同一个名称（{names}）。', '成员名称必须唯一。'],
   'wrong-key': ['有成员使用了不同的 gossip 密钥或标签（{names}）。', '双方无法解析对方的数据包。'],
+  unencrypted: [
+    '{names} 允许明文流量。',
+    'gossipVerifyIncoming 或 gossipVerifyOutgoing 已关闭，密钥还不能保护集群的数据。',
+  ],
+  certificate: [
+    '{names} 的 TLS 证书已过期。',
+    '其他成员拒绝它的连接，因此双方都认为对方发生了故障。',
+  ],
   stuck: [
     '{names} 的主线程没有响应。',
     'gossip 线程仍在应答，但应用已被阻塞。它负责的键已转交给其他进程。',
@@ -144,8 +152,16 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'Watch it come and go. Ctrl-C ends that.': '持续观察它的上下线。按 Ctrl-C 结束。',
   'Stop one of the two, or start it with another --name.': '停掉其中一个，或用另一个 --name 启动。',
   'Compare the ids of the keys, here and there.': '对比两边密钥的编号。',
-  'Restart that member with the key and the label of this cluster.':
-    '用本集群的密钥和标签重新启动那个成员。',
+  'On an agent that has a key, set the right one with `hearsay keys add` and `hearsay keys use`. A restart would keep its saved keys.':
+    '对已有密钥的 Agent，用 `hearsay keys add` 和 `hearsay keys use` 换成正确的密钥。重启不会改变它保存的密钥。',
+  'Restart any other process with the right HEARSAY_KEY.': '其他进程请用正确的 HEARSAY_KEY 重启。',
+  'Restart that member with the label of this cluster.': '用本集群的标签重新启动那个成员。',
+  'Once all members have the key, remove gossipVerifyOutgoing=false and restart them in turn.':
+    '所有成员都有密钥后，去掉 gossipVerifyOutgoing=false，并逐个重启。',
+  'Then remove gossipVerifyIncoming=false, and restart them again.':
+    '再去掉 gossipVerifyIncoming=false，并再次逐个重启。',
+  'Renew its certificate files. An agent reads them within five seconds, without a restart.':
+    '更新它的证书文件。Agent 会在五秒内读取，无需重启。',
   'See which thread uses the processor.': '查看是哪个线程占用了 CPU。',
   'If the main thread does not come back, restart the process.': '若主线程一直不恢复，请重启进程。',
   'Compare its time with the time here.': '对比它的时间和这里的时间。',

@@ -23,4 +23,7 @@ export type AgentMemberlist = Pick<
   | 'shutdown'
   | 'stats'
   | 'updateMeta'
-> & { on(name: 'event', listener: (event: MemberlistEvent) => void): unknown }
+> &
+  Partial<Pick<Memberlist, 'isCertificateExpired'>> & {
+    on(name: 'event', listener: (event: MemberlistEvent) => void): unknown
+  }
