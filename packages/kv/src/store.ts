@@ -130,6 +130,7 @@ export interface KvWarning {
     | 'damaged'
     | 'forged'
     | 'deleted'
+    | 'delete-ignored'
     | 'kept'
     | 'unsent'
     | 'callback-failed'

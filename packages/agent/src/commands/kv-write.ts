@@ -75,7 +75,8 @@ export const kvPut = clientCommand({
 })
 
 export const kvDel = clientCommand({
-  description: 'Ends with code 1 when there is no such key on that agent.',
+  description:
+    'Exits with 1 if that agent did not have the key. A write that is still on its way there is deleted all the same.',
   operands: [keyOperand],
   flags: deleteFlags,
   examples: [

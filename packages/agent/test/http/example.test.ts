@@ -24,7 +24,7 @@ describe('As in the Go example, a key', () => {
     expect(api.store.entries.size).toBe(0)
   })
 
-  test.each(['/get?key=none', '/get', '/get?key=', '/del?key=none', '/del'])(
+  test.each(['/get?key=none', '/get', '/get?key='])(
     'that is not there is no failure: %s',
     { tags: 'slow' },
     async (path) => {

@@ -84,7 +84,7 @@ describe('A key', () => {
     },
   )
 
-  test('that is not there is told as such, and nothing is written for it', async () => {
+  test('that is not there is told as such, and is deleted all the same', async () => {
     const api = apiOf()
     for (const method of ['GET', 'DELETE']) {
       const response = await api.call(method, '/v1/kv/none')
@@ -94,7 +94,7 @@ describe('A key', () => {
         detail: 'There is no key "none" on this member.',
       })
     }
-    expect(api.store.asked).toEqual([])
+    expect(api.store.asked).toEqual([{ key: 'none', value: undefined }])
   })
 
   test('may hold nothing at all', async () => {

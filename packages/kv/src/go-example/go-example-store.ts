@@ -87,6 +87,24 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
     return this.replica.items.get(key)
   }
 
+  /**
+   * Sends the delete once to each member. Gossip would repeat it after a write that follows at another
+   * member, and would fill the queue that real writes need.
+   */
+  async deleteAbsent(key: string, options: WriteOptions): Promise<void> {
+    checkOptions(options)
+    const { memberlist: list, spreader } = this
+    if (list === undefined || spreader === undefined) return
+    const update = encodeUpdate({ action: 'del', key, value: '' })
+    if (update.length > list.packetBudget) {
+      await this.delete(key)
+      return
+    }
+    this.counters.messagesSent++
+    this.counters.bytesSent += update.length
+    await Promise.allSettled(spreader.others().map((member) => list.send(member, update)))
+  }
+
   /** Nobody acknowledges on this wire. */
   spread(): undefined {
     return undefined

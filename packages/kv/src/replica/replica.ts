@@ -174,6 +174,18 @@ export class Replica {
     return write
   }
 
+  /** Whether a client may delete this key even if it is absent here. Warns if not. */
+  admitsDelete(key: string): boolean {
+    if (this.state.hasRoomToDelete(key)) return true
+    this.core.warn(
+      'delete-ignored',
+      `The delete of ${JSON.stringify(key)} was ignored: this member does not have the key, and has ` +
+        'no room to remember more such deletes. If the key was just written at another member, it ' +
+        'stays. Delete fewer keys that do not exist, or give the store more room.',
+    )
+    return false
+  }
+
   message(at: Instant, from: string, bytes: Uint8Array): void {
     this.enter(at)
     const { counters } = this.core

@@ -12,6 +12,9 @@ import { MAX_COUNTER, type Origin, type Stamp, Write, type WriteFields } from '.
 /** Ten years. We refuse stamps further ahead, so that a later write can have a higher one. */
 const FURTHEST_AHEAD_MS = 10 * 365 * 86_400_000
 
+/** The part of the free room that operators and HTTP clients may fill by deleting absent keys. */
+const BLIND_SHARE = 1 / 16
+
 export type TakeOutcome =
   | 'taken'
   /** We have or had this write, or a later one of its key. */
@@ -74,6 +77,8 @@ export class ReplicaState {
   /** Most writes have few origins; sharing them saves memory. Bound: `limits.origins`. */
   private readonly origins = new Map<string, Origin>()
   private readonly listener: StateListener
+  /** What the tombstones with `isBlind` take. */
+  private blindBytes = 0
   private missingRoom = 0
   private missingIn: MemoryLimit['reserve']
 
@@ -101,6 +106,15 @@ export class ReplicaState {
   live(key: string, time: number): Write | undefined {
     const write = this.entries.get(key)
     return write?.hasValue !== true || write.isOver(time) ? undefined : write
+  }
+
+  /** Whether a delete of this key needs no room, or fits into the share of deletes of absent keys. */
+  hasRoomToDelete(key: string): boolean {
+    const current = this.entries.get(key)
+    // An expired key gives its room up when a value needs it, and a tombstone does not.
+    if (current !== undefined && (current.hasValue || current.isDelete)) return true
+    const bytes = kvLimits.entryOverheadBytes + Buffer.byteLength(key)
+    return this.blindBytes + bytes <= (this.blindBytes + this.room) * BLIND_SHARE
   }
 
   /**
@@ -151,6 +165,7 @@ export class ReplicaState {
     this.own(write)
     this.caughtUpAt = Math.max(this.caughtUpAt, write.ms)
     this.entries.add(write)
+    write.isBlind = write.isDelete
     this.hold(write, time)
     if (write.hasValue) this.keys?.add(write.key)
     // 0.6 did not record every expiry that its clock caused.
@@ -347,6 +362,7 @@ export class ReplicaState {
     const wasListed = current?.hasValue === true
     if (current !== undefined) this.release(current)
     this.entries.add(write, current)
+    write.isBlind = write.isDelete && (current?.isDelete === true ? current.isBlind : !wasListed)
     this.hold(write, time)
     if (wasListed && !write.hasValue) this.keys?.remove(write.key)
     if (!wasListed && write.hasValue) this.keys?.add(write.key)
@@ -362,6 +378,7 @@ export class ReplicaState {
     write.isHeld = true
     this.count(write, cost(write), 1)
     if (!write.hasValue) this.tombstones++
+    if (write.isBlind) this.blindBytes += cost(write)
   }
 
   private release(write: Write): void {
@@ -370,6 +387,7 @@ export class ReplicaState {
     write.isHeld = false
     this.count(write, -cost(write), -1)
     if (!write.hasValue) this.tombstones--
+    if (write.isBlind) this.blindBytes -= cost(write)
   }
 
   private count({ key }: Write, bytes: number, entries: number): void {

@@ -43,6 +43,7 @@ const MAX_PACKED_BYTES = 512
 const IS_DELETE = 1 << 28
 const IS_HELD = 1 << 29
 const IS_PROVISIONAL = 1 << 30
+const IS_BLIND = 1 << 31
 
 /** A write of a key. It is the same on every replica, except that its value may be missing. */
 export class Write implements WriteFields, Stamp {
@@ -54,7 +55,7 @@ export class Write implements WriteFields, Stamp {
   private content: PackedValue | undefined
   /** Identifies this write: 48 bits of its key, stamp and origin. */
   readonly digest: number
-  /** Counter, leaf and three flags share one field, because a replica holds millions of writes. */
+  /** Counter, leaf and four flags share one field, because a replica holds millions of writes. */
   private bits: number
   deadlinePlace = 0
 
@@ -103,6 +104,15 @@ export class Write implements WriteFields, Stamp {
 
   set isProvisional(isProvisional: boolean) {
     this.bits = isProvisional ? this.bits | IS_PROVISIONAL : this.bits & ~IS_PROVISIONAL
+  }
+
+  /** Whether this is a delete that has removed no value here, as far as this process knows. */
+  get isBlind(): boolean {
+    return (this.bits & IS_BLIND) !== 0
+  }
+
+  set isBlind(isBlind: boolean) {
+    this.bits = isBlind ? this.bits | IS_BLIND : this.bits & ~IS_BLIND
   }
 
   get stamp(): Stamp {

@@ -6,6 +6,7 @@ import { kvLimits } from '../limits.ts'
 import type {
   Entry,
   KeyPage,
+  KeyValueStore,
   KvEventMap,
   KvEventName,
   KvStats,
@@ -23,6 +24,18 @@ export interface EntryPage {
   readonly entries: Entry[]
   /** Where the next page goes on. Undefined on the last one. */
   readonly next: string | undefined
+}
+
+/**
+ * Deletes a key that this member does not have, since its write may still be on its way. Unlike
+ * `store.delete`, any number of these calls leaves room for other writes.
+ */
+export async function deleteAbsent(
+  store: KeyValueStore,
+  key: string,
+  options: WriteOptions = {},
+): Promise<void> {
+  await (store instanceof BaseStore ? store.deleteAbsent(key, options) : store.delete(key, options))
 }
 
 /** What the stores of both wires do alike: list, watch, tell listeners, and wait for the disk. */
@@ -71,6 +84,8 @@ export abstract class BaseStore implements AsyncDisposable {
   delete(key: string, options: WriteOptions = {}): Promise<WriteResult> {
     return this.counted(() => this.write(key, undefined, options))
   }
+
+  abstract deleteAbsent(key: string, options: WriteOptions): Promise<void>
 
   list({ prefix = '', limit = 100, after }: ListOptions = {}): KeyPage {
     checkPrefix(prefix)

@@ -128,6 +128,11 @@ export class EmbeddedStore {
     return holders.length
   }
 
+  /** Whether an operator may delete this key even if it is absent here. Warns if not. */
+  admitsDelete(key: string): boolean {
+    return this.driver.replica.admitsDelete(key)
+  }
+
   /** Sends all writes so far to the member, or to all, even if it has not answered for earlier ones. */
   flush(member?: string): void {
     const { replica, saver, isClosed } = this.driver

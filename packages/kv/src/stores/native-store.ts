@@ -167,6 +167,10 @@ export class NativeStore extends BaseStore implements KeyValueStore {
     )
   }
 
+  async deleteAbsent(key: string, options: WriteOptions): Promise<void> {
+    if (this.replica.admitsDelete(key)) await this.delete(key, options)
+  }
+
   spread(version: string): Spread | undefined {
     return this.replica.confirmations.spread(version)
   }

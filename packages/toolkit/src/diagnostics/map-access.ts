@@ -129,7 +129,7 @@ export class MapAccess {
   ): Promise<MapAnswer> {
     const entries = map.has(key) ? [{ key, value: map.get(key) }] : []
     if (action === 'set') await map.set(key, value, ttlMs === undefined ? {} : { ttlMs })
-    else if (action === 'delete' && map.has(key)) await map.delete(key)
+    else if (action === 'delete' && this.maps.admitsDelete(map.name, key)) await map.delete(key)
     return { entries, isTruncated: false }
   }
 

@@ -1,4 +1,4 @@
-import { EmbeddedStore } from '@hearsay/kv/internal'
+import { EmbeddedStore, kvLimits } from '@hearsay/kv/internal'
 import { RESERVED } from '../common/checks.ts'
 import { Named } from '../common/named.ts'
 import { afterAbout } from '../common/ticks.ts'
@@ -147,6 +147,13 @@ export class Maps implements Feature {
   keysOf(name: string): Iterable<string> {
     const prefix = prefixOf(name)
     return this.indexOf(prefix).keysOf(prefix)?.keys() ?? []
+  }
+
+  /** Whether to carry out an operator's delete. A key that is absent here may be on its way. */
+  admitsDelete(name: string, key: string): boolean {
+    const storedKey = prefixOf(name) + key
+    const canExist = key.isWellFormed() && Buffer.byteLength(storedKey) <= kvLimits.keyBytes
+    return canExist && this.store?.admitsDelete(storedKey) === true
   }
 
   get(name: string): ReplicatedMap {

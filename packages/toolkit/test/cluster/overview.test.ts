@@ -435,6 +435,22 @@ it('lets an operator list, set and delete the keys of a map, within bounds', asy
   })
 })
 
+it("carries out an operator's delete in a process that the key has not reached yet", async () => {
+  const {
+    network,
+    members: [a, b],
+  } = await virtualCluster(2)
+  const remove = (key) => inspectorOf(b).maps.ask({ action: 'delete', map: 'flags', key }, 1_000)
+  network.partition([a], [b])
+  await a.map('flags').set('on', true, { acks: 0 })
+  await network.advance(10)
+  expect((await remove('on')).entries).toEqual([])
+  expect((await remove('too long'.repeat(100))).entries).toEqual([])
+  network.heal()
+  await network.advance(30_000)
+  expect([a, b].map((each) => each.map('flags').has('on'))).toEqual([false, false])
+})
+
 it('finds the busy topic among a thousand that once had more messages', async () => {
   const {
     network,

@@ -1,5 +1,5 @@
 import { type KeyValueStore, KvError } from '@hearsay/kv'
-import { getPacked, type PackedEntry } from '@hearsay/kv/internal'
+import { deleteAbsent, getPacked, type PackedEntry } from '@hearsay/kv/internal'
 import type { Agent } from '../../agent/agent.ts'
 import { Reply, valueReply } from '../reply.ts'
 import { type Route, route } from '../route.ts'
@@ -53,8 +53,10 @@ export function exampleRoutes(agent: Agent): Route[] {
       answer: nothing,
       handle: async ({ client, query: { key = '' } }) => {
         checkStays(agent)
-        const deleting = entryOf(store, key) && store.delete(key)
-        if (deleting === undefined) checkCopied(agent)
+        const entry = entryOf(store, key)
+        if (!entry) checkCopied(agent)
+        if (entry === null) return empty
+        const deleting = entry === undefined ? deleteAbsent(store, key) : store.delete(key)
         client.tookEffect()
         await deleting
         return empty
@@ -63,12 +65,12 @@ export function exampleRoutes(agent: Agent): Route[] {
   ])
 }
 
-/** An invalid key counts as one that does not exist. */
-function entryOf(store: KeyValueStore, key: string): PackedEntry | undefined {
+/** Returns null for an invalid key, which no member can have. */
+function entryOf(store: KeyValueStore, key: string): PackedEntry | undefined | null {
   try {
     return getPacked(store, key)
   } catch (error) {
-    if (error instanceof KvError && error.code === 'ERR_KV_KEY') return undefined
+    if (error instanceof KvError && error.code === 'ERR_KV_KEY') return null
     throw error
   }
 }

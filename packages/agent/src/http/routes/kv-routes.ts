@@ -1,4 +1,5 @@
 import { type EntryHead, kvLimits, type WriteOptions, type WriteResult } from '@hearsay/kv'
+import { deleteAbsent } from '@hearsay/kv/internal'
 import type { Agent } from '../../agent/agent.ts'
 import { httpLimits } from '../limits.ts'
 import { HttpProblem } from '../problem.ts'
@@ -99,12 +100,20 @@ export function kvRoutes(agent: Agent): Route[] {
       summary: 'Delete a key; If-Match compares with this member before',
       query: kvDeleteQuery,
       answer: writeAnswer,
-      problems: { 404: 'There is no such key on this member', ...writeProblems },
+      problems: {
+        404: 'There was no such key on this member; without a condition, an earlier write that is still on its way is deleted',
+        ...writeProblems,
+      },
       handle: async (input) => {
         const key = keyOf(input)
         const options = writeOptions(agent, key, input)
         if (store.get(key) === undefined) {
           checkCopied(agent)
+          if (!isConditional(input.client)) {
+            const deleting = deleteAbsent(store, key, options)
+            input.client.tookEffect()
+            await deleting
+          }
           throw unknownKey(key)
         }
         const deleting = store.delete(key, options)

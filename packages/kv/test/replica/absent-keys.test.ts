@@ -1,0 +1,58 @@
+import { expect, it } from 'vitest'
+import { World } from '../world.ts'
+
+/** With keys of 16 bytes, a sixteenth of this store holds 32 tombstones. */
+const maxBytes = 65_536
+const keysOf = (prefix: string, length: number) =>
+  Array.from({ length }, (_, index) => `${prefix}${index}`.padEnd(16))
+
+function pair() {
+  const world = new World(1, { maxBytes })
+  const [one, two] = world.cluster(2)
+  return { world, one, two }
+}
+
+/** Returns how many of a hundred deletes of absent keys the member carries out. */
+function flood(node, prefix: string): number {
+  const admits = (key) => node.replica.admitsDelete(key) && node.write(key, undefined)
+  return keysOf(prefix, 100).filter(admits).length
+}
+
+it('gives deletes of absent keys one share for all members and restarts, until they are forgotten', () => {
+  const { world, one, two } = pair()
+  expect(flood(one, 'a')).toBe(32)
+  world.run(500)
+  expect(flood(two, 'b')).toBe(0)
+  two.crash()
+  two.restart()
+  expect(flood(two, 'b')).toBe(0)
+  world.run(10_000)
+  expect(flood(two, 'b')).toBe(32)
+})
+
+it('deletes a deleted key again even if the share is used up, and frees nothing by that', () => {
+  const { one } = pair()
+  flood(one, 'a')
+  expect(flood(one, 'a')).toBe(32)
+})
+
+it('takes the share for deletes of absent keys from the room that values have left', () => {
+  const { one } = pair()
+  one.write('half'.padEnd(16), new Uint8Array(maxBytes / 2 - 128))
+  expect(flood(one, 'a')).toBe(16)
+})
+
+it('does not count deletes of existing keys against the share for absent ones', () => {
+  const { one } = pair()
+  for (const key of keysOf('real', 64)) {
+    for (const value of [Buffer.from('v'), undefined, undefined]) one.write(key, value)
+  }
+  expect(flood(one, 'a')).toBe(28)
+})
+
+it('counts deletes of expired keys against the share, since those would give their room up', () => {
+  const { world, one } = pair()
+  for (const key of keysOf('a', 100)) one.write(key, Buffer.from('v'), 100)
+  world.run(1_000)
+  expect(flood(one, 'a')).toBe(31)
+})
