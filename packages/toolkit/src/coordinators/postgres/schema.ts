@@ -1,11 +1,12 @@
 import type { QueryConfig } from 'pg'
 import type { Prepared, Send } from '../database/sql-database.ts'
 import { failureOf, SetupError } from '../engine.ts'
+import { FILLFACTOR, NEEDS_FILLFACTOR, setFillfactor } from './fillfactor.ts'
 import { type Candidates, candidateSchemas } from './search-path.ts'
 
 const tablesSql = (prefix: string): string => `CREATE TABLE IF NOT EXISTS ${prefix}hearsay_leases (
   app text, name text, holder text, token bigint NOT NULL, expires_at timestamptz NOT NULL,
-  PRIMARY KEY (app, name));
+  PRIMARY KEY (app, name)) WITH (${FILLFACTOR});
 CREATE TABLE IF NOT EXISTS ${prefix}hearsay_claims (
   app text, name text, holder text NOT NULL, expires_at timestamptz NOT NULL,
   PRIMARY KEY (app, name));
@@ -33,6 +34,7 @@ const INSPECT = `
     bool_and(has_table_privilege(pg_class.oid, privilege)
       AND has_schema_privilege(relnamespace, 'USAGE')) AS allowed,
     current_setting('synchronous_commit') <> 'off' AS durable,
+    bool_or(${NEEDS_FILLFACTOR}) AS needs_fillfactor,
     EXISTS (SELECT FROM pg_namespace WHERE nspname = $1::text) AS present,
     (SELECT string_agg(relnamespace::regnamespace::text, ', ') FROM pg_class
       WHERE relname = 'hearsay_claims' AND relkind = 'r'
@@ -44,7 +46,7 @@ const INSPECT = `
 
 /** Booleans are PostgreSQL's text, `t` or `f`. */
 type Inspection = Record<
-  'role' | 'schema' | 'name' | 'complete' | 'allowed' | 'durable' | 'present',
+  'role' | 'schema' | 'name' | 'complete' | 'allowed' | 'durable' | 'present' | 'needs_fillfactor',
   string
 > & { readonly others: string | null }
 
@@ -66,6 +68,7 @@ export async function prepareTables(
   for (const name of names) {
     try {
       const found = await prepareIn(send, name)
+      if (found.needs_fillfactor === 't') await setFillfactor(send, found.schema)
       return { schema: found.schema, warnings: warningsOf(found, choice, passedOver) }
     } catch (error) {
       if (!(error instanceof SetupError)) throw error
