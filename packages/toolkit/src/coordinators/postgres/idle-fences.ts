@@ -53,6 +53,12 @@ export const mayEndSql = (role: string, sessionRole: string): string => `EXISTS 
 const IS_OVER = '(holder IS NULL OR expires_at <= now())'
 const MARKS = "pg_locks WHERE locktype = 'advisory' AND objsubid = 1 AND mode = 'ShareLock'"
 
+/** Whether the server may have a fence. Other programs' shared advisory locks look the same. */
+export const HAS_FENCES = `EXISTS (SELECT FROM ${MARKS})`
+/** Whether this role may use `HAS_FENCES`, which would otherwise fail the whole statement. */
+export const MAY_SEE_LOCKS = `has_table_privilege('pg_catalog.pg_locks', 'SELECT')
+  AND has_function_privilege('pg_catalog.pg_lock_status()', 'EXECUTE')`
+
 /**
  * The sessions with a fence under those leases of the application $1 that meet the condition.
  * The planner expects one lock, and would compare each with every lease. It cannot do so in a FULL JOIN.
@@ -61,7 +67,7 @@ export const fencesSql = (schema: string, condition: string): string => `(
   SELECT pid, seed, bool_or(holder IS NOT NULL AND ${IS_OVER}) AS is_expired, min(expires_at) AS expires_at
   FROM (SELECT holder, expires_at, seed, ${keySql('seed')} AS key
     FROM ${schema}.hearsay_leases AS lease, (VALUES (0), (1)) AS seeds (seed)
-    WHERE app = $1 AND ${condition} AND EXISTS (SELECT FROM ${MARKS})) AS leases
+    WHERE app = $1 AND ${condition} AND ${HAS_FENCES}) AS leases
   FULL JOIN (SELECT pid, classid::bigint << 32 | objid::bigint AS key FROM ${MARKS}) AS marks USING (key)
   GROUP BY pid, seed HAVING count(seed) > 0) AS fences
   JOIN pg_stat_activity AS activity ON activity.pid = fences.pid AND datname = current_database()`

@@ -1,5 +1,6 @@
 import { LISTED_MS, type Listed, MAX_EXPIRED, type MemberTable } from '../database/discovery.ts'
 import type { Database, Statement } from './database.ts'
+import { HAS_FENCES, MAY_SEE_LOCKS } from './idle-fences.ts'
 import { ENDS_FENCES, noteOlderSql } from './older-releases.ts'
 
 const lookupSql = (schema: string): string => `
@@ -10,11 +11,18 @@ const lookupSql = (schema: string): string => `
   SELECT instance, address, extract(epoch FROM expires_at) AS expiry FROM ${schema}.hearsay_members
   WHERE app = $1 AND instance <> $2 AND expires_at > now()`
 
+// This reads every version of every lease, unless the condition is false. The rows that are no leases
+// have the tokens 0 and 1.
+const expiredLeaseSql = (schema: string, condition: string): string => `
+  SELECT 1 FROM ${schema}.hearsay_leases
+  WHERE ${condition} AND app = $1 AND holder IS NOT NULL AND expires_at <= now() AND token > 1 LIMIT 1`
+
 export class PostgresMembers implements MemberTable {
   private readonly database: Database
   private readonly app: string
   private readonly endAllFences: () => Promise<void>
   private isRegistered = false
+  private maySeeLocks: boolean | undefined
 
   constructor(database: Database, app: string, endAllFences: () => Promise<void>) {
     this.database = database
@@ -37,13 +45,22 @@ export class PostgresMembers implements MemberTable {
   }
 
   async endFences(signal: AbortSignal): Promise<void> {
-    // The rows that are no leases have the tokens 0 and 1.
+    this.maySeeLocks ??= await this.hasRows(
+      () => ({ text: `SELECT WHERE ${MAY_SEE_LOCKS}` }),
+      signal,
+    )
+    const condition = this.maySeeLocks ? HAS_FENCES : 'true'
     const statement: Statement = (schema) => ({
-      text: `SELECT 1 FROM ${schema}.hearsay_leases
-        WHERE app = $1 AND holder IS NOT NULL AND expires_at <= now() AND token > 1 LIMIT 1`,
+      text: expiredLeaseSql(schema, condition),
       values: [this.app],
     })
-    if ((await this.database.query(statement, signal)).length > 0) await this.endAllFences()
+    try {
+      if (await this.hasRows(statement, signal)) await this.endAllFences()
+    } catch (error) {
+      // The privilege may have been revoked.
+      this.maySeeLocks = undefined
+      throw error
+    }
   }
 
   async expired(signal: AbortSignal): Promise<string[]> {
@@ -62,5 +79,9 @@ export class PostgresMembers implements MemberTable {
       values: [this.app, instance + ENDS_FENCES],
     })
     return this.database.query(statement, signal, true)
+  }
+
+  private async hasRows(statement: Statement, signal: AbortSignal): Promise<boolean> {
+    return (await this.database.query(statement, signal)).length > 0
   }
 }
