@@ -1,3 +1,4 @@
+import { systemClock } from '@hearsay/memberlist/internal'
 import type { Coordinator } from '../../leases/store/coordinator.ts'
 import type { LeaseRequest, LeaseStore } from '../../leases/store/lease-store.ts'
 import { type Engine, startEngine } from '../engine.ts'
@@ -5,6 +6,7 @@ import { LONGEST_CLAIM_MS, storedName } from '../records.ts'
 import type { CurrentServer } from './current-server.ts'
 import { DatabaseDiscovery, type MemberTable } from './discovery.ts'
 import { type RecordTable, registryOf } from './registry.ts'
+import { SlowRenewals } from './slow-renewals.ts'
 
 const DEFAULT_LEASE_MS = 8_000
 
@@ -17,6 +19,8 @@ export interface Tables extends Pick<Engine, 'verify' | 'sweep' | 'close'> {
   readonly members: MemberTable
   readonly record: RecordTable
   readonly server: CurrentServer
+  /** What an operator should check first when renewals are slow. */
+  readonly slowRenewalAdvice?: string
   /** Warns if the application also runs on other tables of this server. */
   readonly checkOtherStores?: (signal: AbortSignal) => Promise<void>
 }
@@ -29,12 +33,18 @@ export function databaseCoordinator(
 ): Coordinator {
   const connect: Coordinator['connect'] = async (context) => {
     const leaseMs = ownLeaseMs ?? context.leaseMs ?? DEFAULT_LEASE_MS
-    const tables = await open(storedName(context.app), leaseMs, (text) => context.warn(text))
+    const warn = (text: string): void => context.warn(text)
+    const { slowRenewalAdvice: advice, ...tables } = await open(
+      storedName(context.app),
+      leaseMs,
+      warn,
+    )
+    const renewals = new SlowRenewals({ clock: systemClock, engine: name, leaseMs, advice, warn })
     const { leases, members, record, server, sweep, checkOtherStores, ...rest } = tables
     const discovery = new DatabaseDiscovery(name, members, context)
     const engine: Engine = {
       ...rest,
-      leases: server.guard(withStoredNames(leases), name),
+      leases: server.guard(leaseStoreOf(leases, renewals), name),
       discovery,
       registry: { ...registryOf(record), serverId: () => server.id },
       sweep: async (signal) => {
@@ -50,13 +60,13 @@ export function databaseCoordinator(
   return { name, connect }
 }
 
-function withStoredNames(store: BatchingStore): LeaseStore {
+function leaseStoreOf(store: BatchingStore, renewals: SlowRenewals): LeaseStore {
   return {
     leaseMs: store.leaseMs,
     claim: (request, signal) =>
       store.claim({ ...stored(request), ttlMs: Math.min(request.ttlMs, LONGEST_CLAIM_MS) }, signal),
     acquire: (requests, signal) => store.acquire(requests.map(stored), signal),
-    renew: (leases, signal) => store.renew(leases.map(stored), signal),
+    renew: (leases, signal) => renewals.watch(store.renew(leases.map(stored), signal)),
     release: (lease, signal) => store.release(stored(lease), signal),
     releaseAll: (leases, signal) => store.releaseAll(leases.map(stored), signal),
   }

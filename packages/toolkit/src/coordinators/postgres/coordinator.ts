@@ -7,6 +7,7 @@ import { parametersOf } from '../database/url.ts'
 import { checkLeaseMs } from '../records.ts'
 import { createDatabase } from './database.ts'
 import { createClient, loadDriver } from './driver.ts'
+import { OLD_SNAPSHOT_ADVICE } from './fillfactor.ts'
 import { endIdleFences } from './idle-fences.ts'
 import { PostgresLeases } from './leases.ts'
 import { PostgresMembers } from './members.ts'
@@ -58,6 +59,7 @@ export function postgresCoordinator(
       members: new PostgresMembers(database, app, endFences),
       record: new PostgresRecord(database, app, endpointText(host, port)),
       server: database.server,
+      slowRenewalAdvice: OLD_SNAPSHOT_ADVICE,
       verify: (signal) => database.query(() => ({ text: 'SELECT' }), signal),
       sweep: (signal) => sweep(database, signal).then(endFences),
       checkOtherStores: (signal) => checkOtherSchemas(database, app, signal),

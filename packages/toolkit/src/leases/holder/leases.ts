@@ -4,7 +4,7 @@ import type { Feature } from '../../node/feature.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { SharedWrites } from '../../node/shared-writes.ts'
 import type { CancelTimer } from '../../runtime/runtime.ts'
-import { ATTEMPT_MS } from '../store/attempt.ts'
+import { renewalTimeoutMs } from '../store/attempt.ts'
 import type { HolderClock } from '../store/holder-clock.ts'
 import { type HeldLease, MAX_NAMES, type ReleasedLease, SAFE_SHARE } from '../store/lease-store.ts'
 import type { Backend } from './backend.ts'
@@ -233,7 +233,7 @@ export class Leases implements Feature, Holder {
     const { leaseMs } = this.backend
     const sentAt = this.now()
     const held = holdings.map((holding) => holding.held)
-    const limitMs = Math.min(leaseMs / 3, ATTEMPT_MS)
+    const limitMs = renewalTimeoutMs(leaseMs)
     const { isUrgent } = this
     this.isUrgent = false
     this.renewals++

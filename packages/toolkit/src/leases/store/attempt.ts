@@ -7,6 +7,9 @@ const LATE_MS = 50
 /** How often an attempt gets the time back in which this process could not read an answer. */
 const EXTENSIONS = 3
 
+/** It leaves time for another attempt before the lease ends. */
+export const renewalTimeoutMs = (leaseMs: number): number => Math.min(leaseMs / 3, ATTEMPT_MS)
+
 /** Makes one call to a store. It settles in time even if the store ignores the signal. */
 export function attempt<Result>(
   clock: Clock,
