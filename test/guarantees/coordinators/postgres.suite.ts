@@ -1,7 +1,7 @@
 import { Socket } from 'node:net'
 import { inspect } from 'node:util'
 import type { Coordinator } from 'hearsay'
-import { fence, postgres } from 'hearsay/postgres'
+import { fence, postgres, schemaSql } from 'hearsay/postgres'
 import pg from 'pg'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { LocalPostgres } from '../../../scripts/testing/local-postgres.ts'
@@ -13,7 +13,7 @@ let server: LocalPostgres
 let ports: Awaited<ReturnType<typeof startPgbouncer>>
 
 beforeAll(async () => {
-  server = await startPostgres('max_connections=300')
+  server = await startPostgres('max_connections=300', 'shared_preload_libraries=pg_stat_statements')
   ports = await startPgbouncer(server, 5)
 })
 
@@ -137,6 +137,34 @@ describe.each(ways)('PostgreSQL %s', (way) => {
   it('refuses to fence outside a transaction', async () => {
     const { lease, client } = await holding(url())
     await expect(fence(client, lease)).rejects.toThrow('needs an open transaction')
+  })
+
+  it('gives the table of leases a fillfactor, if it has none and nothing is in the way', async () => {
+    const database = await newDatabase()
+    const [owner, warn] = [await openClient(urlAt(server.port, database)), vi.fn()]
+    defer(() => owner.end())
+    const startAfter = async (statements: string, login?: string) => {
+      await owner.query(statements)
+      const connection = await connect(postgres(url(database, login)), unique(), warn)
+      expect(await connection.leases.claim(job, never())).toBe(true)
+      await connection.close()
+      const options = "SELECT reloptions FROM pg_class WHERE relname = 'hearsay_leases'"
+      return (await owner.query(options)).rows[0].reloptions
+    }
+    const limited = `limited:${PASSWORD}`
+    const migration = `${schemaSql} GRANT ALL ON ALL TABLES IN SCHEMA public TO limited`
+    expect(await startAfter(migration, limited)).toEqual(['fillfactor=10'])
+    expect(await startAfter('ALTER TABLE hearsay_leases SET (fillfactor = 70)')).toEqual([
+      'fillfactor=70',
+    ])
+    expect(await startAfter('ALTER TABLE hearsay_leases RESET (fillfactor)', limited)).toBeNull()
+    // A vacuum takes this lock.
+    expect(await startAfter('BEGIN; LOCK hearsay_leases IN SHARE UPDATE EXCLUSIVE MODE')).toBeNull()
+    // A backup, a fence and a renewal take this one or weaker ones.
+    expect(await startAfter('COMMIT; BEGIN; LOCK hearsay_leases IN ROW EXCLUSIVE MODE')).toEqual([
+      'fillfactor=10',
+    ])
+    expect(warn).not.toHaveBeenCalled()
   })
 
   it("leaves the settings of the application's sessions alone", async () => {
@@ -282,6 +310,42 @@ it('finds a lease by its key, although the table was tiny when the plan was made
   const statistics = `SELECT n_tup_ins::int AS written, seq_tup_read + idx_tup_fetch < 5000 AS cheap
     FROM pg_stat_user_tables WHERE relname = 'hearsay_leases'`
   await expect.poll(() => sql(url, statistics)).toEqual([{ written: 500, cheap: true }])
+})
+
+it.each([
+  [false, 'SELECT'],
+  [true, 'REVOKE SELECT ON pg_locks FROM PUBLIC'],
+  [true, 'REVOKE EXECUTE ON FUNCTION pg_lock_status FROM PUBLIC'],
+])('scans the leases at a lookup although no fence exists: %s after %s', async (scans, setup) => {
+  const database = await newDatabase()
+  const url = urlAt(server.port, database)
+  await sql(
+    url,
+    `CREATE EXTENSION pg_stat_statements; GRANT CREATE ON SCHEMA public TO limited; ${setup}`,
+  )
+  const limited = postgres(urlAt(server.port, database, `limited:${PASSWORD}`), {
+    leaseMs: 600_000,
+  })
+  const { leases, discovery } = await connect(limited, unique(), vi.fn())
+  await leases.acquire([{ name: 'lock', holder: 'one' }], never())
+  await discovery.lookup({ name: 'web', host: '127.0.0.1', port: 1, signal: never() })
+  const statistics = `SELECT shared_blks_hit + shared_blks_read > 0 AS scans
+    FROM pg_stat_statements JOIN pg_database ON oid = dbid WHERE datname = $1 AND query LIKE $2`
+  await expect.poll(() => sql(url, statistics, database, '%AND token > %')).toEqual([{ scans }])
+})
+
+it('warns of renewals that stay slow, and names the likely cause', async () => {
+  const [url, warn] = [urlAt(server.port, await newDatabase()), vi.fn()]
+  const { leases } = await connect(postgres(url, { leaseMs: 1_000 }), unique(), warn)
+  const lease = { name: 'lock', holder: 'one' }
+  const [grant] = await leases.acquire([lease], never())
+  await sql(
+    url,
+    `CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.3); RETURN NEW; END';
+    CREATE TRIGGER slow BEFORE UPDATE ON hearsay_leases FOR EACH ROW EXECUTE FUNCTION slow()`,
+  )
+  while (warn.mock.calls.length === 0) await leases.renew([{ ...lease, ...grant }], never())
+  expect(warn.mock.calls.join()).toMatch(/^PostgreSQL keeps taking over 167 ms .* pg_dump/)
 })
 
 it('lists the processes while the table of leases is locked', async () => {
