@@ -13,6 +13,7 @@ import { watchers } from './heartbeats.ts'
 import { markSql, mayEndSql, maySeeSql } from './idle-fences.ts'
 import { hasOlderSql } from './older-releases.ts'
 import { confineToTransaction, postgresJsOf, UNCONFINED } from './postgres-js.ts'
+import { RECORD_NAME } from './record.ts'
 
 /** A connection with an open transaction, such as a `pg.Client` after BEGIN. */
 export interface Transaction {
@@ -23,7 +24,8 @@ export interface FenceOptions {
   /**
    * Makes PostgreSQL close the connection if the transaction is idle for this long, even while the
    * lease is held. 0 means that nobody ever closes it. Default: the connection stays open while the
-   * process lives, and is closed within a lease and a half after the process has frozen.
+   * process lives, and is closed within a lease and a half after the process has frozen. It is also
+   * closed if the transaction stays unused for eight leases after the lease was released.
    */
   readonly idleTimeoutMs?: number | undefined
 }
@@ -49,6 +51,8 @@ const OWN_TIMEOUT_MS = `round(1000 * extract(epoch FROM CAST(current_setting(${I
 const BACKSTOP = 1.5
 const OPEN_TRANSACTION =
   "an open transaction: pass your library's transaction, or the client after BEGIN, and not a pool or a client that gives each call a transaction of its own"
+const VISIBLE_ROW =
+  "to lock the lease's row, but row-level security on hearsay_leases keeps this role from it. Disable it for that table, or give the role a policy for SELECT and UPDATE"
 
 /** What the caller got wrong, by PostgreSQL's error code. */
 const needs: Readonly<Record<string, string | undefined>> = {
@@ -94,8 +98,7 @@ export async function fence(
         ${markSql(idleTimeoutMs === undefined ? undefined : timeout)},
         set_config(${IDLE_TIMEOUT}, ${timeout}, true))
       FROM ${table} AS lease
-      WHERE app = ${literal(row.app)} AND name = ${literal(row.name)} AND token = ${BigInt(lease.token)}
-        AND holder IS NOT NULL AND expires_at > clock_timestamp()
+      WHERE app = ${literal(row.app)} AND name = ${literal(row.name)} AND ${isHeldSql(lease)}
       FOR KEY SHARE OF lease)`
     const [laterId, state, isVisible] = (await ask(session, TRANSACTION_ID, lockRow)).values
     // Unless one transaction spans both statements, the row lock is gone already.
@@ -108,6 +111,8 @@ export async function fence(
       else watcher?.add(id, row.name, BigInt(lease.token), fenced)
       return
     }
+    const [isHidden] = (await ask(session, isHiddenSql(table, row, lease))).values
+    if (isHidden === 't') throw fenceNeeds(VISIBLE_ROW)
   } catch (error) {
     const codes = codesOf(error)
     const need = codes.map((code) => needs[code]).find(Boolean)
@@ -116,6 +121,21 @@ export async function fence(
     if (!codes.includes(SERIALIZATION_FAILURE)) throw error
   }
   throw leaseLost(row.name)
+}
+
+function isHeldSql({ token }: Grant): string {
+  return `token = ${BigInt(token)} AND holder IS NOT NULL AND expires_at > clock_timestamp()`
+}
+
+/**
+ * Whether row-level security is why the lease's row could not be locked. The row of a lease that is over
+ * may have been swept, so the policies are tried on the application's record, which always stays.
+ */
+function isHiddenSql(table: string, { schema, app, name }: LeaseRow, lease: Grant): string {
+  const rowNamed = `SELECT FROM ${table} WHERE app = ${literal(app)} AND name =`
+  return `row_security_active(${literal(`${schema}.hearsay_leases`)})
+    AND NOT EXISTS (${rowNamed} ${literal(name)} AND NOT (${isHeldSql(lease)}))
+    AND NOT EXISTS (${rowNamed} ${RECORD_NAME} FOR KEY SHARE)`
 }
 
 /**

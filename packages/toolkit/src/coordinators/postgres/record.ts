@@ -2,18 +2,18 @@ import type { RecordRow, RecordTable } from '../database/registry.ts'
 import type { Database, Statement } from './database.ts'
 
 /** No stored name has a lone backslash. */
-const NAME = "chr(92) || 'store'"
+export const RECORD_NAME = "chr(92) || 'store'"
 
 const readSql = (schema: string): string => `
   SELECT holder, token, tableoid, quote_ident(current_database()) AS database
-  FROM ${schema}.hearsay_leases WHERE app = $1 AND name = ${NAME}`
+  FROM ${schema}.hearsay_leases WHERE app = $1 AND name = ${RECORD_NAME}`
 
 const createSql = (schema: string): string => `
   INSERT INTO ${schema}.hearsay_leases (app, name, holder, token, expires_at)
-  VALUES ($1, ${NAME}, $2, 0, 'infinity') ON CONFLICT DO NOTHING`
+  VALUES ($1, ${RECORD_NAME}, $2, 0, 'infinity') ON CONFLICT DO NOTHING`
 
 const establishSql = (schema: string): string => `
-  UPDATE ${schema}.hearsay_leases SET token = $2 WHERE app = $1 AND name = ${NAME}`
+  UPDATE ${schema}.hearsay_leases SET token = $2 WHERE app = $1 AND name = ${RECORD_NAME}`
 
 /**
  * The record is a row among the leases, so that it needs no change of the tables. Its holder is random,
