@@ -49,8 +49,8 @@ testLibraries(
 /** The lease stays held until `expire`. The next holder takes a transaction for idle after 2 s. */
 async function holding(urls: { hearsay: string; application?: string; next?: string }) {
   const { hearsay, application = hearsay, next = hearsay } = urls
-  const [app, warn] = [unique(), vi.fn()]
-  const { leases } = await connect(postgres(hearsay, { leaseMs: LEASE_MS }), app)
+  const [app, warn, ownWarn] = [unique(), vi.fn(), vi.fn()]
+  const { leases } = await connect(postgres(hearsay, { leaseMs: LEASE_MS }), app, ownWarn)
   const { leases: others } = await connect(postgres(next, { leaseMs: LEASE_MS }), app, warn)
   const take = async (...names: string[]) => {
     const requests = (names.length > 0 ? names : ['lock']).map((name) => ({ name, holder: 'two' }))
@@ -67,10 +67,14 @@ async function holding(urls: { hearsay: string; application?: string; next?: str
   const grants = new Map()
   const release = (name = 'lock') =>
     leases.release({ name, holder: 'one', ...grants.get(name) }, never())
-  const begin = async (name = 'lock', before = '', options = {}) => {
+  const hold = async (name: string) => {
     const [grant] = await leases.acquire([{ name, holder: 'one' }], never())
     grants.set(name, grant)
     await expireAt('2999-01-01', name)
+    return grant
+  }
+  const begin = async (name = 'lock', before = '', options = {}) => {
+    const grant = await hold(name)
     const client = await openClient(application)
     defer(() => client.end())
     await client.query(`BEGIN; ${before}`)
@@ -78,7 +82,7 @@ async function holding(urls: { hearsay: string; application?: string; next?: str
     return client
   }
   const expire = (name = 'lock') => expireAt(new Date().toISOString(), name)
-  return { app, begin, release, take, expire, expireAt, warn }
+  return { app, hold, begin, release, take, expire, expireAt, warn, ownWarn }
 }
 
 async function timeoutOf(client: Awaited<ReturnType<typeof openClient>>) {
@@ -108,11 +112,11 @@ describe.concurrent('an idle transaction', () => {
   it('outlasts its released lease while its process lives, unless it is forgotten and in the way', async () => {
     const { app, begin, release, take, warn } = await holding({ hearsay: server.url })
     const { discovery } = await connect(postgres(server.url, { leaseMs: LEASE_MS }), app, warn)
-    const names = ['unwanted', 'wanted', 'forgotten']
+    const names = ['wanted', 'forgotten']
     const clients = []
     for (const name of names) clients.push(await begin(name))
     for (const name of names) await release(name)
-    const [unwanted, wanted, forgotten] = clients
+    const [wanted, forgotten] = clients
     // The warnings come after two leases, and so after the server's timeout.
     await vi.waitUntil(
       () => take('wanted', 'forgotten').then(() => warn.mock.calls.length === 2),
@@ -122,15 +126,34 @@ describe.concurrent('an idle transaction', () => {
     const lookUp = () => discovery.lookup({ host: '127.0.0.1', port: 1, signal: never() })
     await vi.waitUntil(() => lookUp().then(() => take('forgotten')), patiently)
     await expect(forgotten.query('COMMIT')).rejects.toThrow()
-    expect([(await unwanted.query('COMMIT')).command, warn.mock.calls.length]).toEqual([
-      'COMMIT',
-      2,
-    ])
+    expect(warn).toHaveBeenCalledTimes(2)
+  })
+
+  it('is ended with a warning if nobody wants its released lease, unless it is in use or has another', async () => {
+    const { hold, begin, release, expireAt, ownWarn } = await holding({ hearsay: server.url })
+    const [used, holder] = [await begin('used'), await begin('first')]
+    await fence(holder, await hold('second'))
+    const forgotten = await begin('forgotten')
+    const ended = once(forgotten, 'error')
+    const { mock } = vi.spyOn(forgotten, 'query')
+    for (const name of ['used', 'first', 'forgotten']) {
+      await release(name)
+      await expireAt(new Date(Date.now() - 8 * LEASE_MS).toISOString(), name)
+    }
+    // That takes four leases or more.
+    await vi.waitUntil(() => mock.calls.length >= 16 || ownWarn.mock.calls.length, patiently)
+    await used.query('SELECT')
+    expect(await ended).toMatchObject([{ code: '25P03' }])
+    for (const client of [used, holder])
+      expect((await client.query('COMMIT')).command).toBe('COMMIT')
+    expect(ownWarn).toHaveBeenCalledExactlyOnceWith(
+      expect.stringContaining('"forgotten" is still open 16 s'),
+    )
   })
 
   it('is left to the server long after a release, if no process may end it', async () => {
     const urls = { hearsay: await newRole(), application: await newRole() }
-    const { begin, release, take, expireAt } = await holding(urls)
+    const { begin, release, take, expireAt, ownWarn } = await holding(urls)
     const [recent, forgotten] = [await begin('recent'), await begin('forgotten')]
     for (const name of ['recent', 'forgotten']) await release(name)
     await expireAt('2999-01-01', 'recent')
@@ -138,6 +161,7 @@ describe.concurrent('an idle transaction', () => {
     await vi.waitUntil(() => take('forgotten'), patiently)
     await expect(forgotten.query('COMMIT')).rejects.toThrow()
     expect((await recent.query('COMMIT')).command).toBe('COMMIT')
+    expect(ownWarn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('"forgotten"'))
   })
 
   it('is ended after a release if its heartbeats no longer arrive', async () => {
@@ -168,6 +192,8 @@ describe.concurrent('an idle transaction', () => {
     await expect(cart.hang()).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
     await ended
     await expect(client.query('COMMIT')).rejects.toThrow()
+    // It has not merely ended later, as a forgotten one.
+    expect(logger.warn.mock.calls.join()).not.toContain('is still open')
   })
 
   it('is only reported while a statement runs, or with idleTimeoutMs: 0', async () => {
@@ -395,6 +421,36 @@ it('refuses a client that gives each call a transaction of its own', async () =>
   defer(() => client.end())
   const query = (text: string) => client.query(`BEGIN; ${text}; COMMIT`)
   await expect(fence({ query }, grant)).rejects.toThrow('needs an open transaction')
+})
+
+it.each([
+  ['USING (false)', 'ERR_CONFIG', 'ERR_CONFIG', 'ERR_CONFIG'],
+  ['FOR SELECT USING (true)', 'ERR_CONFIG', 'ERR_LEASE_LOST', 'ERR_CONFIG'],
+  ['USING (true)', undefined, 'ERR_LEASE_LOST', 'ERR_LEASE_LOST'],
+])('names row-level security only if it hides the lease: %s', async (policy, ...codes) => {
+  const url = await newDatabaseAt(server.url)
+  const { leases, registry } = await connect(postgres(url, { leaseMs: 600_000 }))
+  await registry.read(never())
+  const [grant] = await leases.acquire([{ name: 'lock', holder: 'one' }], never())
+  await sql(
+    url,
+    `GRANT ALL ON hearsay_leases TO limited; ALTER TABLE hearsay_leases ENABLE ROW LEVEL SECURITY;
+    CREATE POLICY tenants ON hearsay_leases ${policy}`,
+  )
+  const client = await openClient(url)
+  defer(() => client.end())
+  const tryFence = async () => {
+    await client.query('BEGIN; SET LOCAL ROLE limited')
+    const error = await fence(client, grant).catch((thrown) => thrown)
+    await client.query('ROLLBACK')
+    expect(/row-level security/.test(error)).toBe(error?.code === 'ERR_CONFIG')
+    return error?.code
+  }
+  const held = await tryFence()
+  await leases.release({ name: 'lock', holder: 'one', ...grant }, never())
+  const released = await tryFence()
+  await sql(url, "DELETE FROM hearsay_leases WHERE name = 'lock'")
+  expect([held, released, await tryFence()]).toEqual(codes)
 })
 
 describe('postgres.js 3', () => {

@@ -12,14 +12,19 @@ import { FORGOTTEN, FORGOTTEN_LEASES, fencesSql, HEARTBEAT, mayEndSql } from './
 
 export const watchers = /* @__PURE__ */ localWatchers<Heartbeats>('postgres')
 
-// If hearsay's role may not end a forgotten transaction, only the server's timeout can free its lease.
+const isLongAgoSql = (time: string, leaseMs: number): string =>
+  `${time} <= now() - ${FORGOTTEN_LEASES * leaseMs} * interval '1 ms'`
+
+// `is_released`: all leases of the transaction ended long ago. `needs_timeout`: one of them did, and only
+// the server's timeout can free it, because hearsay's role may not end the transaction.
 const openSql = (schema: string, leaseMs: number): string => `
-  SELECT backend_xid AS id, min(NULLIF(state, 'disabled')) AS state,
-    bool_or(is_expired OR expires_at <= now() - ${FORGOTTEN_LEASES * leaseMs} * interval '1 ms'
-      AND NOT ${mayEndSql('current_user', 'usename')}) AS is_expired,
+  SELECT backend_xid AS id, min(NULLIF(state, 'disabled')) AS state, bool_or(is_expired) AS is_expired,
+    ${isLongAgoSql('max(last_expires_at)', leaseMs)} AS is_released,
+    bool_or(${isLongAgoSql('expires_at', leaseMs)}
+      AND NOT ${mayEndSql('current_user', 'usename')}) AS needs_timeout,
     min(1000 * extract(epoch FROM now() - state_change)) AS idle_ms, min(query) AS query
   FROM ${fencesSql(schema, 'name = ANY ($2)')} GROUP BY 1`
-type Column = 'id' | 'is_expired' | 'idle_ms'
+type Column = 'id' | 'is_expired' | 'is_released' | 'needs_timeout' | 'idle_ms'
 type Activity = Record<Column, string> & Partial<Record<'state' | 'query', string | null>>
 
 interface Fenced {
@@ -39,7 +44,10 @@ interface Watched extends Fenced {
   isSending?: boolean
 }
 
-/** Keeps this process's fenced transactions open, also after a release, until one of their leases is lost. */
+/**
+ * Keeps each fenced transaction of this process open, also after a release, until one of its leases is
+ * lost or the application seems to have forgotten it.
+ */
 export class Heartbeats {
   readonly id = randomUUID()
   private readonly database: Database
@@ -112,7 +120,8 @@ export class Heartbeats {
     }
   }
 
-  private beat(watched: Watched, { is_expired, state, idle_ms, query }: Activity): void {
+  private beat(watched: Watched, activity: Activity): void {
+    const { id, is_expired, is_released, needs_timeout, state, idle_ms, query } = activity
     const now = systemClock.now()
     watched.seenAt = now
     // The state of another role's session is hidden.
@@ -121,10 +130,25 @@ export class Heartbeats {
     const isAllowed = watched.ownMs === 0 || now - watched.usedAt + this.leaseMs < watched.ownMs
     if (!(isIdle ?? watched.canQueue) || !isAllowed || is_expired === 't' || watched.isSending)
       return
+    if (needs_timeout === 't') {
+      this.giveUp(id, watched)
+      return
+    }
+    const isUnused = now - watched.usedAt > FORGOTTEN_LEASES * this.leaseMs
+    // The last heartbeat is still sent, because it lets a process that wants the lease end the wait.
+    if (isUnused && is_released === 't') this.giveUp(id, watched)
     watched.isSending = true
-    const text = now - watched.usedAt > FORGOTTEN_LEASES * this.leaseMs ? FORGOTTEN : HEARTBEAT
+    const text = isUnused ? FORGOTTEN : HEARTBEAT
     const send = async (): Promise<unknown> => await watched.session.send(text)
     // The application learns of a broken connection from its own next statement.
     void Promise.allSettled([send()]).then(() => (watched.isSending = false))
+  }
+
+  private giveUp(id: string, { tokens }: Watched): void {
+    this.forget(id)
+    const [name] = tokens.keys()
+    this.warn(
+      `A transaction that called fence() for "${name}" is still open ${(FORGOTTEN_LEASES * this.leaseMs) / 1_000} s after its lease was released. PostgreSQL will close its connection if it stays idle. Commit or roll back on every path, or pass \`idleTimeoutMs\` to fence() if the wait is intended.`,
+    )
   }
 }

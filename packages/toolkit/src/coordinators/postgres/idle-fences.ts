@@ -17,6 +17,7 @@ export const HEARTBEAT = '/* hearsay: the holder of this fence is alive */'
 /**
  * A transaction that the application never ends would keep its released lease for ever. So once it has
  * been unused for this many leases, its heartbeats say so, and a process that wants the lease ends it.
+ * When all its leases have been over for as long, the heartbeats stop, and the server's timeout ends it.
  */
 export const FORGOTTEN_LEASES = 8
 export const FORGOTTEN = `${HEARTBEAT} /* but has not used it for long */`
@@ -64,7 +65,8 @@ export const MAY_SEE_LOCKS = `has_table_privilege('pg_catalog.pg_locks', 'SELECT
  * The planner expects one lock, and would compare each with every lease. It cannot do so in a FULL JOIN.
  */
 export const fencesSql = (schema: string, condition: string): string => `(
-  SELECT pid, seed, bool_or(holder IS NOT NULL AND ${IS_OVER}) AS is_expired, min(expires_at) AS expires_at
+  SELECT pid, seed, bool_or(holder IS NOT NULL AND ${IS_OVER}) AS is_expired,
+    min(expires_at) AS expires_at, max(expires_at) AS last_expires_at
   FROM (SELECT holder, expires_at, seed, ${keySql('seed')} AS key
     FROM ${schema}.hearsay_leases AS lease, (VALUES (0), (1)) AS seeds (seed)
     WHERE app = $1 AND ${condition} AND ${HAS_FENCES}) AS leases
