@@ -33,6 +33,10 @@ metadata:
   labels:
     app.kubernetes.io/name: hearsay
 spec:
+  # A client that stays with one agent reads its own writes, and they keep their order. It moves when
+  # that pod stops being ready. The price: the pod that a rollout replaces last gets only new clients,
+  # and the retries of a crashed pod's clients fail until Kubernetes has noticed.
+  sessionAffinity: ClientIP
   selector:
     app.kubernetes.io/name: hearsay
   ports:
