@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { connect, createServer } from 'node:tls'
 import { Memberlist } from '@hearsay/memberlist'
 import { openTcpTransport, openTlsTransport, transportChecks } from '@hearsay/memberlist/transport'
-import { test } from 'vitest'
+import { test, vi } from 'vitest'
 import { defer, eventually, temporaryFolder } from '../../support/index.ts'
 import { authority } from './certificates.ts'
 
@@ -106,6 +106,18 @@ for (const encoding of ['utf8', 'utf16le']) {
     assert.equal((await one.list.join([(await member(valid)).address])).joined, 1)
   })
 }
+
+test('a member knows that its certificate has expired, until it has read a renewed one', async () => {
+  const [files, renewed] = [issue(), issue({ days: 9 })]
+  const { list, transport } = await member(files)
+  assert.equal(list.isCertificateExpired, false)
+  vi.setSystemTime(Date.now() + 2 * 86_400_000)
+  defer(() => vi.useRealTimers())
+  assert.equal(list.isCertificateExpired, true)
+  for (const file of ['certFile', 'keyFile']) copyFileSync(renewed[file], files[file])
+  await transport.reloadCertificates()
+  assert.equal(list.isCertificateExpired, false)
+})
 
 test('a transport does not open with files that cannot work', async () => {
   const large = join(folder, 'large.pem')

@@ -258,16 +258,32 @@ export class Agent implements Disposable {
    * `reached`. The member then goes on in the background, and that outcome is an event, too.
    */
   async join(addresses: readonly string[], options: JoinOptions): Promise<JoinedJson> {
+    return joinedJson(await this.joinOnce(addresses, options))
+  }
+
+  /** The join at the start. It lasts for as long as the cluster turns this agent away. */
+  joinCluster(addresses: readonly string[], timeoutMs: number | undefined): Promise<void> {
+    return this.readiness.joinRefusal.follow(
+      async () => (await this.joinOnce(addresses, { timeoutMs, retry: true })).outcomes,
+      (text) => this.log.warn(`Not ready. ${text}`),
+    )
+  }
+
+  private async joinOnce(
+    addresses: readonly string[],
+    options: JoinOptions,
+  ): Promise<Omit<JoinResult, 'errors'>> {
     this.readiness.isJoining = true
     const attempted = attempt(this.parts.serf ?? this.list, addresses, options).finally(() => {
       this.readiness.isJoining = false
     })
-    const joined = joinedJson(await attempted)
+    const result = await attempted
+    const joined = joinedJson(result)
     this.joined(joined)
     this.events.append({ event: 'joined', ...joined })
     const isTriedAgain = options.retry ?? this.list.settings.reconnectIntervalMs > 0
     this.narrator.joined(joined, isTriedAgain)
-    return joined
+    return result
   }
 
   /** Forgets the saved members, because the original may be down at the copy's next start. */
@@ -295,6 +311,7 @@ export class Agent implements Disposable {
     this.writeMembers()
     this.readiness.isLeaving = true
     this.left.abort()
+    this.readiness.joinRefusal.end()
     this.readiness.firstCopy[Symbol.dispose]()
     clearTimeout(this.saving)
     if (forget) this.keep((data) => data.forgetMembers())
@@ -303,6 +320,7 @@ export class Agent implements Disposable {
       // It hands over the claims that it keeps for others while they still see it as a member.
       await this.parts.node?.drain(handOverMs)
       await handOverKeys(this.store, handOverKeysMs)
+      await this.warnOfLastCopy()
       await (this.parts.serf ?? this.list).leave({
         timeoutMs: isFirstCopy ? Math.max(timeoutMs, firstCopyLeaveMs) : timeoutMs,
       })
@@ -311,6 +329,15 @@ export class Agent implements Disposable {
     }
     this.hasLeft = true
     this.events.append({ event: 'left', name: this.list.local.name })
+  }
+
+  private async warnOfLastCopy(): Promise<void> {
+    const { keys } = this.store.stats()
+    const hasDisk = this.parts.data !== undefined && !this.readiness.isDataGone
+    if (hasDisk || keys === 0 || !(await this.successors.isLast())) return
+    this.log.warn(
+      `This agent stops with ${keys === 1 ? '1 key' : `${keys} keys`} in memory, and no member that keeps running has a copy. Keys that no agent has on disk are lost. Use --data-dir to keep them.`,
+    )
   }
 
   /**

@@ -9,16 +9,19 @@ import { Keys, readKeptKeys } from './network/keys.ts'
 /**
  * Refuses the files and options that an agent would refuse. It opens no port and takes no lock, so
  * it can run beside the agent that is about to be restarted.
+ * @returns the gossip keys that the agent would use, and the file that it saves them in
  */
-export async function checkAgent(configuration: AgentConfiguration): Promise<void> {
+export async function checkAgent(
+  configuration: AgentConfiguration,
+): Promise<{ readonly keys: readonly Uint8Array[]; readonly keyringPath: string | undefined }> {
   const { dataDir, key, keyringFile, kv, tls } = configuration
   if (tls !== undefined) await checkTlsFiles(tls)
   if (dataDir !== undefined) checkDataDirectory(dataDir)
   if (dataDir !== undefined && kv !== 'none') checkFormat(storePathIn(dataDir, kv))
-  await checkMember(
-    configuration,
-    readKeptKeys(keyringFile, dataDir && keyringPathIn(dataDir)) ?? key,
-  )
+  const dataPath = dataDir && keyringPathIn(dataDir)
+  const keys = readKeptKeys(keyringFile, dataPath) ?? key
+  await checkMember(configuration, keys)
+  return { keys, keyringPath: keyringFile ?? dataPath }
 }
 
 /** Only memberlist knows which options fit together, so this starts a member that has no network. */

@@ -74,8 +74,9 @@ async function joinFirst(
     throw new CommandFailure(exitCodes.unreachable, 'ERR_JOIN', text, 'Check --label.')
   }
   try {
-    const { reached, errors } = await agent.join(addresses, { timeoutMs, retry: !requireJoin })
-    if (!requireJoin || reached > 0) return
+    if (!requireJoin) return await agent.joinCluster(addresses, timeoutMs)
+    const { reached, errors } = await agent.join(addresses, { timeoutMs, retry: false })
+    if (reached > 0) return
     const why = errors[0] === undefined ? '.' : `: ${errors[0].detail}`
     throw new CommandFailure(
       exitCodes.unreachable,

@@ -1,9 +1,10 @@
 import { type KeyValueStore, openGoExampleStore, openNativeStore } from '@hearsay/kv'
 import { openStorageWithProgress } from '@hearsay/kv/internal'
-import { Inspector } from 'hearsay/internal'
+import { Inspector, plaintextWarning } from 'hearsay/internal'
 import { SetAside } from '../backup/set-aside.ts'
 import { addressText } from '../configuration/address.ts'
 import type { AgentConfiguration } from '../configuration/agent-configuration.ts'
+import { withKeysInEffect } from '../configuration/report.ts'
 import { App } from '../http/app.ts'
 import { builtPage, PageFiles } from '../http/page/page-files.ts'
 import type { ConfigJson } from '../http/schemas.ts'
@@ -36,7 +37,7 @@ export interface StartOptions
  * @param run gets the agent, the addresses to join (from `--join` and the last run), and the server
  */
 export async function withAgent(
-  { configuration, report, interrupted, ...parts }: StartOptions,
+  { configuration, report: given, interrupted, ...parts }: StartOptions,
   run: (agent: Agent, toJoin: readonly string[], server: HttpServer) => Promise<void>,
 ): Promise<void> {
   const { dataDir, forgetFailed: forgetFailedMs, kv, linkPort } = configuration
@@ -56,6 +57,8 @@ export async function withAgent(
     closes.push(() => store[Symbol.asyncDispose]())
     store.on('dropped', new SetAside(data?.path, log).save)
     const keys = openKeys(configuration, data?.keyringPath, log)
+    const warning = keys.keyring && plaintextWarning(configuration.settings)
+    if (warning !== undefined) log.warn(warning)
     interrupted.throwIfAborted()
     const { list, serf } = await openGossip(configuration, keys, store.delegate)
     closes.push(() => (serf ?? list).shutdown())
@@ -91,6 +94,9 @@ export async function withAgent(
     agent.readiness.readyWhenCutOff = configuration.readyWhenCutOff
     agent.readiness.isJoining = toJoin.length > 0
     if (kv !== 'none') agent.readiness.firstCopy.begin(seedGraceMs)
+    if (store.stats().keys === 0 && !configuration.requireJoin) {
+      agent.readiness.joinRefusal.begin([...configuration.join, ...listed], seedGraceMs)
+    }
     // That join is not retried, so the member would not look for a restarted seed by itself.
     if (configuration.requireJoin && toJoin.length > 0) {
       list.resolve(toJoin).then(
@@ -100,6 +106,13 @@ export async function withAgent(
     }
     const { corsOrigin: corsOrigins, token } = configuration
     const page = new PageFiles(builtPage())
+    const keyringPath = configuration.keyringFile ?? data?.keyringPath
+    const report = {
+      settings: given.settings,
+      get values() {
+        return withKeysInEffect(given.values, keys.keyring?.keys ?? [], keyringPath)
+      },
+    }
     const app = new App({ agent, corsOrigins, hasStore: kv !== 'none', page, report, token })
     const server = early ?? (await openHttp(starting, configuration, log))
     closes.push(() => server[Symbol.asyncDispose]())

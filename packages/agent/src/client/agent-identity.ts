@@ -65,7 +65,11 @@ export class AgentIdentity {
   /** After a rotation, a shell beside the agent still has the key that the agent started with. */
   private async hasKey(texts: readonly string[]): Promise<boolean> {
     const { keys } = await this.client.call({ path: '/v1/keys' }, keysSchema.loose())
-    const ids = [...keys.map(({ id }) => id), ...this.configuredIds('key')]
+    const ids = [
+      ...keys.map(({ id }) => id),
+      ...this.configuredIds('key'),
+      ...this.configuredIds('unused-key'),
+    ]
     return texts.some((text) => {
       try {
         return ids.includes(keyId(readKey(text)))

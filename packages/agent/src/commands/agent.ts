@@ -2,7 +2,12 @@ import { agentConfiguration } from '../configuration/agent-configuration.ts'
 import { agentFlags } from '../configuration/agent-flags.ts'
 import { toggle } from '../configuration/flag.ts'
 import { placeholderProblem } from '../configuration/placeholder.ts'
-import { type ReportedValue, reportSettings, reportValues } from '../configuration/report.ts'
+import {
+  type ReportedValue,
+  reportSettings,
+  reportValues,
+  withKeysInEffect,
+} from '../configuration/report.ts'
 import { usageFailure } from '../failure.ts'
 import { command } from './command.ts'
 
@@ -43,7 +48,8 @@ export const agent = command({
       return runAgent({ configuration, report, notes, output, surroundings })
     }
     const { checkAgent } = await import('../agent/check.ts')
-    await checkAgent(configuration)
+    const { keys, keyringPath } = await checkAgent(configuration)
+    report.values = withKeysInEffect(report.values, keys, keyringPath)
     const { coordinatorOf } = await import('../agent/network/coordinator.ts')
     await coordinatorOf(configuration)
     for (const note of notes) output.narrate(note)

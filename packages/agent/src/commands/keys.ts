@@ -76,6 +76,7 @@ function show(output: Output, answer: KeysJson): void {
     primary ? { text: 'encrypts', hue: 'green' } : 'decrypts',
     key ?? '',
   ]
+  if (answer.warning !== undefined) output.narrate(answer.warning)
   if (output.format !== 'table') output.answer(answer, [])
   else if (answer.keys.length === 0) output.line('This agent does not encrypt: it has no keys.')
   else output.table(['ID', 'CIPHER', 'USE', 'KEY'], answer.keys.map(cells))

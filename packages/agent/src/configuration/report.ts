@@ -41,6 +41,29 @@ export function reportSettings(
   })
 }
 
+/**
+ * Shows the keys that the member really has, which a saved keyring or a rotation may have replaced.
+ * The given keys that are not among them follow as `unused-key`.
+ * @param path the file in which the keys are saved
+ */
+export function withKeysInEffect(
+  values: readonly ReportedValue[],
+  keys: readonly Uint8Array[],
+  path: string | undefined,
+): ReportedValue[] {
+  const ids = keys.map(keyId)
+  const origin =
+    path === undefined ? { source: 'rotation', label: 'rotation' } : { source: 'file', label: path }
+  return values.flatMap((given) => {
+    if (given.name !== 'key' || idsIn(given.value).join() === ids.join()) return given
+    const unused = idsIn(given.value).filter((id) => !ids.includes(id))
+    return [
+      { name: 'key', value: ids.map(withId), ...origin },
+      ...(unused.length > 0 ? [{ ...given, name: 'unused-key', value: unused.map(withId) }] : []),
+    ]
+  })
+}
+
 function plainValue(key: string, flag: Flag<unknown>, value: unknown): unknown {
   if (key === 'coordinator' && typeof value === 'string') return withId(coordinatorId(value))
   if (flag.secret) return hidden(value)

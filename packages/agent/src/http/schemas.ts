@@ -144,7 +144,10 @@ const keySchema = z.strictObject({
   primary: z.boolean(),
   key: text.optional().describe('The key in base64, with `?reveal` only'),
 })
-export const keysSchema = object('Keys', { keys: z.array(keySchema) })
+export const keysSchema = object('Keys', {
+  keys: z.array(keySchema),
+  warning: text.optional().describe('If the change may have cut this agent off'),
+})
 export type KeysJson = z.infer<typeof keysSchema>
 
 export const pingSchema = object('Ping', {
@@ -188,6 +191,7 @@ const reasonSchema = z.strictObject({
       'leaving',
       'loading',
       'joining',
+      'wrong-key',
       'name-conflict',
       'cut-off',
       'store',

@@ -3,7 +3,7 @@ import { AgentIdentity } from '../../src/client/agent-identity.ts'
 import { ApiClient } from '../../src/client/api-client.ts'
 import { clusterVariablesOf } from '../../src/client/cluster-variables.ts'
 import { agentFlags } from '../../src/configuration/agent-flags.ts'
-import { reportValues } from '../../src/configuration/report.ts'
+import { reportValues, withKeysInEffect } from '../../src/configuration/report.ts'
 import { resolveFlags } from '../../src/configuration/resolve.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { listening } from './listening.ts'
@@ -23,7 +23,10 @@ function agentWith(environment) {
     resolveFlags(agentFlags, { commandLine: {}, environment }),
   )
   const members = [memberOf('web-1', { host: '10.0.0.5' }), memberOf('web-2', { port: 21_000 })]
-  return listening({ values, list: new FakeMemberlist(members, [rotated]) })
+  return listening({
+    values: withKeysInEffect(values, [rotated], undefined),
+    list: new FakeMemberlist(members, [rotated]),
+  })
 }
 
 async function mismatchOf(agentVariables, shellVariables) {

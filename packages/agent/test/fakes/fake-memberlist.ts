@@ -105,6 +105,8 @@ export class FakeMemberlist implements AgentMemberlist {
 
   async search(): Promise<void> {}
 
+  async findMismatch(): Promise<undefined> {}
+
   broadcast(bytes: Uint8Array, options: { readonly name?: string } = {}) {
     this.ask('broadcast', Buffer.from(bytes).toString('hex'), options.name)
     return { finished: Promise.resolve('sent' as const) }

@@ -5,6 +5,7 @@ import type { ReadinessReason } from '../../http/schemas.ts'
 import type { AgentMemberlist } from '../network/memberlist-port.ts'
 import { isSerf } from '../network/serf.ts'
 import { FirstCopy } from './first-copy.ts'
+import { JoinRefusal } from './join-refusal.ts'
 
 export const dataGone =
   'The data directory was deleted, so this member loses its keys and values when it ends. ' +
@@ -44,6 +45,7 @@ const texts = {
  */
 export class Readiness {
   readonly firstCopy: FirstCopy
+  readonly joinRefusal: JoinRefusal
   isLeaving = false
   /** It has had its signal, and still serves until `--shutdown-delay` is over. */
   isAboutToLeave = false
@@ -70,6 +72,7 @@ export class Readiness {
     this.list = list
     this.store = store
     this.firstCopy = new FirstCopy(store, this)
+    this.joinRefusal = new JoinRefusal(list)
     list.on('event', (event) => this.happened(event))
   }
 
@@ -90,7 +93,9 @@ export class Readiness {
       reasons.push({ code, text: texts[code](count) })
     if (this.isLeaving || this.isAboutToLeave) add('leaving')
     const unreadable = this.store.unreadableMembers?.length ?? 0
+    const refusal = this.joinRefusal.state
     if (unreadable > 0) add('store-version', unreadable)
+    else if (refusal.is === 'refused') reasons.push({ code: 'wrong-key', text: refusal.text })
     else if (this.awaitsGreetings || this.awaitsMembers) add('joining')
     if (this.list.nameTakenBy !== undefined) add('name-conflict')
     if (this.isCutOff && !this.keepsServing) add('cut-off')
@@ -102,6 +107,7 @@ export class Readiness {
   }
 
   private get awaitsMembers(): boolean {
+    if (this.joinRefusal.state.is === 'checking') return true
     return this.firstCopy.expectsCallers || (this.isJoining && this.isAlone && !this.hasCaughtUp)
   }
 

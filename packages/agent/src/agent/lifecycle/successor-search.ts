@@ -20,6 +20,7 @@ interface Parts {
 /** Looks for a member that can take over the keys, before the last holder leaves. */
 export class SuccessorSearch {
   private readonly parts: Parts
+  private hasSuccessor = false
 
   constructor(parts: Parts) {
     const { isLeaving, list, peers } = parts
@@ -37,12 +38,30 @@ export class SuccessorSearch {
     const { bytes, peers } = store.stats()
     // The members of the Go example cannot be asked whether they stay.
     if (bytes === 0 || (store.wire === 'go-example' && peers > 0)) return false
-    const holders = list.members
-      .filter(({ local, speaks }) => !local && speaks?.map)
-      .slice(0, MAX_MEMBERS)
-    if (await this.staysAny(holders)) return false
+    const holders = this.holders().slice(0, MAX_MEMBERS)
+    this.hasSuccessor = await this.staysAny(holders)
+    if (this.hasSuccessor) return false
     await list.search(holders)
     return store.stats().peers > peers
+  }
+
+  /** Whether all other holders are gone or say that they leave. A silent one may just be busy. */
+  async isLast(): Promise<boolean> {
+    const { peers, store } = this.parts
+    if (store.stats().peers === 0) return true
+    if (this.hasSuccessor || store.wire === 'go-example') return false
+    const answers = this.holders()
+      .slice(0, MAX_MEMBERS)
+      .map(
+        async ({ name }) =>
+          [name, await peers.ask(name, STAYS, undefined, STAYS_TIMEOUT_MS)] as const,
+      )
+    const stays = new Map(await Promise.all(answers))
+    return this.holders().every(({ name }) => stays.get(name) === false)
+  }
+
+  private holders(): Member[] {
+    return this.parts.list.members.filter(({ local, speaks }) => !local && speaks?.map)
   }
 
   private async staysAny(holders: readonly Member[]): Promise<boolean> {

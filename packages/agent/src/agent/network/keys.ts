@@ -25,7 +25,7 @@ export function openKeys(
   const ignored = key.map(keyId).filter((id) => kept?.every((each) => keyId(each) !== id))
   if (ignored.length > 0) {
     log.warn(
-      `The given key ${ignored.join(', ')} is not used, because the keys saved in ${path} override --key and HEARSAY_KEY. That is expected after a rotation. To use the given key, start without that file.`,
+      `The given key ${ignored.join(', ')} is not used, because the keys saved in ${path} override --key and HEARSAY_KEY. That is expected after a rotation. To change the keys, use \`hearsay keys\`, or start without that file.`,
     )
   } else if (kept !== undefined && key.length > 0) {
     log.info(`The keys are those of ${path}; --key counts only where there are none yet.`)

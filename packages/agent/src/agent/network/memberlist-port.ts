@@ -6,6 +6,7 @@ export type AgentMemberlist = Pick<
   | 'allMembers'
   | 'bound'
   | 'broadcast'
+  | 'findMismatch'
   | 'health'
   | 'join'
   | 'keyring'

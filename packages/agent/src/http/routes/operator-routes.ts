@@ -28,6 +28,7 @@ export function operatorRoutes(
   const { list, metrics } = agent
   const body = { json: keyRequestSchema }
   const answer = { description: 'The keys, the one that encrypts first', json: keysSchema }
+  const logCutOff = rateLimited((text) => agent.log.warn(text))
   const logReveal = rateLimited((text) => agent.log.warn(text))
   return [
     route({
@@ -51,8 +52,13 @@ export function operatorRoutes(
       body,
       answer,
       handle: ({ json }) => {
+        const before = agent.keys.list(false).keys
         agent.keys.add(json.key, json.primary ?? false)
-        return agent.keys.list(false)
+        const { keys } = agent.keys.list(false)
+        if (before.some(({ id }) => id === keys[0].id)) return { keys }
+        const warning = `Key ${keys[0].id} had not been added here, and now encrypts. This agent is cut off from every member that lacks it. Run \`hearsay keys add\` on those, or go back with \`hearsay keys use ${before[0].id}\`.`
+        logCutOff(warning)
+        return { keys, warning }
       },
     }),
     route({

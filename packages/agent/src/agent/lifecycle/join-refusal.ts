@@ -1,0 +1,102 @@
+import type { JoinOutcome } from '@hearsay/memberlist'
+import { type Mismatch, wasTurnedAway } from '@hearsay/memberlist/internal'
+import { isVisitor } from 'hearsay/internal'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+
+const RECHECK_MS = 1_000
+/** How many of the addresses that turned a join away are asked for the reason. */
+const MAX_ASKED = 16
+
+/**
+ * - `checking`: the first join has not ended, or the reason for its failure is not known yet.
+ * - `refused`: a member at a join address has another key or label.
+ * - `over`: this is final, so that a wrong newcomer cannot take a running agent out of service.
+ */
+type State =
+  | { readonly is: 'checking' | 'over' }
+  | { readonly is: 'refused'; readonly text: string }
+
+type Outcomes = readonly JoinOutcome[]
+
+/**
+ * Keeps an agent that has started without keys unready while its cluster turns it away. Otherwise a
+ * rolling restart would go on to stop the members that have the keys.
+ */
+export class JoinRefusal {
+  state: State = { is: 'over' }
+  private readonly list: AgentMemberlist
+  private addresses: readonly string[] = []
+  private graceUntil = 0
+
+  constructor(list: AgentMemberlist) {
+    this.list = list
+    list.on('event', (event) => {
+      if (event.type === 'join' && !event.member.local && !isVisitor(event.member.name)) this.end()
+    })
+  }
+
+  /**
+   * @param addresses the join addresses. A saved address may belong to another cluster by now.
+   * @param graceMs how long the others get to call, which shows their label
+   */
+  begin(addresses: readonly string[], graceMs: number): void {
+    this.addresses = addresses
+    this.graceUntil = performance.now() + graceMs
+    const isAlone = this.list.members.every(({ local, name }) => local || isVisitor(name))
+    if (isAlone && addresses.length > 0) this.state = { is: 'checking' }
+  }
+
+  /** Joins, and resolves when no member turns this one away any more. */
+  async follow(join: () => Promise<Outcomes>, warn: (text: string) => void): Promise<void> {
+    try {
+      // When one member stops refusing, it may accept us now, or another one may still refuse.
+      do {
+        const mismatch = await this.find(await join())
+        if (mismatch === undefined || this.isOver()) return
+        this.state = { is: 'refused', text: textOf(mismatch) }
+        warn(this.state.text)
+        await this.outlast(mismatch)
+      } while (!this.isOver())
+    } finally {
+      this.end()
+    }
+  }
+
+  end(): void {
+    this.state = { is: 'over' }
+  }
+
+  private isOver(): boolean {
+    return this.state.is === 'over'
+  }
+
+  private async find(outcomes: Outcomes): Promise<Mismatch | undefined> {
+    const asked = outcomes
+      .filter((outcome) => this.addresses.includes(outcome.address) && wasTurnedAway(outcome))
+      .slice(0, MAX_ASKED)
+    if (asked.length === 0 || this.isOver()) return undefined
+    await pause(Math.max(0, this.graceUntil - performance.now()))
+    const found = await Promise.all(asked.map((outcome) => this.list.findMismatch(outcome)))
+    return found.find((mismatch) => mismatch !== undefined)
+  }
+
+  private async outlast(mismatch: Mismatch): Promise<void> {
+    do await pause(RECHECK_MS)
+    while (!this.isOver() && (await mismatch.persists()))
+  }
+}
+
+function pause(durationMs: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, durationMs).unref())
+}
+
+function textOf({ address, kind }: Mismatch): string {
+  const remedy =
+    kind === 'key'
+      ? "Restart this agent with that member's key. If it has saved its keys, run `hearsay keys add` and `hearsay keys use` instead."
+      : "Restart this agent with that member's label, or without one if it has none."
+  return (
+    `The member at ${address} does not share this agent's gossip ${kind}, so this agent cannot join it or copy its data. ${remedy} ` +
+    `If you mean to change the ${kind}, save the data with \`hearsay kv export\` and stop the old members, or take their addresses out of --join.`
+  )
+}

@@ -1,0 +1,62 @@
+import { MemberlistError } from '@hearsay/memberlist'
+import { visitorName } from 'hearsay/internal'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Readiness } from '../../src/agent/lifecycle/readiness.ts'
+import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
+import { FakeStore } from '../fakes/fake-store.ts'
+
+/** A starting agent whose every join is turned away. Only the addresses in `refusing` give proof. */
+function starting(...addresses) {
+  vi.useFakeTimers()
+  onTestFinished(() => vi.useRealTimers())
+  const refusing = new Set(addresses)
+  const list = new FakeMemberlist()
+  list.findMismatch = async ({ address }) =>
+    refusing.has(address)
+      ? { kind: 'key', address, persists: async () => refusing.has(address) }
+      : undefined
+  const error = new MemberlistError('ERR_PROTOCOL', 'Closed.')
+  const join = vi.fn(async () => ['a:1', 'b:1', 'saved:1'].map((address) => ({ address, error })))
+  const readiness = new Readiness(list, new FakeStore())
+  readiness.joinRefusal.begin(['a:1', 'b:1'], 900)
+  void readiness.joinRefusal.follow(join, () => {})
+  const after = async (durationMs) => {
+    await vi.advanceTimersByTimeAsync(durationMs)
+    return readiness.reasons
+  }
+  return { after, join, list, refusing }
+}
+
+const refusedBy = (address) => [{ code: 'wrong-key', text: expect.stringContaining(address) }]
+
+test('A refused agent is unready from its start until the last refusing member has stopped', async () => {
+  const { after, refusing } = starting('a:1', 'b:1')
+  expect(await after(0)).toMatchObject([{ code: 'joining' }])
+  expect(await after(60_000)).toEqual(refusedBy('a:1'))
+  refusing.delete('a:1')
+  expect(await after(2_000)).toEqual(refusedBy('b:1'))
+  refusing.delete('b:1')
+  expect(await after(2_000)).toEqual([])
+})
+
+test('An agent whose key was corrected stays unready until it has joined', async () => {
+  const { after, join, list, refusing } = starting('a:1')
+  await after(1_000)
+  refusing.clear()
+  join.mockReturnValue(new Promise(() => {}))
+  list.tell({ type: 'join', member: memberOf(visitorName('0123abcd')) })
+  expect(await after(5_000)).toEqual(refusedBy('a:1'))
+  list.tell({ type: 'join', member: memberOf('a') })
+  expect(await after(0)).toEqual([])
+})
+
+test('An agent that got ready stays so when a member with another key appears at a join address', async () => {
+  const { after, refusing } = starting()
+  expect(await after(1_000)).toEqual([])
+  refusing.add('a:1')
+  expect(await after(60_000)).toEqual([])
+})
+
+test('Another cluster at a saved address does not keep an agent unready', async () => {
+  expect(await starting('saved:1').after(1_000)).toEqual([])
+})
