@@ -181,6 +181,64 @@ describe('a burst of messages by stream', () => {
   })
 })
 
+describe('a steady flow of messages by stream', () => {
+  /** In each round of 100 ms, the peer finishes up to `reads` of its open streams. */
+  async function flow(cluster: VirtualCluster, reads = Number.POSITIVE_INFINITY) {
+    const a = await cluster.start('a', { ...quiet, tcpTimeoutMs: 1_000 })
+    const peer = await barePort(cluster)
+    const seen = { sent: 0, errors: [] as string[], mostStreams: 0 }
+    const send = () =>
+      a.sendReliable(peer.local, ONE).then(
+        () => seen.sent++,
+        ({ code }) => seen.errors.push(code),
+      )
+    const run = async (rounds: number, callsEach: number) => {
+      for (let round = 0; round < rounds; round++) {
+        void times(callsEach, send)
+        await cluster.elapse(100)
+        seen.mostStreams = Math.max(seen.mostStreams, peer.accepted.length)
+        for (const each of peer.accepted.splice(0, reads)) void each.close()
+        await settle()
+      }
+    }
+    return { seen, send, run, [Symbol.asyncDispose]: () => peer[Symbol.asyncDispose]() }
+  }
+
+  it('gets up to 128 streams if twelve cannot carry it', async () => {
+    await using cluster = new VirtualCluster()
+    await using sender = await flow(cluster)
+    await sender.run(14, 110)
+    await sender.run(4, 0)
+    expect(sender.seen).toEqual({ sent: 1_540, errors: [], mostStreams: 128 })
+  })
+
+  it('gets more streams if it begins with a full queue', async () => {
+    await using cluster = new VirtualCluster()
+    await using sender = await flow(cluster)
+    await sender.run(1, limits.userStreams + 1)
+    await sender.run(4, 30)
+    sender.seen.errors.length = 0
+    await sender.run(4, 30)
+    expect(sender.seen.errors).toEqual([])
+  })
+
+  it('keeps to twelve streams if its callers await their messages', async () => {
+    await using cluster = new VirtualCluster()
+    await using sender = await flow(cluster)
+    void times(40, () => sender.send().then(sender.send).then(sender.send))
+    await sender.run(10, 0)
+    expect(sender.seen).toEqual({ sent: 120, errors: [], mostStreams: 12 })
+  })
+
+  it('opens no more streams than a slow peer can read in time', async () => {
+    await using cluster = new VirtualCluster()
+    await using sender = await flow(cluster, 5)
+    await sender.run(30, 10)
+    await sender.run(30, 0)
+    expect(sender.seen).toMatchObject({ sent: 300, errors: [] })
+  })
+})
+
 describe('one message by stream', () => {
   it('fails if the receiver cannot decrypt it', async () => {
     await using cluster = new VirtualCluster()

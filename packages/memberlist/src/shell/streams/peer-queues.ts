@@ -1,17 +1,15 @@
 import type { CancelTimer, Clock } from '../../clock.ts'
 
-export interface PeerQueue {
+interface PeerQueue {
   readonly running: Set<Turn>
   readonly waiting: Set<Turn>
   /** When a stream of this peer last succeeded. */
   progressedAt: number
-  /** The shortest time that connecting has taken, if the caller measures it. */
-  roundTripMs?: number
 }
 
 interface Turn {
   /** It starts when fewer streams than this are running. */
-  readonly width: (queue: PeerQueue) => number
+  readonly width: () => number
   readonly start: () => void
 }
 
@@ -73,7 +71,7 @@ export class PeerQueues {
 
 function advance(queue: PeerQueue): void {
   for (const next of queue.waiting) {
-    if (queue.running.size >= next.width(queue)) return
+    if (queue.running.size >= next.width()) return
     queue.waiting.delete(next)
     queue.running.add(next)
     next.start()
