@@ -133,6 +133,7 @@ export interface KvWarning {
     | 'delete-ignored'
     | 'kept'
     | 'unsent'
+    | 'missed'
     | 'callback-failed'
     | 'bad-argument'
   /** What happened, and what to do. */
@@ -205,6 +206,8 @@ export interface KvStats extends DeprecatedStats {
   readonly dropped: number
   /** Keys that we wrote again, because another member took them for deleted without evidence. */
   readonly rewritten: number
+  /** On the Go example's wire: writes that could not be delivered by stream, once for each member. */
+  readonly missed: number
   /** Messages between stores, and their bytes. */
   readonly messagesSent: number
   readonly bytesSent: number

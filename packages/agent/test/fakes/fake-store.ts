@@ -166,6 +166,7 @@ export class FakeStore implements KeyValueStore {
       comparisonsFailed: 0,
       dropped: 0,
       rewritten: 0,
+      missed: 0,
       clockErrorMs: 0,
       messagesSent: 0,
       bytesSent: 0,

@@ -23,6 +23,7 @@ import {
 } from './message.ts'
 import { ExampleReplica } from './replica.ts'
 import { Spreader } from './spreader.ts'
+import type { Missed } from './streamer.ts'
 
 export interface GoExampleStoreOptions extends Optional<Pick<KvSettings, 'maxBytes'>> {
   /** Where it is kept across restarts; the store closes it. Default: nowhere, as in the example. */
@@ -135,7 +136,7 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
   }
 
   protected connect(list: Memberlist): Promise<Sender> {
-    const spreader = new Spreader(list)
+    const spreader = new Spreader(list, this.missed)
     this.memberlist = list
     this.spreader = spreader
     list.on('message', this.received)
@@ -188,6 +189,15 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
     this.counters.messagesSent++
     this.counters.bytesSent += bytes.length
     this.spreader.spread(update.key, bytes)
+  }
+
+  private readonly missed: Missed = (member, updates, reason) => {
+    this.counters.missed += updates
+    this.listeners.warn(
+      'missed',
+      `${member} may have missed writes, and this protocol does not repair that. ` +
+        `Write those keys again, or restart ${member} with an empty store. ${reason}`,
+    )
   }
 
   private readonly received = ({

@@ -10,6 +10,7 @@ import { Buffer } from 'node:buffer'
  */
 const DATA = 0x64
 const ARRAY = 0x5b
+const COMMA = Buffer.from(',')
 
 export interface Update {
   readonly action: 'add' | 'del'
@@ -28,8 +29,8 @@ export function encodeUpdate({ action, key, value }: Update): Buffer {
 
 /** One message with the updates of all these, which `encodeUpdate` has made. */
 export function joinUpdates(messages: Iterable<Uint8Array>): Buffer {
-  const updates = Array.from(messages, (each) => Buffer.from(each.subarray(2, -1)).toString())
-  return Buffer.from(`d[${updates.join(',')}]`)
+  const parts = Array.from(messages).flatMap((each) => [COMMA, each.subarray(2, -1)])
+  return Buffer.concat([Buffer.from('d['), ...parts.slice(1), Buffer.from(']')])
 }
 
 /** Undefined if it is malformed. Unknown actions are skipped, as in the example. */

@@ -101,6 +101,7 @@ export function newCounters() {
     comparisons: 0,
     comparisonsFailed: 0,
     rewritten: 0,
+    missed: 0,
     messagesSent: 0,
     bytesSent: 0,
     messagesReceived: 0,

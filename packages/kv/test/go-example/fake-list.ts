@@ -15,6 +15,8 @@ export class FakeList {
   readonly packetBudget = PACKET_BUDGET
   readonly local: { name: string; host: string; port: number; local: boolean }
   readonly others: FakeList[] = []
+  /** What the others take this member for. */
+  state = 'alive'
   /** Whether gossip gets through its queue. */
   isGossiping = true
   /** Streams wait for this. */
@@ -59,8 +61,8 @@ export class FakeList {
     return () => undefined
   }
 
-  member(): undefined {
-    return undefined
+  member(name: string): { state: string } | undefined {
+    return this.others.find(({ local }) => local.name === name)
   }
 
   /** A message as it comes from a member. */

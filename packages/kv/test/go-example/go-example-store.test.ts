@@ -56,6 +56,23 @@ describe('a write', () => {
     expect(held()).toEqual(['c', 'c', 'c'])
   })
 
+  test.each([
+    ['alive', 2],
+    ['failed', 2],
+    ['left', 0],
+  ])('that fails on its way is reported unless the member has left: %s', async (state, missed) => {
+    const { one, oneList, twoList } = await cluster('one', 'two')
+    const warnings: KvEventMap['warning'][] = []
+    one.on('warning', (warning) => warnings.push(warning))
+    twoList.state = state
+    oneList.sendReliable = () => Promise.reject(new Error('The stream broke.'))
+    for (const key of 'ab') await put(one, key, 'x'.repeat(3_000))
+    await nextTurn()
+    const warning = { code: 'missed', text: expect.stringMatching(/^two may .*The stream broke/) }
+    expect(one.stats().missed).toBe(missed)
+    expect(warnings).toEqual(missed > 0 ? [warning] : [])
+  })
+
   test('is gossiped under its key, and sent to everybody', async () => {
     const { one, oneList, stores } = await cluster('one', 'two', 'three')
     await put(one, 'foo', 'bar')

@@ -1,11 +1,102 @@
-import { expect, test } from 'vitest'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { limits, MemberlistError } from '@hearsay/memberlist'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { decodeUpdates, encodeUpdate } from '../../src/go-example/message.ts'
 import { Spreader } from '../../src/go-example/spreader.ts'
 import { FakeList } from './fake-list.ts'
+
+const MEBIBYTE = new Uint8Array(1024 * 1024)
+
+/** Messages to `slow` stay under way until the test ends them. `quick` takes its own at once. */
+function start() {
+  const [list, slow] = FakeList.connected('writer', 'slow', 'quick')
+  const underWay = []
+  const missed = {}
+  list.sendReliable = (to, bytes) =>
+    new Promise((resolve, reject) => {
+      if (to === 'quick') resolve()
+      else if (underWay.length < limits.userStreams) underWay.push({ bytes, resolve, reject })
+      else reject(new MemberlistError('ERR_OVERLOAD', 'Too many.'))
+    })
+  const spreader = new Spreader(list.asMemberlist, (member, count) => {
+    missed[member] = (missed[member] ?? 0) + count
+  })
+  let keys = 0
+  const write = async (count: number, update?: Uint8Array) => {
+    for (let index = 0; index < count; index++) {
+      const key = String(keys++)
+      spreader.checkLoad()
+      spreader.spread(key, update ?? encodeUpdate({ action: 'add', key, value: 'x'.repeat(1_000) }))
+    }
+    await nextTurn()
+  }
+  const receive = async () => {
+    const messages: Uint8Array[] = []
+    while (underWay.length > 0) {
+      for (const { bytes, resolve } of underWay.splice(0)) resolve(messages.push(bytes))
+      await nextTurn()
+    }
+    return messages
+  }
+  return { slow, spreader, underWay, missed, write, receive }
+}
+
+test('More large updates than sendReliable takes at a time all arrive, once', async () => {
+  const { write, receive, missed } = start()
+  await write(2_500)
+  const keys = (await receive()).flatMap(decodeUpdates).map(({ key }) => Number(key))
+  expect(keys).toEqual(Array.from({ length: 2_500 }, (_, key) => key))
+  expect(missed).toEqual({})
+})
+
+test("An update waits while the application's own messages fill the queue", async () => {
+  const { write, underWay, missed } = start()
+  vi.useFakeTimers({ toFake: ['setTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  underWay.length = limits.userStreams
+  await write(1)
+  underWay.length = 0
+  await vi.advanceTimersByTimeAsync(1_000)
+  expect([underWay.length, missed]).toEqual([1, {}])
+})
+
+test('Writes are refused while a healthy member is 64 MiB behind, and it misses none', async () => {
+  const { write, receive, missed } = start()
+  await write(64, MEBIBYTE)
+  await expect(write(1)).rejects.toThrow('64 updates wait to be sent to slow')
+  expect(await receive()).toHaveLength(64)
+  await write(1)
+  expect(missed).toEqual({})
+})
+
+test.each([
+  ['is suspected', ({ slow }) => (slow.state = 'suspect')],
+  ['lets a stream time out', ({ underWay }) => underWay.shift().reject(new Error('Too slow.'))],
+])('A member that %s stops no writes, and what it misses is counted', async (_what, stall) => {
+  const cluster = start()
+  const { spreader, write, receive, missed } = cluster
+  await write(64, MEBIBYTE)
+  stall(cluster)
+  await nextTurn()
+  await write(10, MEBIBYTE)
+  expect(await spreader.handOver('quick')).toBe(true)
+  const handedOver = spreader.handOver('slow')
+  expect(await receive()).toHaveLength(64)
+  expect([missed, await handedOver]).toEqual([{ slow: 10 }, false])
+})
+
+test('A huge update is copied for only a few members at a time', { tags: 'slow' }, () => {
+  const [list] = FakeList.connected(...'abcdefghijkl')
+  let copies = 0
+  list.sendReliable = () => new Promise(() => copies++)
+  new Spreader(list.asMemberlist, vi.fn()).spread('key', new Uint8Array(16 * MEBIBYTE.length))
+  expect(copies).toBe(8)
+})
 
 test('A large update counts towards the limit until it is sent, even if it was replaced', async () => {
   const [list] = FakeList.connected('one', 'two')
   list.sendReliable = () => Promise.resolve()
-  const spreader = new Spreader(list.asMemberlist)
+  const spreader = new Spreader(list.asMemberlist, vi.fn())
   spreader.spread('key', new Uint8Array(64 * 1024 * 1024))
   spreader.spread('key', new Uint8Array(1))
   expect(() => spreader.checkLoad()).toThrow('Try again')

@@ -1,0 +1,98 @@
+import { type Member, type Memberlist, MemberlistError, reasonOf } from '@hearsay/memberlist'
+import { joinUpdates } from './message.ts'
+import { type Batch, Outbox } from './outbox.ts'
+
+/** Outboxes share their updates, but each message on its way is a copy. */
+const SENDING_BYTES = 128 * 1024 * 1024
+const RETRY_MS = 200
+
+/** Is told that a member may lack so many updates, and why. */
+export type Missed = (member: string, updates: number, reason: string) => void
+
+/** Sends updates by stream. Each member has its own outbox, so a frozen one holds up no other. */
+export class Streamer {
+  private readonly list: Memberlist
+  private readonly missed: Missed
+  /** By member. An empty one is removed. */
+  private readonly outboxes = new Map<string, Outbox>()
+  private sendingBytes = 0
+
+  constructor(list: Memberlist, missed: Missed) {
+    this.list = list
+    this.missed = missed
+  }
+
+  /** A member that takes its updates, but is so far behind that writers have to wait for it. */
+  get bottleneck(): { readonly member: string; readonly waiting: number } | undefined {
+    for (const [member, outbox] of this.outboxes) {
+      if (outbox.isFull && !this.isStalled(member, outbox)) return { member, waiting: outbox.size }
+    }
+    return undefined
+  }
+
+  /** Whether any member has yet to get an update of this key. */
+  has(key: string): boolean {
+    for (const outbox of this.outboxes.values()) if (outbox.has(key)) return true
+    return false
+  }
+
+  add(key: string, update: Uint8Array, members: readonly Member[]): void {
+    for (const { name } of members) {
+      const outbox = this.outboxes.get(name) ?? new Outbox()
+      this.outboxes.set(name, outbox)
+      const dropped = outbox.isFull && this.isStalled(name, outbox) ? outbox.makeRoom() : 0
+      if (dropped > 0) this.missed(name, dropped, 'It does not answer, and too many wait for it.')
+      outbox.add(key, update)
+    }
+    this.sendDue()
+  }
+
+  /** Resolves when nothing waits for the member any more, with whether it has got all of that. */
+  async flush(member: string): Promise<boolean> {
+    return (await this.outboxes.get(member)?.emptied) ?? true
+  }
+
+  private isStalled(member: string, outbox: Outbox): boolean {
+    return outbox.isFailing || this.list.member(member)?.state !== 'alive'
+  }
+
+  private sendDue(): void {
+    for (const [member, outbox] of this.outboxes) {
+      while (this.sendingBytes < SENDING_BYTES) {
+        const batch = outbox.take()
+        if (batch === undefined) break
+        void this.send(member, outbox, batch)
+      }
+    }
+  }
+
+  private async send(member: string, outbox: Outbox, batch: Batch): Promise<void> {
+    this.sendingBytes += batch.bytes
+    const failure = await this.deliver(member, joinUpdates(batch.updates.values()))
+    this.sendingBytes -= batch.bytes
+    outbox.end(batch, failure === undefined)
+    if (outbox.size === 0) this.outboxes.delete(member)
+    // A member that has left gets the whole state if it joins again.
+    if (failure !== undefined && this.list.member(member)?.state !== 'left') {
+      this.missed(member, batch.updates.size, failure)
+    }
+    this.sendDue()
+  }
+
+  /**
+   * Resolves with the reason if it fails. Only a message that was never sent is tried again: any
+   * other may have arrived, and a second copy could undo another member's later write.
+   */
+  private async deliver(member: string, message: Uint8Array): Promise<string | undefined> {
+    for (;;) {
+      try {
+        await this.list.sendReliable(member, message)
+        return undefined
+      } catch (error) {
+        const isUnsent = error instanceof MemberlistError && error.code === 'ERR_OVERLOAD'
+        if (!isUnsent) return reasonOf(error)
+      }
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
+    }
+  }
+}
