@@ -283,7 +283,8 @@ export class MemberlistNode implements Effects, Parts {
   }
 
   private stream(stream: StreamConnection): void {
-    if (this.isClosed) stream.destroy()
+    // A stream that times out is reset, while one that is destroyed may look like a receipt.
+    if (this.isClosed) stream.deadline(0)
     else void this.exchanges.serve(stream)
   }
 

@@ -2,6 +2,7 @@ import type { Duplex } from 'node:stream'
 import { MemberlistError } from '../errors.ts'
 import { endpointText } from './address.ts'
 import { systemCode } from './errors.ts'
+import { reset } from './reset.ts'
 import type { Endpoint, StreamConnection } from './transport.ts'
 
 /** After we have ended our side. To close while bytes arrive would reset what we sent last. */
@@ -14,13 +15,15 @@ const LINGER_MS = 1_000
 export class SocketStream implements StreamConnection {
   readonly remote: Endpoint
   private readonly socket: Duplex
+  private readonly isInbound: boolean
   private waiting: (() => void)[] = []
   private isReading = false
   private failure: MemberlistError | undefined
   private closing: Promise<void> | undefined
   private timer: NodeJS.Timeout | undefined
 
-  constructor(socket: Duplex, remote: Endpoint, deadlineMs: number) {
+  constructor(socket: Duplex, remote: Endpoint, deadlineMs: number, isInbound: boolean) {
+    this.isInbound = isInbound
     this.socket = socket
     this.remote = remote
     for (const event of ['readable', 'end', 'drain', 'finish']) socket.on(event, this.happened)
@@ -88,7 +91,9 @@ export class SocketStream implements StreamConnection {
   fail(error: MemberlistError): void {
     if (this.failure !== undefined) return
     this.failure = error
-    this.socket.destroy()
+    const isUnfinished = this.isInbound && this.closing === undefined && !this.socket.destroyed
+    if (isUnfinished) reset(this.socket)
+    else this.socket.destroy()
     this.happened()
   }
 

@@ -11,6 +11,7 @@ import {
   timeoutError,
   unreachableError,
 } from './errors.ts'
+import { reset } from './reset.ts'
 import { SocketStream } from './socket-stream.ts'
 import type { DialOptions, Endpoint, StreamConnection, TransportHandler } from './transport.ts'
 
@@ -64,7 +65,7 @@ export class Streams {
       this.counters.streamsRefused++
       socket.on('error', () => undefined)
       if (isFull) reset(socket)
-      socket.destroy()
+      else socket.destroy()
       return
     }
     this.counters.streamsIn++
@@ -124,7 +125,9 @@ export class Streams {
   }
 
   private adopt(socket: Duplex, { host, port }: Endpoint): SocketStream {
-    const stream = new SocketStream(socket, { host, port }, this.settings.streamTimeoutMs)
+    const isInbound = this.inbound.has(socket)
+    const { streamTimeoutMs } = this.settings
+    const stream = new SocketStream(socket, { host, port }, streamTimeoutMs, isInbound)
     this.streams.add(stream)
     this.counters.streamsOpen++
     socket.on('close', () => {
@@ -133,15 +136,6 @@ export class Streams {
       if (this.streams.size === 0) this.emptied()
     })
     return stream
-  }
-}
-
-/** A sender would take an orderly end for the receipt of its message. */
-function reset(socket: Duplex & Partial<Pick<Socket, 'resetAndDestroy'>>): void {
-  try {
-    socket.resetAndDestroy?.()
-  } catch {
-    // Only a plain TCP socket can be reset.
   }
 }
 

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer'
 import type { Socket } from 'node:net'
 import type { RejectionReason } from '../../wire/rejection.ts'
 import { isWildcardHost } from '../address.ts'
+import { reset } from '../reset.ts'
 import type { Endpoint } from '../transport.ts'
 import type { Framing } from './framing.ts'
 import { tcpLimits } from './limits.ts'
@@ -71,7 +72,7 @@ export class Inbound {
   close(): void {
     for (const connection of this.connections) {
       this.release(connection)
-      connection.socket.destroy()
+      reset(connection.socket)
     }
   }
 

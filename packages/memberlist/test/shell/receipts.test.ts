@@ -1,0 +1,72 @@
+// A sender takes the orderly end of its stream for a receipt. Only real sockets show how one ends.
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { Memberlist } from '../../src/index.ts'
+import { openTcpTransport } from '../../src/transport.ts'
+import { encodeUserStream } from '../../src/wire/user.ts'
+import { encodeWatch, HELD, RELEASED } from '../../src/wire/watch.ts'
+
+const bind = { host: '127.0.0.1', port: 0 }
+const UNFINISHED = encodeUserStream(new Uint8Array(100), Buffer.from('sender')).subarray(0, -1)
+
+function open({ host, port }, bytes?: Uint8Array) {
+  const socket = connect({ host, port })
+  onTestFinished(() => void socket.destroy())
+  const received: number[] = []
+  socket.on('data', (chunk) => received.push(...chunk))
+  if (bytes) socket.write(bytes)
+  const ended = once(socket, 'end').then(
+    () => 'in order',
+    ({ code }) => code,
+  )
+  return { socket, received, ended }
+}
+
+describe('a stream whose message is not delivered is reset', () => {
+  it('if the receiver shuts down', async () => {
+    await using list = await Memberlist.create({ bind })
+    const { ended } = open(list.bound, UNFINISHED)
+    await expect.poll(() => list.stats().streams.bytesReceived).toBe(UNFINISHED.length)
+    await list.shutdown()
+    expect(await ended).toBe('ECONNRESET')
+  })
+
+  it('if it arrives while the receiver releases its watches', async () => {
+    await using list = await Memberlist.create({ bind })
+    const { ended } = open(list.bound)
+    vi.spyOn(list['node'].watches, 'end').mockReturnValue(ended)
+    await list.shutdown()
+    expect(await ended).toBe('ECONNRESET')
+  })
+
+  it('if the receiver gives up waiting for it', async () => {
+    await using list = await Memberlist.create({ bind, tcpTimeoutMs: 20 })
+    expect(await open(list.bound, UNFINISHED).ended).toBe('ECONNRESET')
+  })
+
+  it('if a TCP transport closes before its first byte', async () => {
+    await using transport = await openTcpTransport(bind)
+    const { ended } = open(transport.local)
+    await expect.poll(() => transport['inbound'].connections.size).toBe(1)
+    await transport[Symbol.asyncDispose]()
+    expect(await ended).toBe('ECONNRESET')
+  })
+})
+
+describe('a receiver that shuts down', () => {
+  it('confirms the message that made it do so', async () => {
+    await using list = await Memberlist.create({ bind })
+    await using sender = await Memberlist.create({ bind })
+    list.on('message', () => list.shutdown())
+    await expect(sender.sendReliable(list.bound, Uint8Array.of(1))).resolves.toBeUndefined()
+  })
+
+  it('releases a watch, and closes it in order', async () => {
+    await using list = await Memberlist.create({ name: 'watched', bind })
+    const { socket, received, ended } = open(list.bound, encodeWatch(Buffer.from('watched')))
+    await once(socket, 'data')
+    await list.shutdown()
+    expect([await ended, received]).toEqual(['in order', [HELD, RELEASED]])
+  })
+})
