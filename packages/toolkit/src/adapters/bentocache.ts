@@ -24,11 +24,14 @@ type FirstUse = string | readonly [by: string, namespace: string]
 
 /** Beyond this many namespaces, one stands for all that begin with the same word. */
 const MAX_NAMESPACES = 1_000
+const RETRY_MS = 2_000
 
 class HearsayBus implements Bus {
   private id = ''
   private readonly stops = new Map<string, () => void>()
   private readonly options: AdapterOptions
+  private retry = (): void => undefined
+  private retryTimer: NodeJS.Timeout | undefined
 
   constructor(options: AdapterOptions) {
     this.options = options
@@ -39,12 +42,17 @@ class HearsayBus implements Bus {
     return this
   }
 
-  /** Nothing waits for it: what is published before the others can be reached is kept for them. */
-  onReconnect(): void {}
+  /** @param retry publishes again what has failed, which happens only if the join has failed */
+  onReconnect(retry: () => void): void {
+    this.retry = retry
+  }
 
   async publish(channel: string, message: Message): Promise<void> {
     const said = { by: this.id, message: snapshot(message) ?? message }
-    const { all, namespaces } = await open(channel, this.options)
+    const { all, namespaces } = await open(channel, this.options).catch((error: unknown) => {
+      this.retryLater()
+      throw error
+    })
     await Promise.all([
       all.waitFor(all.send(said, { self: true })),
       this.record(namespaces, message),
@@ -90,7 +98,15 @@ class HearsayBus implements Bus {
   }
 
   async disconnect(): Promise<void> {
+    clearTimeout(this.retryTimer)
     await Promise.all(Array.from(this.stops.keys(), (channel) => this.unsubscribe(channel)))
+  }
+
+  private retryLater(): void {
+    this.retryTimer ??= setTimeout(() => {
+      this.retryTimer = undefined
+      this.retry()
+    }, RETRY_MS).unref()
   }
 
   private async record(namespaces: ReplicatedMap<FirstUse>, message: Message): Promise<void> {
@@ -135,5 +151,7 @@ async function open(channel: string, options: AdapterOptions) {
  */
 export function hearsayBusDriver(options: AdapterOptions = {}): CreateBusDriverResult {
   calls.check('hearsayBusDriver', arguments)
-  return { options: {}, factory: () => new HearsayBus(options) }
+  // bentocache's own timer for retries would keep the process running after it has left.
+  const retryQueue = { enabled: true, retryInterval: false } as const
+  return { options: { retryQueue }, factory: () => new HearsayBus(options) }
 }

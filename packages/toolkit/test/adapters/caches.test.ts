@@ -8,7 +8,7 @@ import { BentoCache, bentostore } from 'bentocache'
 import { fileDriver } from 'bentocache/drivers/file'
 import { memoryDriver } from 'bentocache/drivers/memory'
 import { Cacheable } from 'cacheable'
-import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { hearsayBusDriver } from '../../src/adapters/bentocache.ts'
 import { inStep } from '../../src/adapters/cacheable.ts'
 import { internalsOf } from '../../src/adapters/support/internals.ts'
@@ -173,3 +173,17 @@ function run(program: string, environment: Record<string, string>) {
     })
   })
 }
+
+it('has bentocache retry its messages for as long as the join fails', async () => {
+  const bus = hearsayBusDriver({ cluster: Promise.reject(new Error('no join')) }).factory({})
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const publish = vi.fn(() => bus.publish('cache', {}).catch(({ message }) => message))
+  bus.onReconnect(publish)
+  expect(await Promise.all([publish(), publish()])).toEqual(['no join', 'no join'])
+  await vi.advanceTimersByTimeAsync(4_000)
+  await bus.disconnect()
+  await vi.advanceTimersByTimeAsync(4_000)
+  vi.useRealTimers()
+  expect(publish).toHaveBeenCalledTimes(4)
+})

@@ -1,0 +1,27 @@
+// No adapter keeps a process running after it has left.
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { expect, it } from 'vitest'
+import { createNetwork, installNpm, Process, startMember } from '../../support/index.ts'
+import { variants } from '../../support/variants.ts'
+import { adapters } from '../load/adapters.mjs'
+
+const program = fileURLToPath(new URL('fixtures/adapters.mjs', import.meta.url))
+const all = Object.keys(adapters)
+const installed = all.filter((name) => adapters[name].needs === undefined)
+const others = all.filter((name) => !installed.includes(name)).map((name) => [name, [name]])
+
+it.each(variants(['every adapter whose host is installed', installed], ...others))(
+  'a process ends by itself after leave(), with %s',
+  async (title, names) => {
+    const needs = adapters[title]?.needs
+    const folder = needs && (await installNpm(`load-${title}`, needs, '--omit=optional'))
+    const env = folder ? { NODE_PATH: join(folder, 'node_modules') } : {}
+    const network = await createNetwork()
+    const [host, other] = network.publish(network.hosts(2))
+    await startMember({ host: other })
+    const child = new Process([process.execPath, program, ...names], { host, env })
+    await child.printed(/^used$/m)
+    expect(await child.stop(), child.output).toBe(0)
+  },
+)
