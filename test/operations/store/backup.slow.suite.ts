@@ -1,6 +1,6 @@
 // The manual's recipes for backups, and the mistakes near them, on real agents and behind nginx.
 import { randomBytes } from 'node:crypto'
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import {
@@ -49,7 +49,7 @@ async function follow(heading, cwd, hosts = {}) {
     const text = line
       .replace(/^hearsay/, `exec ${hearsayOf().join(' ')}`)
       .replace(/\b[A-Z]+_AGENT\b/, (name) => hosts[name])
-    const command = new Process(['sh', '-c', text], { cwd })
+    const command = new Process(['sh', '-c', text], { cwd, env: { PREFIX: 'config/' } })
     if (line.startsWith('hearsay agent')) await command.event({ event: 'ready' })
     else expect(await command.ended, command.output).toBe(0)
   }
@@ -98,7 +98,33 @@ it('keeps a copied data directory out of the cluster, also after its own restart
   expect(copy.stderr).toContain('override --key and HEARSAY_KEY')
   await b.stop()
   await copy.stop()
-  expect(await get(await startAgent(['--data-dir', copied]), 'key')).toBe('value')
+  const again = await startAgent(['--data-dir', copied])
+  await again.event({ event: 'warning', code: 'data-copy' })
+  expect(await get(again, 'key')).toBe('value')
+  const file = join(temporaryFolder(), 'keys')
+  expect((await kv(again, 'export', file)).exitCode).toBe(0)
+  expect((await kv(again, 'export', file)).exitCode).toBe(1)
+  await again.stop()
+  const joined = await startAgent(['--data-dir', copied, '--join', a.gossip])
+  await hasPeers(joined, 1)
+  expect((await kv(joined, 'export', file)).exitCode).toBe(0)
+})
+
+it('tells the one agent that is kept after a crash of all how to export again', async () => {
+  const disk = ['--data-dir', temporaryFolder()]
+  const a = await startAgent(['--name', 'a'])
+  const b = await startAgent([...disk, '--join', a.gossip])
+  await hasPeers(a, 1)
+  await put(a, 'key', 'value', 1)
+  await b.kill()
+  await a.kill()
+  const kept = await startAgent([...disk, '--join', a.gossip])
+  const { exitCode, stderr } = await kv(kept, 'export')
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`reach a/${a.gossip}.`)])
+  await kept.stop()
+  rmSync(/delete (\S+),/.exec(stderr)[1])
+  const after = await kv(await startAgent(disk), 'export')
+  expect(after).toEqual({ exitCode: 0, stderr: expect.stringContaining('Exported 1 key') })
 })
 
 it('exports from the last survivor after its restart, but not from who left earlier', async () => {

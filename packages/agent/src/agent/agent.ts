@@ -3,8 +3,10 @@ import { isGoExampleMessage, type KeyValueStore, type KvEventMap } from '@hearsa
 import { handOverKeys, onSourceLost } from '@hearsay/kv/internal'
 import { type JoinOptions, type JoinResult, MemberlistError } from '@hearsay/memberlist'
 import { isSerfMessage, type Serf } from '@hearsay/serf'
-import { type Inspector, text as isText } from 'hearsay/internal'
+import { type Inspector, text as isText, isVisitor } from 'hearsay/internal'
 import { Completeness } from '../backup/completeness.ts'
+import { copyRemedy } from '../backup/copy-remedy.ts'
+import type { Whereabouts } from '../backup/lack.ts'
 import { Diagnosis } from '../diagnosis/diagnosis.ts'
 import { FailureTracker } from '../diagnosis/failure-tracker.ts'
 import { GoExampleWriters } from '../diagnosis/go-example-writers.ts'
@@ -82,6 +84,7 @@ export class Agent implements Disposable {
   private saving: NodeJS.Timeout | undefined
   private readonly dataWatch: NodeJS.Timeout
   private hasUnsavedMembers = false
+  private unreachedAddresses: readonly string[] = []
 
   constructor(parts: AgentParts) {
     this.leaving = this.left.signal
@@ -110,12 +113,15 @@ export class Agent implements Disposable {
     this.narrator = new Narrator(parts.log, parts.narratesEvents)
     this.tellOfStore()
     this.followSerf()
+    this.endCopyIfJoined()
+    this.warnOfCopy()
     this.list.on('event', (event) => {
       // `left` is the last event, but others may still send something.
       if (this.hasLeft) return
       if (event.type === 'message' && this.isInternal(event.bytes)) return
       // The protocol forgets it; it is still shown.
       if (event.type === 'forget' && this.failures.isRemembered(event.member.name)) return
+      if (event.type === 'join') this.endCopyIfJoined()
       if (!isVisible(event)) return
       this.afterReady(() => {
         if (event.type === 'joined') this.joined(joinedJson(event.result))
@@ -135,6 +141,7 @@ export class Agent implements Disposable {
       isVisitor: parts.isVisitor === true,
       dataDir: parts.data?.path,
       isDataGone: () => this.readiness.isDataGone,
+      copyOf: () => this.copyOf,
       http: () => this.http,
       goExampleWriters: new GoExampleWriters(parts.list, (name) => this.warnOfGoExample(name)),
       onCutOff: (isCutOff) => this.readiness.foundCutOff(isCutOff),
@@ -289,10 +296,39 @@ export class Agent implements Disposable {
   /** Forgets the saved members, because the original may be down at the copy's next start. */
   foundCopy(original: string): void {
     this.narrator.isCopy = true
-    this.keep((data) => data.forgetMembers())
+    this.keep((data) => {
+      data.copyOf = original
+      this.endCopyIfJoined()
+      this.warnOfCopy()
+      data.forgetMembers()
+    })
     this.saveMembers()
-    const text = `The data directory is a copy: it was written by ${original}, which still runs. This agent joins the members that were saved there only if it has --join.`
+  }
+
+  /** The agent whose data directory this one has a copy of, until this one has had a peer. */
+  get copyOf(): string | undefined {
+    return this.parts.data?.copyOf
+  }
+
+  private endCopyIfJoined(): void {
+    const { data, list } = this.parts
+    if (data?.copyOf === undefined) return
+    if (list.members.some(({ local, name }) => !local && !isVisitor(name))) data.copyOf = undefined
+  }
+
+  private warnOfCopy(): void {
+    if (this.copyOf === undefined) return
+    const text = `The data directory is a copy from ${this.copyOf}, so this agent does not join that cluster by itself. ${copyRemedy.join} ${copyRemedy.stayAlone}`
     this.warn('data-copy', text)
+  }
+
+  get whereabouts(): Whereabouts {
+    const { data } = this.parts
+    const saved = data?.knownMembers() ?? []
+    const isSaved = (address: string): boolean =>
+      saved.some((each) => each === address || each.endsWith(`/${address}`))
+    const others = this.unreachedAddresses.filter((address) => !isSaved(address))
+    return { missing: [...saved, ...new Set(others)], membersPath: data?.membersPath }
   }
 
   get isLeaving(): boolean {
@@ -301,6 +337,7 @@ export class Agent implements Disposable {
 
   /** Finding only ourselves at these addresses counts as an answer, and so does a taken name. */
   private joined({ reached, errors }: JoinedJson): void {
+    this.unreachedAddresses = errors.map(({ address }) => address)
     const isRefused = errors.some(({ code }) => code === nameTaken)
     this.readiness.isSeeking = reached === 0 && errors.length > 0 && !isRefused
   }

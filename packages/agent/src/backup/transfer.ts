@@ -7,7 +7,12 @@ import { keyPath, queryText } from '../commands/kv-key.ts'
 import { pages } from '../commands/kv-read.ts'
 import { CommandFailure, exitCodes } from '../failure.ts'
 import { httpLimits } from '../http/limits.ts'
-import { type KvEntryJson, kvImportedSchema, kvPageEndSchema } from '../http/schemas/kv.ts'
+import {
+  type KvEntryJson,
+  type KvPageEndJson,
+  kvImportedSchema,
+  kvPageEndSchema,
+} from '../http/schemas/kv.ts'
 import { printable } from '../output/printable.ts'
 import { decodeEntry, type ExportEntry, type ExportPart, partOf } from './export-format.ts'
 
@@ -23,6 +28,9 @@ const importedSchema = z.object({
 
 type Listed = Pick<KvEntryJson, 'key' | 'bytes' | 'expiresAt'>
 
+/** What an agent says about keys that it may lack. */
+export type Caveats = Pick<KvPageEndJson, 'incomplete' | 'remedy' | 'copyOf'>
+
 export interface ImportTotals {
   keys: number
   bytes: number
@@ -32,20 +40,17 @@ export interface ImportTotals {
 
 /**
  * Yields every key that exists from the start of the export to its end. It is not a snapshot.
- * @param onIncomplete is called before each page of an agent that may lack keys, and may throw
+ * @param check is called before each page, and may throw
  */
 export async function* readEntries(
   client: ApiClient,
   prefix: string | undefined,
-  onIncomplete: (reason: string) => void,
+  check: (caveats: Caveats) => void,
 ): AsyncGenerator<ExportPart> {
   // Agents of 0.7 and earlier say it only by a header.
   let byHeader: string | false = false
   client.onIncomplete = () => {
     byHeader = 'it has not caught up with the other members'
-  }
-  const check = (reason = byHeader): void => {
-    if (reason !== false) onIncomplete(printable(reason))
   }
   const takesMs = httpLimits.exportWaitMs
   let after: string | undefined
@@ -56,7 +61,7 @@ export async function* readEntries(
       const endAt = page.lastIndexOf('\n', -2) + 1
       const end = client.parse(page.subarray(endAt), kvPageEndSchema)
       const { keys, bytes, large, next } = end
-      check(end.incomplete)
+      check({ incomplete: byHeader, ...end })
       yield { lines: page.subarray(0, endAt), keys, bytes }
       if (large !== undefined) yield* readEach(client, [large])
       after = next
@@ -64,7 +69,7 @@ export async function* readEntries(
   } catch (error) {
     if (!hasCode(error, 'ERR_NOT_FOUND')) throw error
     for await (const page of pages(client, { prefix, limit: undefined, after })) {
-      check()
+      check({ incomplete: byHeader })
       yield* readEach(client, page)
     }
   }

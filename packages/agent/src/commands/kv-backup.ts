@@ -2,8 +2,9 @@ import { createReadStream, createWriteStream, statSync } from 'node:fs'
 import { realpath, rename, rm } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
+import { copyRemedy } from '../backup/copy-remedy.ts'
 import { decodeEntry, entryLines, headerLine, lastLine } from '../backup/export-format.ts'
-import { readEntries, writeEntries } from '../backup/transfer.ts'
+import { type Caveats, readEntries, writeEntries } from '../backup/transfer.ts'
 import { byteSizeText } from '../configuration/byte-size.ts'
 import { single, toggle } from '../configuration/flag.ts'
 import { CommandFailure, exitCodes, usageFailure } from '../failure.ts'
@@ -41,18 +42,32 @@ export const kvExport = clientCommand({
     const isQuiet = file === '-' && output.isTerminal
     if (!isQuiet) await introduceAgent(invocation)
     let lack: string | undefined
-    const onIncomplete = (reason: string): void => {
-      lack = `may lack keys, because ${reason}.`
+    const refuse = (hint: string): void => {
       if (values.allowIncomplete) return
-      const hint = 'Export from another agent, or add --allow-incomplete to save what this one has.'
       throw new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', `This agent ${lack}`, hint)
+    }
+    const check = ({
+      incomplete,
+      remedy = 'Export from another agent.',
+      copyOf,
+    }: Caveats): void => {
+      if (incomplete) {
+        lack = `may lack keys, because ${printable(incomplete)}.`
+        refuse(`${printable(remedy)} To save what this one has, add --allow-incomplete.`)
+      } else if (copyOf !== undefined) {
+        lack = `may lack keys, because it runs alone on a copy of the data directory of ${printable(copyOf)}.`
+        if (!hasContent(file)) return
+        refuse(
+          `${copyRemedy.join} ${copyRemedy.stayAlone} To save what it has, name a new file or add --allow-incomplete.`,
+        )
+      }
     }
     const totals = { keys: 0, bytes: 0 }
     const write = (progress?: Progress): Promise<void> => {
       async function* lines(): Lines {
         // The header waits for the agent's first answer, so that a failure prints nothing.
         let header = headerLine()
-        for await (const part of readEntries(client, values.prefix, onIncomplete)) {
+        for await (const part of readEntries(client, values.prefix, check)) {
           totals.keys += part.keys
           totals.bytes += part.bytes
           progress?.update(`Exported ${totalsText(totals)}`)
@@ -94,6 +109,8 @@ export const kvImport = clientCommand({
     const { source, label } = resolved.origins.prefix
     const prefix = source === 'flag' ? values.prefix : undefined
     if (prefix !== values.prefix) output.narrate(`${label} does not limit an import. Use --prefix.`)
+    if (prefix === '')
+      output.narrate('Warning: --prefix is empty, so every key in the file is imported.')
     const isWanted = (line: string): boolean => !prefix || decodeEntry(line).key.startsWith(prefix)
     let others = 0
     async function* read(isChecked: boolean): AsyncGenerator<string[]> {
@@ -140,6 +157,12 @@ async function writeTo(sink: Sink, lines: Lines): Promise<void> {
       sink.write(line, (error) => (error ? reject(error) : resolve()))
     })
   }
+}
+
+/** An empty file, as from `mktemp`, is no backup. */
+function hasContent(file: string): boolean {
+  const existing = file === '-' ? undefined : statSync(file, { throwIfNoEntry: false })
+  return existing?.isFile() === true && existing.size > 0
 }
 
 /** A failed export must not destroy the previous one, so the file gets its name at the end. */

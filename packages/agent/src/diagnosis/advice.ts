@@ -1,3 +1,4 @@
+import { copyRemedy } from '../backup/copy-remedy.ts'
 import { addressText, isLoopback } from '../configuration/address.ts'
 import { isPrintable } from '../output/printable.ts'
 import type { VerdictJson } from './schemas.ts'
@@ -199,6 +200,7 @@ export const steps = {
       commandFor('restart', info),
     ),
   ],
+  dataCopy: (): Step[] => [step(copyRemedy.join), step(copyRemedy.stayAlone)],
   lockHeld: (lock: string, info: MemberInfo): Step[] => [
     step('See whether it is still held, and how many wait.', `hearsay locks ${operand(lock)}`),
     step("Read the holder's log: its work may wait for something that never answers."),

@@ -58,6 +58,8 @@ export const reportSchema = z.object({
   overloadMs: age.optional(),
   /** Somebody deleted its data directory. */
   isDataGone: z.boolean().optional(),
+  /** The agent whose data directory it has a copy of, if it has been alone since. */
+  copyOf: z.string().max(2_048).optional(),
   /** Why its store takes no writes: its disk refuses them, or it is full. */
   store: z
     .object({

@@ -17,6 +17,7 @@ export interface ReporterParts {
   readonly store: KeyValueStore
   readonly dataDir?: string | undefined
   readonly isDataGone: () => boolean
+  readonly copyOf?: () => string | undefined
   readonly http: () => string | undefined
   readonly goExampleWriters?: Pick<GoExampleWriters, 'names'>
 }
@@ -105,6 +106,7 @@ export class Reporter implements Disposable {
       goExampleWriters: this.parts.goExampleWriters?.names,
       overloadMs: this.delay.overloadMs,
       ...(this.parts.isDataGone() && { isDataGone: true }),
+      copyOf: this.parts.copyOf?.(),
       namesakes: this.nameConflicts.report(),
       strangers: this.keyMismatches.report(({ host, lastAt, ports }) => {
         // A stream has a random source port, so any member that has joined from that host since counts.

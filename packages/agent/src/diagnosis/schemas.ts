@@ -22,6 +22,7 @@ export const verdictCodes = [
   'store-version',
   'store-wire',
   'data-gone',
+  'data-copy',
   'degraded',
   'joining',
   'memory-pressure',

@@ -18,6 +18,7 @@ export function selfReports(snapshot: Snapshot): VerdictJson[] {
     ...unreadableStores(snapshot),
     ...goExampleWriters(snapshot),
     ...deleted(snapshot),
+    ...copies(snapshot),
   ]
 }
 
@@ -226,6 +227,20 @@ function deleted(snapshot: Snapshot): VerdictJson[] {
           steps: steps.dataGone(name, infoOf(snapshot, name)),
         })
       : [],
+  )
+}
+
+function copies(snapshot: Snapshot): VerdictJson[] {
+  return [...snapshot.reports].flatMap(([name, { copyOf }]) =>
+    copyOf === undefined
+      ? []
+      : verdict(snapshot, {
+          code: 'data-copy',
+          text: `${name} runs alone on a copy of another agent's data directory.`,
+          why: `The original, ${copyOf}, was still running, so the copy did not join its cluster. They share no writes.`,
+          members: [name],
+          steps: steps.dataCopy(),
+        }),
   )
 }
 

@@ -25,15 +25,15 @@ test.each([0, 1])(
 )
 
 test.each([
-  ['no room', ({ stats }) => stats.refused.full++],
+  ['full', ({ stats }) => stats.refused.full++],
   ['damaged', ({ completeness }) => completeness.damaged()],
-])('A loss (%s) outlasts the peers, until the store catches up with one', async (text, lose) => {
+])('A loss (%s) outlasts the peers, until the store catches up with one', async (lack, lose) => {
   const agent = agentWith()
   lose(agent)
-  expect(await agent.reason()).toContain(text)
+  expect(await agent.reason()).toBe(lack)
   agent.stats.peers = 0
   vi.advanceTimersByTime(60_000)
-  expect(await agent.reason()).toContain(text)
+  expect(await agent.reason()).toBe(lack)
   agent.stats.peers = 1
   vi.advanceTimersByTime(5_000)
   expect(await agent.reason()).toBeUndefined()
@@ -41,7 +41,7 @@ test.each([
 
 test('An export waits for a store that is behind, but not for ever', async () => {
   const { reason, stats } = agentWith({ peersAhead: 1 })
-  expect(await reason()).toContain('not caught up')
+  expect(await reason()).toBe('behind')
   setTimeout(() => stats.peersAhead--, 3_000)
   expect(await reason()).toBeUndefined()
 })
@@ -70,7 +70,7 @@ test('A full store whose source has gone is not made whole by an equally full pe
   const { completeness, reason, stats } = agentWith({ full: true, refused: { full: 1 } })
   completeness.sourceLost()
   vi.advanceTimersByTime(60_000)
-  expect(await reason()).toContain('no room')
+  expect(await reason()).toBe('full')
   stats.full = false
   vi.advanceTimersByTime(5_000)
   expect(await reason()).toBeUndefined()
@@ -88,7 +88,7 @@ test('A store that has just filled lacks keys during the longest pause between c
   const { reason, stats } = agentWith({ full: true })
   stats.refused.full++
   vi.advanceTimersByTime(35_000)
-  expect(await reason()).toContain('no room')
+  expect(await reason()).toBe('full')
 })
 
 test('A full store lacks a refused key whose writer went away before they compared', async () => {
@@ -96,5 +96,5 @@ test('A full store lacks a refused key whose writer went away before they compar
   stats.refused.full++
   list.emit('event', { type: 'fail' })
   vi.advanceTimersByTime(60_000)
-  expect(await reason()).toContain('no room')
+  expect(await reason()).toBe('full')
 })

@@ -281,6 +281,14 @@ test('Import reads a backup into which a terminal has merged progress and notes'
   expect(store.stats().keys).toBe(2)
 })
 
+test('An import with an empty prefix writes every key, and warns', async () => {
+  const { ask, file, store } = await agentWith()
+  writeFileSync(file, exportOf({ key: 'a' }, { key: 'b' }))
+  expect((await ask(['kv', 'import', file, '--prefix', ''])).stderr).toContain('--prefix is empty')
+  expect(store.stats().keys).toBe(2)
+  expect((await ask(['kv', 'import', file])).stderr).not.toContain('--prefix')
+})
+
 test('An import with a prefix writes no other key, and says how many it left out', async () => {
   const { ask, file, store } = await agentWith(['other'])
   writeFileSync(file, exportOf({ key: '中/a' }, { key: 'other' }, { key: 'x中/' }))

@@ -1,5 +1,6 @@
 import { onTestFinished } from 'vitest'
 import { Agent } from '../../src/agent/agent.ts'
+import type { DataDirectory } from '../../src/agent/disk/data-directory.ts'
 import { Keys } from '../../src/agent/network/keys.ts'
 import { EventLog } from '../../src/agent/reporting/event-log.ts'
 import { createLog } from '../../src/agent/reporting/log.ts'
@@ -17,6 +18,7 @@ import { FakeSink } from './fake-surroundings.ts'
 export interface ApiOptions {
   readonly list?: FakeMemberlist
   readonly store?: FakeStore
+  readonly data?: DataDirectory
   readonly token?: string
   readonly corsOrigins?: readonly string[]
   /** Folder of the built dashboard. */
@@ -61,7 +63,7 @@ function openApi(options: ApiOptions = {}) {
     events,
     keys,
     log,
-    data: undefined,
+    data: options.data,
     cluster,
     node: cluster.node,
     inspector,

@@ -78,6 +78,10 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
     '进程在运行结束前退出或失联，或者集群没能及时裁定由谁运行。这次运行不会重试。',
   ],
   'data-gone': ['{names} 的数据目录已被删除。', '它仍在运行，但退出后会丢失全部键值。'],
+  'data-copy': [
+    '{names} 使用另一个 Agent 数据目录的副本独自运行。',
+    '原来的 Agent 当时仍在运行，因此副本没有加入它的集群，双方的写入互不同步。',
+  ],
   'store-version': [
     '{names} 运行的是第一个发行版，新版成员无法读取其键值。',
     '新旧成员之间不会同步写入。没有数据目录时，键值会随最后一个旧成员一起丢失。',
@@ -171,6 +175,10 @@ export const chineseSteps: Readonly<Record<string, string>> = {
     '删除一些，或用更大的 --kv-max-bytes 启动所有 Agent。',
   'Restart it while other members run, so that it can copy their keys.':
     '趁其他成员在线时重新启动它，它会从它们那里取回全部数据。',
+  'If it belongs in that cluster, restart it with --join and the address of a member.':
+    '如果它应当属于那个集群，请带上 --join 和某个成员的地址重新启动它。',
+  'If it is meant to stay alone, stop it and delete members.json in its data directory.':
+    '如果它本来就该独自运行，请停止它，并删除其数据目录中的 members.json。',
   'Is the disk full, or read-only?': '磁盘已满，还是只读？',
   'Make room. The member then takes writes again by itself.': '腾出空间后，写入会自动恢复。',
 }

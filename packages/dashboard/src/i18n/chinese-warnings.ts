@@ -8,7 +8,8 @@ export const chineseWarnings: Readonly<Record<string, string>> = {
   'label-unexpected': '收到带标签的数据包，而此成员没有标签。',
   version: '对方的协议版本不兼容，请升级较旧的一方。',
   'address-not-allowed': '该地址不在允许范围内。',
-  'data-copy': '数据目录复制自一个仍在运行的成员，因此不会加入其中保存的成员。',
+  'data-copy':
+    '数据目录复制自另一个成员，因此不会自动加入它的集群。如需加入，请带上 --join 重新启动。',
   'data-gone': '数据目录已被删除，此成员退出后会丢失全部键值。请趁其他成员在线时重新启动它。',
   'name-conflict': '另一个进程使用了已被占用的名称。',
   'name-taken': '另一个进程正在使用此成员的名称。',

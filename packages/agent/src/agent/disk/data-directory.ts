@@ -21,6 +21,7 @@ import { readIfThere, systemCode, writePrivately } from './private-file.ts'
 const membersSchema = z.object({
   name: z.string().optional(),
   wasLast: z.boolean().optional(),
+  copyOf: z.string().optional(),
   members: z.array(z.string().transform(readJoinAddress)).max(1_048_576),
 })
 
@@ -36,8 +37,10 @@ const maxKnownMembers = 256
 export class DataDirectory {
   readonly keyringPath: string
   readonly path: string
+  readonly membersPath: string
+  /** The agent whose directory this is a copy of. It is saved with the members. */
+  copyOf: string | undefined
   private readonly lockPath: string
-  private readonly membersPath: string
   private saved = ''
   /** What our lock file holds. Undefined: there is none, because the disk took no writes. */
   private locked: string | undefined
@@ -67,6 +70,7 @@ export class DataDirectory {
     this.path = path
     this.membersPath = join(path, 'members.json')
     this.lockPath = pidPathIn(path)
+    this.copyOf = this.read()?.copyOf
     try {
       makeDirectory(path)
       this.lock(path)
@@ -142,6 +146,7 @@ export class DataDirectory {
     const name = members.find(({ local }) => local)?.name
     if (known.length > 0) this.write({ name, members: known })
     else if (before?.members.length) this.write({ ...before, wasLast: hasAllKeys })
+    else if (before?.copyOf !== undefined) this.write(before)
   }
 
   /** After an intended leave, and in a copy, so that the next start does not rejoin by itself. */
@@ -150,7 +155,7 @@ export class DataDirectory {
   }
 
   private write(content: z.infer<typeof membersSchema>): void {
-    const text = `${JSON.stringify(content, null, 2)}\n`
+    const text = `${JSON.stringify({ ...content, copyOf: this.copyOf }, null, 2)}\n`
     if (text === this.saved) return
     writePrivately(this.membersPath, text)
     this.saved = text

@@ -1,6 +1,7 @@
 import { listPacked } from '@hearsay/kv/internal'
 import type { Agent } from '../../agent/agent.ts'
 import { entryLine, intactEntry } from '../../backup/export-format.ts'
+import { explainLack } from '../../backup/lack.ts'
 import { incompleteHeader } from '../incomplete-header.ts'
 import { httpLimits } from '../limits.ts'
 import { HttpProblem, problemOf } from '../problem.ts'
@@ -32,7 +33,7 @@ export function backupRoutes(agent: Agent): Route[] {
       query: kvExportQuery,
       answer: {
         description:
-          'A line for each key, as `hearsay kv export` writes it. A last line has their number (`keys`) and the `bytes` of their values. If there are more keys, give its `next` as `after`. If it has `large`, the value of that `key` did not fit: read the key. `incomplete` says why this member may lack keys, or is false',
+          'A line for each key, as `hearsay kv export` writes it. A last line has their number (`keys`) and the `bytes` of their values. If there are more keys, give its `next` as `after`. If it has `large`, the value of that `key` did not fit: read the key. `incomplete` says why this member may lack keys, or is false, and `remedy` may say what to do. `copyOf` is set if it runs alone on a copied data directory',
         contentType,
       },
       handle: ({ query }) => exportPage(agent, query.prefix ?? '', query.after),
@@ -53,7 +54,13 @@ async function exportPage(agent: Agent, prefix: string, after: string | undefine
     after === undefined ? await completeness.reasonAfterWaiting(leaving) : completeness.reason
   const { batchKeys, batchBytes } = httpLimits
   const page = listPacked(store, prefix, after, batchKeys)
-  const end: KvPageEndJson = { keys: 0, bytes: 0, next: page.next, incomplete: reason ?? false }
+  const end: KvPageEndJson = {
+    keys: 0,
+    bytes: 0,
+    next: page.next,
+    copyOf: agent.copyOf,
+    ...(reason === undefined ? { incomplete: false } : explainLack(reason, agent.whereabouts)),
+  }
   let lines = ''
   for (const { key, value, expiresAt: expiry } of page.entries) {
     const expiresAt = expiry === undefined ? undefined : new Date(expiry).toISOString()

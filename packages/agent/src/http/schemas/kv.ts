@@ -43,6 +43,10 @@ export const kvPageEndSchema = z.object({
   next: text.optional(),
   /** Why the agent may lack keys, or false. 0.7 does not say. */
   incomplete: z.union([text, z.literal(false)]).optional(),
+  /** What to do about it, if there is no other agent to export from. */
+  remedy: text.optional(),
+  /** The agent whose data directory this one has a copy of, if it has been alone since. */
+  copyOf: text.optional(),
 })
 export type KvPageEndJson = z.infer<typeof kvPageEndSchema>
 

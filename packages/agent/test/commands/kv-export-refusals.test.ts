@@ -1,0 +1,140 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { openGoExampleStore, openNativeStore, openStorage } from '@hearsay/kv'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
+import { DataDirectory } from '../../src/agent/disk/data-directory.ts'
+import { memberOf } from '../fakes/fake-memberlist.ts'
+import { listening } from './listening.ts'
+
+async function start({ directory, open = openNativeStore, prepare = () => {} } = {}) {
+  const store = await open()
+  onTestFinished(() => store[Symbol.asyncDispose]())
+  prepare(store)
+  const api = await listening({ store, data: directory && new DataDirectory(directory) })
+  const file = join(temporaryDirectory(), 'keys')
+  /** Exports over an earlier backup, which a failure must keep. */
+  const refusal = async (...flags) => {
+    writeFileSync(file, 'previous')
+    const { failure } = await api.ask(['kv', 'export', file, ...flags])
+    expect(readFileSync(file, 'utf8') === 'previous').toBe(failure !== undefined)
+    return failure && `${failure.message} ${failure.hint}`
+  }
+  return { ...api, file, refusal }
+}
+
+function meet({ list }, name) {
+  list.allMembers = [...list.allMembers, memberOf(name)]
+  list.tell({ type: 'join', member: memberOf(name) })
+}
+
+describe('An export keeps the earlier backup', () => {
+  test('if the files of the store were damaged', { tags: 'slow' }, async () => {
+    const path = temporaryDirectory()
+    const open = async () => openNativeStore({ storage: await openStorage(path) })
+    const before = await open()
+    await before.put('key', Buffer.from('value'))
+    await before[Symbol.asyncDispose]()
+    rmSync(join(path, 'entries'), { recursive: true })
+    const { refusal } = await start({ open })
+    expect(await refusal()).toContain('files were damaged')
+  })
+
+  test('while the keys of a member cannot be read', async () => {
+    const { refusal, store } = await start()
+    const value = ['old']
+    Object.defineProperty(store, 'unreadableMembers', { value })
+    expect(await refusal()).toContain('cannot read the keys')
+    value.pop()
+    expect(await refusal()).toBeUndefined()
+  })
+
+  test("if the store starts full on the Go example's wire, which loads only what fits", async () => {
+    const prepare = (store) => {
+      const stats = store.stats()
+      store.stats = () => ({ ...stats, full: true })
+    }
+    expect(await (await start({ prepare, open: openGoExampleStore })).refusal()).toContain(
+      'no room',
+    )
+    expect(await (await start({ prepare })).refusal()).toBeUndefined()
+  })
+})
+
+describe('An agent that reaches nobody', () => {
+  async function refusalOf(directory) {
+    const { agent, list, refusal } = await start({ directory })
+    const error = { code: 'ERR_CONNECT', message: 'refused' }
+    const outcomes = ['127.0.0.1:7946', 'seed:7946'].map((address) => ({ address, error }))
+    list.tell({ type: 'joined', result: { joined: 0, outcomes } })
+    agent.readiness.firstCopy.begin(0)
+    return refusal()
+  }
+
+  test('names each missing member once, and the file that remembers them', async () => {
+    const directory = temporaryDirectory()
+    new DataDirectory(directory).saveMembers([memberOf('b')])
+    const text = await refusalOf(directory)
+    expect(text).toContain('reach b/127.0.0.1:7946 and seed:7946.')
+    expect(text).toContain(`delete ${join(directory, 'members.json')}`)
+  })
+
+  test('advises a restart only after an export, if it has no disk', async () => {
+    expect(await refusalOf(undefined)).toMatch(/export with --allow-incomplete, restart.*import/)
+  })
+})
+
+describe('An agent on a copied data directory', () => {
+  async function startCopy() {
+    const directory = temporaryDirectory()
+    const api = await start({ directory })
+    api.agent.foundCopy('a at 127.0.0.1:7000')
+    return { ...api, directory }
+  }
+
+  test('is ready, warns and replaces a backup only with the flag, also after a restart', async () => {
+    const first = await startCopy()
+    for (const { agent, ask, refusal, stderr } of [first, await start(first)]) {
+      expect(agent.readiness.reasons).toEqual([])
+      expect(stderr.text).toMatch(/copy from a at 127.0.0.1:7000.*--join/)
+      expect((await ask(['doctor'])).stdout).toMatch(/data-copy.*--join/s)
+      expect(await refusal()).toMatch(/copy.*--join/)
+      expect(await refusal('--allow-incomplete')).toBeUndefined()
+    }
+  })
+
+  test('exports with a warning to a new file, an empty one and stdout', async () => {
+    const { ask, file } = await startCopy()
+    writeFileSync(file, '')
+    for (const target of [`${file}.new`, file, '-']) {
+      const { failure, stderr } = await ask(['kv', 'export', target])
+      expect([failure, stderr]).toEqual([undefined, expect.stringContaining('on a copy')])
+    }
+  })
+
+  test.each([
+    ['is no copy once it has had a peer', 'b', false],
+    ["is still a copy after a command's visit", 'visitor-0123abcd', true],
+  ])('%s', async (_, name, isCopy) => {
+    const copy = await startCopy()
+    meet(copy, name)
+    copy.list.allMembers = copy.list.allMembers.slice(0, -1)
+    expect((await copy.refusal()) !== undefined).toBe(isCopy)
+    await copy.agent.leave(1, false)
+    expect((await start(copy)).stderr.text.includes('is a copy')).toBe(isCopy)
+  })
+
+  test('exports as usual if it has joined before it finds the original', async () => {
+    const api = await start({ directory: temporaryDirectory() })
+    meet(api, 'b')
+    api.agent.foundCopy('a at 127.0.0.1:7000')
+    expect(await api.refusal()).toBeUndefined()
+  })
+
+  test('is no copy once members.json is deleted', async () => {
+    const copy = await startCopy()
+    rmSync(join(copy.directory, 'members.json'))
+    await copy.agent.leave(1, false)
+    expect(await (await start(copy)).refusal()).toBeUndefined()
+  })
+})
