@@ -63,24 +63,26 @@ export async function runAgent(options: RunOptions): Promise<undefined> {
   }).finally(stopWriting)
 }
 
-async function joinFirst(
+export async function joinFirst(
   agent: Agent,
   addresses: readonly string[],
   { coordinator, joinTimeout: timeoutMs, requireJoin }: StartOptions['configuration'],
 ): Promise<void> {
+  const giveUp = (text: string, hint: string): CommandFailure => {
+    // The HTTP server still answers while it closes, and one 200 lets a rolling restart go on.
+    agent.readiness.isAboutToLeave = true
+    return new CommandFailure(exitCodes.unreachable, 'ERR_JOIN', text, hint)
+  }
   if (addresses.length === 0) {
     if (!requireJoin || coordinator === undefined) return
-    const text = 'No process of this application was found at the coordinator.'
-    throw new CommandFailure(exitCodes.unreachable, 'ERR_JOIN', text, 'Check --label.')
+    throw giveUp('No process of this application was found at the coordinator.', 'Check --label.')
   }
   try {
     if (!requireJoin) return await agent.joinCluster(addresses, timeoutMs)
     const { reached, errors } = await agent.join(addresses, { timeoutMs, retry: false })
     if (reached > 0) return
     const why = errors[0] === undefined ? '.' : `: ${errors[0].detail}`
-    throw new CommandFailure(
-      exitCodes.unreachable,
-      'ERR_JOIN',
+    throw giveUp(
       `None of ${addresses.join(', ')} could be joined${why}`,
       'Without --require-join the agent keeps trying in the background.',
     )

@@ -2,6 +2,7 @@ import { MemberlistError } from '@hearsay/memberlist'
 import { visitorName } from 'hearsay/internal'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Readiness } from '../../src/agent/lifecycle/readiness.ts'
+import { joinFirst } from '../../src/agent/run.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
 
@@ -60,3 +61,14 @@ test('An agent that got ready stays so when a member with another key appears at
 test('Another cluster at a saved address does not keep an agent unready', async () => {
   expect(await starting('saved:1').after(1_000)).toEqual([])
 })
+
+test.each([[['a:1']], [[]]])(
+  'With --require-join, an agent that reached none of %j is unready until it exits',
+  async (addresses) => {
+    const readiness = new Readiness(new FakeMemberlist(), new FakeStore())
+    const agent = { readiness, join: async () => ({ reached: 0, errors: [] }) }
+    const joining = joinFirst(agent, addresses, { requireJoin: true, coordinator: 'kubernetes' })
+    await expect(joining).rejects.toMatchObject({ exitCode: 3 })
+    expect(readiness.reasons).toMatchObject([{ code: 'leaving' }])
+  },
+)

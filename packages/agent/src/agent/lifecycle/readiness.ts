@@ -47,7 +47,7 @@ export class Readiness {
   readonly firstCopy: FirstCopy
   readonly joinRefusal: JoinRefusal
   isLeaving = false
-  /** It has had its signal, and still serves until `--shutdown-delay` is over. */
+  /** It will stop, but still serves: during `--shutdown-delay`, or after `--require-join` has failed. */
   isAboutToLeave = false
   /** The first attempt to join is under way. */
   isJoining = false
