@@ -1,7 +1,7 @@
-// Members of the library that is built in the checkout given as the argument.
+// Members of the library whose entry point is given as the argument.
 import { pathToFileURL } from 'node:url'
 
-const library = pathToFileURL(`${process.argv[2]}/packages/memberlist/dist/index.js`)
+const library = pathToFileURL(process.argv[2])
 const { Memberlist } = await import(library.href)
 const start = (name, port) => Memberlist.create({ name, bind: { host: '127.0.0.1', port } })
 const numbers = []

@@ -1,16 +1,36 @@
+import { execFileSync } from 'node:child_process'
+import { build } from 'rolldown'
 import { expect, it } from 'vitest'
-import { eventually, root, startProgram } from '../../support/index.ts'
-import { buildRelease, LAST_RELEASE, RELEASES } from './release.ts'
+import { eventually, root, startProgram, temporaryFolder } from '../../support/index.ts'
+import { LAST_RELEASE, RELEASES } from './release.ts'
 
 const PROGRAM = new URL('burst-members.mjs', import.meta.url)
 const NUMBERS = Array.from({ length: 1_000 }, (_, number) => number)
 
-async function start(release: string) {
-  const checkout = release === 'today' ? root : await buildRelease(RELEASES[release])
-  return startProgram(PROGRAM, { args: [checkout] })
+/** The library has no dependencies, so bundling it is much quicker than building the release. */
+async function libraryOf(release: string) {
+  if (release === 'today') return `${root}/packages/memberlist/dist/index.js`
+  const folder = temporaryFolder()
+  const sources = `${RELEASES[release]}:packages/memberlist/src`
+  const input = execFileSync('git', ['archive', sources], { cwd: root, maxBuffer: 2 ** 30 })
+  execFileSync('tar', ['-x'], { cwd: folder, input })
+  const file = `${folder}/library.mjs`
+  await build({
+    input: `${folder}/index.ts`,
+    platform: 'node',
+    tsconfig: false,
+    transform: { target: 'node20' },
+    output: { file, codeSplitting: false },
+  })
+  return file
 }
 
+const start = async (release: string) => startProgram(PROGRAM, { args: [await libraryOf(release)] })
+
+// 0.7 is the last release that takes only 256 streams, and that opens all of a burst at once.
 it.each([
+  [20, 'today', '0.7'],
+  [1, '0.7', 'today'],
   [20, 'today', LAST_RELEASE],
   [1, LAST_RELEASE, 'today'],
 ])(
