@@ -73,6 +73,10 @@ const ofStore: Rows<KvStats> = {
     'Keys written again because another member took them for deleted without evidence',
     (stats) => stats.rewritten,
   ],
+  hearsay_kv_missed_total: [
+    'With --kv go-example: large writes that a member may have missed',
+    (stats) => stats.missed,
+  ],
   hearsay_kv_messages_sent_total: ['Messages sent', (stats) => stats.messagesSent],
   hearsay_kv_sent_bytes_total: ['Bytes of these messages', (stats) => stats.bytesSent],
   hearsay_kv_messages_received_total: ['Messages received', (stats) => stats.messagesReceived],
