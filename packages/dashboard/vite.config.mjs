@@ -17,6 +17,7 @@ export default defineConfig({
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
     cssMinify: true,
+    license: { fileName: 'licenses.txt' },
   },
   plugins: [compressed()],
 })
