@@ -103,6 +103,7 @@ const onThisMachine = [
   slow('applications', 'next-older', () => next(['14', '15'])),
   slow('compatibility', 'host-versions', () => typeScriptTool('scripts/check/host-versions.ts')),
   slow('packaging', 'installing-slow', () => typeScriptTool('test/packaging/install/main.ts')),
+  slow('packaging', 'entry-types', () => typeScriptTool('test/packaging/install/types.ts')),
   slow('packaging', 'publishing', () => typeScriptTool('test/packaging/install/publishing.ts')),
   slow('compatibility', 'windows', windows),
   ...NODE_RELEASES.map((major) => slow('compatibility', `node-${major}`, () => unitTestsOn(major))),
@@ -176,7 +177,7 @@ export const table = {
 async function installPrograms() {
   const servers = ['pg_createcluster', 'pgbouncer', 'redis-server', 'prometheus-alertmanager']
   const tools = ['ip', 'nft', 'ping', 'openssl', 'promtool', 'serf', 'chromium', 'systemd-analyze']
-  if (IS_ALL) tools.push('mariadbd-safe', 'dockerd', 'iptables', 'mmdebstrap', 'wine')
+  if (IS_ALL) tools.push('mariadbd-safe', 'dockerd', 'iptables', 'mmdebstrap', 'wine', 'ld')
   if (IS_ALL) tools.push('containerd', 'conntrack', 'host-local')
   // Each check says for itself what it lacks.
   console.log((await install(...servers, ...tools)) ?? 'All programs are installed.')

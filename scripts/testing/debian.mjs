@@ -18,6 +18,7 @@ const PACKAGES = {
   'host-local': 'containernetworking-plugins',
   ip: 'iproute2',
   iptables: 'iptables',
+  ld: 'binutils',
   'mariadbd-safe': 'mariadb-server',
   mmdebstrap: 'mmdebstrap',
   nft: 'nftables',

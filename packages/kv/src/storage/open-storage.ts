@@ -42,7 +42,7 @@ export function openStorage(
 export async function openStorageWithProgress(
   directory: string,
   onProgress?: OnProgress,
-): Promise<DiskStorage> {
+): ReturnType<typeof openStorage> {
   const path = join(directory, 'entries')
   try {
     makeDirectory(directory)

@@ -1,5 +1,6 @@
+import type * as Host from 'next/dist/server/lib/incremental-cache/file-system-cache.js'
 import { Pages } from './next/pages.ts'
-import { useCache } from './next/use-cache.ts'
+import { type CacheHandler, useCache } from './next/use-cache.ts'
 
 /**
  * Lets `revalidateTag` and `revalidatePath` reach all processes of a Next.js application.
@@ -10,4 +11,6 @@ import { useCache } from './next/use-cache.ts'
  *
  * `cacheHandler` takes a class and `cacheHandlers` an object; this is both.
  */
-export default Object.assign(Pages, useCache)
+const handler: typeof Host.default & CacheHandler = Object.assign(Pages, useCache)
+
+export default handler

@@ -25,7 +25,8 @@ type Called = (event: MemberlistEvent) => unknown
  * is told so.
  */
 export class Events {
-  readonly emitter = new EventEmitter()
+  // The inferred type has an argument that later releases of @types/node refuse.
+  readonly emitter: EventEmitter = new EventEmitter()
   private readonly iterators = new Set<EventIterator>()
   private readonly member: string
   private readonly failed: (event: MemberlistEvent, error: unknown) => void

@@ -14,15 +14,8 @@ declare module 'next/dist/server/lib/incremental-cache/file-system-cache.js' {
 }
 
 declare module 'next/dist/server/lib/cache-handlers/default.js' {
-  export interface CacheHandler {
-    get(key: string, softTags: string[]): Promise<unknown>
-    set(key: string, entry: Promise<unknown>): Promise<void>
-    refreshTags(): Promise<void>
-    getExpiration(tags: string[]): Promise<number>
-    updateTags(tags: string[], durations?: { readonly expire?: number }): Promise<void>
-  }
   /** Keeps what `'use cache'` gives, in so many bytes of memory. */
-  export function createDefaultCacheHandler(maxBytes: number): CacheHandler
+  export function createDefaultCacheHandler(maxBytes: number): unknown
 }
 
 declare module 'next/dist/server/lib/incremental-cache/tags-manifest.external.js' {

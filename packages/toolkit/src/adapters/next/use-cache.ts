@@ -2,27 +2,37 @@ import type * as Host from 'next/dist/server/lib/cache-handlers/default.js'
 import { fromNext } from './from-next.ts'
 import { NoCache } from './no-cache.ts'
 import { refreshTags, revalidations } from './pages.ts'
+import type { Durations } from './tag-log.ts'
+
+/** Declared here, since not every release of Next.js has this type. */
+export interface CacheHandler {
+  get(key: string, softTags: string[]): Promise<unknown>
+  set(key: string, entry: Promise<unknown>): Promise<void>
+  refreshTags(): Promise<void>
+  getExpiration(tags: string[]): Promise<number>
+  updateTags(tags: string[], durations?: Durations): Promise<void>
+}
 
 /** As much as Next.js takes by default. */
 const MAX_BYTES = 50 * 1_024 * 1_024
 
-let memory: Host.CacheHandler | undefined
+let memory: CacheHandler | undefined
 
 /** Kept as Next.js does. Loaded when it is needed, since only Next.js 16 has it. */
-function kept(): Host.CacheHandler {
+function kept(): CacheHandler {
   memory ??=
     process.env.NEXT_RUNTIME === 'edge'
       ? new NoCache()
-      : fromNext(
+      : (fromNext(
           () =>
             (require('next/dist/server/lib/cache-handlers/default.js') as typeof Host)
               .createDefaultCacheHandler,
-        )(MAX_BYTES)
+        )(MAX_BYTES) as CacheHandler)
   return memory
 }
 
 /** For `cacheHandlers`: what `'use cache'` gives. */
-export const useCache: Host.CacheHandler = {
+export const useCache: CacheHandler = {
   get: async (...given) => await kept().get(...given),
   set: async (...given) => {
     await kept().set(...given)

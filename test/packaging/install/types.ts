@@ -1,0 +1,50 @@
+// Compiles every entry point without skipLibCheck, with the oldest and the newest types of Node
+// and of the packages that the adapters import.
+//   npm run check -- build entry-types
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import ts from 'typescript'
+import { supportedHosts } from '../../../packages/toolkit/src/adapters/support/supported-hosts.ts'
+import { libraries, manifest } from '../../../scripts/javascript.mjs'
+import { emptyProject, npmInstall } from '../../../scripts/packages/project.mjs'
+import { pack } from '../../../scripts/packages/tarballs.mjs'
+
+const tarballs = pack().filter(({ name }) => name !== '@hearsay/cli')
+const entryPoints = libraries
+  .map(manifest)
+  .flatMap(({ name, exports }) => Object.keys(exports).map((path) => name + path.slice(1)))
+const peers = Object.keys(manifest('toolkit').peerDependencies)
+const others = ['@types/node', '@types/pg', 'socket.io', '@nestjs/websockets', ...peers]
+
+function oldest(name: string): string {
+  if (name === '@types/node') return '20.17.16'
+  return supportedHosts[name.startsWith('@nestjs/') ? '@nestjs/core' : name]?.[0] ?? 'latest'
+}
+
+for (const [age, versionOf] of Object.entries({ oldest, newest: () => 'latest' })) {
+  await test(`every entry point compiles with the ${age} types`, () => {
+    const project = emptyProject()
+    npmInstall(project, [
+      ...['--ignore-scripts', '--legacy-peer-deps', '--omit=optional'],
+      ...tarballs.map(({ file }) => file),
+      ...others.map((name) => `${name}@${versionOf(name)}`),
+    ])
+    const text = entryPoints.map((name, index) => `import * as entry${index} from '${name}'\n`)
+    const roots = ['all.mts', 'all.cts'].map((name) => join(project, name))
+    for (const file of roots) writeFileSync(file, text.join(''))
+    const options = { strict: true, module: ts.ModuleKind.NodeNext, types: ['node'] }
+    const host = { ...ts.createCompilerHost(options), getCurrentDirectory: () => project }
+    const program = ts.createProgram(roots, options, host)
+    // The declarations of other packages have errors of their own.
+    const ours = program
+      .getSourceFiles()
+      .filter(
+        ({ fileName }) => roots.includes(fileName) || /node_modules\/@?hearsay\//.test(fileName),
+      )
+    assert.ok(ours.length > entryPoints.length)
+    const errors = ours.flatMap((file) => ts.getPreEmitDiagnostics(program, file))
+    assert.equal(ts.formatDiagnostics(errors, host), '')
+  })
+}
