@@ -24,7 +24,7 @@ const run = (cwd: string, [program, ...args]: string[]) =>
 
 pack()
 const tools = emptyProject()
-npmInstall(tools, ['pnpm@10'])
+npmInstall(tools, ['pnpm@12'])
 const installers = {
   npm: ['npm', 'install', '--prefer-offline', '--no-audit', '--no-fund'],
   pnpm: [join(tools, 'node_modules/.bin/pnpm'), 'add', '--prefer-offline', ...pnpmLockFlags()],
@@ -48,13 +48,19 @@ function tarballsInReadme(folder: string): string[] {
   return files.map((file) => join(root, file))
 }
 
+function flagInReadme(name: string): string {
+  const readme = readFileSync(join(root, 'packages/agent/README.md'), 'utf8')
+  return new RegExp(`--${name}=[\\w-]+`).exec(readme)[0]
+}
+
 for (const [installer, install] of Object.entries(installers)) {
   for (const folder of published) {
     const { name, bin } = manifest(folder)
     if (isShort !== ((name === 'hearsay' || bin !== undefined) && installer === 'pnpm')) continue
     await test(`${name} installs with ${installer}`, async (context) => {
       const project = newProject()
-      await run(project, [...install, ...tarballsInReadme(folder)])
+      const flags = installer === 'pnpm' && bin !== undefined ? [flagInReadme('allow-build')] : []
+      await run(project, [...install, ...flags, ...tarballsInReadme(folder)])
       if (name === 'hearsay') await readmeProgramWorks(context, project, [node])
       if (bin === undefined) {
         await run(project, [node, '--input-type=module', '--eval', `import '${name}'`])
@@ -90,7 +96,19 @@ await test('a git URL gives the toolkit, its subpaths and types, and the command
   skip: isShort,
 }, async (context) => {
   const project = newProject()
-  await run(project, [...installers.npm, `git+${pathToFileURL(root).href}`, '@types/node@20'])
+  // npm 12 is the first that refuses git by default, and it needs a later Node.
+  npmInstall(tools, ['npm@12', `node-linux-${process.arch}@26`])
+  const npm = [
+    'env',
+    `PATH=${join(tools, 'node_modules/.bin')}:${process.env.PATH}`,
+    ...installers.npm,
+  ]
+  await run(project, [
+    ...npm,
+    flagInReadme('allow-git'),
+    `git+${pathToFileURL(root).href}`,
+    '@types/node@20',
+  ])
   const { resolve } = createRequire(join(project, 'package.json'))
   for (const subpath of Object.keys(manifest('toolkit').exports)) {
     assert.ok(existsSync(resolve(`hearsay${subpath.slice(1)}`).replace(/cjs$/, 'd.cts')), subpath)
