@@ -4,7 +4,7 @@ import { skip, typeScriptTool } from './commands.mjs'
 /** The packages on Windows' own Node, which Wine runs on x64 only. */
 export async function windows() {
   if (process.arch !== 'x64') return skip("Windows' Node needs an x64 machine")
-  const installed = await install('wine')
-  if (missing('wine')) return skip(installed)
+  const installed = await install('wine', 'ld')
+  if (missing('wine') || missing('ld')) return skip(installed)
   return await typeScriptTool('test/packaging/install/windows.ts')
 }

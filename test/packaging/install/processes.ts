@@ -20,7 +20,7 @@ export function start(test: TestContext, folder: string, command: string[]) {
       assert.ok(started.isRunning, output())
       return isDone(output()) ? [] : [`${command.join(' ')} printed only:\n${output()}`]
     })
-  return { output, kill, until }
+  return { output, kill, until, ended: started.ended }
 }
 
 /** Runs the README's toolkit program three times: each hears all, and one sends the report. */
@@ -42,7 +42,12 @@ export async function readmeProgramWorks(test: TestContext, folder: string, node
 }
 
 /** Kills an agent after a write, and reads the key from the next one on its data directory. */
-export async function agentKeepsKeys(test: TestContext, folder: string, hearsay: string[]) {
+export async function agentKeepsKeys(
+  test: TestContext,
+  folder: string,
+  hearsay: string[],
+  restarts = 1,
+) {
   const startAgent = async () => {
     const { until, output, kill } = start(test, folder, [
       ...[...hearsay, 'agent', '--name', 'one', '--data-dir', 'my data', '--output', 'json'],
@@ -52,11 +57,18 @@ export async function agentKeepsKeys(test: TestContext, folder: string, hearsay:
     await until((text) => ready.test(text))
     return { url: `http://${ready.exec(output())[1]}`, kill }
   }
-  const first = await startAgent()
-  assert.match(await (await fetch(first.url)).text(), /<script type="module"/)
-  const written = await fetch(`${first.url}/v1/kv/colour`, { method: 'PUT', body: 'blue' })
-  assert.ok(written.ok, await written.text())
-  await first.kill()
-  const second = await startAgent()
-  assert.equal(await (await fetch(`${second.url}/v1/kv/colour`)).text(), 'blue')
+  let agent = await startAgent()
+  const read = async (path: string) => (await fetch(agent.url + path)).text()
+  assert.match(await read('/'), /<script type="module"/)
+  const notices = await read('/licenses.txt')
+  for (const name of ['preact', '@preact/signals', '@preact/signals-core', 'eventsource-parser']) {
+    assert.match(notices, new RegExp(`## ${name} [^#]+Copyright`))
+  }
+  for (let round = 1; round <= restarts; round++) {
+    const written = await fetch(`${agent.url}/v1/kv/${round}`, { method: 'PUT', body: 'blue' })
+    assert.ok(written.ok, await written.text())
+    await agent.kill()
+    agent = await startAgent()
+    for (let key = 1; key <= round; key++) assert.equal(await read(`/v1/kv/${key}`), 'blue')
+  }
 }
