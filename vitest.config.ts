@@ -1,13 +1,23 @@
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
+import { parseCLI } from 'vitest/node'
 import { sources } from './scripts/typescript-hooks.mjs'
-import { tags, testsOf } from './test/support/runner/tags.ts'
+import { BriefReporter } from './test/support/runner/reporter.ts'
+import { filesOf, tags, testsOf } from './test/support/runner/tags.ts'
 
 const source = (path: string) => fileURLToPath(new URL(path, import.meta.url))
 
 /** What others left to be collected would count. */
 const measuresMemory = ['packages/memberlist/test/core/memory.test.ts']
+
+// `npm test` sets the mode, and runs the quick tier. But a file that is named runs whole.
+const { filter, options } = parseCLI(['vitest', ...process.argv.slice(2)], {
+  allowUnknownOptions: true,
+})
+const hasProject = options.project !== undefined
+const isQuick = options.mode === 'quick' && filter.length === 0 && !hasProject
+const select = isQuick || hasProject ? testsOf : filesOf
 
 // Tests run on the sources, so that `npm test` needs no build.
 export default defineConfig({
@@ -22,7 +32,12 @@ export default defineConfig({
     // On Node 20, Vitest can measure coverage only through Vite.
     experimental: { viteModuleRunner: process.argv.includes('--coverage'), nodeLoader: false },
     execArgv: ['--import', new URL('scripts/typescript.mjs', import.meta.url).href],
-    setupFiles: ['test/support/property-seed.ts'],
+    setupFiles: ['test/support/property-seed.ts', 'test/support/runner/warnings.ts'],
+    reporters: [
+      new BriefReporter(),
+      ...(process.env.GITHUB_ACTIONS === 'true' ? ['github-actions'] : []),
+    ],
+    ...(isQuick && { project: ['together', 'alone'] }),
     tags,
     // Many tests make a listener throw, which hearsay reports on stderr.
     silent: 'passed-only',
@@ -40,7 +55,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'together',
-          ...testsOf('quick'),
+          ...select('quick'),
           exclude: measuresMemory,
           // Most of what a file costs is loading what it tests: once for all of them. So each test
           // closes what it opens and undoes what it replaces.
@@ -51,13 +66,13 @@ export default defineConfig({
       // CI runs these beside other suites, where a simulation can take many times as long as alone.
       {
         extends: true,
-        test: { name: 'long', ...testsOf('slow'), isolate: false, testTimeout: 120_000 },
+        test: { name: 'long', ...select('slow'), isolate: false, testTimeout: 120_000 },
       },
       {
         extends: true,
         test: {
           name: 'simulations',
-          ...testsOf('simulation'),
+          ...select('simulation'),
           isolate: false,
           testTimeout: 1_800_000,
           hookTimeout: 1_800_000,

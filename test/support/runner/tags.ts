@@ -13,7 +13,7 @@ export const tags = [
 /** Each test belongs to one tier. `npm test` runs the quick one. */
 export type Tier = 'quick' | 'slow' | 'simulation'
 
-const FILTERS = {
+export const FILTERS = {
   quick: '!slow && !simulation',
   slow: 'slow && !simulation',
   simulation: 'simulation',
@@ -26,12 +26,21 @@ export function tierOf(names: readonly string[]): Tier {
 
 /** Options of a Vitest project. With the filter alone, it would load files only to skip them. */
 export function testsOf(tier: Tier): { include: string[]; tagsFilter: string[] } {
-  const include = unitTestFiles().filter((file) => {
-    const text = readFileSync(join(root, file), 'utf8')
-    if (tier === 'quick') return !text.includes('@module-tag')
-    return new RegExp(`(@module-tag|tags:).*\\b${tier}\\b`).test(text)
-  })
+  const include = unitTestFiles().filter((file) => tiersIn(file).includes(tier))
   return { include, tagsFilter: [FILTERS[tier]] }
+}
+
+/** Options of a Vitest project that runs whole files: those whose slowest test is of this tier. */
+export function filesOf(tier: Tier): { include: string[] } {
+  return { include: unitTestFiles().filter((file) => tierOf(tiersIn(file)) === tier) }
+}
+
+function tiersIn(file: string): string[] {
+  const text = readFileSync(join(root, file), 'utf8')
+  const marked = tags
+    .map(({ name }) => name)
+    .filter((name) => new RegExp(`(@module-tag|tags:).*\\b${name}\\b`).test(text))
+  return text.includes('@module-tag') ? marked : ['quick', ...marked]
 }
 
 function unitTestFiles(): string[] {
