@@ -17,10 +17,12 @@ import { SharedWrites } from '../../../packages/toolkit/src/node/shared-writes.t
 import { Deployment } from '../../../packages/toolkit/src/testing/deployment.ts'
 import { checkers, leaseCheckers } from './checkers/all.ts'
 import { drawPlan } from './draw-plan.ts'
+import { EXCUSES } from './excuse-names.ts'
 import { Fleet } from './fleet.ts'
 import keptPlans from './kept-plans.json' with { type: 'json' }
 import type { Plan } from './plan.ts'
 import { runSeed } from './run.ts'
+import usualExcuses from './usual-excuses.json' with { type: 'json' }
 
 afterEach(() => {
   vi.restoreAllMocks()
@@ -164,6 +166,48 @@ describe('random deployments', () => {
     fleet.emit('failover', [], 10_000)
     await fleet.world.advance(10_000)
     expect(fail).toHaveBeenCalledOnce()
+  })
+})
+
+describe('excuses that no sampled seed needs', () => {
+  const pinned = {
+    leaseLostAfterDrain: {
+      seed: 1,
+      size: 2,
+      leasesMs: [12000],
+      checkers: ['singleton', 'locks', 'health'],
+      episodes: [{ change: 'surge deploy', faults: ['long steps'] }],
+    },
+    objectAfterTotalLoss: {
+      seed: 2,
+      size: 1,
+      most: 1,
+      checkers: ['objects', 'health'],
+      episodes: [{ change: 'rolling deploy', faults: [] }],
+    },
+    writeLostWithSide: {
+      seed: 28,
+      size: 4,
+      most: 5,
+      checkers: ['maps', 'health'],
+      episodes: [{ change: 'rolling deploy', faults: ['split'] }],
+    },
+    limitOnWakingTogether: {
+      seed: 73,
+      size: 2,
+      checkers: ['limiter', 'health'],
+      episodes: [{ faults: ['pause'] }],
+    },
+  }
+  const samples = Object.values(usualExcuses)
+  const isRare = (name: string) => samples.every(({ excuses }) => !excuses[name]?.seeds)
+
+  it.each(Object.keys(EXCUSES).filter(isRare))('%s has a plan that needs it', async (name) => {
+    expect(pinned).toHaveProperty(name)
+    const { seed, ...situation } = pinned[name]
+    const { excuses, violations } = await runSeed(seed, { ...plan, ...situation })
+    expect(violations).toEqual([])
+    expect(Object.fromEntries(excuses)).toHaveProperty(name)
   })
 })
 

@@ -1,7 +1,6 @@
 /** Every case in which a checker sees less than the plain promise, and lets the seed pass. */
 export const EXCUSES = {
   holdersInSplit: 'a long split has a holder on each side',
-  holdersAfterRecovery: 'a majority of the acceptors is lost, and each side has a holder',
   holderPaused: 'a holder is paused beyond its lease, and aborted when it wakes',
   holderEndingInFault: 'a lease moves during a fault, while its aborted work is still ending',
   removalUnrecorded:
@@ -18,18 +17,14 @@ export const EXCUSES = {
   tokenInSplit: 'a token is too low after a long split',
   tokenAfterRecovery: 'a token is too low after a majority of the acceptors was lost',
   tokenAfterTotalLoss: 'a token is too low after all processes were lost',
-  tokenNotHandedOver: 'a token is too low after an acceptor left during a fault',
   tokenOfOtherStore: 'a token is below one of the other store, and clocks are wrong',
   tokenOfEndedHolder: 'a token stays below that of a process that has ended',
 
   leaseLostAtColdStart: 'a lease is lost before the processes have found each other',
   leaseLostBelowMinimum: 'a lease is lost while there may be too few processes',
   leaseLostAfterDrain: 'a leaving process aborts its work after drainTimeoutMs',
-  leaseLostToShortDrain: 'acceptors leave too soon for a holder that works in steps',
   leaseLostInFault: 'a lease is lost in a fault that it need not survive',
 
-  vacantInChange: 'a wanted lease stays free while processes start or end',
-  vacantWhileCatchingUp: 'a busy holder fetches the maps before it begins its work',
   slowWithTooFew: 'a decision is slow while a change leaves too few processes',
   slowInFault: 'a decision is slow in a fault for which no time is promised',
   failoverInFaults: 'a singleton moves late because faults overlap',
@@ -39,23 +34,19 @@ export const EXCUSES = {
 
   writeLostWithCopies: 'all copies of a write to a map crash',
   writeLostWithSide: 'all processes on one side of a split end, with their writes',
-  writeNotHandedOver: 'a process leaves without handing over its maps, with a warning',
   staleReadUnderLock: 'a holder misses the last write, at a cold start or after a fault or loss',
 
   objectAfterTotalLoss: 'the state of an object ends with the last process',
   objectBelowMinimum: 'a call to an object fails while there are too few processes',
-  objectHeldUp: 'a call times out because its object keeps hanging',
   objectCallInFault: 'a call to an object fails at a cold start or during a fault',
   streamMissed: 'a stream is gone after a fault, or after a time without a ready process',
   streamOfSlowProducer: 'a reader hears nothing while a process works in long steps',
-  requestOverloaded: 'a request is refused as overload during a fault',
   limitWhileDivided:
     'more than twice the limit passes while the processes do not all see each other',
   limitOnWakingTogether: 'takes pass at processes that wake together, unaware of each other',
   takeOfMovingKey: 'a take waits for two owners while processes start or end',
   reserveCountedAlone: 'a process allows a take by itself while the owner does not answer',
   reserveLostInCrash: 'a limit is exceeded after a process crashed with the count',
-  closedPortsUnnoticed: 'a process is healthy behind closed ports, when alone or after a stall',
 } as const
 
 export type Excuse = keyof typeof EXCUSES

@@ -117,17 +117,15 @@ export class Excuses {
     const { plan, now, replicas } = this.fleet
     const { open } = this.outages
     if (areStrict(one, other) || plan.minimum > 1 || open === undefined) return undefined
+    const { cut } = open
     // A newcomer that reaches both sides may have joined either.
-    const hasJoinedOtherSide = (by: Outage['cut'], newcomer: Replica, holder: Replica): boolean =>
+    const hasJoinedOtherSide = (newcomer: Replica, holder: Replica): boolean =>
       newcomer.startedAt >= open.from &&
-      replicas.some((each) => by.hasEither(holder, each) && open.isBeside(by, newcomer, each))
-    const isApart = (by: Outage['cut'], from: Replica, to: Replica): boolean =>
-      open.separates(by, from, to, now, replicas) || hasJoinedOtherSide(by, from, to)
-    const areApart = (by: Outage['cut']): boolean =>
-      isApart(by, one, other) || isApart(by, other, one)
-    if (open.isLongSplit && areApart(open.cut)) return 'holdersInSplit'
-    const hasRecovered = this.recoveries.some(({ outage }) => outage === open)
-    return hasRecovered && areApart(open.lost) ? 'holdersAfterRecovery' : undefined
+      replicas.some((each) => cut.hasEither(holder, each) && open.isBeside(cut, newcomer, each))
+    const isApart = (from: Replica, to: Replica): boolean =>
+      open.separates(cut, from, to, now, replicas) || hasJoinedOtherSide(from, to)
+    const isSplit = open.isLongSplit && (isApart(one, other) || isApart(other, one))
+    return isSplit ? 'holdersInSplit' : undefined
   }
 
   /** The excuse that lets the second win a claim that the first has won. */

@@ -12,10 +12,8 @@ const ALERT_MS = 60_000
  * `joinCluster` resolves in time, a ready process stays ready until it leaves, closed link ports
  * show, one crash raises no alert, and a cluster that has recovered is healthy and knows its members.
  */
-export function health({ fleet, excuses, fail }: Context): Checker {
+export function health({ fleet, fail }: Context): Checker {
   let portsOpenAt = 0
-  /** When a process last had no way to notice closed ports. */
-  let hiddenAt = 0
   const healthyAt = new Map<Replica, number>()
 
   const attach = (replica: Replica): void => {
@@ -48,23 +46,10 @@ export function health({ fleet, excuses, fail }: Context): Checker {
     )
     if (late) fail(`joinCluster has not resolved at ${late.id}`)
     const closed = alive.filter(({ process }) => process.machine.filteredPorts.has(LINK_PORT))
-    // After a split or a goodbye, the members that remain may all have open ports.
-    const mayBeAlone =
-      excuses.outages.open !== undefined || alive.some(({ state }) => state === 'leaving')
-    const isClosed = ({ name }: { readonly name: string }): boolean =>
-      closed.some(({ process }) => process.name === name)
-    const isAlone = ({ cluster, state }: Replica): boolean =>
-      mayBeAlone && state !== 'starting' && cluster.members.filter(isClosed).length <= 1
     if (closed.length < 2) portsOpenAt = now
-    if (closed.length < 2 || closed.some(isAlone)) hiddenAt = now
     if (now - portsOpenAt < NOTICE_MS) return
-    // A blocked process would not answer on an open port either.
-    const awake = closed.filter(({ stall }) => stall.until < hiddenAt)
-    const isUnaware = (each: Replica): boolean => statusOf(each) === 'healthy'
-    const unaware = awake.find(isUnaware)
-    if (unaware && awake.length > 1 && now - hiddenAt >= NOTICE_MS) {
-      fail(`${unaware.id} is healthy although the link ports are closed`)
-    } else if (closed.some(isUnaware)) excuses.useOnce('closedPortsUnnoticed', portsOpenAt)
+    const unaware = closed.find((each) => statusOf(each) === 'healthy')
+    if (unaware) fail(`${unaware.id} is healthy although the link ports are closed`)
   }
 
   const unsettled = (): string | undefined => {

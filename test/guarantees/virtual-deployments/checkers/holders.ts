@@ -40,7 +40,6 @@ export class Holders {
   private readonly holders = new Set<Holder>()
   private readonly tokens: Tokens
   private heldAt = 0
-  private catchingUpAt = 0
   /** The last holder that exited, and when its lease would have run out. */
   private exiting: (Tenure & { readonly deadline: number }) | undefined
 
@@ -121,23 +120,15 @@ export class Holders {
     }
   }
 
-  /** A process has the lease, although its work has yet to begin. */
-  noteHeld(): void {
-    this.catchingUpAt = this.context.fleet.now
-  }
-
   /** The replica has wanted the lease since that time. */
   checkVacancy(replica: Replica, since: number): void {
-    const { fleet, excuses, fail } = this.context
+    const { fleet, fail } = this.context
     if ([...this.holders].some((each) => isAlive(each.replica))) this.heldAt = fleet.now
     const vacantMs = fleet.now - Math.max(since, this.heldAt, fleet.convergedAt)
     // A process that blocks while its grant is on the way has the lease without knowing it.
     const limitMs = longestWaitMs(fleet, replica) + fleet.extraLeaseMs
     if (vacantMs <= limitMs || fleet.convergedAt === 0) return
-    if (fleet.episode.change !== undefined) excuses.useOnce('vacantInChange', this.heldAt)
-    else if (fleet.now - this.catchingUpAt <= limitMs)
-      excuses.useOnce('vacantWhileCatchingUp', this.heldAt)
-    else fail(`${replica.id} has waited ${Math.round(vacantMs)} ms for a free ${this.name}`)
+    fail(`${replica.id} has waited ${Math.round(vacantMs)} ms for a free ${this.name}`)
   }
 
   private noteExit(replica: Replica): void {
@@ -191,13 +182,7 @@ export class Holders {
     } else if (troubles.length === 1 && kind === 'steps') {
       const defaultMs = victims.length === 1 ? LONGEST_STEP_MS : LONGEST_COMMON_STEP_MS
       const longestMs = Math.min((defaultMs * replica.leaseMs) / DEFAULT_LEASE_MS, LOST_STEP_MS)
-      // The manual asks for a `drainTimeoutMs` of 10 s and six steps, or the acceptors may go too soon.
-      const hasLeftTooSoon = ({ leavingSince, endedAt }: Replica): boolean =>
-        leavingSince >= fleet.convergedAt &&
-        Math.min(endedAt, fleet.now) >= leavingSince + DRAIN_MS - 10_000
-      const isDrainShort = 10_000 + 6 * stepMs > DRAIN_MS && fleet.replicas.some(hasLeftTooSoon)
       if (stepMs > longestMs) excuses.use('leaseLostInFault')
-      else if (isDrainShort) excuses.use('leaseLostToShortDrain')
       else fail(`${lost} in steps of ${stepMs} ms`)
     } else excuses.use('leaseLostInFault')
   }

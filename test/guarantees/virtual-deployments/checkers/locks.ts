@@ -1,5 +1,4 @@
 import type { Lease } from '../../../../packages/toolkit/src/index.ts'
-import { Leasing } from '../../../../packages/toolkit/src/leases/leasing.ts'
 import { ids, type Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 import { Holders } from './holders.ts'
@@ -61,7 +60,6 @@ export function locks(context: Context): Checker {
     attach: (replica) => fleet.repeat(replica, 4_000, () => lock(replica)),
     tick: () => {
       holders.check()
-      if (fleet.onlyBlocked && isCatchingUp(fleet.onlyBlocked)) holders.noteHeld()
       for (const [each, at] of waiting) if (each.state === 'running') holders.checkVacancy(each, at)
     },
     unsettled: () => {
@@ -69,13 +67,4 @@ export function locks(context: Context): Checker {
       return starving.length === 0 ? undefined : `${ids(starving)} still waits for the lock`
     },
   }
-}
-
-/** A holder first fetches what the last one wrote to maps, which takes a busy one some of its steps. */
-function isCatchingUp({ process }: Replica): boolean {
-  const { leases } = process.node.use(Leasing)
-  const isLive = [...leases.held].some(
-    ({ held, deadline }) => held.name === 'hearsay:lock:invoice' && leases.now() < deadline,
-  )
-  return isLive && leases.isBehind
 }

@@ -11,12 +11,6 @@ export function maps(context: Context): Checker {
   const { fleet, excuses, draws } = context
   const confirmed = new Map<string, Write>()
   let count = 0
-  /** When a process last left with the warning that it could not hand its maps over. */
-  let warnedAt = -1
-  fleet.on('ended', ([{ process }]) => {
-    const hasWarned = process.warnings.some((text) => text.includes('maps may be lost'))
-    if (hasWarned && fleet.troubles.length > 0) warnedAt = fleet.now
-  })
 
   const write = async (replica: Replica): Promise<void> => {
     const { id, cluster } = replica
@@ -44,8 +38,7 @@ export function maps(context: Context): Checker {
       const map = first.cluster.map('flags')
       for (const [key, write] of confirmed) {
         if (map.has(key) === write.isSet) continue
-        const warned = write.askedAt < warnedAt ? 'writeNotHandedOver' : undefined
-        if (excuses.use(warned ?? excuses.forWrite(write))) confirmed.delete(key)
+        if (excuses.use(excuses.forWrite(write))) confirmed.delete(key)
         else return `the confirmed ${write.isSet ? 'write' : 'delete'} of "${key}" is lost`
       }
       return undefined

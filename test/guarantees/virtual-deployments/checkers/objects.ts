@@ -6,8 +6,6 @@ import type { Checker, Context } from './checker.ts'
 
 const IDS = ['a', 'b']
 const STUCK_MS = 3_000
-/** A call may time out if its object hangs for this long in all, and has to move after each time. */
-const HELD_UP_MS = 12_000
 
 /** What a call does before it counts as a move. */
 type Deed = 'quick' | 'slow' | 'end' | 'poll' | 'deaf poll' | 'relay' | 'throw' | 'hang'
@@ -56,8 +54,6 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
   const confirmed = new Map<number, { readonly key: string; readonly at: number }>()
   let count = 0
 
-  /** How often the callbacks of each faulty object have hung. */
-  const hangs = new Map<string, number>()
   // While the store changes the peers have a say too, and they stop below the minimum.
   const lacksPeers = (): boolean =>
     fleet.episode.change?.startsWith('switch') === true && fleet.fewestReady < fleet.plan.minimum
@@ -67,16 +63,12 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
     new Promise((resolve) => process.runtime.clock.after(durationMs, resolve))
   const stubOf = ({ cluster }: Replica, type: string, id: string) =>
     cluster.objects<Instance>(type).get(id)
-  const hangsOf = (key: string): number => hangs.get(key) ?? 0
-  const hang = (key: string): Promise<never> => {
-    hangs.set(key, hangsOf(key) + 1)
-    return new Promise(() => undefined)
-  }
+  const hang = (): Promise<never> => new Promise(() => undefined)
   const broken = (): Error => Object.assign(new Error('It is broken.'), { code: 'BROKEN' })
 
-  const misbehave = async ({ isFaulty }: Kind, key: string): Promise<void> => {
+  const misbehave = async ({ isFaulty }: Kind): Promise<void> => {
     if (isFaulty !== true || !fleet.isUnderLoad || !draws.chance(0.3)) return
-    if (draws.chance(0.5)) await hang(key)
+    if (draws.chance(0.5)) await hang()
     throw broken()
   }
 
@@ -123,7 +115,7 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
       'deaf poll': () => poll(draws.chance(0.2) ? 25_000 : 1_000),
       relay: () => stubOf(replica, 'room', draws.pick(IDS)).callBack(id, ++count),
       throw: () => Promise.reject(broken()),
-      hang: () => hang(key),
+      hang,
     }
     let isBusy = false
     const move = async (number: number, deed: Deed): Promise<number> => {
@@ -165,14 +157,14 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
       } else fail(`${key} opened without confirmed call ${number}`)
     }
     await pause(replica, 20)
-    await misbehave(kind, key)
+    await misbehave(kind)
     return instance
   }
 
   const save = async ({ key, replica, lease, moves }: Instance, kind: Kind): Promise<void> => {
     if (lease.signal.aborted) fail(`${replica.id} closes ${key} without its lease`)
     await pause(replica, draws.pick([5, 300]))
-    await misbehave(kind, key)
+    await misbehave(kind)
     if (lease.signal.aborted) return
     if (kind.isInMap === true) await replica.cluster.map('objects').set(key, moves, { acks: 0 })
     else database.set(key, [...moves])
@@ -187,25 +179,20 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
     return deed === 'throw' && isBroken
   }
 
-  const excuseForError = (
-    { code }: HearsayError,
-    deed: Deed,
-    hungMs: number,
-  ): Excuse | undefined => {
+  const excuseForError = ({ code }: HearsayError, deed: Deed): Excuse | undefined => {
     if (fleet.convergedAt === 0 || fleet.troubles.length > 0) return 'objectCallInFault'
     // Below the minimum, and for a lease afterwards, no object opens. A relay waits for one, and
     // its own object may have to close meanwhile.
     const hasWaited = code === 'ERR_TIMEOUT' || (code === 'ERR_ABORTED' && deed === 'relay')
     if (lacksPeers() || (hasWaited && fleet.fewestReady < fleet.plan.minimum))
       return 'objectBelowMinimum'
-    return code === 'ERR_TIMEOUT' && hungMs >= HELD_UP_MS ? 'objectHeldUp' : undefined
+    return undefined
   }
 
   const call = async (replica: Replica, type: string, id: string): Promise<void> => {
     const kind = KINDS[type]
     const number = ++count
     const deed = draws.pick(kind.deeds)
-    const hangsBefore = hangsOf(`${type} ${id}`)
     pending.set(number, replica)
     try {
       const answer = await stubOf(replica, type, id).move(number, deed)
@@ -216,9 +203,8 @@ export function objects({ fleet, excuses, draws, fail }: Context): Checker {
       const { mayHaveRun, message } = error as HearsayError
       if (mayHaveRun !== true) denied.add(number)
       if (mayHaveRun !== true && ran.has(number)) fail(`call ${number} ran, but: ${message}`)
-      const hungMs = (hangsOf(`${type} ${id}`) - hangsBefore) * STUCK_MS
       if (replica.state === 'running' && !isExpected(error as HearsayError, kind, deed)) {
-        const excuse = excuseForError(error as HearsayError, deed, hungMs)
+        const excuse = excuseForError(error as HearsayError, deed)
         if (excuse === undefined) fail(`${deed} at ${replica.id}: ${message}`)
         // One long outage fails hundreds of calls, so each caller counts once for each object.
         else excuses.useOnce(excuse, `${replica.id} ${type} ${id}`)

@@ -1,10 +1,9 @@
-import type { HearsayError } from '../../../../packages/toolkit/src/index.ts'
 import type { Replica } from '../fleet.ts'
 import { allowing, type Checker, type Context } from './checker.ts'
 
 /** A handler never runs twice for one request, every request ends, and all agree on the owners. */
 export function requests(context: Context): Checker {
-  const { fleet, excuses, draws, fail } = context
+  const { fleet, draws, fail } = context
   const handled = new Set<number>()
   const open = new Map<number, Replica>()
   let count = 0
@@ -25,13 +24,7 @@ export function requests(context: Context): Checker {
       (_, key) => cluster.owner(`${key}`, { handles: 'echo' })?.name,
     ).join()
 
-  const codes = ['ERR_TIMEOUT', 'ERR_MEMBER_GONE', 'ERR_NO_HANDLER', 'ERR_CLOSED']
-  // A process that has stood still refuses the requests that it can no longer answer in time.
-  const failed = (error: unknown): void => {
-    const isOverload = (error as HearsayError).code === 'ERR_OVERLOAD'
-    if (isOverload && fleet.troubles.length > 0) excuses.use('requestOverloaded')
-    else allowing(context, ...codes)(error)
-  }
+  const failed = allowing(context, 'ERR_TIMEOUT', 'ERR_MEMBER_GONE', 'ERR_NO_HANDLER', 'ERR_CLOSED')
   return {
     attach: (replica) => {
       replica.cluster.handle('echo', (number: number) => {

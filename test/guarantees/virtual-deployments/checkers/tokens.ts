@@ -1,4 +1,3 @@
-import { Leasing } from '../../../../packages/toolkit/src/leases/leasing.ts'
 import { areStrict } from '../excuses.ts'
 import { isAlive, type Replica } from '../fleet.ts'
 import type { Context } from './checker.ts'
@@ -10,7 +9,6 @@ interface Grant {
 
 interface Given extends Grant {
   readonly at: number
-  readonly lineage: number | undefined
 }
 
 /** The tokens of one lease, as a fenced store sees them: it refuses all but the highest. */
@@ -27,25 +25,15 @@ export class Tokens {
   /** A new holder has the highest token, unless it may not have heard of a higher one yet. */
   add({ replica, token }: Grant): void {
     const { fleet, excuses, fail } = this.context
-    const lineage = replica.process.node.use(Leasing).driver.machine.epochs.current?.lineage
-    // An acceptor that leaves during a fault may not get to hand over, and the others recover.
-    const isNotHandedOver = (given: Given): boolean =>
-      given.lineage !== lineage &&
-      fleet.replicas.some(
-        ({ state, endedAt, endedInFault }) =>
-          state === 'left' && endedInFault && endedAt >= given.at,
-      )
     const all = this.grants.filter((each) => each.token >= token)
     const higher = all.filter((each) => this.areComparable(each.replica, replica))
     const last = higher.at(-1)
-    const excuse =
-      last &&
-      (excuses.forToken(last.at) ?? (isNotHandedOver(last) ? 'tokenNotHandedOver' : undefined))
+    const excuse = last && excuses.forToken(last.at)
     const rival =
       excuse === undefined ? last : higher.find((each) => areStrict(each.replica, replica))
     if (rival) fail(`${replica.id} gets the ${this.name} with ${token} after ${rival.token}`)
     else if (all.length > 0) excuses.use(excuse ?? 'tokenOfOtherStore')
-    this.grants.push({ replica, token, at: fleet.now, lineage })
+    this.grants.push({ replica, token, at: fleet.now })
   }
 
   /** Once the cluster has recovered, only a token whose holder has ended can be unknown. */
