@@ -26,6 +26,7 @@ const published = [
   'push-pull',
   'memory',
   'ping',
+  'agent-costs',
   'store',
   'store-runs',
 ]
