@@ -1,7 +1,7 @@
 import { createReadStream, createWriteStream, statSync } from 'node:fs'
 import { realpath, rename, rm } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
-import { pipeline } from 'node:stream/promises'
+import { finished, pipeline } from 'node:stream/promises'
 import { copyRemedy } from '../backup/copy-remedy.ts'
 import { decodeEntry, entryLines, headerLine, lastLine } from '../backup/export-format.ts'
 import { type Caveats, readEntries, writeEntries } from '../backup/transfer.ts'
@@ -113,18 +113,24 @@ export const kvImport = clientCommand({
       output.narrate('Warning: --prefix is empty, so every key in the file is imported.')
     const isWanted = (line: string): boolean => !prefix || decodeEntry(line).key.startsWith(prefix)
     let others = 0
+    let isFile = false
     async function* read(isChecked: boolean): AsyncGenerator<string[]> {
       const input = file === '-' ? stdin : createReadStream(file, { highWaterMark: 2 ** 19 })
       others = 0
-      for await (const lines of entryLines(addAbortSignal(interrupted, input), isChecked)) {
-        const wanted = lines.filter(isWanted)
-        others += lines.length - wanted.length
-        yield wanted
+      try {
+        for await (const lines of entryLines(addAbortSignal(interrupted, input), isChecked)) {
+          const wanted = lines.filter(isWanted)
+          others += lines.length - wanted.length
+          yield wanted
+        }
+      } finally {
+        // A fault leaves the file open. A pipe is not waited for, since a read of it may never end.
+        if (isFile) await finished(input.destroy()).catch(() => undefined)
       }
     }
     const totals = { keys: 0, bytes: 0, expired: 0 }
     await withProgress(surroundings, 'Checking the file', async (progress) => {
-      const isFile = file !== '-' && statSync(file).isFile()
+      isFile = file !== '-' && statSync(file).isFile()
       let all = 0
       if (isFile) for await (const lines of read(false)) all += lines.length
       progress.update(() => `Imported ${totalsText(totals)}${isFile ? ` of ${all}` : ''}`)
