@@ -38,7 +38,10 @@ export function openStorage(
   return openStorageWithProgress(directory)
 }
 
-/** @param onProgress follows the opening, and then the first `load` */
+/**
+ * Its type does not name `DiskStorage`, whose declaration needs the optional classic-level.
+ * @param onProgress follows the opening, and then the first `load`
+ */
 export async function openStorageWithProgress(
   directory: string,
   onProgress?: OnProgress,
