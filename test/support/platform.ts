@@ -3,6 +3,7 @@ import { networkInterfaces } from 'node:os'
 import { type TestContext, TestRunner } from 'vitest'
 
 const { platform } = process
+const isWine = platform === 'win32' && process.env.WINELOADER !== undefined
 const hasIPv6 = Object.values(networkInterfaces())
   .flat()
   .some((each) => each?.address === '::1')
@@ -13,13 +14,17 @@ const obstacles = {
   '/dev/zero': platform === 'win32' && 'Windows has no /dev/zero',
   'abstract sockets': platform !== 'linux' && 'only Linux has abstract Unix sockets',
   checks: platform !== 'linux' && '`npm run check` needs Linux',
+  'fast event loop': isWine && 'Wine is too slow for a time limit of the transport',
   'file modes': platform === 'win32' && 'Windows has no file modes',
+  'half-closed requests':
+    platform === 'win32' && 'on Windows, Node ends a half-closed HTTP connection at once',
   IPv6: !hasIPv6 && 'this machine has no ::1',
   'Linux routing': platform !== 'linux' && 'the test relies on how Linux picks a source address',
   'loopback addresses': platform === 'darwin' && 'macOS answers only at 127.0.0.1',
   'self-connection': platform === 'darwin' && 'macOS refuses to connect a TCP port to itself',
   shell: platform === 'win32' && 'Windows has no POSIX shell',
   signals: platform === 'win32' && 'Windows has no signals',
+  'TCP resets': isWine && 'Wine turns a TCP reset into an orderly end',
 }
 
 type Feature = keyof typeof obstacles

@@ -75,7 +75,8 @@ copyCheckout()
 try {
   prepareWine()
   await test('npm test passes with a cold cache', async (context) => {
-    assert.match(await npm(context, 'test'), /Tests .*\d{4} passed/)
+    // Under Wine, each turn of the event loop is a call to another process.
+    assert.match(await npm(context, 'test', '--', '--testTimeout=120000'), /Tests .*\d{4} passed/)
   })
   await test('npm run pack makes tarballs that install', async (context) => {
     await npm(context, 'run', 'pack')

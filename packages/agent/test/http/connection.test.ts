@@ -4,6 +4,7 @@ import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import { HttpExchange } from '../../src/http/server/exchange.ts'
 import { HttpServer } from '../../src/http/server/server.ts'
 import { apiOf } from '../fakes/api.ts'
@@ -41,6 +42,7 @@ async function abandoned(request: string) {
 
 describe('Although requests are served at the end of the turn,', () => {
   test('a client that closes its side right after the request gets the answer', async () => {
+    needs('half-closed requests')
     const socket = await connectTo(apiOf().answer)
     expect(statusesIn(await text(socket.end(get('/v1/self'))))).toEqual([200])
   })

@@ -1,7 +1,9 @@
 // A sender takes the orderly end of its stream for a receipt. Only real sockets show how one ends.
+
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import { Memberlist } from '../../src/index.ts'
 import { openTcpTransport } from '../../src/transport.ts'
 import { encodeUserStream } from '../../src/wire/user.ts'
@@ -24,6 +26,8 @@ function open({ host, port }, bytes?: Uint8Array) {
 }
 
 describe('a stream whose message is not delivered is reset', () => {
+  beforeEach(() => needs('TCP resets'))
+
   it('if the receiver shuts down', async () => {
     await using list = await Memberlist.create({ bind })
     const { ended } = open(list.bound, UNFINISHED)

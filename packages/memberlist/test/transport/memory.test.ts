@@ -2,11 +2,12 @@ import { describe, expect, it } from 'vitest'
 import { transportChecks } from '../../src/checks/checks.ts'
 import { bytes, codeOf, Recorder, text } from '../../src/checks/recorder.ts'
 import { MemoryNetwork, type MemoryNetworkOptions } from '../../src/transport/memory.ts'
+import { testAll } from './checks.ts'
 
 describe.each(['10.0.0.1', 'fd00::1'])('memory transport on %s', (host) => {
   const network = new MemoryNetwork()
   const open = ({ port = 0, ...options }) => network.transport({ host, port }, options)
-  for (const { name, run } of transportChecks({ open })) it(name, run)
+  testAll(transportChecks({ open }))
 })
 
 async function create(options: MemoryNetworkOptions = {}, receiveBufferBytes = 1_000_000) {

@@ -7,6 +7,7 @@ import { Inbound } from '../../src/transport/tcp/inbound.ts'
 import { Outbound } from '../../src/transport/tcp/outbound.ts'
 import { dskitSettings, openTcpTransport, tcpLimits, transportChecks } from '../../src/transport.ts'
 import { fuzzTarget } from '../wire/fuzz-target.ts'
+import { testAll } from './checks.ts'
 import { framings, framingTarget } from './framing-target.ts'
 
 const from = { host: '127.0.0.1', port: 7946 }
@@ -37,7 +38,7 @@ describe('the transport over TCP alone', () => {
   const checks = transportChecks({
     open: (options) => openTcpTransport({ host: '127.0.0.1', port: 0, ...options }),
   })
-  for (const { name, run } of checks) it(name, run)
+  testAll(checks)
 })
 
 describe.each(Object.entries(framings))('%s', (_name, framing) => {

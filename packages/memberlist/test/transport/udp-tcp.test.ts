@@ -7,11 +7,12 @@ import { transportChecks } from '../../src/checks/checks.ts'
 import { bytes, codeOf, eventually, Recorder, readAll, text } from '../../src/checks/recorder.ts'
 import { isConnectedToItself } from '../../src/transport/streams.ts'
 import { UdpTcpTransport } from '../../src/transport/udp-tcp.ts'
+import { testAll } from './checks.ts'
 
 describe.each(['127.0.0.1', '::1'])('UDP and TCP on %s', (host) => {
   if (host === '::1') beforeEach(() => needs('IPv6'))
   const open = ({ port = 0, ...options }) => UdpTcpTransport.open({ host, port, ...options })
-  for (const { name, run } of transportChecks({ open })) it(name, run)
+  testAll(transportChecks({ open }))
 })
 
 const opened: { close(): unknown }[] = []
@@ -231,6 +232,7 @@ describe('streams on TCP', () => {
   })
 
   it('are reset beyond the bound, so that no sender takes their end for a receipt', async () => {
+    needs('TCP resets')
     await using transport = await UdpTcpTransport.open({
       host: '127.0.0.1',
       port: 0,

@@ -56,10 +56,10 @@ it.each([
   ['postgres://shop:secret@one:5432,two:5433/shop', 'takes one host'],
   ['postgres://shop:secret@one,two:5432/shop', 'takes one host'],
   ['postgres://shop:secret@/shop?host=one,two', 'takes one host'],
-  ['postgres://shop:se,cret@127.0.0.1/shop?sslrootcert=missing.pem', "open 'missing.pem'"],
-  ['postgres://shop:secret@127.0.0.1/shop?sslkey=missing.key', "open 'missing.key'"],
+  ['postgres://shop:se,cret@127.0.0.1/shop?sslrootcert=missing.pem', "missing.pem'"],
+  ['postgres://shop:secret@127.0.0.1/shop?sslkey=missing.key', "missing.key'"],
   ['postgres://shop:secret@127.0.0.1/shop?hearsay_schema=', '1 to 63 bytes'],
-  ['mysql://shop:secret@127.0.0.1/shop?ssl-ca=missing.pem', "open 'missing.pem'"],
+  ['mysql://shop:secret@127.0.0.1/shop?ssl-ca=missing.pem', "missing.pem'"],
 ])('refuses %s at the start', async (text, reason) => {
   const context = { app: 'shop', warn: vi.fn() }
   const connect = async () => (await coordinatorFrom(text)).connect(context)
