@@ -10,7 +10,7 @@ import type { RejectionReason } from '../../wire/rejection.ts'
 import { EMPTY } from '../../wire/span.ts'
 import type { StreamMessage, StreamRole } from '../../wire/stream.ts'
 import { StreamReader } from '../../wire/stream-reader.ts'
-import { StreamRejection } from '../../wire/stream-refusal.ts'
+import { refusals, StreamRejection } from '../../wire/stream-refusal.ts'
 import { StreamSealer } from '../../wire/stream-sealer.ts'
 import { textFromBytes } from '../../wire/text.ts'
 import { refusalSentences } from '../events/warnings.ts'
@@ -122,6 +122,11 @@ export function checkReply(message: StreamMessage, expected: number, peer: strin
     `${peer} answered with message type ${message.type}; expected was ${expected}.`,
     { data: { peer, type: message.type, expected } },
   )
+}
+
+/** Whether the peer has refused a stream because it has too many. */
+export function isPeerFull(error: unknown): boolean {
+  return error instanceof MemberlistError && error.data['answer'] === refusals.overloaded
 }
 
 function reasonIn({ message: { bytes, start, end } }: ErrView): string {

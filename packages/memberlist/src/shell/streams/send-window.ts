@@ -1,10 +1,13 @@
 import type { Clock } from '../../clock.ts'
+import { isPeerFull } from './framing.ts'
 
 /** Twenty senders with so many streams fit the default `maxStreams`. */
 const FIRST_STREAMS = 12
 const WIDENED_STREAMS = 128
 const FAR_STREAMS = 256
 const OPEN_BYTES = 16 * 1024 * 1024
+/** How long the window stays narrow after a refusal, since refusing is work for the peer too. */
+const BACK_OFF_MS = 30_000
 
 /**
  * How many streams may carry messages to one peer at a time. The window widens only while the
@@ -15,6 +18,7 @@ export class SendWindow {
   private readonly clock: Clock
   private readonly slowMs: number
   private streams = FIRST_STREAMS
+  private narrowUntil = 0
   private longestBacklog = 0
   /** How many calls have found the backlog at its longest. */
   private growth = 0
@@ -43,14 +47,20 @@ export class SendWindow {
   async measure(stream: (connected: () => void) => Promise<void>): Promise<void> {
     const { clock, growth } = this
     const startedAt = clock.now()
-    let isTimely = false
     try {
       await stream(this.timeDial())
-      isTimely = clock.now() - startedAt < this.slowMs
-    } finally {
-      if (!isTimely) this.streams = Math.max(this.streams / 2, FIRST_STREAMS)
-      else if (this.growth > growth) this.streams = Math.min(this.streams + 1, WIDENED_STREAMS)
+    } catch (error) {
+      if (isPeerFull(error)) this.narrowUntil = clock.now() + BACK_OFF_MS
+      this.narrow()
+      throw error
     }
+    const now = clock.now()
+    if (now < this.narrowUntil || now - startedAt >= this.slowMs) this.narrow()
+    else if (this.growth > growth) this.streams = Math.min(this.streams + 1, WIDENED_STREAMS)
+  }
+
+  private narrow(): void {
+    this.streams = Math.max(this.streams / 2, FIRST_STREAMS)
   }
 
   /**

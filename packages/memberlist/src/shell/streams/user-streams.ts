@@ -1,12 +1,12 @@
 import { backoff } from '../../backoff.ts'
-import { MemberlistError, overloaded, tooLargeForStream } from '../../errors.ts'
+import { overloaded, tooLargeForStream } from '../../errors.ts'
 import { limits } from '../../limits.ts'
 import { endpointText } from '../../transport/address.ts'
 import { timeoutError, untilAborted } from '../../transport/errors.ts'
 import type { Endpoint } from '../../transport/transport.ts'
-import { refusals } from '../../wire/stream-refusal.ts'
 import { encodeUserStream } from '../../wire/user.ts'
 import type { Parts } from '../setup/parts.ts'
+import { isPeerFull } from './framing.ts'
 import { PeerQueues } from './peer-queues.ts'
 import { SendWindow } from './send-window.ts'
 
@@ -76,9 +76,7 @@ export class UserStreams {
       try {
         return await window.measure((connected) => attempt(message, connected))
       } catch (error) {
-        const isFull =
-          error instanceof MemberlistError && error.data['answer'] === refusals.overloaded
-        if (!isFull || clock.now() >= givesUpAt) throw error
+        if (!isPeerFull(error) || clock.now() >= givesUpAt) throw error
       }
       const pause = new Promise<void>((resolve) => clock.after(pauseMs(refused), resolve, true))
       await untilAborted(pause, signal, 'Sending')
