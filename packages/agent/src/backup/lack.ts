@@ -25,7 +25,7 @@ export function explainLack(
   if (lack !== 'alone') return { incomplete: reasons[lack] }
   const steps =
     membersPath === undefined
-      ? 'export with --allow-incomplete, restart this agent without --join, and import the file'
+      ? 'export to a new file with --allow-incomplete, restart this agent without --join, and import the file'
       : `stop this agent, delete ${membersPath}, and start it without --join`
   return {
     incomplete: missing.length > 0 ? `it cannot reach ${namesText(missing)}` : reasons.alone,

@@ -80,7 +80,7 @@ describe('An agent that reaches nobody', () => {
   })
 
   test('advises a restart only after an export, if it has no disk', async () => {
-    expect(await refusalOf(undefined)).toMatch(/export with --allow-incomplete, restart.*import/)
+    expect(await refusalOf(undefined)).toMatch(/new file with --allow-incomplete, restart.*import/)
   })
 })
 
