@@ -1,10 +1,16 @@
 // What a program in plain JavaScript is told about its own errors, with no logger unless a test gives one.
-import { openNativeStore } from '@hearsay/kv'
-import { MemberLinks, Memberlist, MemoryNetwork } from '@hearsay/memberlist'
-import { Serf } from '@hearsay/serf'
+
+import { on, once } from 'node:events'
+import { openGoExampleStore, openNativeStore } from '@hearsay/kv'
+import { MemberLinks, Memberlist, MemoryNetwork, wan } from '@hearsay/memberlist'
+import { Serf, serfSettings } from '@hearsay/serf'
 import { drawScenario, namedScenarios, scenarioFrom, sweepCandidates } from '@hearsay/simulator'
 import { createTestNetwork } from 'hearsay/testing'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { clusterSettings } from '../../packages/toolkit/src/config/settings.ts'
+import { targetOf } from '../../packages/toolkit/src/coordinators/mongodb/url.ts'
+import { driverOptions as mysqlOptions } from '../../packages/toolkit/src/coordinators/mysql/url.ts'
+import { driverOptions as pgOptions } from '../../packages/toolkit/src/coordinators/postgres/url.ts'
 
 let printed: string[]
 let network: MemoryNetwork
@@ -166,6 +172,8 @@ describe('a mistake in the arguments', () => {
     [{ probeInterval: 5 }, /probeIntervalMs\?/],
     [{ lable: 'a' }, /label\?/],
     [{ delegate: new GoDelegate() }, /delegate.NotifyMsg/],
+    [{ delegate: { Alive() {}, merge() {} } }, /delegate.alive\?/],
+    [{ delegate: { aliv() {} } }, /delegate.alive\?/],
     [{ database: 'hunter2', workers: 2 }, /ignores "database", "workers"/],
   ])('of create causes one warning without its value: %j', async (options, pattern) => {
     await start(options)
@@ -203,10 +211,133 @@ describe('a mistake in the arguments', () => {
     expectPrinted()
   })
 
+  it('is reported for a signal in place of the options, and for a key in a class', async () => {
+    const list = await start()
+    list.events(new AbortController().signal)
+    class Options {
+      bind = { host: '127.0.0.1', port: 0 }
+      encryptionKey = bytes
+    }
+    await (await Serf.create(new Options())).shutdown()
+    expectPrinted(/{ signal }/, /secretKey\?/)
+  })
+
+  it("names the settings of a profile that keep a member out of Serf's clusters", async () => {
+    await start({ ...wan(), ...serfSettings }, Serf)
+    expectPrinted()
+    const steps = [
+      {},
+      { delegateProtocolMax: 5 },
+      { ...serfSettings, delegateProtocolMin: 0 },
+      serfSettings,
+    ]
+    // Members that are one step of the README apart can join each other.
+    for (const index of [0, 1, 2]) {
+      const [older, newer] = await Promise.all(
+        steps.slice(index, index + 2).map((step) => start({ ...wan(), ...step }, Serf)),
+      )
+      expect((await newer.join([`127.0.0.1:${older.local.port}`])).joined).toBe(1)
+    }
+    expectPrinted(/delegateProtocolVersion is 0.*serfSettings/)
+  })
+
   it('causes at most 100 warnings for one store', async () => {
     await using store = await openNativeStore()
     for (let index = 0; index < 200; index++) store.on(`a${index}`, buggy).off(`a${index}`, buggy)
     expect(printed).toHaveLength(100)
+  })
+})
+
+describe('the getters and methods of a class take effect', () => {
+  /** An instance that has the fields only as getters. */
+  function instanceWith(fields) {
+    class Options {}
+    for (const [name, value] of Object.entries(fields)) {
+      Object.defineProperty(Options.prototype, name, { get: () => value })
+    }
+    return new Options()
+  }
+
+  it('in Serf.create', async () => {
+    class Gate {
+      #asked = []
+      asked = () => this.#asked
+      alive({ name }) {
+        this.#asked.push(name)
+        return name !== 'peer'
+      }
+    }
+    const [secretKey, delegate] = [Buffer.alloc(16, 1), new Gate()]
+    const transport = await network.transport({ host: '127.0.0.1', port: ++lastPort })
+    const bind = { host: '127.0.0.1' }
+    const options = Object.assign(instanceWith({ secretKey, delegate }), {
+      transport,
+      bind,
+      state: 1,
+    })
+    const serf = await Serf.create(options)
+    onTestFinished(() => serf.shutdown())
+    await joinPeer(serf, { name: 'peer', secretKey, ...serfSettings })
+    expect(delegate.asked()).toContain('peer')
+    expect(serf.members).toHaveLength(1)
+    expectPrinted()
+  })
+
+  it.each(Object.entries({ openNativeStore, openGoExampleStore }))("in %s", async (_, open) => {
+    await using store = await open(instanceWith({ maxBytes: 65_536 }))
+    await expect(store.put('a', Buffer.alloc(70_000))).rejects.toMatchObject({
+      code: 'ERR_KV_FULL',
+    })
+  })
+
+  it('in the calls of the toolkit', async () => {
+    class Rooms {
+      greeting = 'hello'
+      open(id) {
+        return { greet: () => `${this.greeting} ${id}` }
+      }
+    }
+    await using test = createTestNetwork()
+    const logger = { info() {}, warn: console.warn }
+    const cluster = await test.join(instanceWith({ meta: { zone: 'a' }, logger }))
+    expect(cluster.members[0].meta).toEqual({ zone: 'a' })
+    await cluster.ready(instanceWith({ members: 1 }))
+    await cluster.map('a').set('a', 1, instanceWith({ ttlMs: 50 }))
+    const results = Promise.all([
+      cluster.claim('a', instanceWith({ ttlMs: 60_000 })),
+      cluster.objects('rooms', new Rooms()).get('a').greet(),
+    ])
+    await test.advance(2_000)
+    expect([...(await results), cluster.map('a').has('a')]).toEqual([true, 'hello a', false])
+    expect(() => cluster.streams('a', instanceWith({ keepMs: 0 }))).toThrow('keepMs')
+    expect(() => cluster.shutDownOnSignal([], instanceWith({ afterLeave: 1 }))).toThrow(
+      'afterLeave',
+    )
+    expectPrinted()
+  })
+
+  it('in the settings that joinCluster sends to its thread', () => {
+    const fields = { settings: { gossipNodes: 5 }, advertise: { port: 80 } }
+    const given = {
+      settings: instanceWith(fields.settings),
+      advertise: instanceWith(fields.advertise),
+    }
+    const { settings, advertise } = clusterSettings({ app: 'a', join: [], ...given }, {})
+    expect(structuredClone({ settings, advertise })).toEqual(fields)
+  })
+
+  it("in the options of a database's driver", () => {
+    const fields = { host: 'db', database: 'shop', ssl: { ca: 'a' } }
+    expect(pgOptions(instanceWith(fields))).toEqual(fields)
+    expect(mysqlOptions(instanceWith(fields))()).toEqual(fields)
+    expect(targetOf(instanceWith({ url: 'mongodb://db/shop', tls: true })).options.tls).toBe(true)
+  })
+
+  it('in the simulator', () => {
+    const settings = instanceWith({ gossipNodes: 5 })
+    const scenario = scenarioFrom({ scenario: 'steady' }, 'a', { settings })
+    expect(scenario.settings).toEqual({ gossipNodes: 5 })
+    expect(sweepCandidates(instanceWith(scenario), [])[0].scenario).toEqual(scenario)
   })
 })
 
@@ -224,10 +355,44 @@ describe('nothing is printed for', () => {
     class Counter {
       state = 0
       mergeCounts() {}
+      notifyAdmins() {}
+      merged() {}
+      alike() {}
       localState() {}
     }
     await start({ delegate: new Counter() })
-    await start({ delegate: { state: 0, localState() {} } })
+    await start({ delegate: { state: 0, localState() {}, mergeCounts() {}, save() {} } })
+    await start({ delegate: { state: 0, alive: () => true, save() {} } }, Serf)
+    expectPrinted()
+  })
+
+  it("Node's once and on, which also end at an abort or a break", async () => {
+    await using store = await openNativeStore()
+    const [list, serf] = [await start(), await start({}, Serf)]
+    const loops = [on(list, 'join'), on(serf, 'user'), on(store, 'change')]
+    const first = [once(list, 'join'), once(serf, 'user')]
+    await Promise.all([joinPeer(list), serf.userEvent('a'), store.put('a', bytes), ...first])
+    for (const loop of loops) for await (const _ of loop) break
+    const controller = new AbortController()
+    const never = once(list, 'fail', controller)
+    controller.abort()
+    await expect(never).rejects.toMatchObject({ name: 'AbortError' })
+    expectPrinted()
+  })
+
+  it('an AbortController as options', async () => {
+    const controller = new AbortController()
+    controller.abort()
+    await using store = await openNativeStore()
+    await expect(store.put('a', bytes, controller)).rejects.toMatchObject({
+      code: 'ERR_KV_ABORTED',
+    })
+    await using test = createTestNetwork()
+    const cluster = await test.join({ logger: { info() {}, warn: console.warn } })
+    await expect(cluster.lock('a', buggy, controller)).rejects.toMatchObject({
+      code: 'ERR_ABORTED',
+    })
+    await turn()
     expectPrinted()
   })
 

@@ -2,6 +2,7 @@
 // them: without a name, a user's own declarations could fail with TS2742.
 
 export { Calls } from './arguments/calls.ts'
+export { withInherited } from './arguments/copy.ts'
 export {
   lan,
   local,

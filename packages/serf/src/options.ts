@@ -19,6 +19,15 @@ export const serfSettings = {
   delegateProtocolVersion: 5,
 } as const
 
+/** The version is not corrected, since that would split the Node clusters that run with it. */
+export function protocolWarning(version: number): string {
+  return (
+    `Serf.create: delegateProtocolVersion is ${version}, so this member cannot join Serf or Consul. ` +
+    'lan(), wan() and local() set it to 0, like delegateProtocolMin and delegateProtocolMax. ' +
+    'Write { ...wan(), ...serfSettings }. For a running cluster, see "Profiles" in the README of @hearsay/serf.'
+  )
+}
+
 export interface SerfOptions extends Omit<MemberlistOptions, 'meta' | 'delegate'> {
   /** At most 512 bytes when encoded. */
   readonly tags?: Tags | undefined

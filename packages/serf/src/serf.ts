@@ -25,6 +25,7 @@ import {
   checkTimeout,
   INTERNAL_PREFIX,
   payloadBytes,
+  protocolWarning,
   type QueryOptions,
   queryRequest,
   type SerfOptions,
@@ -69,10 +70,11 @@ export class Serf implements AsyncDisposable {
 
   /** @throws MemberlistError as `Memberlist.create` */
   static create(options: SerfOptions = {}): Promise<Serf> {
-    return calls.create('Serf.create', arguments, () => Serf.start(options))
+    return calls.create('Serf.create', arguments, (warn) => Serf.start(options, warn))
   }
 
-  private static async start(options: SerfOptions): Promise<Serf> {
+  private static async start(given: SerfOptions, warn: (text: string) => void): Promise<Serf> {
+    const options = calls.copy('Serf.create', given)
     const { tags = {}, replayEvents = false, saveKeys, ...below } = options
     let meta: Uint8Array
     try {
@@ -101,6 +103,8 @@ export class Serf implements AsyncDisposable {
       },
     })
     const serf: Serf = new Serf(list, saveKeys)
+    const version = list.settings.delegateProtocolVersion
+    if (version < serfSettings.delegateProtocolMin) warn(protocolWarning(version))
     const { logger } = options
     if (!logger) return serf
     return serf.on('warning', ({ code, text, error }) =>
@@ -289,6 +293,11 @@ export class Serf implements AsyncDisposable {
   off<Type extends SerfEvent['type']>(type: Type, listener: SerfListener<Type>): this {
     this.output.listeners.off(type, listener)
     return this
+  }
+
+  /** @internal Node's `once` and `on` of `node:events` remove their listeners by this name. */
+  removeListener<Type extends SerfEvent['type']>(type: Type, listener: SerfListener<Type>): this {
+    return this.off(type, listener)
   }
 
   /** All events from now until shutdown. A reader that is 4,096 behind gets a warning in place of more. */

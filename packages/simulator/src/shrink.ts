@@ -33,7 +33,7 @@ export function shrink(
   const first = simulate(scenario, seed)
   const [violation] = first.violations
   if (violation === undefined) return undefined
-  return new Shrinker(scenario, seed, violation.checker, first, options).run()
+  return new Shrinker(calls.copy('shrink', scenario), seed, violation.checker, first, options).run()
 }
 
 class Shrinker {

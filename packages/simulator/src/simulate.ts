@@ -38,7 +38,7 @@ export function simulate(
   options: SimulateOptions = {},
 ): RunResult {
   calls.check('simulate', arguments)
-  return new Run(scenario, seed, options).run()
+  return new Run(calls.copy('simulate', scenario), seed, options).run()
 }
 
 /** The length of the liveness phase, in virtual ms. */

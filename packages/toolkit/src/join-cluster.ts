@@ -61,8 +61,8 @@ export async function currentCluster(): Promise<Cluster> {
   return await ended.cluster.catch(() => joinCluster(ended.options))
 }
 
-function nameOf(options: JoinClusterOptions): string {
-  return { ...options }.name ?? process.env['HEARSAY_NAME'] ?? ''
+function nameOf(options: JoinClusterOptions | null): string {
+  return options?.name ?? process.env['HEARSAY_NAME'] ?? ''
 }
 
 function find(name: string): Joined | undefined {

@@ -41,7 +41,7 @@ export interface GoExampleStoreOptions extends Optional<Pick<KvSettings, 'maxByt
 export async function openGoExampleStore(
   options: GoExampleStoreOptions = {},
 ): Promise<KeyValueStore> {
-  const { storage, ...given } = options
+  const { storage, ...given } = calls.copy('openGoExampleStore', options)
   return await closingOnFailure(storage, async () => {
     const replica = new ExampleReplica(checkSettings(given).maxBytes, storage)
     await replica.load()

@@ -129,6 +129,11 @@ export abstract class BaseStore implements AsyncDisposable {
     return this
   }
 
+  /** @internal Node's `once` and `on` of `node:events` remove their listeners by this name. */
+  removeListener<Name extends KvEventName>(name: Name, listener: (event: KvEventMap[Name]) => void): this {
+    return this.off(name, listener)
+  }
+
   /** Does ahead of time, and with a time limit of its own, what the store does when its member leaves. */
   async handOver(timeoutMs: number): Promise<void> {
     await this.departure?.send(timeoutMs)

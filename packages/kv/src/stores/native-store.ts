@@ -57,7 +57,7 @@ export interface NativeStoreOptions extends Optional<KvSettings> {
  * @throws KvError ERR_KV_OPTION, ERR_KV_STORAGE
  */
 export async function openNativeStore(options: NativeStoreOptions = {}): Promise<KeyValueStore> {
-  const { storage, ...given } = options
+  const { storage, ...given } = calls.copy('openNativeStore', options)
   const driver = await closingOnFailure(storage, () =>
     ReplicaDriver.open(checkSettings(given), storage),
   )

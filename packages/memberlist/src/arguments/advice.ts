@@ -10,7 +10,6 @@ const synonyms: readonly (readonly [ours: string, theirs: RegExp])[] = [
   ['choosePartners', /^(nodeselection|selectnodes)$/],
   ['message', /^(msg|data)$/],
   ['fail', /^dead$/],
-  ['warning', /^error$/],
 ]
 
 /** What happens if an option does not take effect, for those where that does harm. */
@@ -30,14 +29,20 @@ export const consequences = new Map([
   ['signal', 'Without a signal, it cannot be aborted.'],
 ])
 
+const simple = (text: string): string => text.toLowerCase().replace(/[-_]/g, '')
+
+/** Whether the name differs from the known one only in its case, its separators or the unit. */
+export function isRespelling(name: string, known: string): boolean {
+  return [simple(name), `${simple(name)}ms`].includes(simple(known))
+}
+
 /** The known name that was probably meant. */
 export function closest(name: string, known: readonly string[]): string | undefined {
-  const simple = (text: string): string => text.toLowerCase().replace(/[-_]/g, '')
   const given = simple(name)
   const find = (isMeant: (each: string) => boolean): string | undefined =>
     known.find((each) => isMeant(simple(each)))
   return (
-    find((each) => each === given || each === `${given}ms`) ??
+    find((each) => isRespelling(name, each)) ??
     synonyms.find(([ours, theirs]) => known.includes(ours) && theirs.test(given))?.[0] ??
     find((each) => given.length > 3 && isTypo(given, each)) ??
     find((each) => given.length > 2 && (each.includes(given) || given.includes(each)))

@@ -1,7 +1,8 @@
 import { realTimers } from '../clock.ts'
 import { printWarning } from '../user-errors.ts'
+import { plainCopy } from './copy.ts'
 import { mistakesIn, type Signature } from './mistakes.ts'
-import { bitOf, bitsOf, testOf } from './shape.ts'
+import { bitOf, bitsOf, structureOf, testOf } from './shape.ts'
 
 /** Where the warnings of one member, store or cluster go. It gets each text once. */
 interface WarningSink {
@@ -57,10 +58,26 @@ export class Calls {
   }
 
   /** For a call that creates a member. Nobody can listen to that yet, but it may have a logger. */
-  create<Result>(name: string, given: ArrayLike<unknown>, call: () => Result): Result {
+  create<Result>(
+    name: string,
+    given: ArrayLike<unknown>,
+    call: (warn: (text: string) => void) => Result,
+  ): Result {
     const { logger } = (given[0] ?? {}) as { logger?: { warn(data: object, text: string): void } }
-    const sink = { warn: (text: string) => logger?.warn({ code: 'bad-argument' }, text) }
-    return this.run(name, given, call, logger ? sink : stderr)
+    const sink = logger
+      ? { warn: (text: string) => logger.warn({ code: 'bad-argument' }, text) }
+      : stderr
+    return this.run(name, given, () => call((text) => this.warn(text, sink)), sink)
+  }
+
+  /**
+   * A call's first argument with fields as plain objects, which can be spread or sent to a thread.
+   * A spread alone would lose the getters and methods of a class.
+   */
+  copy<Options>(name: string, given: Options | undefined): Options {
+    const shapes = Object.values(this.signatures[name])
+    const shape = shapes.find((each) => typeof each === 'object' && each.fields !== undefined)
+    return plainCopy(structureOf(shape ?? 'object'), given) as Options
   }
 
   /** Warns, unless the sink has had this text before. */

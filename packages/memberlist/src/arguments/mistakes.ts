@@ -1,5 +1,6 @@
-import { closest, consequences } from './advice.ts'
+import { closest, consequences, isRespelling } from './advice.ts'
 import {
+  hasOtherUses,
   isAbsent,
   isPlain,
   kindOf,
@@ -33,7 +34,7 @@ export function mistakesIn(signature: Signature, given: ArrayLike<unknown>): str
 function mistakesOf(shape: Structure, given: unknown, name: string, prefix: string): string[] {
   const { is, each, fields } = shape
   const kind = kindOf(given)
-  if (fields !== undefined && kind === 'object')
+  if (fields !== undefined && (kind === 'object' || hasOtherUses(shape, given)))
     return mistakesOfFields(shape, given as object, prefix)
   if (each !== undefined && Array.isArray(given)) {
     if (testOf(shape)(given)) return []
@@ -42,6 +43,8 @@ function mistakesOf(shape: Structure, given: unknown, name: string, prefix: stri
   if (testOf(is)(given)) return []
   const takes = is.replace('|undefined', '').replace('instance', 'object').replaceAll('|', ' or ')
   if (typeof given === 'string' && is.startsWith('"')) {
+    // Node's `once` and `on` listen for `error` on whatever they are given.
+    if (given === 'error') return []
     const meant = closest(given.slice(0, 50), is.replaceAll('"', '').split('|'))
     const advice = meant === undefined ? `Use ${takes}.` : `Did you mean "${meant}"?`
     return [`${name} is ${quoted(given)}, which is unknown and has no effect. ${advice}`]
@@ -75,9 +78,7 @@ function mistakesOfFields(shape: Structure, given: object, prefix: string): stri
     const isMethod = typeof value === 'function' || methods.includes(name)
     if (known.includes(name) || (hasMethods ? !isMethod : isAbsent(value))) continue
     const meant = closest(name.slice(0, 50), absent)
-    // A class has helpers beside its hooks, so only what looks like one of Go's hooks counts there.
-    const isHook = /^(notify|getBroadcasts)/i.test(name) || meant?.length === name.length
-    if (hasMethods && !isPlain(given) && !isHook) continue
+    if (!isMeantForUs(shape, given, name, meant)) continue
     if (meant === undefined) unknown.push(quoted(prefix + name))
     else {
       const inner = Object.keys(structureOf(fields[meant]).fields ?? {})
@@ -90,6 +91,19 @@ function mistakesOfFields(shape: Structure, given: object, prefix: string): stri
   }
   if (unknown.length === 0) return mistakes
   return [...mistakes, `It ignores ${listOf(unknown)}; the options are ${listOf(known)}.`]
+}
+
+const GO_HOOK = /^(getBroadcasts|notify(Msg|Join|Leave|Update|Conflict|Merge|Alive|PingComplete))$/i
+/** Serf needs these hooks of memberlist for itself. */
+const RESERVED_HOOK = /^(localState|mergeRemoteState|ackPayload|pingComplete|nodeMeta)$/
+
+/** Whether an unknown member is a misspelt option or hook, and not the object's state or helper. */
+function isMeantForUs(shape: Structure, given: object, name: string, meant = ''): boolean {
+  const isRespelt = !name.startsWith('_') && isRespelling(name, meant)
+  if (isRespelt || GO_HOOK.test(name) || RESERVED_HOOK.test(name)) return true
+  // Running without the key or the disk does too much harm to stay silent.
+  if (hasOtherUses(shape, given)) return meant === 'secretKey' || meant === 'storage'
+  return shape.hasMethods !== true || (isPlain(given) && meant !== '')
 }
 
 const quoted = (text: string): string => JSON.stringify(text.slice(0, 50))

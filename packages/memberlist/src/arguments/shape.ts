@@ -76,6 +76,17 @@ function testOfFields(fields: Readonly<Record<string, Shape>>): Test {
   }
 }
 
+/**
+ * Whether this is a delegate or an instance of a class, such as an AbortController, with at least one
+ * of the shape's fields. Its other members are then no sign of a mistake.
+ */
+export function hasOtherUses({ fields = {}, hasMethods }: Structure, given: unknown): boolean {
+  if (typeof given !== 'object' || given === null || Array.isArray(given)) return false
+  return (
+    (hasMethods === true || !isPlain(given)) && Object.keys(fields).some((name) => name in given)
+  )
+}
+
 export function isPlain(given: unknown): given is Readonly<Record<string, unknown>> {
   if (typeof given !== 'object' || given === null) return false
   if (given.constructor === Object) return true

@@ -519,6 +519,11 @@ export class Memberlist implements AsyncDisposable {
     return this
   }
 
+  /** @internal Node's `once` and `on` of `node:events` remove their listeners by this name. */
+  removeListener<Type extends EventName>(name: Type, listener: EventListener<Type>): this {
+    return this.off(name, listener)
+  }
+
   /**
    * All events from now on, in order, until shutdown or the signal. A reader that falls behind by
    * 4,096 loses the oldest and gets a warning in their place.

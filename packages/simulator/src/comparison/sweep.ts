@@ -16,19 +16,20 @@ export const MAX_CANDIDATES = 64
 /** The scenario with every combination of the values. */
 export function sweepCandidates(scenario: Scenario, sweeps: readonly Sweep[]): Candidate[] {
   calls.check('sweepCandidates', arguments)
+  const base = calls.copy('sweepCandidates', scenario)
   const combinations = sweeps.reduce<Partial<Settings>[]>(
     (made, { setting, values }) =>
       made.flatMap((each) => values.map((value) => ({ ...each, [setting]: value }))),
     [{}],
   )
   return combinations.map((swept) => {
-    const all = { ...swept, ...followingTimeout(scenario, swept) }
+    const all = { ...swept, ...followingTimeout(base, swept) }
     return {
       label: pairs(swept).join(' '),
       flags: pairs(all)
         .map((pair) => `--set ${pair}`)
         .join(' '),
-      scenario: { ...scenario, settings: { ...scenario.settings, ...all } },
+      scenario: { ...base, settings: { ...base.settings, ...all } },
     }
   })
 }

@@ -31,7 +31,13 @@ export async function runJobs(
   options: PoolOptions & { readonly onSummary: (job: number, summary: RunSummary) => void },
 ): Promise<void> {
   calls.check('runJobs', arguments)
-  const messages = jobs.map(({ scenario, seed }, id): ToWorker => ({ id, scenario, seed }))
+  const messages = jobs.map(
+    ({ scenario, seed }, id): ToWorker => ({
+      id,
+      scenario: calls.copy('simulate', scenario),
+      seed,
+    }),
+  )
   await runAll(workerFile('./worker', import.meta.url), messages, options, (job, message) => {
     if (message.type === 'summary') options.onSummary(job, message.summary)
   })

@@ -44,9 +44,10 @@ export function readScenario(text: string, source: string, over: Over = {}): Sce
 /** Like `readScenario`, for a value that is parsed already. */
 export function scenarioFrom(value: unknown, source: string, over: Over = {}): Scenario {
   calls.check('scenarioFrom', arguments)
+  const copy = calls.copy('scenarioFrom', over)
   const scenario = isOwn(value)
-    ? complete(checked(fileSchema, value, source), over)
-    : vary(checked(variantSchema, value, source), over)
+    ? complete(checked(fileSchema, value, source), copy)
+    : vary(checked(variantSchema, value, source), copy)
   checkScenario(scenario, source)
   return scenario
 }

@@ -37,7 +37,13 @@ export function namedScenario(
 ): NamedScenario {
   function build(request: ScenarioRequest): Scenario {
     calls.check('NamedScenario.build', arguments)
-    const { nodes, profile, settings, rules = ourRules, network } = request
+    const {
+      nodes,
+      profile,
+      settings,
+      rules = ourRules,
+      network,
+    } = calls.copy('NamedScenario.build', request)
     const lastsMs = request.forMs ?? forMs
     const special = parts(request, lastsMs)
     return {

@@ -1,3 +1,4 @@
+import { withInherited } from '@hearsay/memberlist'
 import { RateLimiterRes, type RateLimiterStoreAbstract } from 'rate-limiter-flexible'
 import StoreAbstract from 'rate-limiter-flexible/lib/RateLimiterStoreAbstract.js'
 import type { Counted, Operation } from '../limiter/counts.ts'
@@ -11,6 +12,17 @@ type Options = Omit<ConstructorParameters<typeof RateLimiterStoreAbstract>[0], '
 
 /** The annotation makes our declarations refer to a module that has types. */
 const Store: typeof RateLimiterStoreAbstract = StoreAbstract
+const HOST_OPTIONS = [
+  'keyPrefix',
+  'points',
+  'duration',
+  'blockDuration',
+  'execEvenly',
+  'execEvenlyMinDelayMs',
+  'inMemoryBlockDuration',
+  'inMemoryBlockOnConsumed',
+  'insuranceLimiter',
+]
 /** What a duration of 0 means. */
 const FOREVER_MS = Number.MAX_SAFE_INTEGER
 
@@ -27,7 +39,7 @@ export class RateLimiterHearsay extends Store {
   private readonly exact: boolean | undefined
 
   constructor(options: Options) {
-    super({ ...options, storeClient: undefined })
+    super({ ...withInherited(options, HOST_OPTIONS), storeClient: undefined })
     this.cluster = options.cluster
     this.exact = options.exact
   }

@@ -139,10 +139,11 @@ const onConsole: Logger = {
 
 /** @throws HearsayError ERR_CONFIG, ERR_KEY, ERR_DISCOVERY */
 export function clusterSettings(
-  given: JoinClusterOptions,
+  options: JoinClusterOptions,
   variables: Environment = process.env,
   folder = process.cwd(),
 ): ClusterSettings {
+  const given = calls.copy('joinCluster', options)
   const environment = readEnvironment(variables)
   const found = findApp(folder)
   const keys = keysOf(given.key, environment['HEARSAY_KEY'] ?? '')
@@ -171,7 +172,7 @@ export function clusterSettings(
     readAddress('HEARSAY_ADVERTISE', environment['HEARSAY_ADVERTISE'] ?? flyAddress)
   const { logger = onConsole } = given
   const log = logger === false ? silent : escaping(logger)
-  calls.check('joinCluster', [given], log)
+  calls.check('joinCluster', [options], log)
   // Merging the two could switch on an insecure setting that was forgotten in the variable.
   if (given.settings && environment['HEARSAY_SET']) {
     log.warn(

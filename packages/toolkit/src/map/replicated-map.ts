@@ -1,3 +1,4 @@
+import { withInherited } from '@hearsay/memberlist'
 import { calls } from '../common/calls.generated.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import { checkEvent, Emitter, type ListenerOptions, listen, type Stop } from '../common/emitter.ts'
@@ -6,6 +7,9 @@ import type { Logger } from '../config/settings.ts'
 import type { Slices } from '../node/load/slices.ts'
 import { type MapIndex, prefixOf } from './map-index.ts'
 import { encodeStored } from './stored-value.ts'
+
+const DELETE_OPTIONS = ['acks', 'timeoutMs']
+const SET_OPTIONS = ['ttlMs', ...DELETE_OPTIONS]
 
 export interface MapChange<Value> {
   readonly key: string
@@ -93,15 +97,17 @@ export class ReplicatedMap<Value = unknown> {
    * After ERR_DATA, ERR_TOO_LARGE, ERR_CONFIG, ERR_OVERLOAD and ERR_CLOSED, nothing has changed.
    */
   async set(key: string, value: Value, options: SetOptions = {}): Promise<void> {
-    checkOptionsOf('set', options, 'ttlMs', 'acks', 'timeoutMs')
-    await this.host.write(checkedKey(key), encodeStored(value), { ...options })
+    const copy = withInherited(options, SET_OPTIONS)
+    checkOptionsOf('set', copy, ...SET_OPTIONS)
+    await this.host.write(checkedKey(key), encodeStored(value), copy)
   }
 
   /** Like `set`. Resolves with whether the key existed here. */
   async delete(key: string, options: DeleteOptions = {}): Promise<boolean> {
-    checkOptionsOf('delete', options, 'acks', 'timeoutMs')
+    const copy = withInherited(options, DELETE_OPTIONS)
+    checkOptionsOf('delete', copy, ...DELETE_OPTIONS)
     const wasHere = this.has(key)
-    await this.host.write(checkedKey(key), undefined, { ...options })
+    await this.host.write(checkedKey(key), undefined, copy)
     return wasHere
   }
 

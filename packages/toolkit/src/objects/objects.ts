@@ -106,9 +106,10 @@ export class NamedObjects<Live extends object> implements Objects<Live> {
   ) {
     checkName(name)
     checkIsOptions('objects', options, '{ open }')
-    const { timeoutMs = 30_000, ...definition } = { ...options }
+    const copy = calls.copy('Cluster.objects', options)
+    const { timeoutMs = 30_000, ...definition } = copy
     const known = ['open', 'close', 'idleMs', 'concurrent', 'stuckMs', 'timeoutMs']
-    checkOptionsOf('objects', { ...options }, ...known)
+    checkOptionsOf('objects', copy, ...known)
     this.node = node
     this.all = all
     this.name = name

@@ -83,8 +83,9 @@ export class NamedStreams<Data> implements Streams<Data> {
   ) {
     checkName(name)
     checkIsOptions('streams', options, '{ keepMs }')
-    checkOptionsOf('streams', { ...options }, 'keepMs')
-    const { keepMs = 60_000 } = { ...options }
+    const copy = calls.copy('Cluster.streams', options)
+    checkOptionsOf('streams', copy, 'keepMs')
+    const { keepMs = 60_000 } = copy
     if (keepMs < SHORTEST_KEEP_MS || keepMs > LONGEST_KEEP_MS) {
       const text = `streams takes keepMs from ${SHORTEST_KEEP_MS} to ${LONGEST_KEEP_MS}, not: ${keepMs}`
       throw new HearsayError('ERR_CONFIG', text)
@@ -107,8 +108,9 @@ export class NamedStreams<Data> implements Streams<Data> {
     const { client } = this
     return this.call('read', id, async (stream) => {
       checkIsOptions('read', options, '{ after }')
-      const { after, signal } = { ...options }
-      checkOptionsOf('read', { ...options }, 'after', 'signal')
+      const copy = calls.copy('Streams.read', options)
+      const { after, signal } = copy
+      checkOptionsOf('read', copy, 'after', 'signal')
       const wanted = { ...stream, signal }
       const cursor = parseCursor(after)
       const found = await client.admit(wanted, () => client.find(wanted))

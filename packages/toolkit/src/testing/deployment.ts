@@ -1,3 +1,4 @@
+import { calls } from '../common/calls.generated.ts'
 import type { JoinClusterOptions } from '../config/settings.ts'
 import { VirtualWorld } from '../runtime/virtual/world.ts'
 import { VirtualCoordinator } from './virtual-coordinator.ts'
@@ -15,7 +16,7 @@ export class Deployment extends VirtualWorld implements AsyncDisposable {
 
   /** Starts a process, and does not wait for it. */
   start(options: JoinClusterOptions = {}, machine: MachineOptions = {}): VirtualProcess {
-    const { app = 'test' } = { ...options }
+    const { app = 'test' } = calls.copy('joinCluster', options)
     const service = this.services.get(app) ?? `app-${this.services.size}.test`
     this.services.set(app, service)
     const process = new VirtualProcess(this, this.processes.length + 1, service, options, machine)

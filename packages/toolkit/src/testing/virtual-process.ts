@@ -1,6 +1,7 @@
 import { heapLimit } from '@hearsay/memberlist/internal'
 import { type ClockError, VirtualMachine } from '@hearsay/virtual'
 import type { Cluster } from '../cluster.ts'
+import { calls } from '../common/calls.generated.ts'
 import { checkOptions } from '../config/options.ts'
 import { clusterSettings, type JoinClusterOptions } from '../config/settings.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -56,7 +57,8 @@ export class VirtualProcess {
   ) {
     checkOptions(options)
     const { app = 'test', name = `member-${id}`, join = 'auto', logger = false } = options
-    const given = { ...options, app, name, logger, join: join === 'auto' ? [service] : join }
+    const copy = calls.copy('joinCluster', options)
+    const given = { ...copy, app, name, logger, join: join === 'auto' ? [service] : join }
     // The environment of the test run is not that of this process.
     const settings = clusterSettings({ ...given, insecure: true }, {})
     const info = (text: string): void => settings.logger.info(text)

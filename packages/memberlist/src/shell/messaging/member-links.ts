@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer'
+import { withInherited } from '../../arguments/copy.ts'
 import { kindOf } from '../../arguments/shape.ts'
 import { calls } from '../../calls.generated.ts'
 import { realTimers } from '../../clock.ts'
@@ -154,7 +155,10 @@ function answerTo(
   if (answer === undefined) return { outcome: 'no-handler', form, data: new Uint8Array() }
   try {
     const question = { form, data: Buffer.from(data) }
-    const content = { ...detached(() => answer(question, request.from)) }
+    const content = withInherited(
+      detached(() => answer(question, request.from)),
+      ['form', 'data'],
+    )
     if (isSendable(content.data, 'MemberLinks.answer', list))
       return { outcome: 'value', ...content }
   } catch (error) {

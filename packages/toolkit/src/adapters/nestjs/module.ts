@@ -74,8 +74,10 @@ export class HearsayModule
     const { imports = [], inject = [], useFactory } = options
     checkFunction(useFactory, 'The `useFactory` of forRootAsync')
     const join = async (...injected: unknown[]): Promise<Cluster> => {
-      const given = await useFactory(...injected)
-      return await joinCluster({ ...given, logger: given.logger ?? nestLogger() })
+      const given = await useFactory.apply(options, injected)
+      // Own fields stay, so that joinCluster refuses a misspelt one.
+      const all = { ...given, ...calls.copy('joinCluster', given) }
+      return await joinCluster({ ...all, logger: given.logger ?? nestLogger() })
     }
     return {
       module: HearsayModule,

@@ -1,6 +1,10 @@
+import { withInherited } from '@hearsay/memberlist'
 import type { MongoClientOptions } from 'mongodb'
 import { HearsayError } from '../../common/errors.ts'
 import { authorityOf, checkNoClient, malformedUrl, parametersOf } from '../database/url.ts'
+
+/** These options of the driver also count if they are getters of a class. */
+const ESSENTIALS = ['url', 'auth', 'authSource', 'tls', 'tlsCAFile', 'ca', 'cert', 'key']
 
 const EXAMPLE = 'mongodb://user:password@host:27017/database'
 const DATABASE = 'hearsay_database'
@@ -17,7 +21,9 @@ export function targetOf(connection: unknown, chosen: unknown): Target {
     return targetOf({ url: String(connection) }, chosen)
   }
   checkNoClient(connection, 'mongodb() takes a URL, or { url } with the options of a MongoClient')
-  const { url: given, ...options } = connection as MongoClientOptions & { url?: unknown }
+  const { url: given, ...options } = withInherited(connection, ESSENTIALS) as MongoClientOptions & {
+    url?: unknown
+  }
   const text = String(given).trim()
   const authority = authorityOf(text, /^mongodb(?:\+srv)?$/) ?? ''
   const [, hosts] = /^(?:[^@]*@)?([^@]+)$/.exec(authority) ?? []

@@ -1,9 +1,13 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { withInherited } from '@hearsay/memberlist'
 import type { ConnectionOptions } from 'mysql2'
 import { HearsayError } from '../../common/errors.ts'
 import { wrongSettings } from '../database/errors.ts'
 import { authorityOf, checkNoClient, malformedUrl } from '../database/url.ts'
+
+/** These options of the driver also count if they are getters of a class. */
+const ESSENTIALS = ['host', 'port', 'socketPath', 'user', 'password', 'database', 'ssl', 'uri']
 
 const EXAMPLE = 'mysql://user:password@host:3306/database'
 const ONE_HOST =
@@ -38,7 +42,7 @@ export function driverOptions(connection: unknown): () => ConnectionOptions {
     return driverOptions({ uri: String(connection) })
   }
   checkNoClient(connection, 'mysql() takes a URL or the options of mysql2')
-  const { uri, ...given } = connection as ConnectionOptions
+  const { uri, ...given } = withInherited(connection as ConnectionOptions, ESSENTIALS)
   return () => {
     const options = { ...(uri !== undefined && optionsOf(uri.trim())), ...given }
     if (options.database) return options

@@ -1,6 +1,10 @@
+import { withInherited } from '@hearsay/memberlist'
 import type { ClientConfig } from 'pg'
 import { HearsayError } from '../../common/errors.ts'
 import { authorityOf, checkNoClient, malformedUrl, parametersOf } from '../database/url.ts'
+
+/** These options of the driver also count if they are getters of a class. */
+const ESSENTIALS = ['host', 'port', 'user', 'database', 'ssl', 'options']
 
 export const ONE_HOST =
   'PostgreSQL as a coordinator takes one host, not several hosts: use a name or a proxy that leads to the primary.'
@@ -14,7 +18,11 @@ export function driverOptions(connection: unknown): ClientConfig {
   checkNoClient(connection, 'postgres() takes a URL or the options of pg')
   // The options of an existing pool hide their password from spreading.
   const { connectionString, password } = connection as ClientConfig
-  return { ...connection, password, ...(connectionString && driverOptions(connectionString)) }
+  return {
+    ...withInherited(connection, ESSENTIALS),
+    password,
+    ...(connectionString && driverOptions(connectionString)),
+  }
 }
 
 function checkedUrl(url: string): string {

@@ -1,3 +1,4 @@
+import { withInherited } from '@hearsay/memberlist'
 import { backoff } from '@hearsay/memberlist/internal'
 import { checkName, checkOptionsOf } from '../../common/checks.ts'
 import { Emitter } from '../../common/emitter.ts'
@@ -87,7 +88,7 @@ export class Claims implements Feature {
   async claim(key: string, options: ClaimOptions): Promise<boolean> {
     const { node, counts } = this
     checkName(key)
-    const call = this.callOf(key, checked({ ...options }))
+    const call = this.callOf(key, checked(withInherited(options, ['ttlMs', 'timeoutMs'])))
     const wait = this.waits.begin(key, CLAIM_BYTES)
     try {
       if (wait === undefined) throw new Error(this.backend.obstacle ?? TOO_MANY)

@@ -1,3 +1,4 @@
+import { withInherited } from '@hearsay/memberlist'
 import { checkName, checkOptionsOf } from '../../common/checks.ts'
 import { checkFunction } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
@@ -72,7 +73,7 @@ export class Locks implements Feature {
     calledAt = this.node.clock.now(),
   ): Promise<Awaited<Result> | undefined> {
     const { node, counts, byName } = this
-    const options = { ...given }
+    const options = withInherited(given, ['signal', 'timeoutMs', 'ifAvailable'])
     checkFunction(work, 'The work of a lock')
     this.check(name, options)
     const queue = byName.get(name) ?? new LocalQueue(name, this.host, this.order)

@@ -1,3 +1,4 @@
+import { calls } from '../../common/calls.generated.ts'
 import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
 import type { ClusterNode } from '../node.ts'
@@ -11,9 +12,10 @@ export interface ReadyOptions {
 
 /** Waits until enough processes have joined. @throws HearsayError ERR_TIMEOUT, ERR_CLOSED, ERR_CONFIG */
 export async function untilReady(node: ClusterNode, options: ReadyOptions): Promise<void> {
-  const { members, timeoutMs = 30_000 } = { ...options }
+  const copy = calls.copy('Cluster.ready', options)
+  const { members, timeoutMs = 30_000 } = copy
   node.checkOpen('nobody else joins it')
-  checkOptionsOf('ready', { ...options }, 'members', 'timeoutMs')
+  checkOptionsOf('ready', copy, 'members', 'timeoutMs')
   if (!(members > 0)) {
     throw new HearsayError('ERR_CONFIG', `Say how many: ready({ members: 3 }), not ${members}`)
   }

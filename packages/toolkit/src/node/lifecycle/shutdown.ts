@@ -1,3 +1,4 @@
+import { calls } from '../../common/calls.generated.ts'
 import { checkIsOptions, checkOptionsOf } from '../../common/checks.ts'
 import { checkFunction, Emitter } from '../../common/emitter.ts'
 import { HearsayError } from '../../common/errors.ts'
@@ -135,7 +136,7 @@ export class Shutdown {
       throw new HearsayError('ERR_CONFIG', text)
     }
     checkIsOptions('shutDownOnSignal', options, '{ afterLeave }')
-    const plan = { ...options }
+    const plan = calls.copy('Cluster.shutDownOnSignal', options)
     checkOptionsOf('shutDownOnSignal', plan, 'delayMs', 'beforeLeave', 'afterLeave')
     if (plan.delayMs === Number.POSITIVE_INFINITY) {
       throw new HearsayError('ERR_CONFIG', 'shutDownOnSignal needs a finite `delayMs`.')
