@@ -283,7 +283,7 @@ describe('the getters and methods of a class take effect', () => {
     expectPrinted()
   })
 
-  it.each(Object.entries({ openNativeStore, openGoExampleStore }))("in %s", async (_, open) => {
+  it.each(Object.entries({ openNativeStore, openGoExampleStore }))('in %s', async (_, open) => {
     await using store = await open(instanceWith({ maxBytes: 65_536 }))
     await expect(store.put('a', Buffer.alloc(70_000))).rejects.toMatchObject({
       code: 'ERR_KV_FULL',

@@ -1,5 +1,5 @@
 import type { KvError } from '@hearsay/kv'
-import { MemberlistError, reasonOf } from '@hearsay/memberlist'
+import { MemberlistError, reasonOf, withoutSecrets } from '@hearsay/memberlist'
 
 export { reasonOf }
 
@@ -30,8 +30,9 @@ export class CommandFailure extends Error {
   }
 }
 
+/** The message usually quotes what the user gave, which may be a secret in the wrong flag. */
 export function usageFailure(message: string, hint?: string, code = 'ERR_CONFIG'): CommandFailure {
-  return new CommandFailure(exitCodes.usage, code, message, hint)
+  return new CommandFailure(exitCodes.usage, code, withoutSecrets(message), hint)
 }
 
 /** Reads a user's input. Whatever is wrong with it is bad usage. */

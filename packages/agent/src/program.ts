@@ -3,7 +3,7 @@ import { Command, CommanderError, Option } from 'commander'
 import { commands, groups, loadCommands } from './commands/all.ts'
 import type { AnyCommand, NamedCommand } from './commands/command.ts'
 import { withOurCommand, withOurFlags } from './commands/spellings.ts'
-import { usageHint, withoutGuessedWrite } from './commands/usage-hint.ts'
+import { usageHint, withoutGuessedWrite, withoutValues } from './commands/usage-hint.ts'
 import type { commonFlags } from './configuration/common-flags.ts'
 import { readConfigurationFile } from './configuration/file.ts'
 import { type Flag, flagName, type Values } from './configuration/flag.ts'
@@ -105,7 +105,7 @@ function plainCommand(name: string, { stdout, stderr }: Surroundings): Command {
       writeOut: (text) => void stdout.write(text),
       writeErr: (text) => void stderr.write(text),
       outputError: (text, write) =>
-        write(withoutGuessedWrite(text).replace(/^error: /, 'hearsay: ')),
+        write(withoutGuessedWrite(withoutValues(text)).replace(/^error: /, 'hearsay: ')),
     })
 }
 

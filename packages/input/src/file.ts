@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
-import { MemberlistError } from '@hearsay/memberlist'
+import { MemberlistError, shown, withoutSecrets } from '@hearsay/memberlist'
 import { parseJsonInput } from './json.ts'
 import { decodeText } from './text.ts'
 
@@ -24,7 +24,11 @@ export function readInputFile(path: string, maxBytes = MiB): Buffer {
   } catch (cause) {
     const { code = '', message } = cause as NodeJS.ErrnoException
     const reason = reasons[code] ?? message
-    throw new MemberlistError('ERR_CONFIG', `${path} cannot be read: ${reason}.`, { cause })
+    throw new MemberlistError(
+      'ERR_CONFIG',
+      withoutSecrets(`${shown(path)} cannot be read: ${reason}.`),
+      { cause },
+    )
   } finally {
     if (file !== undefined) closeSync(file)
   }

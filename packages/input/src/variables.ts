@@ -20,13 +20,15 @@ export function isServiceLink(name: string, text: string): boolean {
   return name.endsWith('_PORT') && /^(?:tcp|udp|sctp):\/\//.test(text)
 }
 
-/** Splits at commas, semicolons and white space. Items may be quoted, as in a JSON list. */
+/**
+ * Splits at commas, semicolons and white space. Items may be quoted, as in a JSON list. A URL's
+ * password stays whole, since an error could not recognize and hide a part of it.
+ */
 export function splitList(text: string): string[] {
-  return text
+  const items = text
     .replace(/^\s*\[\s*(["'].*["'])\s*\]\s*$/s, '$1')
-    .split(/[\s,;]+/)
-    .map(unquoted)
-    .filter((item) => item !== '')
+    .match(/(?:[\w+]+:\/\/\S*@|[^\s,;])[^\s,;]*/g)
+  return (items ?? []).map(unquoted).filter((item) => item !== '')
 }
 
 /** `[]`, which says "none" where an empty variable would count as not set. */

@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer'
+import { shown, shownData } from '@hearsay/memberlist'
 import { KvError } from './errors.ts'
 import { kvLimits } from './limits.ts'
 import { MAX_MS } from './replica/write.ts'
@@ -75,7 +76,7 @@ export function checkCondition(
   throw new KvError('ERR_KV_CONDITION', `"${key}" ${now}. Read it again and decide anew.`, {
     key,
     version,
-    ifVersion,
+    ifVersion: shownData(ifVersion),
   })
 }
 
@@ -85,8 +86,8 @@ export function checkRange(name: string, value: number, least: number, most: num
 }
 
 function optionError(name: string, value: unknown, wanted: string): KvError {
-  return new KvError('ERR_KV_OPTION', `${name} is ${String(value)}; it must be ${wanted}.`, {
+  return new KvError('ERR_KV_OPTION', `${name} is ${shown(value)}; it must be ${wanted}.`, {
     name,
-    value,
+    value: shownData(value),
   })
 }

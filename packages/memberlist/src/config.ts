@@ -1,3 +1,4 @@
+import { shown, shownData } from './arguments/secrets.ts'
 import { calls } from './calls.generated.ts'
 import { MemberlistError } from './errors.ts'
 import type { Optional } from './optional.ts'
@@ -390,8 +391,11 @@ function checkTogether(settings: Settings): void {
 }
 
 export function badSetting(name: string, value: unknown, expected: string): MemberlistError {
-  const shown = typeof value === 'string' ? `"${value}"` : String(value)
-  return new MemberlistError('ERR_CONFIG', `${name} is ${shown}; it must be ${expected}.`, {
-    data: { name, value, expected },
-  })
+  return new MemberlistError(
+    'ERR_CONFIG',
+    `${name} is ${shown(value, '"')}; it must be ${expected}.`,
+    {
+      data: { name, value: shownData(value), expected },
+    },
+  )
 }

@@ -3,6 +3,7 @@
 
 export { Calls } from './arguments/calls.ts'
 export { withInherited } from './arguments/copy.ts'
+export { shown, shownData, withoutSecrets } from './arguments/secrets.ts'
 export {
   lan,
   local,

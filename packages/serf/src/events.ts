@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events'
 import { Readable } from 'node:stream'
 import { detached, limits, printWarning, reasonOf } from '@hearsay/memberlist'
+import { check } from './options.ts'
 import type { MemberEventType, SerfMember } from './protocol/membership.ts'
 
 const PRINT_INTERVAL_MS = 30_000
@@ -49,6 +50,8 @@ export type SerfListener<Type extends SerfEvent['type']> = (
 
 /** A queue that is read with `for await`. Leaving the loop or aborting the signal closes it. */
 export function openQueue(signal: AbortSignal | undefined): Readable {
+  // Node's own error would quote the value.
+  check(!signal || 'aborted' in Object(signal), 'signal', 'an AbortSignal')
   const queue = new Readable({ objectMode: true, read: () => undefined, signal })
   // An abort is thrown in the reader's loop. Without a reader it must not end the process.
   return queue.on('error', () => undefined)

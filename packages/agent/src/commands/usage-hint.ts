@@ -1,3 +1,4 @@
+import { withoutSecrets } from '@hearsay/memberlist'
 import type { CommanderError } from 'commander'
 import { shellQuote } from '../diagnosis/advice.ts'
 import { formats } from '../output/output.ts'
@@ -9,6 +10,11 @@ const guessedWrite =
 /** Commander suggests any similar word: `set` for `unset`, and `leave` for `lease`. */
 export function withoutGuessedWrite(message: string): string {
   return message.replace(guessedWrite, '')
+}
+
+/** Commander quotes an unknown flag with its value, as in Consul's `-encrypt=KEY`. */
+export function withoutValues(message: string): string {
+  return withoutSecrets(message.replace(/(unknown option '[\w-]{1,21})=.*'/s, "$1'"))
 }
 
 /** What to type instead, for mistakes that commander's search for a similar word cannot explain. */
@@ -30,5 +36,5 @@ export function usageHint(
   const operands = firstFlag < 0 ? rest : rest.slice(0, firstFlag)
   const guess = groups[group]?.guesses?.[operands.length - 1]
   if (guess === undefined) return `\`hearsay ${group} --help\` lists its commands.`
-  return `If that is a name, try: hearsay ${group} ${guess} ${operands.map(shellQuote).join(' ')}`
+  return `If that is a name, try: hearsay ${group} ${guess} ${withoutSecrets(operands.map(shellQuote).join(' '))}`
 }

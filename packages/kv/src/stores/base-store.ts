@@ -130,7 +130,10 @@ export abstract class BaseStore implements AsyncDisposable {
   }
 
   /** @internal Node's `once` and `on` of `node:events` remove their listeners by this name. */
-  removeListener<Name extends KvEventName>(name: Name, listener: (event: KvEventMap[Name]) => void): this {
+  removeListener<Name extends KvEventName>(
+    name: Name,
+    listener: (event: KvEventMap[Name]) => void,
+  ): this {
     return this.off(name, listener)
   }
 

@@ -1,4 +1,5 @@
 import { closest, consequences, isRespelling } from './advice.ts'
+import { withoutSecrets } from './secrets.ts'
 import {
   hasOtherUses,
   isAbsent,
@@ -106,7 +107,7 @@ function isMeantForUs(shape: Structure, given: object, name: string, meant = '')
   return shape.hasMethods !== true || (isPlain(given) && meant !== '')
 }
 
-const quoted = (text: string): string => JSON.stringify(text.slice(0, 50))
+const quoted = (text: string): string => JSON.stringify(withoutSecrets(text).slice(0, 50))
 
 function listOf(names: readonly string[]): string {
   return names.slice(0, 12).join(', ') + (names.length > 12 ? ` and ${names.length - 12} more` : '')

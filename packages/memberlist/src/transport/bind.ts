@@ -1,4 +1,5 @@
 import type { Server } from 'node:net'
+import { shown, shownData } from '../arguments/secrets.ts'
 import { type ErrorCode, MemberlistError } from '../errors.ts'
 import { canonicalHost, endpointText } from './address.ts'
 import { systemCode } from './errors.ts'
@@ -44,15 +45,15 @@ export function checkBindAddress(host: string, port: number): Endpoint {
   if (canonical === undefined) {
     throw new MemberlistError(
       'ERR_ADDRESS',
-      `"${host}" is not an IP address to bind to; give one of this machine, 0.0.0.0 or ::.`,
-      { data: { host } },
+      `"${shown(host)}" is not an IP address to bind to; give one of this machine, 0.0.0.0 or ::.`,
+      { data: { host: shownData(host) } },
     )
   }
   if (!Number.isInteger(port) || port < 0 || port > 65_535) {
     throw new MemberlistError(
       'ERR_CONFIG',
-      `The port to bind to is ${port}; it must be a whole number from 0 (any free one) to 65535.`,
-      { data: { name: 'port', value: port, expected: '0 to 65535' } },
+      `The port to bind to is ${shown(port)}; it must be a whole number from 0 (any free one) to 65535.`,
+      { data: { name: 'port', value: shownData(port), expected: '0 to 65535' } },
     )
   }
   return { host: canonical, port }

@@ -1,3 +1,4 @@
+import { shown, withoutSecrets } from '../arguments/secrets.ts'
 import { MemberlistError } from '../errors.ts'
 import { canonicalHost } from './address.ts'
 
@@ -31,7 +32,7 @@ export function parseJoinAddress(text: string, defaultPort: number): JoinAddress
   if (literal !== undefined) {
     return { name, host: literal, port: port ?? defaultPort, kind: 'literal' }
   }
-  if (host.includes(':')) throw malformed(text, `"${host}" is not an IPv6 address`)
+  if (host.includes(':')) throw malformed(text, `"${shown(host)}" is not an IPv6 address`)
   if (!/^_[^.]+\._(tcp|udp)\../i.test(host)) {
     return { name, host, port: port ?? defaultPort, kind: 'name' }
   }
@@ -67,7 +68,7 @@ function parsePort(text: string, digits: string): number {
 function malformed(text: string, why: string): MemberlistError {
   return new MemberlistError(
     'ERR_ADDRESS',
-    `"${text}" is no address to join: ${why}. Write host, host:port, [IPv6]:port or name/host:port.`,
-    { data: { address: text, reason: 'malformed' } },
+    `"${shown(text)}" is no address to join: ${why}. Write host, host:port, [IPv6]:port or name/host:port.`,
+    { data: { address: withoutSecrets(text), reason: 'malformed' } },
   )
 }

@@ -1,4 +1,5 @@
 import { BlockList } from 'node:net'
+import { shown, shownData } from '../arguments/secrets.ts'
 import { MemberlistError } from '../errors.ts'
 import { canonicalHost, isIPv6Host } from './address.ts'
 
@@ -31,8 +32,8 @@ export class Networks {
     } catch {
       throw new MemberlistError(
         'ERR_CONFIG',
-        `"${network}" is not a network; write an address and a prefix length, as in 10.0.0.0/8 or fd00::/8.`,
-        { data: { value: network } },
+        `"${shown(network)}" is not a network; write an address and a prefix length, as in 10.0.0.0/8 or fd00::/8.`,
+        { data: { value: shownData(network) } },
       )
     }
   }

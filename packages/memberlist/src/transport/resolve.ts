@@ -1,3 +1,4 @@
+import { withoutSecrets } from '../arguments/secrets.ts'
 import { MemberlistError } from '../errors.ts'
 import { canonicalHost } from './address.ts'
 import { abortedError, systemCode, untilAborted } from './errors.ts'
@@ -37,7 +38,7 @@ export async function resolveJoinAddress(
 ): Promise<ResolvedAddress> {
   const address = parseJoinAddress(text, options.defaultPort)
   const { signal } = options
-  const doing = `Resolving "${text}"`
+  const doing = `Resolving "${withoutSecrets(text)}"`
   if (signal?.aborted) throw abortedError(signal, doing)
   return await untilAborted(resolveParsed(text, address, options), signal, doing)
 }
@@ -48,6 +49,15 @@ async function resolveParsed(
   { resolver = systemResolver(), signal }: ResolveOptions,
 ): Promise<ResolvedAddress> {
   if (kind === 'literal') return { name, endpoints: [{ host, port }] }
+  const unresolved = (problem: string, reason: string, cause?: unknown): MemberlistError => {
+    const address = withoutSecrets(text)
+    // If the text has a secret, the host may be a part of it, and the resolver's error repeats the host.
+    const safe = address === text ? { host, cause } : { host: address }
+    return new MemberlistError('ERR_ADDRESS', `"${safe.host}" ${problem}.`, {
+      data: { address, host: safe.host, reason },
+      cause: safe.cause,
+    })
+  }
   const found = new Map<string, Endpoint>()
   try {
     if (kind === 'service') await resolveService(found, host, resolver, signal)
@@ -63,15 +73,10 @@ async function resolveParsed(
     }
   } catch (cause) {
     const reason = systemCode(cause)
-    throw new MemberlistError('ERR_ADDRESS', `"${host}" does not resolve: ${reason}.`, {
-      data: { address: text, host, reason },
-      cause,
-    })
+    throw unresolved(`does not resolve: ${reason}`, reason, cause)
   }
   if (found.size > 0) return { name, endpoints: [...found.values()] }
-  throw new MemberlistError('ERR_ADDRESS', `"${host}" resolves to no address.`, {
-    data: { address: text, host, reason: 'ENODATA' },
-  })
+  throw unresolved('resolves to no address', 'ENODATA')
 }
 
 function isUnknownName(error: unknown): boolean {

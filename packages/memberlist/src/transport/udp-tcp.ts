@@ -1,4 +1,5 @@
 import { connect, createServer } from 'node:net'
+import { shown, shownData } from '../arguments/secrets.ts'
 import { calls } from '../calls.generated.ts'
 import { MemberlistError } from '../errors.ts'
 import { unmappedHost } from './address.ts'
@@ -149,9 +150,9 @@ function checkPositive(name: string, value: number): void {
   if (Number.isSafeInteger(value) && value > 0) return
   throw new MemberlistError(
     'ERR_CONFIG',
-    `${name} is ${value}; it must be a whole number above 0.`,
+    `${name} is ${shown(value)}; it must be a whole number above 0.`,
     {
-      data: { name, value, expected: 'a whole number above 0' },
+      data: { name, value: shownData(value), expected: 'a whole number above 0' },
     },
   )
 }

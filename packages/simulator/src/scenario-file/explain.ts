@@ -1,4 +1,4 @@
-import { settingDefinitions } from '@hearsay/memberlist'
+import { settingDefinitions, shown } from '@hearsay/memberlist'
 import type { z } from 'zod'
 import { stepFields } from './steps.ts'
 
@@ -15,9 +15,9 @@ export function explain(value: unknown, error: z.ZodError): string {
   }
   // For an unknown kind of step, the message lists the known kinds.
   const isStep = issue.code === 'invalid_union' && issue.path.at(-1) === 'do'
-  if (path === '') return `it is ${shown(found)}; it must be one JSON object.`
+  if (path === '') return `it is ${quoted(found)}; it must be one JSON object.`
   if (found === undefined && !isStep) return `${path} is missing; it must be ${issue.message}.`
-  return `${path} is ${shown(found)}; it must be ${isStep ? doText() : issue.message}.`
+  return `${path} is ${quoted(found)}; it must be ${isStep ? doText() : issue.message}.`
 }
 
 function doText(): string {
@@ -54,7 +54,7 @@ function at(value: unknown, path: readonly PropertyKey[]): unknown {
 
 const longest = 60
 
-function shown(value: unknown): string {
-  const text = JSON.stringify(value) ?? 'nothing'
+function quoted(value: unknown): string {
+  const text = value === undefined ? 'nothing' : shown(value, '"')
   return text.length > longest ? `${text.slice(0, longest)}…` : text
 }

@@ -1,4 +1,4 @@
-import { inspect } from 'node:util'
+import { shown } from '@hearsay/memberlist'
 import { linkLimits } from '@hearsay/memberlist/links'
 import { encodeOne } from '../codec/values.ts'
 import { HearsayError } from './errors.ts'
@@ -38,7 +38,7 @@ export function checkOptionsOf(what: string, options: object, ...known: readonly
       throw new HearsayError('ERR_CONFIG', text)
     }
     if (name.endsWith('Ms') && !(typeof given === 'number' && given >= 0)) {
-      refuse(`takes ${name} as a number of milliseconds, not: ${inspect(given).slice(0, 50)}`)
+      refuse(`takes ${name} as a number of milliseconds, not: ${shown(given, "'")}`)
     }
     if (name === 'signal' && !(given instanceof EventTarget)) {
       refuse('takes the signal of an AbortController as `signal`.')
@@ -49,7 +49,7 @@ export function checkOptionsOf(what: string, options: object, ...known: readonly
 /** Without this, `undefined` would become a key like any other. */
 export function checkKey(key: unknown): void {
   if (typeof key === 'string') return
-  throw new HearsayError('ERR_CONFIG', `A key must be text, not: ${String(key).slice(0, 50)}`)
+  throw new HearsayError('ERR_CONFIG', `A key must be text, not: ${shown(key)}`)
 }
 
 /** No UTF-16 code unit takes more than three bytes, so most names need no counting. */
@@ -62,7 +62,7 @@ export function checkName(name: unknown): void {
   if (!isText || !fitsName(name)) {
     throw new HearsayError(
       'ERR_NAME',
-      `A name must be text of 1 to ${linkLimits.nameBytes} bytes, not: ${inspect(name).slice(0, 50)}`,
+      `A name must be text of 1 to ${linkLimits.nameBytes} bytes, not: ${shown(name, "'")}`,
     )
   }
   if (name.startsWith(RESERVED)) {

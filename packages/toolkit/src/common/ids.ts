@@ -1,4 +1,4 @@
-import { inspect } from 'node:util'
+import { shown } from '@hearsay/memberlist'
 import { linkLimits } from '@hearsay/memberlist/links'
 import { fitsName } from './checks.ts'
 import { HearsayError } from './errors.ts'
@@ -11,7 +11,7 @@ export function keyOf(name: string, id: unknown): string {
   if (typeof id === 'string' && id !== '' && fitsName(id)) return `${name.length}:${name}:${id}`
   throw new HearsayError(
     'ERR_NAME',
-    `An id must be text of 1 to ${linkLimits.nameBytes} bytes, not: ${inspect(id).slice(0, 50)}`,
+    `An id must be text of 1 to ${linkLimits.nameBytes} bytes, not: ${shown(id, "'")}`,
     undefined,
     false,
   )

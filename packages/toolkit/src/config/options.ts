@@ -47,7 +47,8 @@ export function checkOptions(options: JoinClusterOptions): void {
   checkOptionsOf('joinCluster', options, ...Object.keys(checks))
   for (const [name, given] of Object.entries(options)) {
     const [takes, isGood] = checks[name as keyof JoinClusterOptions]
-    if (given !== undefined && !isGood(given as never)) refuse(`\`${name}\``, takes, given)
+    if (given === undefined || isGood(given as never)) continue
+    refuse(`\`${name}\``, takes, name === 'key' ? typesOf(given) : given)
   }
   checkCoordinator(options.coordinator)
   const setting = Object.keys(options.settings ?? {}).find(
@@ -56,6 +57,12 @@ export function checkOptions(options: JoinClusterOptions): void {
   if (setting === undefined) return
   const text = `There is no setting "${setting}"; \`settingDefinitions\` of @hearsay/memberlist has all.`
   throw new HearsayError('ERR_CONFIG', text)
+}
+
+/** A key is a secret even if it does not look like one. */
+function typesOf(key: unknown): string {
+  if (Array.isArray(key)) return `[${key.map(typesOf).join(', ')}]`
+  return ArrayBuffer.isView(key) ? 'bytes' : key === null ? 'null' : typeof key
 }
 
 /** The message leaves the value out, which may be a URL with a password. */

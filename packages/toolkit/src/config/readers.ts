@@ -9,7 +9,7 @@ import {
   withoutScheme,
 } from '@hearsay/input'
 import type { Settings } from '@hearsay/memberlist'
-import { settingDefinitions } from '@hearsay/memberlist'
+import { settingDefinitions, shown } from '@hearsay/memberlist'
 import { HearsayError } from '../common/errors.ts'
 
 // Readers for options and environment variables that are text. The agent uses the same variables.
@@ -29,11 +29,7 @@ export function readEnvironment(given: Environment): Environment {
 
 /** @throws HearsayError ERR_CONFIG */
 export function refuse(what: string, takes: string, given: unknown): never {
-  const shown = typeof given === 'string' ? given : (JSON.stringify(given) ?? typeof given)
-  throw new HearsayError(
-    'ERR_CONFIG',
-    `${what} must be ${takes}, not: ${printable(shown.slice(0, 100))}`,
-  )
+  throw new HearsayError('ERR_CONFIG', `${what} must be ${takes}, not: ${printable(shown(given))}`)
 }
 
 /** 32 hexadecimal digits could also be 24 bytes in base64. We read them as hexadecimal. */

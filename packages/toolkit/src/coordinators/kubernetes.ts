@@ -1,3 +1,4 @@
+import { shown } from '@hearsay/memberlist'
 import { calls } from '../common/calls.generated.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
@@ -62,6 +63,6 @@ function checkObjectName(kind: string, name: string | undefined): void {
   if (name === undefined || /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(name)) return
   throw new HearsayError(
     'ERR_CONFIG',
-    `The name of a ${kind} has up to 63 lower-case letters, digits and hyphens, not: ${JSON.stringify(name).slice(0, 100)}`,
+    `The name of a ${kind} has up to 63 lower-case letters, digits and hyphens, not: ${shown(name, '"')}`,
   )
 }

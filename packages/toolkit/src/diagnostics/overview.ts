@@ -1,3 +1,4 @@
+import { shown } from '@hearsay/memberlist'
 import { checkIsOptions, checkOptionsOf } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { ClusterNode } from '../node/node.ts'
@@ -159,7 +160,7 @@ function queryOf(options: OverviewOptions, filter: OverviewFilter): Query {
     throw new HearsayError('ERR_CONFIG', `overview takes prefix as text, not ${typeof prefix}.`)
   }
   if (!Number.isInteger(limit) || limit < 1 || limit > overviewLimits.mostRows) {
-    const text = `overview takes a limit from 1 to ${overviewLimits.mostRows}, not: ${limit}`
+    const text = `overview takes a limit from 1 to ${overviewLimits.mostRows}, not: ${shown(limit)}`
     throw new HearsayError('ERR_CONFIG', text)
   }
   const [locks, singletons, objects, jobs] = listNames.map((name) => lists.includes(name))

@@ -1,3 +1,4 @@
+import { shown } from '@hearsay/memberlist'
 import { HearsayError } from '../common/errors.ts'
 
 /** Whether a host, with or without a port, can only be this machine. */
@@ -14,7 +15,7 @@ export function checkLoopback(addresses: readonly string[]): void {
   if (outside === undefined) return
   throw new HearsayError(
     'ERR_CONFIG',
-    `${outside} is no loopback address, and there is no gossip key: anybody who can reach this ` +
+    `${shown(outside)} is no loopback address, and there is no gossip key: anybody who can reach this ` +
       'process could send it anything. Set HEARSAY_KEY to the same key everywhere (make one with: ' +
       'openssl rand -base64 32), or `insecure: true` on a network that only your processes can reach.',
   )

@@ -1,4 +1,5 @@
 import { type EmbeddedStore, kvLimits } from '@hearsay/kv/internal'
+import { shown } from '@hearsay/memberlist'
 import { RESERVED } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import { WarningInterval } from '../common/warning-interval.ts'
@@ -141,5 +142,5 @@ function checkSizes(key: string, value: Uint8Array | undefined): void {
 
 function checkAtMost(name: string, given: number | undefined, most: number): void {
   if (given === undefined || given <= most) return
-  throw new HearsayError('ERR_CONFIG', `${name} is ${given}; it may be ${most} at most.`)
+  throw new HearsayError('ERR_CONFIG', `${name} is ${shown(given)}; it may be ${most} at most.`)
 }

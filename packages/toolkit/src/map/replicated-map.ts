@@ -1,4 +1,4 @@
-import { withInherited } from '@hearsay/memberlist'
+import { shown, withInherited } from '@hearsay/memberlist'
 import { calls } from '../common/calls.generated.ts'
 import { checkOptionsOf } from '../common/checks.ts'
 import { checkEvent, Emitter, type ListenerOptions, listen, type Stop } from '../common/emitter.ts'
@@ -139,5 +139,5 @@ export class ReplicatedMap<Value = unknown> {
 
 function checkedKey(key: unknown): string {
   if (typeof key === 'string' && key.isWellFormed()) return key
-  throw new HearsayError('ERR_CONFIG', `A key must be text, not: ${String(key).slice(0, 50)}`)
+  throw new HearsayError('ERR_CONFIG', `A key must be text, not: ${shown(key)}`)
 }

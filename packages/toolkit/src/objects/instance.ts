@@ -1,4 +1,4 @@
-import { inspect } from 'node:util'
+import { shown } from '@hearsay/memberlist'
 import { detached } from '@hearsay/memberlist/internal'
 import { RESERVED } from '../common/checks.ts'
 import { type Stop, stopOf } from '../common/emitter.ts'
@@ -191,7 +191,7 @@ export class Instance {
     try {
       const object = await this.run('open', () => definition.open(id, lease, this.life()))
       if (typeof object !== 'object' || object === null) {
-        throw new TypeError(`\`open\` must return an object, not: ${inspect(object).slice(0, 50)}`)
+        throw new TypeError(`\`open\` must return an object, not: ${shown(object, "'")}`)
       }
       this.parts.counts.opened++
       this.parts.failures.succeeded(definition.name, key)

@@ -1,3 +1,4 @@
+import { shown } from '@hearsay/memberlist'
 import { checkKey } from '../common/checks.ts'
 import { HearsayError } from '../common/errors.ts'
 import type { Member } from '../node/members/membership.ts'
@@ -68,6 +69,6 @@ function checkTarget(to: unknown): void {
   if (isText || (isMeant && ('name' in to || 'owner' in to || 'any' in to))) return
   throw new HearsayError(
     'ERR_CONFIG',
-    `Ask a member, its name, { owner: key } or { any: true }, not ${JSON.stringify(to) ?? 'undefined'}.`,
+    `Ask a member, its name, { owner: key } or { any: true }, not ${shown(to, '"')}.`,
   )
 }

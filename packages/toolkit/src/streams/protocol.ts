@@ -12,7 +12,7 @@
  */
 
 import { Buffer } from 'node:buffer'
-import { inspect } from 'node:util'
+import { shown } from '@hearsay/memberlist'
 import { linkLimits } from '@hearsay/memberlist/links'
 import { decodeOne, encodeValue } from '../codec/values.ts'
 import { type ErrorCode, errorCodes, HearsayError } from '../common/errors.ts'
@@ -126,8 +126,8 @@ export function parseCursor(text: unknown): Cursor | undefined {
   if (text === undefined || text === null || text === '') return undefined
   const match = typeof text === 'string' ? CURSOR.exec(text) : null
   if (match !== null) return { generation: match[1], count: Number(match[2]) }
-  const shown = inspect(text).slice(0, 50)
-  throw new HearsayError('ERR_CONFIG', `\`after\` must be the id of a chunk, not: ${shown}`)
+  const given = shown(text, "'")
+  throw new HearsayError('ERR_CONFIG', `\`after\` must be the id of a chunk, not: ${given}`)
 }
 
 /** @throws HearsayError ERR_DATA */

@@ -1,4 +1,4 @@
-import { inspect } from 'node:util'
+import { shown } from '@hearsay/memberlist'
 import type { GapReason } from '@hearsay/memberlist/links'
 import { share } from '../codec/values.ts'
 import { RESERVED } from '../common/checks.ts'
@@ -102,7 +102,7 @@ export class Topics implements Feature {
     if (this.hasWarnedOfSelf) return
     this.hasWarnedOfSelf = true
     this.node.logger.warn(
-      `A publish on ${JSON.stringify(name)} has self: ${inspect(given).slice(0, 50)}, which counts ` +
+      `A publish on ${JSON.stringify(name)} has self: ${shown(given, "'")}, which counts ` +
         `as ${Boolean(given)}; pass true or false.`,
     )
   }

@@ -1,3 +1,4 @@
+import { withoutSecrets } from '../../arguments/secrets.ts'
 import type { CancelTimer, Clock } from '../../clock.ts'
 import { badSetting } from '../../config.ts'
 import { MemberlistError } from '../../errors.ts'
@@ -186,19 +187,27 @@ export function summaryOf({ outcomes }: JoinResult): string {
 export function checkJoinAddresses(addresses: readonly string[]): void {
   const usable = Array.isArray(addresses) && addresses.every((each) => typeof each === 'string')
   if (!usable || addresses.length === 0) {
-    const shown = typeof addresses === 'string' ? addresses : JSON.stringify(addresses)
-    throw badSetting('addresses', shown, 'a list of one or more addresses to join')
+    throw badSetting('addresses', addresses, 'a list of one or more addresses to join')
   }
 }
 
 export function joinFailed(result: JoinResult): MemberlistError {
-  const reasons = result.errors.map(({ address, error }) => `${address}: ${error?.message ?? ''}`)
+  const reasons = result.errors.map(
+    ({ address, error }) => `${withoutSecrets(address)}: ${error?.message ?? ''}`,
+  )
   const shown = reasons.slice(0, 5).join(' ')
   const more = reasons.length > 5 ? ` And ${reasons.length - 5} more.` : ''
   return new MemberlistError(
     'ERR_JOIN',
     `None of the addresses to join could be reached. ${shown}${more}`,
-    { data: { outcomes: result.outcomes } },
+    {
+      data: {
+        outcomes: result.outcomes.map((each) => ({
+          ...each,
+          address: withoutSecrets(each.address),
+        })),
+      },
+    },
   )
 }
 

@@ -3,6 +3,7 @@ import { withInherited } from '../../arguments/copy.ts'
 import { kindOf } from '../../arguments/shape.ts'
 import { calls } from '../../calls.generated.ts'
 import { realTimers } from '../../clock.ts'
+import { badSetting } from '../../config.ts'
 import { detached } from '../../context.ts'
 import { LONGEST_TIMEOUT_MS } from '../../limits.ts'
 import { parseArray, toBytes } from '../../links/content.ts'
@@ -65,6 +66,8 @@ export class MemberLinks implements AsyncDisposable {
    * @throws MemberlistError ERR_ADDRESS_IN_USE, ERR_BIND, ERR_TOO_LARGE (metadata), ERR_CLOSED
    */
   static async open(list: Memberlist, { port }: MemberLinksOptions = {}): Promise<MemberLinks> {
+    // Node takes digits as text too, and its own error would quote any other value.
+    if (Number.isNaN(Number((port as unknown) ?? 0))) throw badSetting('port', port, 'a number')
     calls.check('MemberLinks.open', arguments, list.mistakes)
     const answers = new Map<string, LinkAnswer>()
     const node = await LinkNode.open({

@@ -1,4 +1,5 @@
 import { hostname } from 'node:os'
+import { shown, shownData } from '../../arguments/secrets.ts'
 import { badSetting, resolveSettings, type Settings } from '../../config.ts'
 import { MemberlistError } from '../../errors.ts'
 import { limits } from '../../limits.ts'
@@ -247,8 +248,8 @@ function noAddress(option: string, host: string): MemberlistError {
   const wildcard = isWildcardHost(host) ? ', and one that others can reach' : ''
   return new MemberlistError(
     'ERR_ADDRESS',
-    `${option} is "${host}"; it must be an IP address, such as 10.0.0.5 or ::1${wildcard}.`,
-    { data: { name: option, value: host, expected: 'an IP address' } },
+    `${option} is "${shown(host)}"; it must be an IP address, such as 10.0.0.5 or ::1${wildcard}.`,
+    { data: { name: option, value: shownData(host), expected: 'an IP address' } },
   )
 }
 

@@ -7,6 +7,7 @@ import {
   type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls'
+import { withoutSecrets } from '../../arguments/secrets.ts'
 import { encodingOf } from '../../encoding.ts'
 import { MemberlistError } from '../../errors.ts'
 import { systemCode } from '../errors.ts'
@@ -85,10 +86,11 @@ async function readPem<Parsed>(
       `The TLS ${what} must be given as the path of a PEM file.`,
     )
   }
+  const path = withoutSecrets(file)
   const refusal = (reason: string, cause?: unknown): MemberlistError =>
-    new MemberlistError('ERR_CONFIG', `The TLS ${what} ${file} ${reason}.`, {
-      data: { file },
-      cause,
+    new MemberlistError('ERR_CONFIG', `The TLS ${what} ${path} ${reason}.`, {
+      data: { file: path },
+      cause: path === file ? cause : undefined,
     })
   try {
     const pem = await readText(file)

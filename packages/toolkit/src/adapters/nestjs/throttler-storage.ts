@@ -1,3 +1,4 @@
+import { shown } from '@hearsay/memberlist'
 import { calls } from '../../common/calls.generated.ts'
 import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
@@ -66,6 +67,6 @@ function finite(option: string, given: number): number {
   if (!Number.isNaN(number)) return number
   throw new HearsayError(
     'ERR_CONFIG',
-    `The ${option} of a throttler must be a number, not: ${given}`,
+    `The ${option} of a throttler must be a number, not: ${shown(given)}`,
   )
 }

@@ -1,3 +1,4 @@
+import { shown } from '@hearsay/memberlist'
 import { HearsayError } from '../../common/errors.ts'
 import { type LimitSource, type LimitState, windowState } from '../../diagnostics/limit-access.ts'
 import type { Counted, Operation } from '../../limiter/counts.ts'
@@ -43,7 +44,7 @@ export async function count(what: What, operation: Operation, cost: number): Pro
   const key = String(what.key)
   const amount = Number(cost)
   if (!Number.isFinite(amount)) {
-    const text = `A rate limit counts numbers, not: ${String(cost).slice(0, 50)}. Nothing was counted.`
+    const text = `A rate limit counts numbers, not: ${shown(cost)}. Nothing was counted.`
     throw new HearsayError('ERR_CONFIG', text)
   }
   const name = `rate-limit:${fitName(what.name, MAX_NAME_BYTES)}`

@@ -1,3 +1,4 @@
+import { shown } from '@hearsay/memberlist'
 import { calls } from '../../common/calls.generated.ts'
 import { checkOptionsOf } from '../../common/checks.ts'
 import { HearsayError } from '../../common/errors.ts'
@@ -17,7 +18,10 @@ export async function untilReady(node: ClusterNode, options: ReadyOptions): Prom
   node.checkOpen('nobody else joins it')
   checkOptionsOf('ready', copy, 'members', 'timeoutMs')
   if (!(members > 0)) {
-    throw new HearsayError('ERR_CONFIG', `Say how many: ready({ members: 3 }), not ${members}`)
+    throw new HearsayError(
+      'ERR_CONFIG',
+      `Say how many: ready({ members: 3 }), not ${shown(members)}`,
+    )
   }
   const isReached = (): boolean => node.phase !== 'joining' && node.view.joined.length >= members
   const isOver = (): boolean => isReached() || node.phase === 'leaving'

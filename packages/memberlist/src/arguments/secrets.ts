@@ -1,0 +1,71 @@
+import { kindOf } from './shape.ts'
+
+const HIDDEN = '(hidden)'
+const MAX_CHARACTERS = 200
+/** A refused value may have megabytes, which would take long to search. */
+const MAX_SEARCHED = 8_192
+const MAX_ITEMS = 10
+
+const secrets = [
+  // A PEM block, and a JSON Web Token.
+  /-----BEGIN.*?(?:-----END[^-]*-----|$)|\beyJ[\w-]+\.[\w.-]+/gs,
+  // The password of a URL, except in our own examples.
+  /(?<=:)(?!\/\/|\\|password@host)\S{1,4096}(?=@)/g,
+  // A parameter of a URL or a connection string, or a field in JSON.
+  /(?<=(?:password|pwd|secret|token)(?:=|": ?"))[^\s"]+/gi,
+  // A key in base64 with its padding.
+  /(?<![\w+/-])(?:[\w+/-]{22,}==|[\w+/-]{43,}=)/g,
+  // A key in hexadecimal, unless it is part of a path or an address.
+  /(?<![\w/.-])[\da-f]{32,}(?![\w/-]|[.:]\w)/gi,
+]
+
+/** Without padding, only its length and its many capitals tell a key from a name or a path. */
+function isUnpaddedKey(word: string): boolean {
+  const hasOneAlphabet = !(/[+/]/.test(word) && /[-_]/.test(word))
+  const isMixed = /[a-z]/.test(word) && word.replace(/[^A-Z]/g, '').length >= 5
+  return [22, 32, 43].includes(word.length) && hasOneAlphabet && isMixed
+}
+
+/** @internal Hides what has the form of a key or a password. Call it before the text is shortened. */
+export function withoutSecrets(text: string): string {
+  return secrets
+    .reduce((rest, secret) => rest.replace(secret, HIDDEN), text.slice(0, MAX_SEARCHED))
+    .replace(/[\w+/-]{22,}/g, (word) => (isUnpaddedKey(word) ? HIDDEN : word))
+}
+
+/**
+ * @internal A refused value for a message. It may be a secret in the wrong option, so of bytes this
+ * gives only the length, and of an object the names of its fields and its address.
+ * @param quote stands around a text
+ */
+export function shown(value: unknown, quote = ''): string {
+  const text = withoutSecrets(describe(value, 2, ''))
+  const short = text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}…` : text
+  return typeof value === 'string' ? quote + short + quote : short
+}
+
+/** @internal A refused value for an error's `data`, which Node prints along with the message. */
+export function shownData(value: unknown): unknown {
+  if (typeof value === 'string') return withoutSecrets(value)
+  return Object(value) === value ? shown(value) : value
+}
+
+function describe(value: unknown, depth: number, quote = '"'): string {
+  if (typeof value === 'string') return quote + value + quote
+  if (typeof value === 'function') return 'a function'
+  if (typeof value !== 'object' || value === null || value instanceof URL) return String(value)
+  if (ArrayBuffer.isView(value)) return `${value.byteLength} bytes`
+  if (Array.isArray(value)) {
+    if (depth === 0 || value.length > MAX_ITEMS) return `a list of ${value.length} items`
+    return `[${value.map((item) => describe(item, depth - 1)).join()}]`
+  }
+  if (depth === 0 || kindOf(value) !== 'object') return `a value of type ${kindOf(value)}`
+  const fields = Object.keys(value)
+    .slice(0, MAX_ITEMS)
+    .map((name) =>
+      ['host', 'address', 'port'].includes(name)
+        ? `${name}: ${describe(Reflect.get(value, name), 0)}`
+        : name,
+    )
+  return fields.length === 0 ? '{}' : `{ ${fields.join(', ')} }`
+}
