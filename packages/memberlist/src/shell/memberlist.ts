@@ -63,8 +63,8 @@ const GOODBYE_MS = 5_000
  * await list.join(['10.0.0.1'])
  * ```
  *
- * `await using` leaves and shuts down at the end of the scope: for scripts and tests, since the scope
- * of a server's file ends as soon as it has run.
+ * `await using` leaves and shuts down at the end of the scope: use it in scripts and tests. At the top
+ * level of a server, the member would leave as soon as the file has run.
  */
 export class Memberlist implements AsyncDisposable {
   /** @internal For who runs the links of this member. */
@@ -90,10 +90,17 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Checks the options, binds the sockets and starts. Nothing is opened when an option is bad, and
-   * nothing is left open when starting fails half way.
-   * @throws MemberlistError ERR_CONFIG, ERR_KEY, ERR_ADDRESS, ERR_ADDRESS_IN_USE, ERR_BIND,
-   * ERR_TOO_LARGE (metadata), ERR_DELEGATE (`nodeMeta` failed)
+   * Starts a member, and resolves once it listens. It is alone until it calls `join`, or another
+   * member joins it. If starting fails, no socket is left open. Go: `Create`.
+   * @example
+   * ```ts
+   * const list = await Memberlist.create({ name: 'web-1', bind: { host: '10.0.0.5', port: 7946 } })
+   * ```
+   * @throws MemberlistError with the code
+   * - `ERR_CONFIG`, `ERR_KEY` or `ERR_ADDRESS` if an option is invalid
+   * - `ERR_ADDRESS_IN_USE` or `ERR_BIND` if it cannot listen at the address
+   * - `ERR_TOO_LARGE` if the metadata is too long
+   * - `ERR_DELEGATE` if the delegate's `nodeMeta` fails
    */
   static create(options: MemberlistOptions = {}): Promise<Memberlist> {
     const create = (): Promise<Memberlist> => Memberlist.createIn(defaultMemberEnvironment, options)
@@ -146,31 +153,37 @@ export class Memberlist implements AsyncDisposable {
     return this.node.warnings.mistakes
   }
 
-  /** Ourselves, as the others see us. */
+  /** This member, as the others see it. */
   get local(): Member {
     return this.node.snapshots.local
   }
 
   /**
-   * Alive and suspect members by name, ourselves included. The same array until something changes;
-   * a new round trip alone is no change, `member(name)` has it. After shutdown: the last view.
+   * The alive and suspected members, including this one, sorted by name. You get the same array
+   * until a member changes, so use `member(name)` for the latest round-trip time. After `shutdown`,
+   * the list stays as it was.
    */
   get members(): readonly Member[] {
     return this.node.snapshots.presentMembers()
   }
 
-  /** Also those that failed or left and are not forgotten yet. */
+  /** Like `members`, plus those that have failed or left and are still remembered. */
   get allMembers(): readonly Member[] {
     return this.node.snapshots.allMembers()
   }
 
+  /**
+   * Returns the member with this name, or `undefined` if none is known. It may have failed or left,
+   * so check its `state`.
+   */
   member(name: string): Member | undefined {
     return this.node.snapshots.byName(name)
   }
 
   /**
-   * Where another process has our name and answers to it. Then the others do not know this one: it is
-   * no member, until the other is gone. Told as the warning `name-taken`.
+   * The address of another running process that has this member's name, if there is one. The
+   * cluster ignores this member until that process is gone. The warning `name-taken` reports this
+   * too.
    */
   get nameTakenBy(): Endpoint | undefined {
     return this.node.nameTakenBy
@@ -181,42 +194,66 @@ export class Memberlist implements AsyncDisposable {
     return this.node.ownAddress.problem
   }
 
-  /** Local health: 0 is healthy, each point more makes our own verdicts slower. Go: `GetHealthScore`. */
+  /**
+   * This member's health score, where 0 is healthy. It rises when there are signs that this member
+   * itself is slow or cut off, and each point makes it wait longer before it suspects others. Go:
+   * `GetHealthScore`.
+   */
   get health(): number {
     return this.node.engine.statistics().health
   }
 
-  /** The gossip keys, live: what is added, used or removed counts from the next packet on. */
+  /**
+   * The gossip keys, or `undefined` if neither `secretKey` nor `keyring` was given. Changes apply
+   * from the next packet on.
+   */
   get keyring(): Keyring | undefined {
     return this.node.prepared.security.keyring
   }
 
-  /** How gossip is secured: `MemberLinks` are secured by the same key and label. */
+  /** The keys and label of this member's gossip, which `MemberLinks` use too. */
   get linkSecurity(): LinkSecurity {
     return this.node.prepared.security
   }
 
+  /** The settings in effect, including the defaults. */
   get settings(): Settings {
     return this.node.prepared.settings
   }
 
-  /** Where the sockets are bound. */
+  /** The address and port that this member listens on. `local` has those that it advertises. */
   get bound(): Endpoint {
     return this.node.transport.local
   }
 
-  /** Bytes that a message of ours may have in one packet. Larger ones cannot be broadcast. */
+  /** The largest message, in bytes, that fits into one packet and so can be broadcast. */
   get packetBudget(): number {
     const { security, settings } = this.node.prepared
     return messageBudget(security, settings.udpBufferSize) - 1
   }
 
   /**
-   * Joins a cluster by addresses of members: `host`, `host:port`, `[v6]:port`, `name/host:port`,
-   * or an SRV name. All at once, with a bound; each address has its outcome. Go: `Join`.
-   * @throws MemberlistError ERR_NAME_TAKEN when another process has our name and answers to it,
-   * ERR_JOIN when none was reached (`data.outcomes` says why for each),
-   * ERR_CONFIG, ERR_ABORTED, ERR_TIMEOUT, ERR_CLOSED
+   * Joins a cluster by exchanging member lists with the members at these addresses. An address is
+   * `host`, `host:port`, `[v6]:port`, `name/host:port` or an SRV name. Go: `Join`.
+   *
+   * The addresses are tried in parallel, and one that answers is enough. The call resolves when all
+   * have answered or failed, but waits only 2 s, by default, after the latest success. If the only
+   * address that works is this member's own, it resolves with `joined: 0`.
+   *
+   * While this member is alone, it keeps trying in the background, even after the call has failed.
+   * Pass `retry: false` to prevent that.
+   * @example
+   * ```ts
+   * const { joined, errors } = await list.join(['10.0.0.1', 'seeds.internal:7946'])
+   * ```
+   * @returns how many members were reached, and the outcome for each address
+   * @throws MemberlistError with the code
+   * - `ERR_JOIN` if no member was reached, or none within `timeoutMs`. `data.outcomes` has the
+   *   reasons
+   * - `ERR_NAME_TAKEN` if another running process has this member's name
+   * - `ERR_ABORTED` if the signal fires before a member is reached
+   * - `ERR_CONFIG` if an argument is invalid
+   * - `ERR_CLOSED` after `leave` or `shutdown`
    */
   async join(addresses: readonly string[], options: JoinOptions = {}): Promise<JoinResult> {
     this.checkPresent()
@@ -315,12 +352,23 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Gossips a message: `retransmitMultiplier` x ceil(log10(n + 1)) copies of it go to members drawn
-   * at random, and then it is forgotten. As in Go, receivers do not pass it on and may get it more
-   * than once: who must reach all broadcasts again what is new to it, or shares it in `localState`.
-   * A newer one of the same name replaces the older. Go: `TransmitLimitedQueue.QueueBroadcast`.
-   * @returns `finished` tells what became of it; it never rejects
-   * @throws MemberlistError ERR_TOO_LARGE when it fits no packet, ERR_CONFIG, ERR_CLOSED
+   * Queues a message for gossip, and returns at once. In a cluster of n members,
+   * `retransmitMultiplier` × ceil(log10(n + 1)) copies go to random members. A message with a
+   * `name` replaces a queued one of that name. Go: `TransmitLimitedQueue.QueueBroadcast`.
+   *
+   * As in Go, receivers do not pass the message on, so a member may get it several times or never.
+   * To spread it further, have each member broadcast a message that it sees for the first time. The
+   * delegate's `localState` can bring the rest up to date.
+   * @example
+   * ```ts
+   * list.broadcast(Buffer.from('load=0.7'), { name: 'load' })
+   * ```
+   * @returns `finished` resolves with `sent` when all copies are out, with `replaced`, or with
+   * `shed` if the message was dropped, as from a full queue. It never rejects.
+   * @throws MemberlistError with the code
+   * - `ERR_TOO_LARGE` if the message is longer than `packetBudget`
+   * - `ERR_CONFIG` if it is not a `Uint8Array`
+   * - `ERR_CLOSED` after `shutdown`
    */
   broadcast(
     bytes: Uint8Array,
@@ -340,10 +388,14 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Sends the queued broadcasts now, up to 1,600 packets a second, instead of a few in each round of
-   * gossip. It ends when the queue is empty, after `timeoutMs` (5 s), or if nobody else is there.
+   * Sends the queued broadcasts now, at up to 1,600 packets a second, instead of a few in each
+   * round of gossip. Resolves when the queue is empty, when `timeoutMs` (5 s by default) has
+   * passed, or at once if this member is alone.
    * @returns how many broadcasts are still queued
-   * @throws MemberlistError ERR_CONFIG, ERR_ABORTED, ERR_CLOSED
+   * @throws MemberlistError with the code
+   * - `ERR_ABORTED` if the signal fires
+   * - `ERR_CONFIG` if `timeoutMs` is invalid
+   * - `ERR_CLOSED` after `shutdown`
    */
   async flush({ timeoutMs = GOODBYE_MS, signal }: TellOptions = {}): Promise<number> {
     checkTimeout(timeoutMs)
@@ -354,10 +406,19 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Sends one message to one member: by packet, which may be lost; by stream when it is too large
-   * for one. Go: `SendBestEffort`.
-   * @throws MemberlistError ERR_CONFIG (no bytes), ERR_UNKNOWN_MEMBER, ERR_ADDRESS, ERR_CLOSED,
-   * ERR_ABORTED, ERR_UNREACHABLE (known at once), and by stream as `sendReliable`
+   * Sends a message to one member in a packet, and resolves at once. The packet may be lost without
+   * an error. A message that is longer than `packetBudget` is sent as by `sendReliable`, and
+   * resolves and fails like that call. Go: `SendBestEffort`.
+   * @example
+   * ```ts
+   * await list.send('web-2', Buffer.from('hello'))
+   * ```
+   * @throws MemberlistError with the code
+   * - `ERR_UNKNOWN_MEMBER` or `ERR_ADDRESS` if `to` is neither a known member nor a usable address
+   * - `ERR_UNREACHABLE` if the packet cannot be sent, for example because there is no route
+   * - `ERR_CONFIG` if the message is not a `Uint8Array`
+   * - `ERR_ABORTED` if the signal has fired
+   * - `ERR_CLOSED` after `shutdown`
    */
   async send(
     to: Target,
@@ -382,12 +443,29 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Sends one message of up to 20 MiB to one member. If both have `MemberLinks`, it goes by the
-   * connection that they keep, and this resolves when the other application has it. Else it takes a
-   * TCP connection of its own, and this resolves when the member has read it. The messages of a burst
-   * wait for their turn, and may arrive in any order. Go: `SendReliable`.
-   * @throws MemberlistError ERR_UNKNOWN_MEMBER, ERR_UNREACHABLE, ERR_TIMEOUT, ERR_TOO_LARGE,
-   * ERR_ABORTED, ERR_CLOSED, ERR_PROTOCOL (the member refused it), ERR_OVERLOAD (`limits.userStreams`)
+   * Sends a message of up to 20 MiB to one member over TCP. Concurrent messages may arrive in any
+   * order. An answer can arrive before the call resolves, so listen before you send. Go:
+   * `SendReliable`.
+   *
+   * If both members have `MemberLinks`, a message of up to 16 MiB uses their link, and the call
+   * resolves when the receiver confirms it. Otherwise it gets its own connection, and the call
+   * resolves when the receiver closes that, which a member does once it has read the message.
+   *
+   * A closed connection is no proof of delivery. A member with another label closes it too, and so
+   * may a proxy, a process that is killed, or one that stops while it uses TLS. If you must be
+   * sure, have the receiver answer.
+   * @example
+   * ```ts
+   * await list.sendReliable('web-2', Buffer.from('reload'), { signal: AbortSignal.timeout(2_000) })
+   * ```
+   * @throws MemberlistError with the code
+   * - `ERR_UNREACHABLE` if the connection fails, `ERR_TIMEOUT` if the member is too slow for
+   *   `tcpTimeoutMs`, `ERR_ABORTED` if the signal fires, or `ERR_CLOSED` at `shutdown`. The message
+   *   may arrive all the same
+   * - `ERR_OVERLOAD` if too many calls are unfinished (`limits.userStreams`)
+   * - `ERR_PROTOCOL` if the member refuses the message, for example because it has another key
+   * - `ERR_UNKNOWN_MEMBER` or `ERR_ADDRESS` if `to` is neither a known member nor a usable address
+   * - `ERR_TOO_LARGE` or `ERR_CONFIG` if the message is too long, or not a `Uint8Array`
    */
   async sendReliable(
     to: Target,
@@ -400,9 +478,18 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Pings a member once, by packet. Go: `Ping`.
-   * @throws MemberlistError ERR_TIMEOUT after `probeTimeoutMs`, ERR_UNKNOWN_MEMBER, ERR_ABORTED,
-   * ERR_OVERLOAD (`limits.pingsUnderWay`)
+   * Sends a member one ping packet, and resolves when it answers. Go: `Ping`.
+   * @example
+   * ```ts
+   * const { roundTripMs } = await list.ping('web-2')
+   * ```
+   * @returns the round-trip time, and the `ackPayload` of that member's delegate
+   * @throws MemberlistError with the code
+   * - `ERR_TIMEOUT` if no answer comes within `probeTimeoutMs`
+   * - `ERR_UNKNOWN_MEMBER` if no member has that name
+   * - `ERR_OVERLOAD` if too many pings are unanswered (`limits.pingsUnderWay`)
+   * - `ERR_ABORTED` if the signal fires
+   * - `ERR_CLOSED` after `shutdown`
    */
   async ping(
     to: string | Member,
@@ -425,10 +512,18 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Gives this member other metadata. Resolves when it was gossiped, at once where nobody else is
-   * there. Go: `UpdateNode`.
-   * @throws MemberlistError ERR_TOO_LARGE (nothing changed), ERR_TIMEOUT or ERR_ABORTED (it is still
-   * being told), ERR_CLOSED
+   * Replaces this member's metadata, which the others see as an `update` event. Resolves when this
+   * member has finished gossiping the change, or at once if it is alone. Go: `UpdateNode`.
+   * @example
+   * ```ts
+   * await list.updateMeta(Buffer.from('role=primary'))
+   * ```
+   * @throws MemberlistError with the code
+   * - `ERR_TOO_LARGE` if the metadata is too long (`limits.metaBytes`), or `ERR_CONFIG` if an
+   *   argument is invalid. Nothing changes
+   * - `ERR_TIMEOUT` after `timeoutMs` (10 s by default), or `ERR_ABORTED` if the signal fires. The
+   *   change still spreads, unless the signal had fired before the call
+   * - `ERR_CLOSED` after `leave` or `shutdown`
    */
   async updateMeta(bytes: Uint8Array, options: TellOptions = {}): Promise<void> {
     this.checkPresent()
@@ -436,9 +531,12 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Tells the others what this member speaks beyond memberlist: they see it as `speaks`. For what is
-   * built on top, such as `@hearsay/kv`; each says its part. It takes 8 bytes of the room for metadata.
-   * @throws MemberlistError ERR_TOO_LARGE (nothing changed), ERR_CLOSED
+   * Advertises a capability of this member, which the others see in its `speaks`. Packages such as
+   * `@hearsay/kv` call this for you. Each call adds to the earlier ones, and together they take 8
+   * bytes of the room for metadata.
+   * @throws MemberlistError with the code
+   * - `ERR_TOO_LARGE` if the metadata leaves no room. Nothing changes
+   * - `ERR_CLOSED` after `leave` or `shutdown`
    */
   announce(speaks: Optional<Speaks>): void {
     this.checkPresent()
@@ -446,10 +544,14 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Has `leave` run a task first, while the others still listen to this member. Tasks run side by
-   * side and are told their time, three fifths of that for leaving. After it, `leave` goes on.
-   * Every call works while they run.
-   * @returns removes the task
+   * Registers a task that `leave` runs before it tells the others, while every call still works.
+   * Tasks run in parallel, and `leave` waits for them for three fifths of its timeout at most. Each
+   * gets that time as its argument. A task that fails causes the warning `callback-failed`.
+   * @example
+   * ```ts
+   * list.beforeLeave(() => list.sendReliable('web-2', Buffer.from('take over')))
+   * ```
+   * @returns a function that removes the task
    */
   beforeLeave(task: (timeoutMs: number) => Promise<unknown>): () => void {
     this.leaving.tasks.add(task)
@@ -463,13 +565,24 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * Tells the others that this member leaves, so that none takes it for failed. It runs on until
-   * `shutdown`. Idempotent. Go: `Leave`.
+   * Tells the others that this member is leaving, so that they report `leave` instead of `fail`.
+   * Resolves when it has finished gossiping that, or has nobody to tell. The member cannot join
+   * again, and its sockets stay open until `shutdown`. A second call waits for the first. Go:
+   * `Leave`.
    *
-   * Queued broadcasts go out first, as with `flush`, in half of `timeoutMs` at most. The warning
-   * `overload` says how many are left after that.
-   * @throws MemberlistError ERR_TIMEOUT when it could not be told in time, ERR_ABORTED when the signal
-   * fired while it was told; it has left all the same
+   * The tasks of `beforeLeave` run first. Then queued broadcasts and messages get up to half of the
+   * remaining time. The warning `overload` says how many broadcasts are left after that.
+   * @example
+   * ```ts
+   * await list.leave({ timeoutMs: 2_000 }).finally(() => list.shutdown())
+   * ```
+   * @throws MemberlistError with the code
+   * - `ERR_TIMEOUT` after `timeoutMs` (5 s by default). The member has left, but some may take it
+   *   for failed
+   * - `ERR_ABORTED` if the signal fires. Leaving goes on, unless the signal had fired before the
+   *   call
+   * - `ERR_CONFIG` if `timeoutMs` is invalid
+   * - `ERR_CLOSED` if the member is shut down before it has left
    */
   async leave({ timeoutMs = GOODBYE_MS, signal }: TellOptions = {}): Promise<void> {
     checkTimeout(timeoutMs)
@@ -477,13 +590,20 @@ export class Memberlist implements AsyncDisposable {
     await untilAborted(this.leaving.run(timeoutMs), signal, 'Leaving')
   }
 
-  /** Stops and releases everything. Without `leave` it looks like a crash to the others. Idempotent. */
+  /**
+   * Stops this member, and resolves when its sockets are closed. Unfinished calls fail with
+   * `ERR_CLOSED`. Call `leave` first, or the others report this member as failed. A second call
+   * waits for the first. Go: `Shutdown`.
+   */
   shutdown(): Promise<void> {
     this.stopped ??= this.stop()
     return this.stopped
   }
 
-  /** Leaves, and shuts down also where leaving fails: after `GOODBYE_MS` at the latest. */
+  /**
+   * Calls `leave`, waits up to 5 s for it and ignores its errors, and then calls `shutdown`. `await
+   * using` does this at the end of the block.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.stopped === undefined) {
       const left = this.leave().catch(() => undefined)
@@ -492,7 +612,7 @@ export class Memberlist implements AsyncDisposable {
     await this.shutdown()
   }
 
-  /** How it is doing, in plain numbers: for metrics, health checks and people. */
+  /** Returns a snapshot of this member's counters and gauges, for metrics and health checks. */
   stats(): MemberlistStats {
     const { engine, exchanges, transport, warnings } = this.node
     const { counters } = transport
@@ -504,16 +624,27 @@ export class Memberlist implements AsyncDisposable {
     }
   }
 
+  /**
+   * Calls the listener for each event of this type, or for all events if the name is `event`. A
+   * listener that throws or rejects causes the warning `callback-failed`, and the member runs on.
+   * @example
+   * ```ts
+   * list.on('fail', ({ member }) => console.log(`${member.name} has failed`))
+   * list.on('message', ({ bytes, from }) => console.log(from?.name, bytes.length))
+   * ```
+   */
   on<Type extends EventName>(name: Type, listener: EventListener<Type>): this {
     this.node.events.emitter.on(name, listener)
     return this
   }
 
+  /** Like `on`, but only for the next such event. */
   once<Type extends EventName>(name: Type, listener: EventListener<Type>): this {
     this.node.events.emitter.once(name, listener)
     return this
   }
 
+  /** Removes a listener that was added with `on` or `once`. */
   off<Type extends EventName>(name: Type, listener: EventListener<Type>): this {
     this.node.events.emitter.off(name, listener)
     return this
@@ -525,8 +656,15 @@ export class Memberlist implements AsyncDisposable {
   }
 
   /**
-   * All events from now on, in order, until shutdown or the signal. A reader that falls behind by
-   * 4,096 loses the oldest and gets a warning in their place.
+   * Returns an iterator over all events from now on, in order. It ends without an error at
+   * `shutdown`, or when the signal fires. If you fall more than 4,096 events behind, the oldest are
+   * dropped, and you get the warning `overload` in their place.
+   * @example
+   * ```ts
+   * for await (const event of list.events()) {
+   *   if (event.type === 'join') console.log(event.member.name)
+   * }
+   * ```
    */
   events(
     options: { readonly signal?: AbortSignal | undefined } = {},
