@@ -13,7 +13,7 @@ const others = all.filter((name) => !installed.includes(name)).map((name) => [na
 
 it.each(variants(['every adapter whose host is installed', installed], ...others))(
   'a process ends by itself after leave(), with %s',
-  async (title, names) => {
+  async (title: string, names) => {
     const needs = adapters[title]?.needs
     const folder = needs && (await installNpm(`load-${title}`, needs, '--omit=optional'))
     const env = folder ? { NODE_PATH: join(folder, 'node_modules') } : {}

@@ -179,7 +179,7 @@ it('has bentocache retry its messages for as long as the join fails', async () =
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
   const publish = vi.fn(() => bus.publish('cache', {}).catch(({ message }) => message))
-  bus.onReconnect(publish)
+  bus.onReconnect(() => void publish())
   expect(await Promise.all([publish(), publish()])).toEqual(['no join', 'no join'])
   await vi.advanceTimersByTimeAsync(4_000)
   await bus.disconnect()
