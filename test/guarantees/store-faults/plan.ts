@@ -92,7 +92,7 @@ export interface Plan {
   readonly delayMs: number
   /** Lowers the store's limits, so that a few keys take as many messages and batches as millions. */
   readonly isInSmallParts: boolean
-  /** Whether values of 100 bytes count as large. A first copy then never ends in one comparison. */
+  /** Whether values from 100 bytes count as large. A first copy then never ends in one comparison. */
   readonly hasLargeValues: boolean
   readonly firstWrites: readonly Step[]
   readonly steps: readonly Step[]
@@ -114,7 +114,9 @@ export function drawPlan(seed: number, options: PlanOptions = {}): Plan {
   const drawnAuthor = random.pick(['today', 'today', 'today', 'release', 'format 1'] as const)
   const storedBy = versions !== 'today' && drawnAuthor === 'today' ? 'release' : drawnAuthor
   const keys = random.pick([3, 8, 20])
-  const draw = new StepDrawer(random, kinds.length, keys, versions)
+  // Long values are held and stored in another way. Their own generator leaves a seed's steps alone.
+  const sizes = [8, 8, new Generator(seed, 'sizes').pick([100, 100, 600, 8_000])]
+  const draw = new StepDrawer(random, kinds.length, keys, sizes, versions)
   const delayMs = random.pick([1, 10, 150])
   const isInSmallParts = random.chance(0.6)
   const isOld = isInSmallParts && versions === 'today' && faults.includes('deploys')
@@ -141,14 +143,22 @@ class StepDrawer {
   private readonly random: Generator
   private readonly members: number[]
   private readonly keys: number
+  private readonly sizes: readonly number[]
   private readonly versions: Plan['versions']
   /** The manual promises nothing if most clocks are wrong, so only this member's ever is. */
   private readonly wrongClock: number
 
-  constructor(random: Generator, size: number, keys: number, versions: Plan['versions']) {
+  constructor(
+    random: Generator,
+    size: number,
+    keys: number,
+    sizes: readonly number[],
+    versions: Plan['versions'],
+  ) {
     this.random = random
     this.members = Array.from({ length: size }, (_, index) => index)
     this.keys = keys
+    this.sizes = sizes
     this.versions = versions
     this.wrongClock = random.below(size)
   }
@@ -157,7 +167,7 @@ class StepDrawer {
     const { keys, random } = this
     const all = Array.from({ length: keys }, (_, index) => ({
       key: `k${index}`,
-      bytes: random.pick([8, 8, 100]),
+      bytes: random.pick(this.sizes),
       ...(random.chance(0.3) && { ttlMs: random.pick([30, 300]) * DAY_MS }),
     }))
     return [{ do: 'write', member: this.member(), writes: all }, this.wait(), this.write()]
@@ -351,7 +361,7 @@ class StepDrawer {
       const common = { key: `k${random.below(keys)}`, ...(random.chance(0.2) && { acks: 1 }) }
       if (random.chance(deleteChance)) return common
       const ttlMs = random.pick([2_000, HOUR_MS, 3 * DAY_MS, 100 * DAY_MS])
-      return { ...common, bytes: random.pick([8, 8, 100]), ...(random.chance(0.35) && { ttlMs }) }
+      return { ...common, bytes: random.pick(this.sizes), ...(random.chance(0.35) && { ttlMs }) }
     })
     return { do: 'write', member, writes }
   }
