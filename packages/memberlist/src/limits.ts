@@ -65,6 +65,10 @@ export const limits = {
    * members; a further one fails with ERR_OVERLOAD.
    */
   userStreams: 1_024,
+  /** How many of those are sent to one member at a time while their backlog grows; the others wait. */
+  backlogStreams: 128,
+  /** The same for a distant member, with or without a growing backlog. */
+  distantStreams: 256,
   /** Packets on their way over TCP because UDP is blocked; a further one goes as a datagram. */
   tunnelledPackets: 256,
   /** Addresses that `join` tries at a time while they answer; the others wait. */

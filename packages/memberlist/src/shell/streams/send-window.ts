@@ -1,10 +1,9 @@
 import type { Clock } from '../../clock.ts'
+import { limits } from '../../limits.ts'
 import { isPeerFull } from './framing.ts'
 
 /** Twenty senders with so many streams fit the default `maxStreams`. */
 const FIRST_STREAMS = 12
-const WIDENED_STREAMS = 128
-const FAR_STREAMS = 256
 const OPEN_BYTES = 16 * 1024 * 1024
 /** How long the window stays narrow after a refusal, since refusing is work for the peer too. */
 const BACK_OFF_MS = 30_000
@@ -33,7 +32,7 @@ export class SendWindow {
 
   widthFor(bytes: number): number {
     // A message takes two round trips, so this allows 1,000 a second to a distant peer too.
-    const forDistance = Math.min(2 * (this.roundTripMs ?? 0), FAR_STREAMS)
+    const forDistance = Math.min(2 * (this.roundTripMs ?? 0), limits.distantStreams)
     return Math.min(Math.max(this.streams, forDistance), OPEN_BYTES / bytes)
   }
 
@@ -56,7 +55,7 @@ export class SendWindow {
     }
     const now = clock.now()
     if (now < this.narrowUntil || now - startedAt >= this.slowMs) this.narrow()
-    else if (this.growth > growth) this.streams = Math.min(this.streams + 1, WIDENED_STREAMS)
+    else if (this.growth > growth) this.streams = Math.min(this.streams + 1, limits.backlogStreams)
   }
 
   private narrow(): void {
