@@ -1,6 +1,6 @@
 import type { AnyCommand, NamedCommand } from './command.ts'
 
-type File = () => Promise<Readonly<Record<string, AnyCommand>>>
+type File = () => Promise<Readonly<Record<string, AnyCommand | CallableFunction>>>
 
 const topics: File = () => import('./topics.ts')
 const work: File = () => import('./work.ts')
@@ -88,7 +88,7 @@ export async function loadCommands(words?: readonly string[]): Promise<NamedComm
     if (words !== undefined && !isMeant(name)) return []
     const exported = name.replace(/ (\w)/, (_, letter: string) => letter.toUpperCase())
     const command = (await file())[exported]
-    if (command === undefined) throw new Error(`No file exports ${exported}.`)
+    if (typeof command !== 'object') throw new Error(`No file exports ${exported}.`)
     return [{ name, summary, ...command }]
   })
   return (await Promise.all(loaded)).flat()
