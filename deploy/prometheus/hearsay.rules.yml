@@ -68,7 +68,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Somebody has another gossip key or label {{ $labels.member }}"
-          description: "The members cannot read its packets, so it is not in the cluster. Run `hearsay doctor`."
+          description: "The members cannot read its packets, or its TLS certificate has expired, so it is not in the cluster. Run `hearsay doctor`."
 
       - alert: HearsayMemberStuck
         expr: max by (job, member) (hearsay_verdict{job="hearsay", code="stuck"}) > 0

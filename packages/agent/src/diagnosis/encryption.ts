@@ -11,7 +11,8 @@ export function unencrypted(snapshot: Snapshot): VerdictJson[] {
     .sort()
   if (members.length === 0) return []
   const about = {
-    code: 'unencrypted' as const,
+    code: 'degraded' as const,
+    subject: 'unencrypted',
     text: `${namesText(members)} ${members.length === 1 ? 'allows' : 'allow'} unencrypted traffic.`,
     why: "gossipVerifyIncoming or gossipVerifyOutgoing is off, so the key does not protect the cluster's data yet.",
     members,
@@ -31,7 +32,8 @@ export function expiredCertificates(
   ]
   return names.map((name) =>
     verdict(snapshot, {
-      code: 'certificate',
+      code: 'wrong-key',
+      subject: 'certificate',
       text: `The TLS certificate of ${name} has expired.`,
       why: 'The other members refuse its connections, so each side takes the other for failed.',
       members: [name],

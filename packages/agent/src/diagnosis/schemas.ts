@@ -3,6 +3,7 @@ import { count, instant, named, object, text } from '../http/schemas/basics.ts'
 
 const seenState = z.enum(['suspect', 'failed', 'left', 'never'])
 
+/** Released command lines refuse any other code, and alerts match these. A new cause gets a `subject`. */
 export const verdictCodes = [
   'overloaded',
   'failed',
@@ -14,15 +15,12 @@ export const verdictCodes = [
   'flaps',
   'name-conflict',
   'wrong-key',
-  'unencrypted',
-  'certificate',
   'stuck',
   'clock',
   'store',
   'store-version',
   'store-wire',
   'data-gone',
-  'data-copy',
   'degraded',
   'joining',
   'memory-pressure',
@@ -37,7 +35,9 @@ export const verdictSchema = z.strictObject({
   code: z.enum(verdictCodes).describe('For programs'),
   text: text.describe('What is wrong, in a sentence'),
   members: z.array(text).describe('Whom it is about'),
-  subject: text.optional().describe('The lock, singleton, object or job that it is about'),
+  subject: text
+    .optional()
+    .describe('The lock, singleton, object or job that it is about, or the cause'),
   since: instant.optional(),
   why: text.describe('How it is known, and what it means'),
   agree: count.describe('Members that see it so'),

@@ -235,7 +235,8 @@ function copies(snapshot: Snapshot): VerdictJson[] {
     copyOf === undefined
       ? []
       : verdict(snapshot, {
-          code: 'data-copy',
+          code: 'degraded',
+          subject: 'data-copy',
           text: `${name} runs alone on a copy of another agent's data directory.`,
           why: `The original, ${copyOf}, was still running, so the copy did not join its cluster. They share no writes.`,
           members: [name],

@@ -82,10 +82,12 @@ test('Using a key that was never added warns, and shows in the configuration', a
 })
 
 test.each([
-  [false, ['unencrypted']],
+  [false, ['degraded unencrypted']],
   [true, []],
 ])('With gossipVerifyIncoming=%s, the log and doctor report %j', async (isOn, codes) => {
   const { get, stop } = await agent('--key', OLD, '--set', `gossipVerifyIncoming=${isOn}`)
-  expect((await get('/v1/view')).verdicts.map(({ code }) => code)).toEqual(codes)
+  expect((await get('/v1/view')).verdicts.map(({ code, subject }) => `${code} ${subject}`)).toEqual(
+    codes,
+  )
   expect((await stop()).includes('accepts unencrypted')).toBe(!isOn)
 })

@@ -342,14 +342,14 @@ test('An agent whose certificate has expired reports that and a crash, but no ha
   const lost = { failed: { a: { b: minute, c: minute } }, silent: ['b', 'c'] }
   const says = { a: { isCertificateExpired: true } }
   expect(short({ ...lost, reach: { b: 'open', c: 'refused' }, says })).toEqual([
-    ['certificate', 'a'],
+    ['wrong-key', 'a'],
     ['failed', 'c'],
   ])
 })
 
 test('A member that presents an expired certificate does not count as hanging', () => {
   const given = { failed: { a: { b: minute } }, silent: ['b'], reach: { b: 'expired' } }
-  expect(short(given)).toEqual([['certificate', 'b']])
+  expect(short(given)).toEqual([['wrong-key', 'b']])
 })
 
 test('Where all hear each other there is no verdict', () => {

@@ -29,11 +29,11 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
   ],
   'name-conflict': ['有两个进程使用同一个名称（{names}）。', '成员名称必须唯一。'],
   'wrong-key': ['有成员使用了不同的 gossip 密钥或标签（{names}）。', '双方无法解析对方的数据包。'],
-  unencrypted: [
+  'degraded unencrypted': [
     '{names} 允许明文流量。',
     'gossipVerifyIncoming 或 gossipVerifyOutgoing 已关闭，密钥还不能保护集群的数据。',
   ],
-  certificate: [
+  'wrong-key certificate': [
     '{names} 的 TLS 证书已过期。',
     '其他成员拒绝它的连接，因此双方都认为对方发生了故障。',
   ],
@@ -78,7 +78,7 @@ export const chineseVerdicts: Readonly<Record<string, readonly [text: string, wh
     '进程在运行结束前退出或失联，或者集群没能及时裁定由谁运行。这次运行不会重试。',
   ],
   'data-gone': ['{names} 的数据目录已被删除。', '它仍在运行，但退出后会丢失全部键值。'],
-  'data-copy': [
+  'degraded data-copy': [
     '{names} 使用另一个 Agent 数据目录的副本独自运行。',
     '原来的 Agent 当时仍在运行，因此副本没有加入它的集群，双方的写入互不同步。',
   ],

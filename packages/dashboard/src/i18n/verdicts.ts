@@ -10,7 +10,8 @@ export function verdictWords(verdict: Verdict, self: string | undefined): Words 
   if (language.value !== 'zh') return verdict
   const { code, members, steps, subject = '' } = verdict
   const isSelf = code === 'cut-off' && members[0] === self
-  const [text, why] = chineseVerdicts[isSelf ? 'self' : code] ?? [verdict.text, verdict.why]
+  const words = chineseVerdicts[`${code} ${subject}`] ?? chineseVerdicts[isSelf ? 'self' : code]
+  const [text, why] = words ?? [verdict.text, verdict.why]
   const names =
     members.slice(0, 3).join('、') + (members.length > 3 ? ` 等 ${members.length} 个` : '')
   return {

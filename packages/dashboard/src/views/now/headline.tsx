@@ -70,7 +70,7 @@ function Trouble({ verdict, more }: { readonly verdict: Verdict; readonly more: 
       )}
       <p class="because">{why}</p>
       {more.slice(0, maxMore).map((each) => (
-        <p class="also" key={`${each.code} ${each.subject ?? each.members.join()}`}>
+        <p class="also" key={`${each.code} ${each.subject ?? ''} ${each.members.join()}`}>
           <span>{linked(verdictWords(each, self).text, each.members)}</span>
         </p>
       ))}
