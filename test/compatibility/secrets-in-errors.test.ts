@@ -50,7 +50,10 @@ let reports: string[]
 beforeEach(() => {
   reports = []
   const warn = vi.spyOn(console, 'warn').mockImplementation((text) => reports.push(text))
-  return () => warn.mockRestore()
+  const emit = vi.spyOn(process, 'emitWarning').mockImplementation((text) => reports.push(text))
+  return () => {
+    for (const spy of [warn, emit]) spy.mockRestore()
+  }
 })
 
 /** Records an error as Node prints it, with its data and its cause. */

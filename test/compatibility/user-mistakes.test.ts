@@ -260,10 +260,9 @@ describe('the getters and methods of a class take effect', () => {
 
   it('in Serf.create', async () => {
     class Gate {
-      #asked = []
-      asked = () => this.#asked
+      asked = []
       alive({ name }) {
-        this.#asked.push(name)
+        this.asked = [...this.asked, name]
         return name !== 'peer'
       }
     }
@@ -278,7 +277,7 @@ describe('the getters and methods of a class take effect', () => {
     const serf = await Serf.create(options)
     onTestFinished(() => serf.shutdown())
     await joinPeer(serf, { name: 'peer', secretKey, ...serfSettings })
-    expect(delegate.asked()).toContain('peer')
+    expect(delegate.asked).toContain('peer')
     expect(serf.members).toHaveLength(1)
     expectPrinted()
   })
