@@ -38,7 +38,7 @@ const either = (programs: readonly Program[], beginning: string): Promise<string
 
 describe('The program on', () => {
   it('the first page clears a price everywhere, and sends one report', async () => {
-    const both = await twice('index.md')
+    const both = await twice('index.md', 1)
     await either(both, 'this process sends the report')
     await new Promise((resolve) => setTimeout(resolve, 500))
     expect(
