@@ -29,6 +29,7 @@ const published = [
   'agent-costs',
   'store',
   'store-runs',
+  'old-snapshot',
 ]
 const all = [...published, 'overview', 'codec', 'kv-crash']
 const isPublishing = process.argv.includes('--publish')
