@@ -15,8 +15,10 @@ import {
 import { buildReader } from './release.ts'
 import { type Access, CLAIMS, KEYS, LEASES_PATH, readRecord, startHolder } from './stored.ts'
 
+const releases = ['0.2', '0.3', '0.4', '0.5', '0.6', '0.7', '0.8']
+
 // The releases take turns, since the fixtures and the servers have fixed ports.
-describe.each(['0.2', '0.3', '0.4', '0.5', '0.6', '0.7', '0.8'])('Of the release %s,', (release) => {
+describe.each(releases)('Of the release %s,', (release) => {
   const fixture = (name: string) => join(import.meta.dirname, 'fixtures', `${release}.0`, name)
   const read = (name: string) => readFileSync(fixture(name), 'utf8')
 
