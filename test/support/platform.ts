@@ -15,6 +15,7 @@ const obstacles = {
   'abstract sockets': platform !== 'linux' && 'only Linux has abstract Unix sockets',
   checks: platform !== 'linux' && '`npm run check` needs Linux',
   'fast event loop': isWine && 'Wine is too slow for a time limit of the transport',
+  fetch: isWine && "Wine refuses the keep-alive option of Node's fetch and WebSocket",
   'file modes': platform === 'win32' && 'Windows has no file modes',
   'half-closed requests':
     platform === 'win32' && 'on Windows, Node ends a half-closed HTTP connection at once',

@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net'
 import crossws from 'crossws/adapters/node'
 import WebSocket from 'crossws/websocket'
 import { afterEach, expect, it } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import { hearsaySync } from '../../src/adapters/crossws.ts'
 import { joinCluster } from '../../src/index.ts'
 
@@ -47,6 +48,7 @@ async function start() {
 }
 
 it('what a WebSocket client says reaches the room at all servers once, text and bytes', async () => {
+  needs('fetch')
   const cluster = await joinCluster({ app: 'ws', thread: false, logger: false, join: [] })
   ends.push(() => cluster.leave())
   const [one, other] = [await start(), await start()]

@@ -6,6 +6,7 @@ import { type Options, rateLimit } from 'express-rate-limit'
 import fastify from 'fastify'
 import { RateLimiterRes } from 'rate-limiter-flexible'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { needs } from '../../../../test/support/platform.ts'
 import { ExpressStore, FastifyStore } from '../../src/adapters/rate-limit.ts'
 import { RateLimiterHearsay } from '../../src/adapters/rate-limiter-flexible.ts'
 import { type Cluster, joinCluster } from '../../src/index.ts'
@@ -26,6 +27,7 @@ afterEach(async () => {
 async function expressServer(
   options: Partial<Options>,
 ): Promise<(path?: string) => Promise<Response>> {
+  needs('fetch')
   const app = express()
   app.use(rateLimit({ windowMs: 60_000, ...options }))
   app.get('/', (_request, response) => {
