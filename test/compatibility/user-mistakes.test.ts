@@ -174,6 +174,8 @@ describe('a mistake in the arguments', () => {
     [{ delegate: new GoDelegate() }, /delegate.NotifyMsg/],
     [{ delegate: { Alive() {}, merge() {} } }, /delegate.alive\?/],
     [{ delegate: { aliv() {} } }, /delegate.alive\?/],
+    [{ delegate: { alve() {}, merge() {} } }, /delegate.alive\?/],
+    [{ delegate: { choosePartner() {}, merge() {} } }, /delegate.choosePartners\?/],
     [{ database: 'hunter2', workers: 2 }, /ignores "database", "workers"/],
   ])('of create causes one warning without its value: %j', async (options, pattern) => {
     await start(options)
@@ -220,6 +222,15 @@ describe('a mistake in the arguments', () => {
     }
     await (await Serf.create(new Options())).shutdown()
     expectPrinted(/{ signal }/, /secretKey\?/)
+  })
+
+  it('is reported for swapped letters in a class', async () => {
+    class Options {
+      bind = { host: '127.0.0.1', port: 0 }
+      lbael = 'shop'
+    }
+    await (await Memberlist.create(new Options())).shutdown()
+    expectPrinted(/label\?/)
   })
 
   it("names the settings of a profile that keep a member out of Serf's clusters", async () => {
@@ -360,7 +371,9 @@ describe('nothing is printed for', () => {
       localState() {}
     }
     await start({ delegate: new Counter() })
-    await start({ delegate: { state: 0, localState() {}, mergeCounts() {}, save() {} } })
+    await start({
+      delegate: { state: 0, localState() {}, mergeCounts() {}, merged() {}, save() {} },
+    })
     await start({ delegate: { state: 0, alive: () => true, save() {} } }, Serf)
     expectPrinted()
   })

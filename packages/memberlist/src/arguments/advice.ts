@@ -36,6 +36,17 @@ export function isRespelling(name: string, known: string): boolean {
   return [simple(name), `${simple(name)}ms`].includes(simple(known))
 }
 
+/**
+ * Whether a name that could also be a helper's is a typo of the known one. A short word with another
+ * letter is often another word, such as `merged`. In a class, only misplaced letters are sure.
+ */
+export function isSureTypo(name: string, known: string, isInClass: boolean): boolean {
+  if (known === '' || !isTypo(name, known)) return false
+  const letters = (text: string): string => text.split('').sort().join('')
+  if (letters(name) === letters(known)) return true
+  return !isInClass && (known.length > 5 || name.length < known.length)
+}
+
 /** The known name that was probably meant. */
 export function closest(name: string, known: readonly string[]): string | undefined {
   const given = simple(name)

@@ -1,4 +1,4 @@
-import { closest, consequences, isRespelling } from './advice.ts'
+import { closest, consequences, isRespelling, isSureTypo } from './advice.ts'
 import { withoutSecrets } from './secrets.ts'
 import {
   hasOtherUses,
@@ -100,8 +100,9 @@ const RESERVED_HOOK = /^(localState|mergeRemoteState|ackPayload|pingComplete|nod
 
 /** Whether an unknown member is a misspelt option or hook, and not the object's state or helper. */
 function isMeantForUs(shape: Structure, given: object, name: string, meant = ''): boolean {
-  const isRespelt = !name.startsWith('_') && isRespelling(name, meant)
-  if (isRespelt || GO_HOOK.test(name) || RESERVED_HOOK.test(name)) return true
+  const isMisspelt = isRespelling(name, meant) || isSureTypo(name, meant, !isPlain(given))
+  if (isMisspelt && !name.startsWith('_')) return true
+  if (GO_HOOK.test(name) || RESERVED_HOOK.test(name)) return true
   // Running without the key or the disk does too much harm to stay silent.
   if (hasOtherUses(shape, given)) return meant === 'secretKey' || meant === 'storage'
   return shape.hasMethods !== true || (isPlain(given) && meant !== '')
