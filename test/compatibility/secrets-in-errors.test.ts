@@ -238,6 +238,9 @@ it('a key is hidden in every length and encoding, unlike long names and paths', 
   }
   for (const text of [
     'awarenessMaxMultiplier=',
+    '/Users/Shared/Projects/MyShop/db',
+    '/etc/ssl/ShopRootCA/CA.pem',
+    'C:/shop/node_modules/@shop/ca.pem',
     '/tmp/hearsay-keeping-ABCDEF/file',
     'C:\\app\\@shop\\a.json',
   ]) {

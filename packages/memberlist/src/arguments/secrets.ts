@@ -9,8 +9,8 @@ const MAX_ITEMS = 10
 const secrets = [
   // A PEM block, and a JSON Web Token.
   /-----BEGIN.*?(?:-----END[^-]*-----|$)|\beyJ[\w-]+\.[\w.-]+/gs,
-  // The password of a URL, except in our own examples.
-  /(?<=:)(?!\/\/|\\|password@host)\S{1,4096}(?=@)/g,
+  // The password of a URL, except in our own examples and after a drive letter.
+  /(?<=:)(?!(?<=(?:^|[\s"'])[A-Z]:)\/|\/\/|\\|password@host)\S{1,4096}(?=@)/g,
   // A parameter of a URL or a connection string, or a field in JSON.
   /(?<=(?:password|pwd|secret|token)(?:=|": ?"))[^\s"]+/gi,
   // A key in base64 with its padding.
@@ -19,8 +19,12 @@ const secrets = [
   /(?<![\w/.-])[\da-f]{32,}(?![\w/-]|[.:]\w)/gi,
 ]
 
+/** A long word that is no part of a file name or a host name. */
+const WORD = /(?<![\w+/-])[\w+/-]{22,}(?![\w+/-]|\.\w)/g
+
 /** Without padding, only its length and its many capitals tell a key from a name or a path. */
 function isUnpaddedKey(word: string): boolean {
+  if (/^\/(Users|Volumes|home)\//.test(word)) return false
   const hasOneAlphabet = !(/[+/]/.test(word) && /[-_]/.test(word))
   const isMixed = /[a-z]/.test(word) && word.replace(/[^A-Z]/g, '').length >= 5
   return [22, 32, 43].includes(word.length) && hasOneAlphabet && isMixed
@@ -30,7 +34,7 @@ function isUnpaddedKey(word: string): boolean {
 export function withoutSecrets(text: string): string {
   return secrets
     .reduce((rest, secret) => rest.replace(secret, HIDDEN), text.slice(0, MAX_SEARCHED))
-    .replace(/[\w+/-]{22,}/g, (word) => (isUnpaddedKey(word) ? HIDDEN : word))
+    .replace(WORD, (word) => (isUnpaddedKey(word) ? HIDDEN : word))
 }
 
 /**
