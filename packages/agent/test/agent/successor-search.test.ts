@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { SuccessorSearch } from '../../src/agent/lifecycle/successor-search.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 
@@ -9,12 +9,14 @@ test.each([
   ['one member is too busy to answer', { b: false, c: undefined }, false],
 ])('A leaving agent knows whether it has the last copy if %s', async (_, stays, isLast) => {
   const names = Object.keys(stays)
+  const ask = vi.fn(async (name) => stays[name])
   const search = new SuccessorSearch({
     list: new FakeMemberlist(names.map((name) => memberOf(name, { speaks: { map: true } }))),
     store: { wire: 'native', stats: () => ({ bytes: 1, peers: names.length }) },
-    peers: { names, ask: async (name) => stays[name], answer: () => {} },
+    peers: { names, ask, answer: () => {} },
     isLeaving: () => true,
   })
   await search.run()
   expect(await search.isLast()).toBe(isLast)
+  if (!isLast) expect(ask).toHaveBeenCalledTimes(names.length)
 })

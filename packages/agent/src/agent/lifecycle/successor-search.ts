@@ -20,7 +20,8 @@ interface Parts {
 /** Looks for a member that can take over the keys, before the last holder leaves. */
 export class SuccessorSearch {
   private readonly parts: Parts
-  private hasSuccessor = false
+  /** The holders that were asked and have not said that they leave. */
+  private readonly mayStay = new Set<string>()
 
   constructor(parts: Parts) {
     const { isLeaving, list, peers } = parts
@@ -39,8 +40,7 @@ export class SuccessorSearch {
     // The members of the Go example cannot be asked whether they stay.
     if (bytes === 0 || (store.wire === 'go-example' && peers > 0)) return false
     const holders = this.holders().slice(0, MAX_MEMBERS)
-    this.hasSuccessor = await this.staysAny(holders)
-    if (this.hasSuccessor) return false
+    if (await this.staysAny(holders)) return false
     await list.search(holders)
     return store.stats().peers > peers
   }
@@ -49,7 +49,9 @@ export class SuccessorSearch {
   async isLast(): Promise<boolean> {
     const { peers, store } = this.parts
     if (store.stats().peers === 0) return true
-    if (this.hasSuccessor || store.wire === 'go-example') return false
+    if (store.wire === 'go-example') return false
+    // Asking a silent member again would delay the stop.
+    if (this.holders().some(({ name }) => this.mayStay.has(name))) return false
     const answers = this.holders()
       .slice(0, MAX_MEMBERS)
       .map(
@@ -66,7 +68,9 @@ export class SuccessorSearch {
 
   private async staysAny(holders: readonly Member[]): Promise<boolean> {
     const answers = holders.map(async ({ name }) => {
+      this.mayStay.add(name)
       const stays = await this.parts.peers.ask(name, STAYS, undefined, STAYS_TIMEOUT_MS)
+      if (stays === false) this.mayStay.delete(name)
       if (stays !== true) throw new Error(`${name} does not stay.`)
     })
     return await Promise.any(answers).then(
