@@ -89,21 +89,11 @@ class GoExampleStore extends BaseStore implements KeyValueStore {
   }
 
   /**
-   * Sends the delete once to each member. Gossip would repeat it after a write that follows at another
-   * member, and would fill the queue that real writes need.
+   * Sends nothing. This wire has no versions, so a busy member could apply the delete after a later
+   * write of the key, and would lack that value for good.
    */
-  async deleteAbsent(key: string, options: WriteOptions): Promise<void> {
-    checkOptions(options)
-    const { memberlist: list, spreader } = this
-    if (list === undefined || spreader === undefined) return
-    const update = encodeUpdate({ action: 'del', key, value: '' })
-    if (update.length > list.packetBudget) {
-      await this.delete(key)
-      return
-    }
-    this.counters.messagesSent++
-    this.counters.bytesSent += update.length
-    await Promise.allSettled(spreader.others().map((member) => list.send(member, update)))
+  deleteAbsent(): Promise<void> {
+    return Promise.resolve()
   }
 
   /** Nobody acknowledges on this wire. */

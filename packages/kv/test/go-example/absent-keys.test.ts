@@ -4,18 +4,17 @@ import { openGoExampleStore } from '../../src/go-example/go-example-store.ts'
 import { deleteAbsent } from '../../src/stores/base-store.ts'
 import { FakeList } from './fake-list.ts'
 
-test.for([
-  ['packet', 'key'],
-  ['stream', '\u0001'.repeat(500)],
-])('the delete of a key that only another member has is sent once, by %s', async ([by, key]) => {
+test('the delete of an absent key does not undo a later write whose stream overtakes packets', async () => {
   const lists = FakeList.connected('one', 'two')
+  const packets = []
+  lists[0].send = async (_, bytes) => void packets.push(bytes)
   await using one = await openGoExampleStore()
   await using two = await openGoExampleStore()
-  await two.put(key, Buffer.from('value'))
   await one.attach(lists[0].asMemberlist)
   await two.attach(lists[1].asMemberlist)
-  await deleteAbsent(one, key)
+  await deleteAbsent(one, 'key')
+  await one.put('key', Buffer.alloc(3_000, 'v'))
   await nextTurn()
-  expect(two.get(key)).toBeUndefined()
-  expect(lists[0].sent).toMatchObject([{ by, to: 'two' }])
+  for (const bytes of packets) lists[1].receive(bytes, lists[0])
+  expect(two.get('key')?.value).toHaveLength(3_000)
 })
