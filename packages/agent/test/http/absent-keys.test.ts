@@ -1,9 +1,10 @@
 import { openNativeStore } from '@hearsay/kv'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { CommandedStorage } from '../../../kv/test/storage/commanded-storage.ts'
 import { apiOf } from '../fakes/api.ts'
 
-async function realApi() {
-  const store = await openNativeStore({ maxBytes: 65_536 })
+async function realApi(storage?: CommandedStorage) {
+  const store = await openNativeStore({ maxBytes: 65_536, storage })
   onTestFinished(() => store[Symbol.asyncDispose]())
   return { ...apiOf({ store: store as never }), store }
 }
@@ -19,6 +20,15 @@ describe.for([
     expect(store.stats().tombstones).toBe(1)
     await store.put('next', Buffer.from('v'))
     expect((await changes.next()).value).toMatchObject({ type: 'put', key: 'next' })
+  })
+
+  test('has the same status on a full disk, and the agent warns that it was ignored', async () => {
+    const storage = new CommandedStorage()
+    const { call, stderr } = await realApi(storage)
+    storage.isFull = true
+    expect((await call(method, path)).status).toBe(status)
+    expect(stderr.text).toContain('was ignored')
+    storage.isFull = false
   })
 
   test('has the same status in a full store, which warns that it was ignored', async () => {
@@ -43,7 +53,9 @@ test.for([
   },
 )
 
-test('The delete of an absent key waits for its acks like any other write', async () => {
+test('The delete of an absent key waits for its acks, and its 404 says if they are missing', async () => {
   const { call } = await realApi()
-  expect((await call('DELETE', '/v1/kv/a?acks=1&timeout=1ms')).status).toBe(504)
+  const response = await call('DELETE', '/v1/kv/a?acks=1&timeout=1ms')
+  expect(response.status).toBe(404)
+  expect(await response.text()).toContain('too few members confirmed')
 })

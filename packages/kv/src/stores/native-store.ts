@@ -168,7 +168,16 @@ export class NativeStore extends BaseStore implements KeyValueStore {
   }
 
   async deleteAbsent(key: string, options: WriteOptions): Promise<void> {
-    if (this.replica.admitsDelete(key)) await this.delete(key, options)
+    try {
+      if (this.replica.admitsDelete(key)) await this.delete(key, options)
+    } catch (error) {
+      if (!(error instanceof KvError && error.code === 'ERR_KV_STORAGE')) throw error
+      this.listeners.warn(
+        'delete-ignored',
+        `The delete of ${JSON.stringify(key)} was ignored: this member does not have the key, and ` +
+          'its disk refuses writes. If another member has the key, delete it there.',
+      )
+    }
   }
 
   spread(version: string): Spread | undefined {

@@ -1,4 +1,4 @@
-import { type EntryHead, kvLimits, type WriteOptions, type WriteResult } from '@hearsay/kv'
+import { type EntryHead, KvError, kvLimits, type WriteOptions, type WriteResult } from '@hearsay/kv'
 import { deleteAbsent } from '@hearsay/kv/internal'
 import type { Agent } from '../../agent/agent.ts'
 import { httpLimits } from '../limits.ts'
@@ -112,7 +112,11 @@ export function kvRoutes(agent: Agent): Route[] {
           if (!isConditional(input.client)) {
             const deleting = deleteAbsent(store, key, options)
             input.client.tookEffect()
-            await deleting
+            await deleting.catch((error: unknown) => {
+              if (!(error instanceof KvError && error.code === 'ERR_KV_ACKS')) throw error
+              const text = `${unknownKey(key).message} Its delete spreads, but too few members confirmed it in time.`
+              throw new HttpProblem('ERR_KV_UNKNOWN_KEY', text)
+            })
           }
           throw unknownKey(key)
         }
