@@ -168,7 +168,7 @@ export const steps = {
   key: (): Step[] => [
     step('Compare the ids of the keys, here and there.', 'hearsay keys list'),
     step(
-      'On an agent that has a key, set the right one with `hearsay keys add` and `hearsay keys use`. A restart would keep its saved keys.',
+      'On an agent that has a key, replace it with `hearsay keys add`, `keys use` and `keys remove`. A restart would keep its saved keys.',
     ),
     step('Restart any other process with the right HEARSAY_KEY.'),
   ],

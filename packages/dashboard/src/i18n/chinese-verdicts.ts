@@ -156,8 +156,8 @@ export const chineseSteps: Readonly<Record<string, string>> = {
   'Watch it come and go. Ctrl-C ends that.': '持续观察它的上下线。按 Ctrl-C 结束。',
   'Stop one of the two, or start it with another --name.': '停掉其中一个，或用另一个 --name 启动。',
   'Compare the ids of the keys, here and there.': '对比两边密钥的编号。',
-  'On an agent that has a key, set the right one with `hearsay keys add` and `hearsay keys use`. A restart would keep its saved keys.':
-    '对已有密钥的 Agent，用 `hearsay keys add` 和 `hearsay keys use` 换成正确的密钥。重启不会改变它保存的密钥。',
+  'On an agent that has a key, replace it with `hearsay keys add`, `keys use` and `keys remove`. A restart would keep its saved keys.':
+    '对已有密钥的 Agent，用 `hearsay keys add`、`keys use` 和 `keys remove` 换成正确的密钥。重启不会改变它保存的密钥。',
   'Restart any other process with the right HEARSAY_KEY.': '其他进程请用正确的 HEARSAY_KEY 重启。',
   'Restart that member with the label of this cluster.': '用本集群的标签重新启动那个成员。',
   'Once all members have the key, remove gossipVerifyOutgoing=false and restart them in turn.':

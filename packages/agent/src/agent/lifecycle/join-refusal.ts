@@ -93,7 +93,7 @@ function pause(durationMs: number): Promise<void> {
 function textOf({ address, kind }: Mismatch): string {
   const remedy =
     kind === 'key'
-      ? "Restart this agent with that member's key. If it has saved its keys, run `hearsay keys add` and `hearsay keys use` instead."
+      ? "If this agent has saved a key in a data directory or keyring file, a restart keeps it: replace it with `hearsay keys add`, `keys use` and `keys remove`. Otherwise restart this agent with that member's key."
       : "Restart this agent with that member's label, or without one if it has none."
   return (
     `The member at ${address} does not share this agent's gossip ${kind}, so this agent cannot join it or copy its data. ${remedy} ` +
