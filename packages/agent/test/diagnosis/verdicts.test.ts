@@ -320,7 +320,7 @@ describe('Who has another key', () => {
   })
 
   test.each([
-    ['key', 'hearsay keys use', undefined],
+    ['key', '`keys use` and `keys remove`', undefined],
     ['label', 'with the label', 'kubectl delete pod it'],
   ])('is advised to correct its %s in a way that takes effect', (kind, advice, restart) => {
     const says = { a: { strangers: [{ ...mismatch, kind }] } }
