@@ -154,6 +154,7 @@ export class Agent implements Disposable {
 
   [Symbol.dispose](): void {
     clearInterval(this.dataWatch)
+    clearTimeout(this.saving)
     this.readiness.firstCopy[Symbol.dispose]()
     this.completeness[Symbol.dispose]()
     this.history[Symbol.dispose]()
