@@ -22,9 +22,9 @@ async function lagsMs() {
   return Object.fromEntries([...lines].map(([, name, value]) => [name, Math.round(1_000 * value)]))
 }
 
-it('samples the event loop every 100 ms, and reports only the time beyond that as lag', async () => {
-  expect(hooks.monitorEventLoopDelay).toHaveBeenCalledExactlyOnceWith({ resolution: 100 })
-  for (const betweenMs of [99, 100, 101, 180]) histogram.record(betweenMs * 1e6)
+it('samples the event loop every 200 ms, and reports only the time beyond that as lag', async () => {
+  expect(hooks.monitorEventLoopDelay).toHaveBeenCalledExactlyOnceWith({ resolution: 200 })
+  for (const betweenMs of [199, 200, 201, 280]) histogram.record(betweenMs * 1e6)
   expect(await lagsMs()).toMatchObject({ min: 0, p50: 0, mean: 20, p90: 80, p99: 80, max: 80 })
 })
 

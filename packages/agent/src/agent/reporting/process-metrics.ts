@@ -1,7 +1,7 @@
 import { collectDefaultMetrics, Gauge, type Metric, type Registry } from 'prom-client'
 
-/** prom-client's default of 10 ms would cause nearly all wake-ups of an idle agent. */
-const samplingMs = 100
+/** prom-client's default of 10 ms would cause most wake-ups of an idle agent. */
+const samplingMs = 200
 
 const lagName = (statistic: string): string => `nodejs_eventloop_lag_${statistic}_seconds`
 
