@@ -21,7 +21,7 @@ const flags = readFlags(TITLE, {
 })
 const [serfVersion] = (await run('serf', ['version'])).stdout.split('\n')
 const report = new Report(TITLE, flags, {
-  figures: `the voluntary context switches of a lone agent's threads in ${flags.seconds} s, and the median of ${flags.turns} runs of each command. ${serfVersion} has no store, so it lists its members in both rows`,
+  figures: `the voluntary context switches of a lone agent's threads in ${flags.seconds} s, and the median of ${flags.turns} runs of each command. Serf ${serfVersion} has no store, so it lists its members in both rows`,
 })
 
 function wakeUps(pid: number): number {
