@@ -166,3 +166,15 @@ it('more points than can be counted are refused, and so is what follows', async 
     await expect(limiter.consume('key', points)).rejects.toMatchObject({ remainingPoints: 0 })
   }
 })
+
+it('rate-limiter-flexible takes options that are getters of a class', async () => {
+  class Plan {
+    #points = 7
+    duration = 60
+    get points() {
+      return this.#points
+    }
+  }
+  const limiter = new RateLimiterHearsay(new Plan())
+  expect(await limiter.consume('key')).toMatchObject({ remainingPoints: 6 })
+})
