@@ -10,7 +10,7 @@ it('says that keys may be missing until a peer that hangs has answered', async (
   expect([early.status, early.headers.get('hearsay-incomplete')]).toEqual([404, 'true'])
   const command = new Process([...hearsayOf(), 'kv', 'export', '--http', starting.http])
   expect(await command.ended).toBe(1)
-  expect(command.stderr).toContain('has not caught up with the other members')
+  expect(command.stderr).toContain(`it cannot reach ${holder.gossip}`)
   holder.signal('SIGCONT')
   const read = async () => {
     const answer = await starting.fetch('/v1/kv/config')
