@@ -141,7 +141,9 @@ describe('a hook', () => {
     ['alive', 'refused', () => 1],
   ])('%s without a boolean result warns once that the peer is %s', async (hook, result, answer) => {
     const list = await start({ delegate: { [hook]: answer } })
-    await Promise.all([joinPeer(list), joinPeer(list)])
+    // A merge veto does not cover gossip, by which a refused peer would announce itself.
+    const silent = { gossipIntervalMs: 0, probeIntervalMs: 0 }
+    await Promise.all([joinPeer(list, silent), joinPeer(list, silent)])
     expect(list.members).toHaveLength(result === 'accepted' ? 3 : 1)
     expectPrinted(`${hook} returned .* is ${result}`)
   })
