@@ -13,6 +13,8 @@ const SETTLING_MS = 150_000
 const SMALL_PARTS = {
   messageBytes: 1_000,
   pushBytes: 300,
+  // As with the real limits, a message has room for several values that are not fetched.
+  pushValueBytes: 187,
   questionDigests: 4,
   origins: FEW_ORIGINS,
 }
@@ -36,9 +38,7 @@ export async function runPlan(
       const isSmall = plan.isInSmallParts && (name !== 'origins' || plan.versions === 'today')
       Object.assign(build.kvLimits, { [name]: isSmall ? small : usual })
     }
-    Object.assign(build.kvLimits, {
-      pushValueBytes: plan.hasLargeValues ? 50 : kvLimits.pushValueBytes,
-    })
+    if (plan.hasLargeValues) Object.assign(build.kvLimits, { pushValueBytes: 50 })
   }
   const cluster = new Cluster(new World(plan, builds, tracing))
   const { checker, world } = cluster
