@@ -3,21 +3,19 @@ import { HearsayModule } from '../../src/adapters/nestjs/module.ts'
 
 it('the NestJS module takes a factory and options that are instances of classes', async () => {
   class Options {
-    #zone
     join = []
     thread = false
     logger = false
-    constructor(zone) {
-      this.#zone = zone
-    }
     get meta() {
-      return { zone: this.#zone }
+      return { zone: 'a' }
     }
   }
   class Factory {
-    #zone = 'a'
+    read() {
+      return new Options()
+    }
     useFactory() {
-      return new Options(this.#zone)
+      return this.read()
     }
   }
   const cluster = await HearsayModule.forRootAsync(new Factory()).providers[0].useFactory()

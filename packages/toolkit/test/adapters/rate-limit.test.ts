@@ -169,12 +169,11 @@ it('more points than can be counted are refused, and so is what follows', async 
 
 it('rate-limiter-flexible takes options that are getters of a class', async () => {
   class Plan {
-    #points = 7
     duration = 60
     get points() {
-      return this.#points
+      return this.duration / 10
     }
   }
   const limiter = new RateLimiterHearsay(new Plan())
-  expect(await limiter.consume('key')).toMatchObject({ remainingPoints: 6 })
+  expect(await limiter.consume('key')).toMatchObject({ remainingPoints: 5 })
 })
