@@ -46,7 +46,7 @@ function countInTime(member, call: 'take' | 'hit', keys: { round: number; count:
   })
 }
 
-it.each(variants('0.8', '0.7', '0.6', '0.5', '0.3'))(
+it.each(variants('0.9', '0.8', '0.7', '0.6', '0.5', '0.3'))(
   'keeps counts and blocks in a rolling deploy from %s, and back',
   async (release) => {
     const [network, old] = await Promise.all([createNetwork(), buildRelease(RELEASES[release])])
@@ -93,7 +93,7 @@ function prepareFlexible(cluster, checkout) {
   }
 }
 
-it.each(variants('0.8', '0.7', '0.6', '0.5'))(
+it.each(variants('0.9', '0.8', '0.7', '0.6', '0.5'))(
   'resets and blocks keys beside %s',
   async (release) => {
     const [network, checkout] = await Promise.all([

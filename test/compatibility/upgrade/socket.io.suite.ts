@@ -16,7 +16,7 @@ async function serve(cluster, checkout, room) {
   return server.httpServer.address().port
 }
 
-it.each(variants('0.8', '0.1'))('lists all rooms beside a server of %s', async (release) => {
+it.each(variants('0.9', '0.1'))('lists all rooms beside a server of %s', async (release) => {
   const checkouts = [root, root, await buildRelease(RELEASES[release])]
   const members = []
   const rooms = ['everyone']
