@@ -29,7 +29,7 @@ import { CoordinatedStore } from './switch/coordinated-store.ts'
 import { PeersGate } from './switch/peers-gate.ts'
 import { Reservations } from './switch/reservations.ts'
 
-/** Puts claims, singletons and locks together, from the store upwards. */
+/** Creates and connects the parts behind claims, singletons and locks, from the store upwards. */
 export class Leasing {
   readonly driver: Driver
   readonly peers: PeerStore
@@ -47,7 +47,8 @@ export class Leasing {
     const copy = node.use(InitialCopy)
     const clock = new HolderClock(node)
 
-    // The vote among the peers. It runs beside a coordinator too, for processes that have none yet.
+    // The vote among the peers. It also runs when this process has a coordinator, because other
+    // processes may not have one yet.
     const driver = node.add(new Driver(node, joining, clock))
     const older = new OlderReleases(node, driver)
     node.add(new ProxyVotes(node, driver))
@@ -62,7 +63,7 @@ export class Leasing {
     const grants = new Grants(clock, backend, copy)
     const leases = node.add(new Leases(node, { backend, grants, clock, writes }))
 
-    // What the application calls.
+    // The claims, locks and singletons that the application uses.
     const order = new QueuedLocks(node, { backend, leases, peers, older, copy })
     this.claims = node.add(new Claims(node, joining, backend, new ClaimCalls(node)))
     this.locks = node.add(new Locks(node, joining, leases, order))
@@ -77,8 +78,8 @@ export class Leasing {
   }
 
   /**
-   * Lets a coordinator decide in place of the peers, and returns its discovery. Call it before the
-   * node starts.
+   * Connects to a coordinator, which then decides instead of the peers, and returns its discovery.
+   * Call this before the node starts.
    * @throws HearsayError ERR_COORDINATOR
    */
   async connect(

@@ -4,9 +4,15 @@ import type { Leases } from './holder/leases.ts'
 import type { Locks } from './locks/locks.ts'
 import type { Driver } from './peers/driver.ts'
 
-/** A decision that is read after a longer turn of the event loop comes too late to be used. */
+/**
+ * The longest turn of the event loop while this process waits for a decision or votes on claims. A
+ * decision that is read after a longer turn is too late to be used.
+ */
 const DECIDING_TURN_MS = 2_500
-/** A holder with long steps must find the acceptors' answer when it next reads its sockets. */
+/**
+ * The longest turn of the event loop while other holders renew at this acceptor. A holder that
+ * blocks repeatedly must find our reply waiting when it next reads its sockets.
+ */
 const ACCEPTING_TURN_MS = 1_250
 
 interface Parts {
@@ -16,7 +22,10 @@ interface Parts {
   readonly locks: Locks
 }
 
-/** Shortens the slices of a process that holds a lease, waits for a decision, or votes on one. */
+/**
+ * Shortens the time slices for application callbacks while this process holds a lease, waits for a
+ * decision, or votes as an acceptor.
+ */
 export class SliceLimit implements Limit {
   private readonly parts: Parts
 

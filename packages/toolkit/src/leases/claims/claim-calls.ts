@@ -4,22 +4,29 @@ import { repeatWhile } from '../../common/ticks.ts'
 import { sleep } from '../../common/timing.ts'
 import type { ClusterNode } from '../../node/node.ts'
 
-/** Asks whether a process has called `claim` with a key. It is part of the wire. */
+/**
+ * The request that asks a process whether it has called `claim` with a key. The name is part of the
+ * wire format.
+ */
 const CALLED = 'hearsay:claim-called'
-/** Forgetting a key only costs a warning. */
+/** The maximum number of keys to remember. Forgetting a key only causes a needless warning. */
 const MAX_KEYS = 10_000
 const SWEEP_MS = 60_000
-/** The others' schedulers may be a little later than ours. A process gets a second at a signal. */
+/**
+ * How long a leaving process waits for another process to claim the same key, since that process's
+ * scheduler may fire a little later. It fits into the second that a process gets after a signal.
+ */
 const PATIENCE_MS = 800
 const POLL_MS = 100
 
 /**
- * The keys that this process has recently tried to claim. Members need not run the same jobs, so a
- * leaving process asks for them before it counts a job as another's.
+ * Remembers the keys that this process has recently tried to claim. Members need not run the same
+ * jobs, so a leaving process checks that some process has tried to claim a key before it assumes
+ * that the job runs elsewhere.
  */
 export class ClaimCalls {
   private readonly node: ClusterNode
-  /** When the claim of each key would end. */
+  /** The recently claimed keys. Each is kept until its claim would expire. */
   private readonly recent = new Expiring(MAX_KEYS)
   private readonly sweepLater: () => void
 
@@ -38,7 +45,10 @@ export class ClaimCalls {
     this.sweepLater()
   }
 
-  /** Whether some process has taken the job on: it runs it, finds it taken, or warns. */
+  /**
+   * Resolves with whether this or another process has called `claim` with the key. Such a process
+   * runs the job, finds the key taken, or logs a warning, so the job is not skipped silently.
+   */
   async isTakenOn(key: string, timeoutMs: number): Promise<boolean> {
     const { node } = this
     const deadline = node.clock.now() + Math.min(timeoutMs, PATIENCE_MS)

@@ -17,21 +17,24 @@ import { Semaphore } from '../store/semaphore.ts'
 import type { ClaimCalls } from './claim-calls.ts'
 
 export interface ClaimOptions {
-  /** How long the key stays taken, counted from the call that gets it. */
+  /** How long the key stays taken, counted from the call that wins the claim. */
   readonly ttlMs: number
   /**
-   * How long to wait while the cluster cannot decide. After that the result is false, with a warning.
-   * Default: until the process has joined, and then `ttlMs`, but from 1 s to 90 s. It never waits for
-   * longer than `ttlMs` plus 90 s.
+   * How long to wait while the cluster cannot decide the claim. After that the call returns false
+   * and logs a warning. By default it waits until the process has joined, and then for `ttlMs`, but
+   * for at least 1 s and at most 90 s. It never waits longer than `ttlMs` plus 90 s.
    */
   readonly timeoutMs?: number | undefined
 }
 
 export interface ClaimStats {
   readonly won: number
-  /** Another call had the key, or this process was leaving and another had asked for it. */
+  /**
+   * The number of calls that lost: another call held the key, or this process was leaving and
+   * another call had already tried to claim the key.
+   */
   readonly lost: number
-  /** There was no decision in time, so the job may not have run anywhere. */
+  /** The number of calls that got no decision in time. Their jobs may not have run anywhere. */
   readonly undecided: number
   /** The number of calls that are waiting now. */
   readonly waiting: number
@@ -42,27 +45,38 @@ interface Call {
   readonly name: string
   readonly ttlMs: number
   readonly calledAt: number
-  /** How much longer it may wait. */
+  /** Returns how much longer the call may wait for a decision. */
   readonly leftMs: () => number
 }
 
 const SHORTEST_WAIT_MS = 1_000
-/** An older call could miss a claim that was won for the same moment and is forgotten by now. */
+/**
+ * Stores forget expired claims after `CLAIM_RETENTION_MS`. A call that waited longer than this
+ * could miss the claim that another process won for the same run of the job.
+ */
 const LONGEST_WAIT_MS = CLAIM_RETENTION_MS - 10_000
-/** A burst of claims must not delay the renewal of leases, or time itself out. */
+/**
+ * The maximum number of claims sent to the store at once. Without it, a burst of claims could delay
+ * lease renewals, or make its own calls time out.
+ */
 const MAX_IN_FLIGHT = 256
-/** The calls of a key beyond this many wait behind those of other keys. */
+/**
+ * Once a key has more waiting calls than this, its further calls queue behind those of other keys.
+ */
 const QUIET_CALLS = 4
-/** What a waiting claim takes beyond an ordinary call. */
+/** The memory that a waiting claim uses in addition to that of any waiting call. */
 const CLAIM_BYTES = 1_024
 const TOO_MANY = 'Too many earlier claims wait.'
 const SHORTEST_ATTEMPT_MS = 250
 const retryMs = backoff(10, 500)
 const WARN_INTERVAL_MS = 10_000
 
-/** The application's claims. Each waits until the store can decide, and none is skipped silently. */
+/**
+ * Implements `claim`. Each call waits until the store can decide it, and a call that gets no
+ * decision is never skipped silently.
+ */
 export class Claims implements Feature {
-  /** Emits before a call gives false because there was no decision. */
+  /** Emits the key just before a call returns false because it got no decision. */
   readonly undecided = new Emitter<[key: string]>((error) => this.node.failed('A claim', error))
   private readonly node: ClusterNode
   private readonly joining: Joining
@@ -70,7 +84,7 @@ export class Claims implements Feature {
   private readonly calls: ClaimCalls
   private readonly inFlight = new Semaphore(MAX_IN_FLIGHT)
   private readonly waits: WaitBudget
-  /** What gives up each waiting call. */
+  /** The waiting calls, each with the function that rejects it. */
   private readonly open = new Map<Call, (reason: Error) => void>()
   private readonly counts = { won: 0, lost: 0, undecided: 0 }
   /** How long the latest decision took. */
@@ -121,7 +135,10 @@ export class Claims implements Feature {
     return this.node.leaving.until(() => this.waits.size === 0, deadline)
   }
 
-  /** The process may end before an attempt times out, and the job would be skipped in silence. */
+  /**
+   * Rejects all waiting calls, so that they warn now. Otherwise the process might exit before they
+   * time out, and their jobs would be skipped silently.
+   */
   stop(): void {
     const reason = new Error('This process has left the cluster.')
     for (const giveUp of this.open.values()) giveUp(reason)
@@ -148,15 +165,19 @@ export class Claims implements Feature {
     return { name, ttlMs, calledAt, leftMs: () => Math.min(deadline(), latest) - clock.now() }
   }
 
-  /** A process that is about to end wins nothing. It rejects if the job is then left to nobody. */
+  /**
+   * Handles a call made while this process is leaving, which never wins. Rejects if no other call
+   * has tried to claim the key, because then no process runs the job.
+   */
   private async leaveToOthers({ name, leftMs }: Call): Promise<false> {
     if (await this.calls.isTakenOn(name, leftMs())) return false
     throw new Error('This process is leaving, and no other has asked for it.')
   }
 
   /**
-   * Rejects with the reason if there is no decision in time. A call keeps its place through its
-   * retries, so that a backlog costs nothing while the store cannot decide.
+   * Resolves with whether the call wins, or rejects with the reason if there is no decision in
+   * time. A call keeps its in-flight slot through its retries, so that the queued calls cause no
+   * work while the store cannot decide.
    */
   private async decide(call: Call, wait: Wait): Promise<boolean> {
     const { inFlight } = this
@@ -171,11 +192,12 @@ export class Claims implements Feature {
     }
   }
 
-  /** Resolves with whether the call has got its turn in time. */
+  /** Waits for an in-flight slot. Resolves with false if the call does not get one in time. */
   private queue({ leftMs }: Call, wait: Wait): Promise<boolean> {
     return new Promise((resolve) => {
-      // Under overload the first call is always about to time out. An attempt that cannot finish
-      // would waste its turn, and might take the key without anyone running the job.
+      // Under overload, the call at the front of the queue is always about to time out. An attempt
+      // that cannot finish would waste the slot, and might take the key without any process running
+      // the job.
       const admit = (): boolean => {
         const isInTime = leftMs() >= 2 * this.decisionMs
         if (isInTime) resolve(true)
@@ -206,7 +228,8 @@ export class Claims implements Feature {
         ageMs: Math.min(ageMs, CLAIM_RETENTION_MS),
         ttlMs: Math.max(1, ttlMs - ageMs),
       }
-      // An attempt that is cut short may take the key without anyone running the job.
+      // Give the attempt a minimum of time: if it is cut short, it may take the key without any
+      // process running the job.
       const attemptMs = Math.min(Math.max(leftMs(), SHORTEST_ATTEMPT_MS), ATTEMPT_MS)
       const sentAt = node.clock.now()
       const isWon = await backend.decide((store, signal) => store.claim(request, signal), attemptMs)

@@ -16,21 +16,27 @@ import type { CoordinatedStore } from '../switch/coordinated-store.ts'
 import type { PeersGate } from '../switch/peers-gate.ts'
 import { othersWith, type StoreSwitch } from '../switch/store-switch.ts'
 
-/** Shorter failures are normal while the acceptors change. */
+/**
+ * The store counts as failing once calls have failed for this long. Shorter failures are normal
+ * while the acceptors change.
+ */
 const TRANSIENT_MS = 1_000
-/** A failure that nobody has run into for this long no longer counts. */
+/** A store failure is forgotten if no call has failed for this long. */
 const FORGET_MS = 6_000
 const REGISTER_MS = 300
-/** A coordinator that takes longer than this to answer may be out of reach. */
+/** A coordinator that takes longer than this to answer may be unreachable. */
 const SILENT_MS = 1_000
 
-/** The calls of a store that give a decision. */
+/** The methods of a store that return a decision: claim, acquire and renew. */
 export type Decider = Omit<LeaseStore, 'release' | 'releaseAll'>
 
 export interface Releaser {
-  /** It never rejects: a lease that cannot be released runs out. */
+  /** Never rejects, because a lease that cannot be released simply expires. */
   release(lease: HeldLease): Promise<void>
-  /** The peers need none, because they take the goodbye as the release of all leases. */
+  /**
+   * Releases leases as the process exits. The peer store does not need this method, because the
+   * peers treat a process's goodbye as the release of all its leases.
+   */
   releaseAtExit?(leases: readonly HeldLease[]): void
 }
 
@@ -41,9 +47,15 @@ interface Connected {
   close(): Promise<void>
 }
 
-/** The store that claims, singletons and locks use, and how it is doing. They never ask which it is. */
+/**
+ * Gives claims, singletons and locks access to the store in use (the peers or a coordinator), and
+ * tracks that store's health. Callers do not need to know which kind of store it is.
+ */
 export class Backend implements Feature {
-  /** The addresses of the processes that the coordinator listed last, and that have not left since. */
+  /**
+   * The process addresses from the coordinator's latest lookup, without the members that have left
+   * since.
+   */
   listed: readonly string[] = []
   private readonly node: ClusterNode
   private readonly joining: Joining
@@ -55,12 +67,19 @@ export class Backend implements Feature {
   private failure:
     | { readonly error: unknown; readonly since: number; readonly at: number }
     | undefined
-  /** Lookups go on in an idle process too, so they show an outage that nobody has run into. */
+  /**
+   * Why the latest discovery lookup at the coordinator failed. Lookups continue in an idle process,
+   * so they reveal an outage before any claim or lock runs into it.
+   */
   private lookupProblem: string | undefined
   private calls = 0
-  /** A turn at a lock that ends in a timeout holds up all waiters, so they get twice that time back. */
+  /**
+   * Until this time, the process stays out of the leader's lock queues. A turn that ends in a store
+   * timeout delays every other waiter, so the process then stays out for twice as long as the
+   * failed call took.
+   */
   private skipsTurnsUntil = Number.NEGATIVE_INFINITY
-  /** Since when calls have been waiting for the store without any of them being settled. */
+  /** The time since which calls have been waiting for the store without any of them finishing. */
   private awaitedSince: number | undefined
 
   constructor(node: ClusterNode, joining: Joining, peers: PeerStore, gate: PeersGate) {
@@ -72,7 +91,7 @@ export class Backend implements Feature {
     this.releaser = peers
   }
 
-  /** Makes a coordinator the store, and returns its discovery. */
+  /** Makes the coordinator the store in use, and returns the coordinator's discovery. */
   switchTo(
     name: string,
     connection: CoordinatorConnection,
@@ -82,7 +101,8 @@ export class Backend implements Feature {
   ): Discovery {
     const { discovery } = connection
     let withdrawal: unknown
-    // Features stop side by side, and the connection has to outlive the withdrawal.
+    // Features stop in parallel, and the connection must stay open until this process has withdrawn
+    // its address. So discovery and `close` wait for the same promise.
     const withdraw = async (): Promise<void> => {
       withdrawal ??= Promise.resolve(discovery.withdraw?.()).catch(() => undefined)
       await withdrawal
@@ -104,7 +124,8 @@ export class Backend implements Feature {
       },
       lookup: async (context) => {
         const addresses = await discovery.lookup(context).catch((error: unknown) => {
-          // The engine has answered, and only cannot tell which processes belong together.
+          // ERR_DISCOVERY means that the coordinator has answered, but cannot tell which processes
+          // belong to this cluster. That is not an outage.
           if (error instanceof HearsayError && error.code === 'ERR_DISCOVERY') this.recovered()
           else this.lookupProblem = messageOf(error)
           throw error
@@ -123,7 +144,10 @@ export class Backend implements Feature {
     this.node.state.set(STORE, this.coordinator === undefined ? 'peers' : 'coordinator')
   }
 
-  /** Updates the coordinator's record, and waits a moment for that: a script may exit right away. */
+  /**
+   * Updates this application's record at the coordinator. Waits briefly for the write, because a
+   * short script may exit right afterwards.
+   */
   async register(): Promise<void> {
     const { coordinator, node } = this
     if (coordinator?.agreement === undefined) return
@@ -132,14 +156,15 @@ export class Backend implements Feature {
     await within(node.clock, REGISTER_MS, marked)
   }
 
-  /** Whether the peers have a say, so that a change of the members concerns the leases. */
+  /** Whether the peers take part in decisions. If they do, membership changes affect the leases. */
   get involvesPeers(): boolean {
     return this.coordinator?.switch.asksPeers ?? true
   }
 
   /**
-   * Whether this user of a coordinator has to queue for locks at the peers' leader, as the processes
-   * without one do. Like them, it lets holders register their leases first, or those would be lost.
+   * Whether this process has a coordinator, but must also queue for locks at the peers' leader, as
+   * the processes without a coordinator do. Like those processes, it first lets the current holders
+   * register their leases with the peers, or the holders would lose them.
    */
   get sharesQueue(): boolean {
     if (this.coordinator?.switch.machine.state !== 'registered') return false
@@ -155,12 +180,16 @@ export class Backend implements Feature {
     return this.store.leaseMs
   }
 
-  /** Says why this process may not win anything now, whatever the store would answer. */
+  /**
+   * The reason why this process may not win a claim or lease now, whatever the store would answer.
+   * Undefined if it may.
+   */
   get obstacle(): string | undefined {
     const { view, self, minimum } = this.node
     const hasJoined = view.standingOf(self.name)?.rank !== undefined
     const { isUnsure, hasResolved } = this.joining
-    // Even then it gets the time until `joinCluster` resolves, to meet those that it can reach.
+    // A process that needs no peers still waits until `joinCluster` resolves, so that it first
+    // meets the members that it can reach.
     const mayDecide = (hasJoined && !isUnsure) || (this.needsNoPeers && hasResolved)
     if (!mayDecide) return this.lookupProblem ?? 'This process has not joined yet.'
     const present = view.active.length + (hasJoined ? 0 : 1)
@@ -173,7 +202,10 @@ export class Backend implements Feature {
     return failure !== undefined && failure.at - failure.since >= TRANSIENT_MS
   }
 
-  /** Whether other processes may reach the store although this one does not. The peers fail for all. */
+  /**
+   * Whether this process may be cut off from a coordinator that other processes still reach. Always
+   * false without a coordinator, because a failure of the peers' vote affects every process.
+   */
   get isCutOff(): boolean {
     if (this.coordinator === undefined) return false
     const { awaitedSince = Number.POSITIVE_INFINITY, lookupProblem, recentFailure } = this
@@ -185,7 +217,7 @@ export class Backend implements Feature {
     return `${this.node.instanceId}-${(++this.calls).toString(36)}`
   }
 
-  /** Makes one attempt, and rejects if the store did not decide. */
+  /** Makes one call to the store, and rejects if the store did not decide. */
   async decide<Result>(
     call: (store: Decider, signal: AbortSignal) => Promise<Result>,
     timeoutMs?: number,
@@ -212,12 +244,12 @@ export class Backend implements Feature {
     }
   }
 
-  /** It never rejects. */
+  /** Releases a lease at the store in use. Never rejects. */
   release(lease: HeldLease): Promise<void> {
     return this.releaser.release(lease)
   }
 
-  /** @param leases those whose work has not ended */
+  /** @param leases the leases whose work is still running */
   releaseAtExit(leases: readonly HeldLease[]): void {
     this.node.exits.hasUnfinishedWork = leases.length > 0
     this.releaser.releaseAtExit?.(leases)
@@ -264,7 +296,10 @@ export class Backend implements Feature {
     this.node.logger.info(`${this.coordinator?.name} answers again.`)
   }
 
-  /** A misspelt variable in one process would otherwise weaken the guarantee unnoticed. */
+  /**
+   * Reports the members that run without the coordinator. Otherwise a misspelt environment variable
+   * in one process would weaken the guarantee unnoticed.
+   */
   private mixedReasons(engine: string): HealthReason[] {
     const without = othersWith(this.node, usesPeers)
     if (without.length === 0) return []

@@ -1,21 +1,25 @@
-// A statement whose answer never came may still reach the store, at any later time. It names a holder,
-// and stores act only on that holder's lease. So no late statement can touch a later grant, as long as
-// work runs only under a holder that was named in exactly one request, and that request was answered.
+// A request that got no answer may still reach the store at any later time, and must not affect a
+// lease that is granted afterwards. Every request names a holder, and a store only acts on that
+// holder's lease. So it is enough to run work only under a holder that was named in exactly one
+// request, and only if that request was answered.
 import { Expiring } from '../../common/expiring.ts'
 import type { InitialCopy } from '../../node/initial-copy.ts'
 import type { HolderClock } from '../store/holder-clock.ts'
 import type { HeldLease, LeaseRequest } from '../store/lease-store.ts'
 import type { Backend } from './backend.ts'
 
-/** Forgetting a request only means that its lease, if it got one, has to run out. */
+/**
+ * The maximum number of unanswered requests to remember. If a forgotten request did get its lease,
+ * that lease simply expires.
+ */
 const MAX_UNANSWERED = 20_000
 
-/** Asks the store for leases, each time under a new holder. */
+/** Requests leases from the store, with a new holder id for each request. */
 export class Grants {
   private readonly clock: HolderClock
   private readonly backend: Backend
   private readonly copy: InitialCopy
-  /** The latest request without an answer, by name. It may have got the lease. */
+  /** The latest unanswered request for each name. The store may have granted it. */
   private readonly unanswered = new Expiring<{ holder: string; endsAt: number }>(MAX_UNANSWERED)
 
   constructor(clock: HolderClock, backend: Backend, copy: InitialCopy) {
@@ -24,7 +28,10 @@ export class Grants {
     this.copy = copy
   }
 
-  /** Makes one attempt, and rejects if there was no decision. The leases count from `sentAt`. */
+  /**
+   * Makes one attempt to acquire the names, and rejects if the store did not decide. The granted
+   * leases count from `sentAt`.
+   */
   async acquire(
     names: readonly string[],
   ): Promise<{ leases: (HeldLease | undefined)[]; sentAt: number }> {
@@ -37,7 +44,8 @@ export class Grants {
     const leases = await this.send(
       wanted.map((name) => ({ name, holder: this.backend.newHolder() })),
     )
-    // Gossip may have found the others while the request was on its way.
+    // Check again: while the request was in flight, gossip may have found members whose maps this
+    // process has yet to copy.
     const after = this.copy.obstacle()
     if (after !== undefined) {
       await Promise.all(leases.flatMap((lease) => (lease ? this.backend.release(lease) : [])))
@@ -56,8 +64,9 @@ export class Grants {
   }
 
   /**
-   * Repeats unanswered requests to learn their tokens, and releases what they get. Returns the names
-   * that others hold, whose requests may still arrive later.
+   * Repeats unanswered requests to learn their tokens, and releases the leases that they get.
+   * Returns the names that other holders have. The original requests for those names may still
+   * arrive later.
    */
   private async withdraw(requests: readonly LeaseRequest[]): Promise<Set<string>> {
     const leases = await this.send(requests)

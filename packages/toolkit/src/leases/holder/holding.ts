@@ -3,26 +3,34 @@ import { HearsayError } from '../../common/errors.ts'
 import { type HeldLease, type Lease, SAFE_SHARE } from '../store/lease-store.ts'
 import { watchedSignal } from './signal.ts'
 
-/** What a holding needs to know of its process. */
+/** The process that holds a lease, as a `Holding` sees it. */
 export interface Holder {
   now(): number
   /** Why the latest renewal failed, if it did. */
   readonly problem: string | undefined
 }
 
-/** A lease that this process holds, and its deadline. A lease that is lost stays lost. */
+/** A lease that this process holds, with its deadline. Once lost, a lease cannot be regained. */
 export class Holding {
   readonly held: HeldLease
   readonly acquiredAt: number
-  /** The process's writes to maps after this mark may be the holder's. */
+  /**
+   * The position in this process's map writes at which the lease was acquired. Later writes may
+   * come from the lease's work.
+   */
   readonly writeMark: number
-  /** When the request was sent that the lease counts from. */
+  /**
+   * When the request that granted or last renewed the lease was sent. The lease counts from then.
+   */
   since = Number.NEGATIVE_INFINITY
   deadline = Number.POSITIVE_INFINITY
-  /** Is called when the lease is lost. */
+  /** Called when the lease is lost. */
   onLost: ((error: HearsayError) => void) | undefined
   private readonly holder: Holder
-  /** A signal costs more than a free lock, and most work never looks at it. */
+  /**
+   * Created on first use, because a signal costs more than an uncontended lock and most work never
+   * reads it.
+   */
   private controller: AbortController | undefined
   private isAborted = false
   private loss: HearsayError | undefined
@@ -34,7 +42,7 @@ export class Holding {
     this.acquiredAt = holder.now()
   }
 
-  /** Creates what the application's work is given. */
+  /** Creates the `Lease` object that is passed to the application's work. */
   toLease(name: string): Lease {
     const { token, resource } = this.held
     const signalOf = (): AbortSignal => this.signal
@@ -48,7 +56,10 @@ export class Holding {
     }
   }
 
-  /** Reads the clock, because after a pause the work may run before any timer does. */
+  /**
+   * The error if the lease is lost. This reads the clock, because after a pause the work may run
+   * before any timer fires.
+   */
   get lost(): HearsayError | undefined {
     return this.lostAt(this.holder.now())
   }
@@ -58,7 +69,10 @@ export class Holding {
     return this.loss
   }
 
-  /** The store counts from when a request arrived, so counting from when it was sent is safe. */
+  /**
+   * Moves the deadline after a grant or renewal. The store counts the lease from when the request
+   * arrived, so counting from when it was sent is safe.
+   */
   extend(sentAt: number, leaseMs: number): void {
     this.since = sentAt
     this.deadline = sentAt + SAFE_SHARE * leaseMs
@@ -72,7 +86,10 @@ export class Holding {
     this.onLost?.(this.loss)
   }
 
-  /** Asks the work to end. The reason is the usual `AbortError`, which callers already ignore. */
+  /**
+   * Aborts the work's signal. The abort reason is the standard `AbortError`, which callers already
+   * ignore.
+   */
   abort(): void {
     this.isAborted = true
     detached(() => this.controller?.abort())

@@ -12,17 +12,24 @@ import type { Grants } from './grants.ts'
 import { type Holder, Holding } from './holding.ts'
 
 const TICK_MS = 250
-/** The longest step of work that a holder may block for, with a lease of the default length. */
+/**
+ * The longest time for which a holder may block the event loop (one "step" of its work) and still
+ * keep a lease of the default length.
+ */
 const STEP_MS = 2_500
-/** A raised `leaseMs` allows steps of this part of its length. */
+/** With a longer `leaseMs`, a holder may block the event loop for this fraction of the lease. */
 const STEP_SHARE = 0.4
 
-/** The lease, undefined if another holder has it, or the reason why the store did not decide. */
+/**
+ * The result of requesting a lease: the lease, undefined if another holder has it, or a text that
+ * says why the store did not decide.
+ */
 export type Decision = Holding | undefined | string
 
 /**
- * All leases are renewed in one call, which limits their number.
- * @throws HearsayError ERR_OVERLOAD if a process with this many locks or singletons gets no more
+ * Checks that the process may have one more lock or singleton. Their number is limited because all
+ * leases are renewed in one call to the store.
+ * @throws HearsayError ERR_OVERLOAD if `count` has reached the limit
  */
 export function checkRoom(count: number, what: string): void {
   if (count < MAX_NAMES) return
@@ -37,8 +44,9 @@ function longestStepMs(leaseMs: number, configuredMs: number): number {
 }
 
 /**
- * A busy holder sends a renewal after one step and reads the answer after the next, so two steps
- * have to fit between the time at which it is due and the deadline.
+ * How soon a renewal is due. A holder that blocks the event loop in long steps sends the renewal
+ * after one step and reads the reply after the next. So two steps must fit between the due time and
+ * the lease's deadline.
  */
 function renewalIntervalMs(leaseMs: number, configuredMs: number): number {
   const slackMs = SAFE_SHARE * leaseMs - 2 * longestStepMs(leaseMs, configuredMs) - TICK_MS
@@ -52,10 +60,12 @@ interface Parts {
   readonly writes: SharedWrites
 }
 
-/** Acquires, renews and releases the leases of this process. One call renews all of them. */
+/**
+ * Acquires, renews and releases the leases of this process. One call to the store renews them all.
+ */
 export class Leases implements Feature, Holder {
   problem: string | undefined
-  /** The number of calls of `acquire` that wait for the store. */
+  /** The number of `acquire` calls that are waiting for the store. */
   acquiring = 0
   private readonly node: ClusterNode
   private readonly backend: Backend
@@ -63,14 +73,19 @@ export class Leases implements Feature, Holder {
   private readonly grants: Grants
   private readonly writes: SharedWrites
   private readonly holdings = new Set<Holding>()
-  /** An old grant is about to be renewed before its work begins. */
+  /**
+   * True while an immediate renewal is scheduled for a grant that was already old when it arrived.
+   */
   private hasOldGrant = false
   private cancelTicks: CancelTimer | undefined
   private cancelDeadline: CancelTimer | undefined
-  /** Those on their way. An old grant can add one, and each must not start a successor of its own. */
+  /**
+   * The number of renewals in flight. An old grant can start an extra renewal, and counting them
+   * keeps each from starting a follow-up of its own.
+   */
   private renewals = 0
   private renewedAt = Number.NEGATIVE_INFINITY
-  /** A renewal is due at once, and until one has succeeded. */
+  /** True if a renewal is due immediately. It is set again if that renewal fails. */
   private isUrgent = false
   private hasStopped = false
 
@@ -80,8 +95,9 @@ export class Leases implements Feature, Holder {
     this.clock = clock
     this.grants = grants
     this.writes = writes
-    // New acceptors of an older release should hear from the holder before the old ones are gone, and
-    // a newcomer without the coordinator waits until the peers have heard from it.
+    // Renew at once when the membership changes. New acceptors that run an older release should
+    // hear from this holder before the old acceptors are gone. Also, a new process without the
+    // coordinator waits until this holder has registered its leases with the peers.
     node.view.changes.add(() => {
       if (!backend.involvesPeers) return
       this.isUrgent = this.holdings.size > 0
@@ -93,12 +109,15 @@ export class Leases implements Feature, Holder {
     return this.clock.now()
   }
 
-  /** The leases of this process. Some may have been lost. */
+  /** The leases of this process that have not been released, including lost ones. */
   get held(): Iterable<Holding> {
     return this.holdings
   }
 
-  /** How long the thread may be busy, so that one more step of the holder still costs no lease. */
+  /**
+   * How long the event loop may stay busy now, so that a holder can still block for one more step
+   * without losing a lease.
+   */
   get spareMs(): number {
     const now = this.now()
     let deadline = Number.POSITIVE_INFINITY
@@ -108,12 +127,18 @@ export class Leases implements Feature, Holder {
     return deadline - now - longestStepMs(this.backend.leaseMs, this.node.leaseMs) - TICK_MS
   }
 
-  /** The thread has been busy, so a renewal that is on its way counts from too early. */
+  /**
+   * Call this after the event loop has been busy. It sends a due renewal even if another is in
+   * flight, because that one counts from before the busy period.
+   */
   renewIfDue(): void {
     if (this.holdings.size > 0) this.check(true)
   }
 
-  /** Makes one attempt, and never rejects. Each holding has to be released. */
+  /**
+   * Makes one attempt to acquire the names, and never rejects. The caller must release every
+   * `Holding` that it gets.
+   */
   async acquire(names: readonly string[]): Promise<Decision[]> {
     const { backend } = this
     const { obstacle } = backend
@@ -133,12 +158,18 @@ export class Leases implements Feature, Holder {
     }
   }
 
-  /** Whether this process may lack the last holder's writes to maps, so that work has to `catchUp`. */
+  /**
+   * Whether this process may be missing map writes of a lease's previous holder. If so, call
+   * `catchUp` before the work starts.
+   */
   get isBehind(): boolean {
     return this.writes.isBehind
   }
 
-  /** Resolves when the work may begin, or with the reason if the lease was lost meanwhile. */
+  /**
+   * Waits for the previous holder's map writes. Resolves with the holding, or with the reason if
+   * the lease was lost in the meantime.
+   */
   async catchUp(holding: Holding): Promise<Holding | string> {
     await this.writes.catchUp()
     const { lost } = holding
@@ -146,20 +177,24 @@ export class Leases implements Feature, Holder {
     return lost?.message ?? holding
   }
 
-  /** @throws Error if too little of the lease is left after a pause */
+  /**
+   * @throws Error if this process has stopped, or too little is left of a lease that counts from
+   * `since`
+   */
   checkInTime(since: number): void {
     if (!this.hasStopped && this.now() - since <= this.backend.leaseMs * 0.6) return
     throw new Error('The lease was granted too late.')
   }
 
-  /** Renews a granted lease from now on, until it is released. */
+  /** Starts tracking a granted lease, and renews it until it is released. */
   hold(held: HeldLease, since: number): Holding {
     const holding = new Holding(this, held, this.writes.mark)
     holding.extend(since, this.backend.leaseMs)
     this.holdings.add(holding)
     this.cancelTicks ??= every(this.node.clock, TICK_MS, () => this.check())
-    // A process that works in long steps gets an old grant, and its next timer is a step away.
-    // The renewal covers all leases, or it could take the connection that theirs needs.
+    // A process that blocks in long steps reads its grant late, and its next timer is a whole step
+    // away, so renew now. Renew all leases together: a separate renewal could occupy the connection
+    // that the other leases need.
     if (this.now() - since > this.backend.leaseMs / 4 && !this.hasOldGrant) {
       this.hasOldGrant = true
       void Promise.resolve().then(() => {
@@ -171,8 +206,9 @@ export class Leases implements Feature, Holder {
   }
 
   /**
-   * Passes the holder's writes to maps on first, and renews the lease meanwhile. It never rejects:
-   * a lease that cannot be released expires.
+   * Releases a lease. If its work wrote to maps, this first sends those writes to the peers, and
+   * keeps renewing the lease meanwhile. Never rejects, because a lease that cannot be released
+   * expires.
    */
   async release(holding: Holding): Promise<void> {
     const { backend, writes } = this
@@ -182,19 +218,26 @@ export class Leases implements Feature, Holder {
     }
     holding.end()
     const { held, lost } = holding
-    // It is not copied, because `Reservations` knows a lease by its identity.
+    // Modify the lease object instead of copying it, because `Reservations` recognizes leases by
+    // object identity.
     const released: ReleasedLease = Object.assign(held, lost && ({ isLost: true } as const))
     if (this.holdings.delete(holding)) await backend.release(released)
   }
 
-  /** The others take a goodbye as the release of all leases, so the work is aborted first. */
+  /**
+   * Aborts all work before this process says goodbye, because the other processes treat the goodbye
+   * as the release of all its leases.
+   */
   stop(): void {
     this.hasStopped = true
     for (const holding of this.holdings) holding.lose('this process has left the cluster')
     this.holdings.clear()
   }
 
-  /** No work runs after this, so the leases need not run out. */
+  /**
+   * Hands the remaining leases over for release. No work runs after the exit, so other processes
+   * need not wait for them to expire.
+   */
   exit(): undefined {
     const holdings = [...this.holdings]
     for (const holding of holdings) holding.onLost = undefined
@@ -202,7 +245,7 @@ export class Leases implements Feature, Holder {
     this.backend.releaseAtExit(holdings.map(({ held }) => held))
   }
 
-  /** Aborts the work whose lease has lapsed, and renews if that is due. */
+  /** Aborts the work of expired leases, and renews the other leases if a renewal is due. */
   private check(wasBusy = false): void {
     this.cancelDeadline?.()
     if (this.holdings.size === 0) {
@@ -223,7 +266,8 @@ export class Leases implements Feature, Holder {
     }
     const isDue =
       this.isUrgent || now >= since + renewalIntervalMs(this.backend.leaseMs, this.node.leaseMs)
-    // One that has waited through a block counts from before it, which may be too early to help.
+    // A renewal that was in flight while the event loop was blocked counts from before the block,
+    // which may be too early to save the lease. Send another without waiting for it.
     const isStale = this.backend.involvesPeers && now > this.renewedAt + this.backend.leaseMs / 3
     const mayRenew = this.renewals === 0 || isStale || wasBusy
     if (isDue && live.length > 0 && mayRenew) void this.renew(live)

@@ -1,6 +1,7 @@
 /**
- * A signal that checks whether it has to abort each time it is read. In a process that hung, that
- * may happen before any timer runs.
+ * Returns the controller's signal, changed so that reading it first calls `look`, which may abort
+ * it. After the event loop was blocked, the work may read the signal before the timer that would
+ * abort it has fired.
  */
 export function watchedSignal(controller: AbortController, look: () => unknown): AbortSignal {
   const { signal } = controller

@@ -5,54 +5,70 @@ import type { ClusterNode } from '../../node/node.ts'
 import { attempt } from '../store/attempt.ts'
 import type { LeaseStore } from '../store/lease-store.ts'
 
-/** Asks a process to claim a trial key at its store. It is part of the wire. */
+/**
+ * The request that asks a process to claim a trial key at its own store. The name is part of the
+ * wire format.
+ */
 const TRIAL = `${RESERVED}store-trial`
 const TRIAL_TTL_MS = 60_000
 const ANSWER_MS = 8_000
 const MAX_ASKED = 3
-/** How long the first decision waits for the other's answer. It may be busy, or cut off. */
+/**
+ * How long the first decision waits for the other process's reply to a trial. That process may be
+ * busy or unreachable.
+ */
 const PATIENCE_MS = 1_500
-/** The check is repeated, because a name or a proxy can lead to another server from one day on. */
+/**
+ * How often the check is repeated. A host name or a proxy can start pointing at another server at
+ * any time.
+ */
 const REPEAT_MS = 20_000
 const RETRY_MS = 5_000
 const isTrialKey = where(text, ({ length }) => length <= 100)
 
-/** A process whose store has the same record as ours, and decides if the two differ. */
+/**
+ * A process to compare our store with. Its store has the same record as ours, and it takes
+ * precedence if the two stores turn out to be different.
+ */
 export interface Reference {
   readonly name: string
-  /** Version 0.3 answers no trials. */
+  /** False for version 0.3, which does not answer trial requests. */
   readonly answersTrials: boolean
 }
 
-/** Whether this process sees the writes of a member that answers no trials. */
+/**
+ * Resolves with whether this process sees a member's writes to the store. Used for members that do
+ * not answer trial requests.
+ */
 export type WriteCheck = (member: string) => Promise<boolean>
 
 interface Parts {
   readonly node: ClusterNode
   readonly leases: LeaseStore
   readonly seesWritesOf: WriteCheck
-  /** In the order in which they are tried. */
+  /** Returns the processes to compare with, in the order in which they are tried. */
   references(): readonly Reference[]
   found(isCopy: boolean): void
 }
 
 /**
- * Finds out whether this process sees the writes of another. A restored snapshot or a branch has the
- * record of its original, and so does a promoted standby. Only a new write tells them apart: both
- * processes claim one new key, and if both win, they have two stores.
+ * Checks that this process and another one use the same store, and not two copies of it. A restored
+ * snapshot, a database branch and a promoted standby all have the same record as their original, so
+ * only a new write can tell them apart. In a "trial", both processes claim the same new key. If
+ * both win, they use different stores.
  */
 export class CopyCheck {
   private readonly parts: Parts
   private readonly node: ClusterNode
-  /** The instance that was compared last, and when that has to be repeated. */
+  /** The instance id of the process that was last compared with, and when to repeat the check. */
   private due: { readonly instance: string | undefined; readonly at: number } | undefined
   private running: Promise<void> | undefined
-  /** Settles when the running check need not be waited for any longer. */
+  /** Settles when decisions no longer need to wait for the running check. */
   private awaited: Promise<unknown> | undefined
   private hasAsked = false
   private hasWatched = false
   private trials = 0
-  /** Counts the restarts, so that a check from before one has no effect. */
+  /** Incremented by `restart`, so that the result of a check that began earlier is ignored. */
   private generation = 0
 
   constructor(parts: Parts) {
@@ -72,14 +88,19 @@ export class CopyCheck {
     if (!isSame || node.clock.now() >= due.at) this.start()
   }
 
-  /** Forgets what was found about the former server. The next decisions wait for a new check. */
+  /**
+   * Discards the results for the previous database server. The next decisions wait for a new check.
+   */
   restart(): void {
     this.generation++
     this.due = this.running = undefined
     this.hasAsked = this.hasWatched = false
   }
 
-  /** Holds up the first decisions beside other processes. It rejects if they have to be retried. */
+  /**
+   * Delays this process's first decisions until its store has been compared with another process's.
+   * Rejects if the caller has to retry later.
+   */
   async settled(): Promise<void> {
     const [first] = this.parts.references()
     if (first === undefined || (first.answersTrials ? this.hasAsked : this.hasWatched)) return
@@ -126,13 +147,17 @@ export class CopyCheck {
     this.awaited.catch(() => undefined)
     await written
     if (!(await this.isWonByOther(key))) return true
-    // A failover may have lost our claim. Then the other's claim refuses it now.
+    // Both claims won, but a failover may just have lost ours. In that case the other process's
+    // claim makes a second attempt fail.
     if (!(await this.claim(key))) return true
     if (clock.now() - beganAt < TRIAL_TTL_MS / 2) return false
     throw new Error('The claims may have expired.')
   }
 
-  /** The first may be unable to reach the store, so the next is asked if it fails. */
+  /**
+   * Asks another process to claim the key, and returns whether it won. That process may be unable
+   * to reach the store, so the next one is asked if it fails.
+   */
   private async isWonByOther(key: string): Promise<boolean> {
     for (const { name } of this.parts.references().slice(0, MAX_ASKED)) {
       const asking = this.node.requests.request(name, TRIAL, key, { timeoutMs: ANSWER_MS })

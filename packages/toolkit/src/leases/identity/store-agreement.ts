@@ -9,21 +9,35 @@ import type { StoreRecord, StoreRegistry } from '../store/coordinator.ts'
 import type { LeaseStore } from '../store/lease-store.ts'
 import { CopyCheck, type Reference, type WriteCheck } from './copy-check.ts'
 
-/** The entry of the member state that holds an `Announcement`. It is part of the wire. */
+/**
+ * The member state entry that holds a process's `Announcement`. The name is part of the wire
+ * format.
+ */
 const IDENTITY = 'store-identity'
 const TICK_MS = 1_000
-/** The record is read again, because tables can be emptied or restored under a running process. */
+/**
+ * How often the record is read again. Its table may be emptied or restored while a process runs.
+ */
 const REFRESH_MS = 60_000
 const REFRESH_IN_CONFLICT_MS = 5_000
-/** Processes that learn their store at the same moment get this long to hear of each other's. */
+/**
+ * How long a process waits after announcing its store, so that processes which read their records
+ * at the same moment see each other's announcements.
+ */
 const ANNOUNCE_MS = 250
-/** Ends the id that a process announces if its store has the record of another, but not its writes. */
+/**
+ * The suffix that a process adds to its store's id when that store is a copy: it has the same
+ * record as another process's store, but not the same writes.
+ */
 const COPY = '-copy'
 
 interface Announcement {
   readonly id: string
   readonly location: string
-  /** The process wins nothing, because others were there first with another store. */
+  /**
+   * True if the process wins no claims or leases, because other processes were already using
+   * another store.
+   */
   readonly yields: boolean
   readonly server?: string | undefined
 }
@@ -40,12 +54,16 @@ interface Announcer extends Announcement {
   readonly rank: number
 }
 
-/** A process with another store may have run the job, so asking again later is not safe. */
+/**
+ * Thrown when processes with a different store were deciding. One of them may have run the job, so
+ * it is not safe to retry.
+ */
 export class OtherStoreError extends Error {}
 
 /**
- * Keeps the coordinator's record of this application, and compares it with those of the other
- * processes. If the stores differ, only the one that was in use first decides.
+ * Checks that all processes use the same coordinator store. Each process reads the application's
+ * record from its store, and announces the record's id to the others. If the ids differ, only the
+ * store that was in use first decides. The processes with another store "yield": they win nothing.
  */
 export class StoreAgreement {
   record: StoreRecord | undefined
@@ -85,40 +103,48 @@ export class StoreAgreement {
     this.stop = every(node.clock, TICK_MS, () => this.refresh())
   }
 
-  /** Reads the record and checks for a copy, if that is due. */
+  /** Reads the record again and checks whether the store is a copy, if either is due. */
   refresh(): void {
     const { clock, phase, isStarted } = this.node
     this.followServer()
     this.copyCheck.update()
-    // Another process may establish the store while this one waits for its peers.
+    // While this process is joining, another process may mark the store as established.
     const isAwaited = !this.isAnnounced || (phase === 'joining' && !this.record?.isEstablished)
-    // The other side of a split may take the mark back.
+    // A process on the other side of a network split may clear the record's `isEstablished` mark.
     const isDue = isAwaited || !reachesMinimum(this.node)
     const intervalMs = this.strangers.length > 0 ? REFRESH_IN_CONFLICT_MS : REFRESH_MS
     if (!isStarted || (!isDue && clock.now() < this.readAt + intervalMs)) return
     this.read().catch(() => undefined)
   }
 
-  /** Resolves when the store is known and announced, and rejects if it does not answer. */
+  /**
+   * Resolves once this process has read its store's record and announced it. Rejects if the store
+   * does not answer.
+   */
   async identify(): Promise<void> {
     this.followServer()
     if (!this.isAnnounced) await this.read()
   }
 
-  /** Like `identify`, and it waits until the store was compared with that of the others. */
+  /**
+   * Like `identify`, but also waits until the store has been checked against that of another
+   * process.
+   */
   async verify(): Promise<void> {
     await this.identify()
     await this.copyCheck.settled()
   }
 
-  /** @throws OtherStoreError if another store was deciding at any moment of this past period */
+  /** @throws OtherStoreError if another store was deciding at any time in the last `periodMs` */
   check(periodMs: number): void {
     if (this.own?.yields) throw new OtherStoreError(this.describe(this.own))
     if (this.node.clock.now() - periodMs > this.yieldedAt) return
     throw new OtherStoreError('Processes with another store were deciding a moment ago.')
   }
 
-  /** It never rejects. A write that fails is repeated by the next call. */
+  /**
+   * Writes the record's `isEstablished` mark. Never rejects: the next call repeats a failed write.
+   */
   async setEstablished(isEstablished: boolean): Promise<void> {
     const { record, registry, node } = this
     if (record === undefined || record.isEstablished === isEstablished) return
@@ -137,7 +163,10 @@ export class StoreAgreement {
     return [{ code: 'coordinator-differs', message: this.describe(this.own) }]
   }
 
-  /** After a failover, or a move to a copy, the store is read and checked as at the start. */
+  /**
+   * Notices a change of database server, as after a failover or a move to a copy. The store is then
+   * read and checked again, as at startup.
+   */
   private followServer(): void {
     const server = this.registry.serverId?.()
     if (server === this.server) return
@@ -199,13 +228,14 @@ export class StoreAgreement {
     this.copyCheck.update()
     if (hadStrangers || this.strangers.length === 0) return
     node.logger.warn(this.describe(own))
-    // It may be our own record that is out of date.
+    // A conflict may just mean that our own copy of the record is out of date, so read it again.
     this.read().catch(() => undefined)
   }
 
   /**
-   * The members whose state has not arrived, and which gossip shows to use another store. Nothing
-   * says whether they yield, so they come before a process that has not joined, or yields itself.
+   * Returns the members that use another store according to gossip, but whose member state has not
+   * arrived. We cannot tell whether they yield, so they take precedence over a process that has not
+   * joined or that yields.
    */
   private unlinked(record: StoreRecord): Announcer[] {
     const { membership, state } = this.node
@@ -216,18 +246,23 @@ export class StoreAgreement {
     })
   }
 
-  /** Each process compares its store with that of one who comes first, so the checks form a tree. */
+  /**
+   * Chooses the processes with which this one runs the copy check. Each process checks against one
+   * that takes precedence over it, so the checks form a tree.
+   */
   private chooseReferences(self: Announcer, others: readonly Announcer[]): void {
     const related = others.filter(({ id }) => id === self.id || id === self.id + COPY)
     const answersTrials = (name: string): boolean => this.node.capabilities.has(name, 'storeTrials')
-    // A process of version 0.3 cannot notice a copy, so it comes first. Its listing ends when it leaves.
+    // A process of version 0.3 cannot detect a copy, so it takes precedence. We watch its row in
+    // the store's process list, which only works until it leaves.
     const older = related.find(({ name, yields }) => !answersTrials(name) && !yields)
     const isWatched =
       older !== undefined &&
       older.location !== self.location &&
       this.registry.listedUntil !== undefined &&
       this.node.view.active.some(({ name }) => name === older.name)
-    // A process that has moved to another server gives way to those that have not, however old it is.
+    // A process that has moved to another database server yields to the processes that stayed on
+    // the former server, even if it is older than they are.
     const hasStayed = ({ server, yields }: Announcer): boolean =>
       !yields && server !== undefined && server === this.formerServer
     const ahead = [
@@ -262,18 +297,24 @@ export class StoreAgreement {
   }
 }
 
-/** It goes by the links, which notice a split long before gossip does. */
+/**
+ * Whether this process can reach at least `minimum` processes, itself included. It looks at the
+ * links, which notice a network split long before gossip does.
+ */
 export function reachesMinimum(node: ClusterNode): boolean {
   const { minimum, view } = node
   return minimum === 1 || view.joined.filter(({ name }) => node.canReach(name)).length >= minimum
 }
 
-/** It is part of the wire. */
+/** The 16-bit hash of a store's id that processes gossip. It is part of the wire format. */
 function tagOf({ id }: StoreRecord): number {
   return createHash('sha256').update(id).digest().readUInt16BE()
 }
 
-/** A store that is deciding keeps doing so through a deploy, however old the other processes are. */
+/**
+ * Sorts processes by whose store takes precedence. Processes that do not yield come first,
+ * regardless of age, so that the store which is deciding keeps doing so through a deploy.
+ */
 function byPrecedence(one: Announcer, other: Announcer): number {
   const byYielding = Number(one.yields) - Number(other.yields)
   const isFirst = one.id === other.id ? one.name < other.name : one.id < other.id

@@ -11,7 +11,7 @@ import { type Claim, isPage, isPull, PULL, type Pull, type Reservation, VOTE } f
 
 const TICK_MS = 500
 
-/** How far claims have been copied between this process and an older one. */
+/** The progress of copying claims between this process and one process of version 0.1 or 0.2. */
 class Transfer {
   cursor = 0
   instance = ''
@@ -22,7 +22,7 @@ class Transfer {
 
 /** Copies claims to and from processes of versions 0.1 and 0.2. */
 export class ClaimCopies implements Feature, OlderCopies {
-  /** When a page last came or went that had more behind it. */
+  /** When a page of claims was last sent or received with more pages still to follow. */
   progressAt = Number.NEGATIVE_INFINITY
   private readonly node: ClusterNode
   private readonly driver: Driver
@@ -114,7 +114,7 @@ export class ClaimCopies implements Feature, OlderCopies {
     transfer.isRunning = false
   }
 
-  /** Returns whether there is more. */
+  /** Fetches one page of claims from the older process. Returns whether more pages follow. */
   private async pull(name: string, transfer: Transfer): Promise<boolean> {
     const { cursor, instance } = transfer
     const request: Pull = { cursor, instance, wantsReservations: false, copies: [] }
@@ -133,7 +133,10 @@ export class ClaimCopies implements Feature, OlderCopies {
     return !page.isLast
   }
 
-  /** Version 0.1 neither serves nor sends pulls. It pushes its claims, and expects the same. */
+  /**
+   * Sends one page of claims to a process of version 0.1, which does not support pulls. That
+   * version pushes its own claims, and expects its peers to do the same.
+   */
   private async push(name: string, transfer: Transfer): Promise<boolean> {
     const page = this.driver.machine.log.after(this.driver.now(), transfer.delivered)
     const taken = page.claims.map(([key, leftMs]): Claim => [key, leftMs])
@@ -151,7 +154,10 @@ export class ClaimCopies implements Feature, OlderCopies {
   }
 }
 
-/** It may be one that never reached a quorum, so it does not replace the holder of a live claim. */
+/**
+ * Adds a claim from an older process to the log. The claim may never have reached a quorum, so it
+ * can extend an unexpired claim but does not replace that claim's holder.
+ */
 export function importClaim(driver: Driver, [key, leftMs, holder = '']: Claim): void {
   const { machine } = driver
   const now = driver.now()

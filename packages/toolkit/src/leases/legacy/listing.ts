@@ -4,13 +4,17 @@ import type { ClusterNode } from '../../node/node.ts'
 import { attempt } from '../store/attempt.ts'
 import type { StoreRegistry } from '../store/coordinator.ts'
 
-/** A listed process renews its row every 5 s, so this covers two renewals. */
+/**
+ * Polls for 12 s. A process renews its row in the process list every 5 s, so this covers two
+ * renewals.
+ */
 const POLLS = 24
 const POLL_MS = 500
 
 /**
- * Whether this process sees the writes of one of version 0.3, which answers no trials. All that it
- * writes regularly is its row in the list of processes.
+ * Resolves with whether this process sees the store writes of a member of version 0.3, which does
+ * not answer trial requests. The only thing that such a member writes regularly is its row in the
+ * process list, so this watches for that row to be renewed.
  */
 export async function seesListingRenewed(
   { clock, membership }: ClusterNode,

@@ -1,9 +1,11 @@
-// Processes of versions 0.1 and 0.2 know no epochs: each caller asks the oldest processes in its own
-// view, and needs a majority of them.
+// Keeps claims and leases exclusive in a cluster that still has processes of versions 0.1 and 0.2
+// ("older" processes). Those have no epochs: each caller asks the oldest processes that it knows,
+// and needs a majority of them.
 //
-// If that majority has a newer process in it, that one votes only for what the present epoch has
-// granted. To cover majorities without one, newer callers also reserve each name at the older
-// processes. Claims are copied both ways, so that they outlast a deploy or a rollback.
+// If that majority includes a newer process, that process votes only for requests that the current
+// epoch has granted. To cover majorities of only older processes, newer callers also reserve each
+// name at the older processes. Claims are copied in both directions, so that they survive a deploy
+// or a rollback.
 import { sleep } from '../../common/timing.ts'
 import type { ClusterNode } from '../../node/node.ts'
 import type { Driver } from '../peers/driver.ts'
@@ -21,12 +23,18 @@ import {
   type VoteRequest,
 } from './wire.ts'
 
-/** A term below the default is renewed less often, and here each lease takes its own requests. */
+/**
+ * The lease length while processes of version 0.2 run. A lease shorter than the default is renewed
+ * less often, which matters here because each lease needs its own renewal requests.
+ */
 const TERM_MS = 5_600
 const TIMEOUT = { timeoutMs: 1_500 }
 const PAUSE_MS = 20
 
-/** Knows the older processes, and reserves at them what this process wins. */
+/**
+ * Tracks the processes of versions 0.1 and 0.2, and reserves at them every claim and lease that
+ * this process wins.
+ */
 export class OlderReleases implements OlderAcceptors {
   private readonly node: ClusterNode
   private readonly driver: Driver
@@ -40,7 +48,10 @@ export class OlderReleases implements OlderAcceptors {
     return this.names.length > 0
   }
 
-  /** Whether an older process waits for this lock. It polls, and joins no queue at the leader. */
+  /**
+   * Whether an older process is waiting for this lock. Such a process polls, and does not join the
+   * leader's queue.
+   */
   waitsFor(lock: string): boolean {
     return this.names.some((name) => this.node.state.get(name, PLACE + lock) !== undefined)
   }
@@ -50,7 +61,10 @@ export class OlderReleases implements OlderAcceptors {
     return this.names.some((name) => this.isFirstRelease(name)) ? RESERVATION_MS : TERM_MS
   }
 
-  /** Reserves the key at the older processes, lets the present epoch decide, and commits it there. */
+  /**
+   * Reserves the key at the older processes, lets the current epoch decide the claim, and then
+   * commits a won claim at the older processes.
+   */
   async claim(
     request: ClaimRequest,
     decide: () => Promise<boolean>,
@@ -88,7 +102,10 @@ export class OlderReleases implements OlderAcceptors {
     throw new UnconfirmedClaimError(noQuorum(this.acceptors).message)
   }
 
-  /** Reserves a granted lease. @param raise gets it a token of at least this value */
+  /**
+   * Reserves a granted lease at the older processes, and returns whether they agreed.
+   * @param raise asks the current epoch to raise the lease's token to at least `floor`
+   */
   async acquire(ticket: Ticket, raise: (floor: number) => Promise<boolean>): Promise<boolean> {
     const votes = await this.reserve(reserveOf(ticket))
     if ([...votes.values()].some((vote) => vote !== undefined && vote.type !== 'lent')) return false
@@ -121,7 +138,7 @@ export class OlderReleases implements OlderAcceptors {
     return this.names.filter((name) => node.canReach(name) && !node.membership.isStuck(name))
   }
 
-  /** The acceptors by the rule of version 0.2. */
+  /** The acceptors as a process of version 0.2 would choose them. */
   get acceptors(): string[] {
     const { view, minimum } = this.node
     const count = Math.max(3, 2 * minimum - 1)
@@ -139,7 +156,10 @@ export class OlderReleases implements OlderAcceptors {
     return this.node.requests.request(name, handler, request, TIMEOUT).catch(() => undefined)
   }
 
-  /** A newer acceptor counts as agreeing, since it refuses older callers what the epoch has granted. */
+  /**
+   * Whether a quorum of version 0.2's acceptors agrees. An acceptor of a newer release counts as
+   * agreeing, because it refuses older callers any name that the current epoch has granted.
+   */
   private hasQuorum(agrees: (name: string) => boolean): boolean {
     const { acceptors, names, node } = this
     const counts = (name: string): boolean =>
@@ -155,7 +175,10 @@ export class OlderReleases implements OlderAcceptors {
     if (!this.hasQuorum((name) => isYes(votes.get(name)))) throw noQuorum(this.acceptors)
   }
 
-  /** @param inOrder asks the oldest first, so that simultaneous callers do not split the votes */
+  /**
+   * @param inOrder asks the oldest process before the rest, so that simultaneous callers do not
+   * split the votes
+   */
   private async reserve(reserve: Reserve, inOrder = false): Promise<Map<string, Vote | undefined>> {
     const { reachable } = this
     const lend = {

@@ -21,11 +21,14 @@ const LEASE_MS = 6_000
 const ANSWER_MS = 1_200
 const SWEEP_MS = 500
 
-/** Votes for callers of versions 0.1 and 0.2, by asking the present epoch on their behalf. */
+/**
+ * Answers the vote requests of versions 0.1 and 0.2, by asking the current epoch on the caller's
+ * behalf.
+ */
 export class ProxyVotes implements Feature {
   private readonly node: ClusterNode
   private readonly driver: Driver
-  /** The leases that this process has asked for on behalf of older ones, by name. */
+  /** The leases that this process has obtained on behalf of older processes, by name. */
   private readonly proxied = new Map<string, { readonly ticket: Ticket; readonly at: number }>()
   private cancel: CancelTimer | undefined
 
@@ -77,7 +80,7 @@ export class ProxyVotes implements Feature {
       return { type: 'lent', token: ticket.token > (token ?? 0) ? ticket.token : 0 }
     }
     driver.machine.leases.forget(ticket)
-    // Version 0.1 knows no abstention. A refusal makes it ask again.
+    // Version 0.1 does not understand abstentions, so it gets a refusal, which makes it retry.
     const abstains = outcome === undefined && view !== undefined
     return abstains ? { type: 'lent', abstains } : { type: 'lent-to', id: '' }
   }
@@ -90,7 +93,10 @@ export class ProxyVotes implements Feature {
     return true
   }
 
-  /** Commits claims. Version 0.1 has decided already when it says this, and names no holder. */
+  /**
+   * Commits an older caller's claims in the current epoch. Version 0.1 sends them after it has
+   * decided, and without a holder.
+   */
   private async take(entries: readonly Claim[]): Promise<boolean> {
     const { driver, node } = this
     if (!driver.hasRoom('copy')) return false

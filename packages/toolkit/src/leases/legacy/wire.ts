@@ -1,4 +1,4 @@
-// The requests of versions 0.1 and 0.2 about claims and leases.
+// The wire format of the claim and lease requests of versions 0.1 and 0.2.
 import {
   either,
   fields,
@@ -14,15 +14,21 @@ import {
 export const VOTE = 'hearsay:claim'
 export const PULL = 'hearsay:claim-pull'
 
-/** How long an older acceptor keeps a reservation for a claim, and version 0.1 any reservation. */
+/**
+ * How long an older acceptor keeps the reservation for a claim. Version 0.1 keeps reservations for
+ * leases just as long.
+ */
 export const RESERVATION_MS = 3_000
 
-/** With a token it asks for a lease, and without one for the moment before a claim. */
+/**
+ * A request to reserve a key. With a token it asks for a lease. Without one, it holds the key
+ * briefly while a claim is being decided.
+ */
 export interface Reserve {
   readonly key: string
   readonly id: string
   readonly agoMs: number
-  /** Version 0.1 sends none of these. */
+  /** Version 0.1 sends none of the following three fields. */
   readonly view?: string
   readonly instance?: string
   readonly token?: number
@@ -35,7 +41,7 @@ export type VoteRequest =
   | { readonly taken: readonly Claim[]; readonly told?: readonly string[] }
 export interface Vote {
   readonly type: 'lent' | 'lent-to' | 'taken' | 'full'
-  /** The highest token that the acceptor had seen before. */
+  /** The highest token that the acceptor had seen before this request. */
   readonly token?: number
   readonly abstains?: boolean
   readonly id?: string

@@ -4,9 +4,15 @@ import type { Asking, PeerStore } from '../peers/peer-store.ts'
 import type { LockRequest } from './lock-request.ts'
 import type { PollingPlaces } from './polling-places.ts'
 
-/** How long a turn is kept for the last holder's release at the coordinator, and then for the poll. */
+/**
+ * How long a grant from the leader is kept while waiting for the previous holder's release at the
+ * coordinator, and again while waiting for this process's poll.
+ */
 const KEEP_MS = 1_000
-/** After a turn that went unused, the others get this long unless the places move. */
+/**
+ * After a turn that did not get the lock, wait this long before queueing again, unless another
+ * waiter's place changes first.
+ */
 const PAUSE_MS = 500
 
 interface Parts {
@@ -16,12 +22,16 @@ interface Parts {
 }
 
 /**
- * During a switch of store, processes without the coordinator queue at the peers' leader, so a poll
- * would never find a contended lock free. This waits in the same queue, and keeps its grant for the
- * next poll. It only sets the order: that poll still has to win at both stores.
+ * Gives a process with a coordinator its turn at a lock during a switch of store. Processes without
+ * the coordinator queue at the peers' leader, so polling alone would never find a contended lock
+ * free. This class waits in the same queue, and keeps the leader's grant for the next poll. It only
+ * sets the order: that poll still has to win the lock at both stores.
  */
 export class LeaderTurn {
-  /** `due`: the grant is kept, and waits for a poll. `polling`: a poll has begun since. */
+  /**
+   * The state of the leader's grant. `due`: it is kept for the next poll. `polling`: that poll has
+   * begun.
+   */
   private grant: 'none' | 'due' | 'polling' = 'none'
   private readonly parts: Parts
   private readonly request: LockRequest
@@ -40,7 +50,10 @@ export class LeaderTurn {
     return this.grant === 'due'
   }
 
-  /** A poll may fail before it adopts the grant, which then has to go to the next waiter at once. */
+  /**
+   * Waits for a poll, and then lets go of the kept grant. The poll may have failed before it
+   * adopted the grant, which must then go to the next waiter at once.
+   */
   async during<Result>(poll: Promise<Result>): Promise<Result> {
     if (!this.isDue) return await poll
     this.grant = 'polling'
@@ -50,11 +63,12 @@ export class LeaderTurn {
     return result
   }
 
-  /** It does nothing outside a switch. */
+  /** Joins the leader's queue. Does nothing unless a switch of store is in progress. */
   join(): void {
     if (this.isQueueing || !this.isWanted) return
     this.isQueueing = true
-    // The polls meet the same failure, report it, and join again.
+    // Errors are ignored here, because the polls run into the same failure, report it, and call
+    // `join` again.
     void this.queue()
       .catch(() => undefined)
       .finally(() => (this.isQueueing = false))
@@ -76,7 +90,8 @@ export class LeaderTurn {
     while (this.isWanted) {
       const lease = { name: request.leaseName, holder: backend.newHolder() }
       this.asking = peers.ask(lease, { waits: true, waitedMs: clock.now() - request.calledAt })
-      // Cancelling it later could take the grant from the poll that has adopted it.
+      // Forget the request once it is answered: cancelling it later could take the grant away from
+      // the poll that has adopted it.
       const grant = await this.asking.granted.finally(() => (this.asking = undefined))
       if (grant !== undefined && (await this.isUsable())) {
         peers.keepForNextRequest(lease)
@@ -91,8 +106,9 @@ export class LeaderTurn {
   }
 
   /**
-   * The last holder gives up its place once the coordinator has released it. A waiter with an earlier
-   * place goes first, because one of version 0.5 only polls, and relies on us to respect its place.
+   * Waits until the previous holder gives up its place, which it does after releasing the lock at
+   * the coordinator, and returns whether this process is next. A waiter with an earlier place goes
+   * first, because a waiter of version 0.5 only polls and relies on us to respect its place.
    */
   private async isUsable(): Promise<boolean> {
     const { places } = this

@@ -4,15 +4,21 @@ import type { Clock } from '../../runtime/runtime.ts'
 import type { Holding } from '../holder/holding.ts'
 import { type LockOrder, LockRequest } from './lock-request.ts'
 
-/** Telling a nested call from a concurrent one would need async hooks, which slow every promise. */
+/**
+ * The hint for a call that times out while this process holds the lock. Telling a nested call from
+ * a concurrent one would need async hooks, which slow down every promise.
+ */
 const HELD_HERE =
   'This process holds it. Locks are not reentrant, so a call within the work of the same lock never gets it.'
 
-/** One call of `lock` until it has the lease. */
+/** A call of `lock` that is waiting for the lease. */
 export interface LockCall {
   readonly ifAvailable: boolean
   readonly calledAt: number
-  /** Gets undefined if the lock is not available. After a holding, the caller has to `release`. */
+  /**
+   * Called with the lease, which the caller must later `release`, or with undefined if the lock is
+   * not available.
+   */
   settle(holding: Holding | undefined): void
 }
 
@@ -21,13 +27,13 @@ type PlacedCall = LockCall & { readonly place: number }
 export interface LockHost {
   readonly clock: Clock
   release(holding: Holding): Promise<void>
-  /** No call holds the lock or waits for it any more. */
+  /** Called when no call in this process holds or waits for the lock any more. */
   unused(name: string): void
 }
 
 /**
- * The calls of this process for one lock, in the order in which they were made. Only the first is
- * known to the store, so the others cost little and nobody else has to keep them.
+ * Queues this process's calls for one lock, in the order in which they were made. Only the first
+ * call is sent to the store, so the rest are cheap and use no memory in other processes.
  */
 export class LocalQueue {
   readonly name: string
@@ -47,12 +53,15 @@ export class LocalQueue {
     return this.isHeld || this.waiting.size > 0
   }
 
-  /** Why a call has to wait, unless another process holds the lock. */
+  /**
+   * Why calls have to wait. Undefined if no reason is known other than that another process holds
+   * the lock.
+   */
   get problem(): string | undefined {
     return this.isHeld ? HELD_HERE : this.request?.problem
   }
 
-  /** Returns a function that withdraws the call. */
+  /** Queues a call, and returns a function that withdraws it. */
   add(given: LockCall): () => void {
     const call = { ...given, place: this.order.enqueue?.(this.name) ?? 0 }
     const entry = this.waiting.push(call)
@@ -71,8 +80,9 @@ export class LocalQueue {
   }
 
   /**
-   * Under overload the first call is always about to time out, and its grant would come too late.
-   * So the next call takes over its request, if that call has waited at least half as long.
+   * Whether the next call takes over the store request of a withdrawn first call, which it does if
+   * it has waited at least half as long. Under overload the first call is always about to time out,
+   * so a grant would otherwise always come too late.
    */
   private passesOn(): boolean {
     const { request } = this
@@ -84,7 +94,7 @@ export class LocalQueue {
   private advance(): void {
     const { first } = this.waiting
     if (this.request !== undefined || (this.isHeld && !this.order.asksAhead)) return
-    // The request may serve a later call, so it does not belong to this one's context.
+    // The request may end up serving a later call, so it must not run in this call's async context.
     if (first !== undefined) void detached(() => this.acquire(first))
     else if (!this.isHeld) this.host.unused(this.name)
   }

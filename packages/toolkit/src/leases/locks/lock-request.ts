@@ -1,20 +1,20 @@
 import { RESERVED } from '../../common/checks.ts'
 import type { Holding } from '../holder/holding.ts'
 
-/** A process's request for a lock, until it has the lease. There is one at a time for each lock. */
+/** A process's pending request to the store for a lock. A process has at most one for each lock. */
 export class LockRequest {
   readonly name: string
   /** The lock's name at the store. */
   readonly leaseName: string
   readonly ifAvailable: boolean
-  /** When the call was made that it stands for. */
+  /** When the application made the `lock` call for which this request was created. */
   readonly calledAt: number
-  /** What `enqueue` gave that call. */
+  /** That call's place in the polling order, as returned by `LockOrder.enqueue`. */
   readonly place: number
   isCancelled = false
-  /** Why the last attempt was not decided. */
+  /** Why the store did not decide the latest attempt. */
   problem: string | undefined
-  /** Interrupts what it is waiting for at the moment. */
+  /** Interrupts the request's current wait, so that it notices a cancellation. */
   interrupt: (() => void) | undefined
 
   constructor(name: string, ifAvailable: boolean, calledAt: number, place: number) {
@@ -31,20 +31,28 @@ export class LockRequest {
   }
 }
 
-/** The order in which processes get a lock. Only the store makes it exclusive. */
+/** Decides the order in which processes get a lock. Mutual exclusion comes from the store alone. */
 export interface LockOrder {
-  /** Whether a process can ask for its next turn while it holds the lock. */
+  /** Whether a process can queue for its next turn while it still holds the lock. */
   readonly asksAhead: boolean
-  /** Why a request that waits at the store gets no decision, if that is known. */
+  /** Why the store cannot decide waiting requests, if the reason is known. */
   readonly problem?: string | undefined
-  /** Gives a new call its place, for a store that does not order the calls itself. */
+  /**
+   * Returns the place of a new call in the order. Only needed if the store has no queue of its own.
+   */
   enqueue?(name: string): number
-  /** Resolves with undefined if the request is cancelled in time, or the lock is not available. */
+  /**
+   * Waits for the lock. Resolves with undefined if the request is cancelled before the grant, or if
+   * it has `ifAvailable` and the lock is taken.
+   */
   acquire(request: LockRequest): Promise<Holding | undefined>
-  /** The lease is lost, but the work goes on. Other processes should not wait for it. */
+  /**
+   * Called when the lease is lost while the work still runs. Other processes should not wait for
+   * that work.
+   */
   stepAside?(name: string): void
-  /** The work has ended, and the lease is released. */
+  /** Called when the work has ended and the lease has been released. */
   leave?(name: string): void
-  /** No call of this process holds the lock or waits for it any more. */
+  /** Called when no call in this process holds or waits for the lock any more. */
   unused?(name: string): void
 }

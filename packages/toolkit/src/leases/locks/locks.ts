@@ -13,15 +13,21 @@ import type { Lease } from '../store/lease-store.ts'
 import { LocalQueue, type LockHost } from './local-queue.ts'
 import type { LockOrder } from './lock-request.ts'
 
-/** The lease ran out while the work waited for its turn behind a block, so the call asks again. */
+/**
+ * Signals that the lease expired before the work could start, because the event loop was blocked.
+ * The call then requests the lock again.
+ */
 const NOT_BEGUN = Symbol('not begun')
 
 export interface LockOptions {
-  /** Ends the waiting with ERR_ABORTED. It has no effect once the work has begun. */
+  /**
+   * Aborting this signal rejects a waiting call with ERR_ABORTED. It has no effect once the work
+   * has begun.
+   */
   readonly signal?: AbortSignal | undefined
-  /** Ends the waiting with ERR_TIMEOUT. Default: no limit. */
+  /** How long to wait for the lock before rejecting with ERR_TIMEOUT. Default: no limit. */
   readonly timeoutMs?: number | undefined
-  /** Gives undefined instead of waiting if the lock is held. */
+  /** If the lock is held, resolves with undefined instead of waiting. */
   readonly ifAvailable?: boolean | undefined
 }
 
@@ -33,12 +39,18 @@ export interface LockStats {
   readonly lost: number
 }
 
-/** What the request of a lock's first call takes, here and in the store's client. */
+/**
+ * The memory that a lock's first waiting call uses for its request, here and in the store's client.
+ */
 const REQUEST_BYTES = 4_096
 
-/** The application's locks. */
+/**
+ * Implements `lock`: waits for the lease, runs the application's work under it, and releases it.
+ */
 export class Locks implements Feature {
-  /** It may be replaced until the first call. */
+  /**
+   * Orders the processes that wait for a lock. It may be replaced before the first call of `lock`.
+   */
   order: LockOrder
   private readonly node: ClusterNode
   private readonly joining: Joining
@@ -98,7 +110,7 @@ export class Locks implements Feature {
     return await this.lock(name, work, options, calledAt)
   }
 
-  /** The calls that wait, each with the name of its lock. */
+  /** The waiting calls, each with the name of its lock. */
   get waiting(): Iterable<{ readonly name: string }> {
     return this.waitingCalls
   }
@@ -107,12 +119,18 @@ export class Locks implements Feature {
     return { ...this.counts, waiting: this.waitingCalls.size }
   }
 
-  /** A process that is leaving may still take locks, to finish the requests that it has accepted. */
+  /**
+   * Waits until no lock is held. New calls are still allowed, because a leaving process may need
+   * locks to finish the requests that it has accepted.
+   */
   handOver(deadline: number): Promise<unknown> {
     return this.node.leaving.until(() => this.counts.held === 0, deadline)
   }
 
-  /** A waiter may have got its lock while other features were handing over. */
+  /**
+   * Rejects the waiting calls, and waits again until no lock is held: a waiting call may have got
+   * its lock while other features were handing over.
+   */
   completeWork(deadline: number): Promise<unknown> {
     this.hasStopped = true
     for (const call of this.waitingCalls) call.reject(closed())
@@ -162,7 +180,7 @@ export class Locks implements Feature {
     if (!this.byName.has(name)) checkRoom(this.byName.size, 'different locks')
   }
 
-  /** @throws HearsayError ERR_OVERLOAD, at once */
+  /** @throws HearsayError ERR_OVERLOAD, synchronously, if too many calls are waiting */
   private acquire(
     queue: LocalQueue,
     options: LockOptions,

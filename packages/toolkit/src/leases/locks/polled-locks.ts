@@ -13,13 +13,22 @@ import { LeaderTurn } from './leader-turn.ts'
 import type { LockOrder, LockRequest } from './lock-request.ts'
 import { PollingPlaces } from './polling-places.ts'
 
-/** The first waiter polls, because a holder that has crashed wakes nobody. */
+/**
+ * The polling interval of the first waiter. It has to poll, because a holder that crashes notifies
+ * no waiter.
+ */
 const pollMs = backoff(5, 500)
-/** The others poll when the queue stands still, in case those ahead cannot reach the store. */
+/**
+ * Waiters further back poll if the queue has not moved for this long, in case the waiters ahead
+ * cannot reach the store.
+ */
 const BEHIND_POLL_MS = 2_000
-/** `ifAvailable` does not overtake waiters, but a place may have been given up a moment ago. */
+/**
+ * How long an `ifAvailable` call waits for earlier places to clear. It must not overtake waiters,
+ * but the news that a waiter has given up its place may still be in flight.
+ */
 const PLACE_LAG_MS = 20
-/** The second batch keeps one call that hangs from holding up all others. */
+/** Two batches may run at once, so that one hanging call to the store does not block all polls. */
 const BATCHES = { size: MAX_NAMES, concurrency: 2 }
 
 interface Parts {
@@ -29,14 +38,20 @@ interface Parts {
   readonly copy: InitialCopy
 }
 
-/** Locks on a coordinator, which has no queue. The processes agree on an order among themselves. */
+/**
+ * Orders the waiters for locks at a coordinator. A coordinator has no queue, so the processes agree
+ * on an order among themselves, and poll.
+ */
 export class PolledLocks implements LockOrder {
   private readonly node: ClusterNode
   private readonly backend: Backend
   private readonly leases: Leases
   private readonly peers: PeerStore
   private readonly copy: InitialCopy
-  /** The polls of all locks share a few calls, which leaves the store's connections free for claims. */
+  /**
+   * Batches the polls of all locks into a few calls, which leaves the store's connections free for
+   * claims.
+   */
   private readonly polls: Batcher<string, Decision>
   private readonly byName = new Map<string, PollingPlaces>()
 
@@ -81,7 +96,8 @@ export class PolledLocks implements LockOrder {
     const turn = new LeaderTurn({ clock: node.clock, backend, peers }, request, places)
     request.interrupt = () => places.turn.notify()
     try {
-      // A call that asks ahead only queues, until the work of this process's earlier call has ended.
+      // While the work of this process's previous call still runs, this call only queues and does
+      // not poll.
       while (places.isWorking) {
         turn.join()
         await places.turn.wait(BEHIND_POLL_MS)
@@ -128,7 +144,8 @@ export class PolledLocks implements LockOrder {
           places.hold()
           return decision
         }
-        // It may have become free just now, so the waiter ahead gets one more interval to take it.
+        // This process won out of turn. The lock may have become free only just now, so give it
+        // back and let the waiter ahead have one more interval to take it.
         await this.leases.release(decision)
         gaveWayAt = places.moves
       } else if (ifAvailable) break

@@ -3,29 +3,34 @@ import type { ClusterNode } from '../../node/node.ts'
 import { LAST_PLACE, PLACE } from '../peers/protocol.ts'
 
 /**
- * The order in which processes poll a coordinator for one lock. Each call takes a numbered place behind
- * all that its process knows of, as in Lamport's bakery, and giving a place up wakes the next. This makes
- * the lock fair and quick; only the store makes it exclusive. A lock without contention announces no place.
+ * Keeps the order in which processes poll a coordinator for one lock. As in Lamport's bakery
+ * algorithm, each call takes a numbered "place" behind all places that its process knows of, and
+ * giving up a place wakes the next waiter. Processes announce their places in their member state,
+ * unless the lock is uncontended. This makes the lock fair and fast. Mutual exclusion comes from
+ * the store alone.
  */
 export class PollingPlaces {
-  /** Is notified when it may be this process's turn. */
+  /** Notified when it may be this process's turn to poll. */
   readonly turn: Condition
-  /** Is notified whenever a process moves on from its place, this one included. */
+  /** Notified whenever a process, including this one, changes or gives up its place. */
   readonly changed: Condition
-  /** The lock's work runs in this process, with or without its lease. */
+  /** True while the lock's work runs in this process, even if it has lost its lease. */
   isWorking = false
-  /** How often another process has moved on from its place. */
+  /** Counts how often other processes have changed or given up their places. */
   moves = 0
   private readonly node: ClusterNode
   private readonly name: string
-  /** What the other processes have announced. */
+  /** The place of each other process's first call, and below of its latest call, by member name. */
   private readonly places = new Map<string, number>()
   private readonly lastPlaces = new Map<string, number>()
   private place = 0
-  /** It is 0 while this process has no call. */
+  /** The place of this process's latest call, or 0 if it has no call. */
   private lastPlace = 0
   private isHeld = false
-  /** `aside`: this process cannot use its turn, so nobody should wait for it. */
+  /**
+   * Whether this process announces its place. `aside` means that it cannot use its turn, so other
+   * processes should not wait for it.
+   */
   private standing: 'unannounced' | 'announced' | 'aside' = 'unannounced'
 
   constructor(node: ClusterNode, name: string) {
@@ -59,9 +64,13 @@ export class PollingPlaces {
     return true
   }
 
-  /** Returns the place of a new call. Calls share one unless another process came between them. */
+  /**
+   * Returns the place of a new call. Consecutive calls share a place, unless another process queued
+   * between them.
+   */
   enqueue(): number {
-    // Others would otherwise find the lock free between two calls of this process.
+    // Announce the place once a second call queues. Otherwise other processes would find the lock
+    // free between the two calls, and overtake the second.
     if (this.lastPlace > 0 && this.standing === 'unannounced') this.standing = 'announced'
     const highest = Math.max(0, ...this.places.values(), ...this.lastPlaces.values())
     if (highest >= this.lastPlace) this.lastPlace = highest + 1
@@ -69,7 +78,7 @@ export class PollingPlaces {
     return this.lastPlace
   }
 
-  /** The call with this place is now the first of this process. */
+  /** Records that the call with this place is now this process's first call. */
   advanceTo(place: number): void {
     this.place = place
     this.isHeld = false
@@ -82,20 +91,25 @@ export class PollingPlaces {
     this.publish()
   }
 
-  /** A holder needs a place only to wake the others with. */
+  /**
+   * Records that this process holds the lock. It announces a place only if other processes wait, so
+   * that giving up the place wakes them.
+   */
   hold(): void {
     this.isHeld = true
     if (this.places.size > 0) this.announce()
   }
 
-  /** Lets other processes go on, until the next `announce`. */
+  /**
+   * Withdraws this process's place until the next `announce`, so that other processes can go ahead.
+   */
   stepAside(): void {
     this.isHeld = false
     this.standing = 'aside'
     this.publish()
   }
 
-  /** This process has no more calls. */
+  /** Withdraws this process's place, because it has no more calls for the lock. */
   clear(): void {
     this.isHeld = false
     this.lastPlace = 0
@@ -116,14 +130,18 @@ export class PollingPlaces {
     else this.lastPlaces.set(member, place)
   }
 
-  /** A process that cannot answer keeps its place, but holds nobody up. */
+  /**
+   * Whether a member is reachable and not blocked. A member that is not keeps its place, but other
+   * waiters skip it.
+   */
   private answers(member: string): boolean {
     return this.node.canReach(member) && !this.node.membership.isStuck(member)
   }
 
   private publish(): void {
     const { node, name, lastPlace, isAnnounced } = this
-    // Each turn changes the entry, so that waiters can tell a long queue from one that stands still.
+    // A holder announces place 0 while others wait. So the entry changes with every turn, and
+    // waiters can tell a long queue from a stalled one.
     const place = this.isHeld && this.places.size > 0 ? 0 : this.place
     node.state.set(PLACE + name, isAnnounced ? place : undefined)
     node.state.set(LAST_PLACE + name, isAnnounced && lastPlace > place ? lastPlace : undefined)

@@ -14,7 +14,10 @@ import { PLACE } from '../peers/protocol.ts'
 import type { LockOrder, LockRequest } from './lock-request.ts'
 
 const retryMs = backoff(10, 500)
-/** Version 0.2 polls twice a second, and gets a lock only if it then finds nobody in the queue. */
+/**
+ * How long a request lets a waiter of version 0.2 go first. That version polls twice a second, and
+ * gets a lock only if the leader's queue is empty at that moment.
+ */
 const GIVE_WAY_MS = 1_200
 
 interface Parts {
@@ -25,7 +28,10 @@ interface Parts {
   readonly copy: InitialCopy
 }
 
-/** Locks on the peers. The leader's queue is in the order of the calls, wherever they waited. */
+/**
+ * Orders the waiters for locks when the peers decide. The leader queues requests by the time of the
+ * original `lock` call, even if that call first waited in its own process.
+ */
 export class QueuedLocks implements LockOrder {
   readonly asksAhead = true
   private readonly clock: Clock
@@ -35,7 +41,7 @@ export class QueuedLocks implements LockOrder {
   private readonly older: OlderAcceptors
   private readonly copy: InitialCopy
   private readonly pause: Condition
-  /** The locks whose work runs here, with or without its lease. */
+  /** The locks whose work runs in this process, even if it has lost its lease. */
   private readonly running = new Set<string>()
 
   constructor(node: ClusterNode, { backend, leases, peers, older, copy }: Parts) {
@@ -57,7 +63,8 @@ export class QueuedLocks implements LockOrder {
   async acquire(request: LockRequest): Promise<Holding | undefined> {
     const { backend, leases, peers, running } = this
     const { name, ifAvailable } = request
-    // The leader tells the requests of one holder apart by their numbers.
+    // Retries can reuse this holder, because the leader tells requests apart by their ticket
+    // numbers.
     const lease = { name: request.leaseName, holder: backend.newHolder() }
     const isOver = (): boolean => request.isCancelled
     if (!ifAvailable && this.older.waitsFor(name)) {
@@ -84,7 +91,8 @@ export class QueuedLocks implements LockOrder {
           running.add(name)
           return holding
         }
-        // Work that has outlasted its lease still keeps out the other calls of this process.
+        // If earlier work for this lock still runs here after losing its lease, give the grant
+        // back. Two calls in one process must never overlap.
         if (grant !== undefined) await peers.release(lease)
         if (asking !== undefined && ifAvailable) return undefined
       } catch (error) {

@@ -12,9 +12,10 @@ const MOST_NAMES = 32
 const isNames = list(text)
 
 /**
- * A holder that works in long steps needs several of them to open a link. If a deploy replaced its
- * acceptors sooner, it could renew nowhere. So a newcomer says whom it has not met, and a leaving
- * acceptor keeps that role while one of those renews leases with it.
+ * Protects the leases of a holder that blocks its event loop in long steps. Such a holder needs
+ * several steps to open a link to a new process. If a deploy replaced its acceptors faster than
+ * that, it could not renew anywhere. So a new process announces the members to which it has had no
+ * link yet, and a leaving acceptor keeps its role while one of those members renews leases with it.
  */
 export class BusyHolders implements Feature {
   private readonly node: ClusterNode
@@ -36,7 +37,10 @@ export class BusyHolders implements Feature {
     })
   }
 
-  /** It comes before the others learn that this process leaves, since they would replace it. */
+  /**
+   * Announces that this process stays an acceptor, if a holder relies on it. This must happen
+   * before the other processes learn that it is leaving, because they would replace it.
+   */
   drain(): Promise<void> {
     const { isStarted, state, view, self } = this.node
     if (isStarted && view.standingOf(self.name)?.isLeaving === false && this.isReliedOn) {
@@ -46,7 +50,10 @@ export class BusyHolders implements Feature {
     return Promise.resolve()
   }
 
-  /** Resolves when this process may be replaced as an acceptor. Undefined: it may be already. */
+  /**
+   * Resolves when this process may be replaced as an acceptor. Returns undefined if it already may
+   * be.
+   */
   untilReplaceable(deadline: number): Promise<void> | undefined {
     if (!this.isStaying) return undefined
     const { leaving, state } = this.node
@@ -71,7 +78,10 @@ export class BusyHolders implements Feature {
     return unmet.length > 0 && driver.machine.holders.some((id) => unmet.includes(nameOf(id)))
   }
 
-  /** Once the process has joined, the list only shrinks. Later newcomers speak for themselves. */
+  /**
+   * Announces the members to which this process has had no link yet. After joining, the list only
+   * shrinks, because processes that join later announce their own lists.
+   */
   private announce(): void {
     const { membership, state, phase } = this.node
     const names = this.isNew ? membership.peers.map(({ name }) => name) : this.unlinked

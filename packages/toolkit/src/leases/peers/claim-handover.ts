@@ -8,15 +8,30 @@ import { acceptorCount } from './machine/choose.ts'
 import type { OlderCopies } from './older-processes.ts'
 import { nameOf } from './protocol.ts'
 
-/** How long a leaving acceptor whose claims are safe waits for successors that do not answer. */
+/**
+ * How long a leaving acceptor waits for successors that do not answer, if its claims have already
+ * been copied.
+ */
 const SILENT_MS = 700
-/** How long it waits for those that do, and a joining process for its place among the acceptors. */
+/**
+ * How long a leaving acceptor waits for a change of epoch that is under way, and how long a joining
+ * process waits to become an acceptor.
+ */
 const CHANGE_MS = 3_000
-/** A leaving process with the only copy of a claim sits out an outage that gossip would not notice. */
+/**
+ * How long a leaving process waits if it has the only copy of a claim. This outlasts a network
+ * outage that is too short for gossip to notice.
+ */
 const OUTAGE_MS = 10_000
-/** After a link is back, the member's state needs this long to show whether it is leaving too. */
+/**
+ * After a link reconnects, the member's state needs this long to arrive and show whether that
+ * member is leaving too.
+ */
 const RESYNC_MS = 1_500
-/** An outage of under 5 s, the next round of discovery, and the arrival of the newcomer's state. */
+/**
+ * How long a leaving process searches for a new process. This covers an outage of under 5 s, the
+ * next round of discovery, and the arrival of the new process's state.
+ */
 const NEWCOMER_MS = 7_000
 const OFFER_INTERVAL_MS = 250
 const WARNING =
@@ -27,11 +42,16 @@ interface Parts {
   readonly driver: Driver
   readonly older: OlderCopies
   readonly busy: BusyHolders
-  /** False once a coordinator decides alone. */
+  /**
+   * Returns whether the peers take part in decisions, which ends once a coordinator decides alone.
+   */
   readonly isVoting: () => boolean
 }
 
-/** Keeps a deploy from outrunning the copying of claims, as a process joins and as it leaves. */
+/**
+ * Keeps claims from being lost in a rolling deploy. A joining process copies the claims before it
+ * reports ready, and a leaving process waits until a process that stays has its claims.
+ */
 export class ClaimHandover implements Feature {
   private readonly node: ClusterNode
   private readonly joining: Joining
@@ -60,7 +80,10 @@ export class ClaimHandover implements Feature {
     joining.waitForCopy(() => (isSynced() ? undefined : driver.machine.log.size))
   }
 
-  /** A process that will be an acceptor has the claims before it is ready and others may leave. */
+  /**
+   * Whether this joining process has copied the leader's claims and, if it is due to become an
+   * acceptor, has become one. Older processes may leave as soon as it reports ready.
+   */
   private isSynced(): boolean {
     const { driver } = this
     const { epochs, acceptor, replication } = driver.machine
@@ -75,7 +98,10 @@ export class ClaimHandover implements Feature {
     return driver.now() >= this.expectedSince + CHANGE_MS
   }
 
-  /** Searches early, while those that stop together with this process still answer. */
+  /**
+   * Starts searching for a new process early, while the processes that are stopping together with
+   * this one still answer.
+   */
   drain(): Promise<void> {
     if (this.node.isStarted) this.searchForNewcomer()
     return Promise.resolve()
@@ -86,7 +112,8 @@ export class ClaimHandover implements Feature {
     if (!node.isStarted) return
     const staying = this.busy.untilReplaceable(deadline - OUTAGE_MS)
     if (staying !== undefined) await staying
-    // The work that was drained may have won the first claim.
+    // Search again, because work that finished during the drain may have won this process's first
+    // claim.
     this.searchForNewcomer()
     await this.offer(deadline)
     if (!this.awaitsNewcomer()) return
@@ -97,15 +124,16 @@ export class ClaimHandover implements Feature {
   private searchForNewcomer(): void {
     const { node, driver } = this
     if (this.searchingUntil !== undefined || driver.machine.log.size === 0) return
-    // No outage separates the processes of one machine.
+    // On loopback all processes run on one machine, so no network outage can hide a new process.
     if (isLoopback(node.membership.self.host)) return
     this.searchingUntil = driver.now() + Math.min(NEWCOMER_MS, node.drainTimeoutMs)
     this.joining.search?.refresh(this.searchingUntil)
   }
 
   /**
-   * A newcomer whose connections are refused reports ready, so a deploy may stop the last process
-   * with the claims during a short outage. The newcomer would then win them again.
+   * Whether to keep waiting for a new process that has not been found yet. A new process whose
+   * connections are refused still reports ready, so during a short outage a deploy may stop the
+   * last process that has the claims. The new process would then win them again.
    */
   private awaitsNewcomer(): boolean {
     const { node, driver, joining, searchingUntil } = this
@@ -122,7 +150,8 @@ export class ClaimHandover implements Feature {
     let offeredAt = since
     const isDone = (): boolean => {
       const now = driver.now()
-      // Successors that vanish at once are leaving too, as in a shutdown of all. Later ones failed.
+      // If all successors vanish right away, they are leaving too, as when the whole cluster shuts
+      // down. Successors that vanish later have failed.
       if (!machine.isNeeded || (this.isAlone && now < since + SILENT_MS)) return true
       const taker = this.successors.find((id) => driver.statusOf(id) === 'up')
       if (taker === undefined || this.isSafe || now < offeredAt + OFFER_INTERVAL_MS) return false
@@ -135,11 +164,15 @@ export class ClaimHandover implements Feature {
     const stallsAt = (): number => (this.isAlone ? since : progressAt() + this.patienceMs(since))
     const hasFinished = await node.leaving.until(isDone, deadline, stallsAt)
     if (!hasFinished && !this.isSafe) node.leaving.warn(WARNING)
-    // No successor is being waited for, so one that turns up later gets the whole time.
+    // No successor is left, so reset the timer. A successor that appears later gets the full
+    // waiting time.
     if (this.isAlone) this.offeringSince = undefined
   }
 
-  /** The process that has the copy may have been leaving too, behind a broken link. */
+  /**
+   * Warns if the claims have no safe copy after all. The process that took them may have been
+   * leaving too, unnoticed because its link was broken.
+   */
   completeWork(): void {
     const { node, driver } = this
     if (!node.isStarted || !driver.machine.isNeeded) return
@@ -154,12 +187,15 @@ export class ClaimHandover implements Feature {
       : undefined
   }
 
-  /** Sends the releases and answers that wait for the end of the turn. */
+  /** Sends the releases and replies that were queued for the end of this turn of the event loop. */
   exit(): undefined {
     this.driver.flush()
   }
 
-  /** The ids of the successors that have epochs. The oldest are the likeliest acceptors. */
+  /**
+   * The ids of the successors whose release supports epochs. The oldest come first, because they
+   * are the most likely to be acceptors.
+   */
   private get successors(): string[] {
     const ids = new Map(this.driver.peers().map(({ id }) => [nameOf(id), id]))
     return this.node.view.successors('oldest').flatMap((name) => ids.get(name) ?? [])
@@ -169,14 +205,15 @@ export class ClaimHandover implements Feature {
     return this.successors.length + this.older.successors.length === 0
   }
 
-  /** Whether a process that stays has all the claims of this one. */
+  /** Whether a process that is not leaving has all of this process's claims. */
   private get isSafe(): boolean {
     const { driver } = this
     const { log, replication, epochs, merging } = driver.machine
     const leader = epochs.current?.acceptors[0]
     const hasAll = (id: string): boolean =>
       replication.hasDelivered(id) || (id === leader && !merging.hasUnoffered)
-    // Without a link, we would not hear that it is leaving too.
+    // Skip successors without a recent working link, because we would not have heard if they were
+    // leaving too.
     const staying = this.successors.filter((id) => {
       if (driver.statusOf(id) === 'unreachable') this.cutOffAt.set(id, driver.now())
       return driver.now() >= (this.cutOffAt.get(id) ?? Number.NEGATIVE_INFINITY) + RESYNC_MS
@@ -189,9 +226,12 @@ export class ClaimHandover implements Feature {
     const { driver } = this
     const { length } = this.successors
     const isLeader = driver.machine.epochs.current?.acceptors[0] === driver.self
-    // Below the minimum, no epoch without this process can begin.
+    // With fewer successors than `minimum`, no epoch can begin without this process, so waiting is
+    // pointless.
     if (length === 0 || (length < driver.minimum() && !isLeader)) return 0
-    // A change that has to wait for a busy holder's answer could cost it its leases.
+    // Wait longer during a change of epoch or while holders renew here. If this process left first,
+    // the change would have to wait for a busy holder's reply, which could cost that holder its
+    // leases.
     const { changingAt, holders } = driver.machine
     return changingAt >= since || holders.length > 0 ? CHANGE_MS : SILENT_MS
   }

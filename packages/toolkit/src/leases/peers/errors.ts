@@ -1,15 +1,19 @@
 import { listNames } from '../../node/health.ts'
 
-/** The acceptors have no room for another claim, so asking again soon is pointless. */
+/** The acceptors have no memory for another claim, so retrying soon is pointless. */
 export class ClaimsFullError extends Error {}
 
 /**
- * The claim may be recorded at some acceptors. A later refusal then does not show that another call
- * has won: version 0.1 forgets who holds a claim, and two such calls can refuse each other.
+ * The claim got no quorum, but some acceptors may have recorded it. If a retry is then refused,
+ * that does not prove that another call has won: version 0.1 does not record who holds a claim, and
+ * two unconfirmed calls can refuse each other.
  */
 export class UnconfirmedClaimError extends Error {}
 
-/** The peers cannot decide. While a deploy changes the store, that tells it from the coordinator's failure. */
+/**
+ * The peers cannot decide. During a switch of store, this class distinguishes their failure from a
+ * failure of the coordinator.
+ */
 export class NoQuorumError extends Error {}
 
 export function noQuorum(acceptors: readonly string[]): Error {

@@ -1,14 +1,18 @@
 import { ByteReader, ByteWriter } from '@hearsay/memberlist/wire'
 import type { Chain, LeaseEntry, Message } from './machine/messages.ts'
 
-// The messages that every lock causes, in binary. docs/internals/links.md has the format.
+// A compact binary encoding for the four messages that every use of a lock causes. The format is
+// described in docs/internals/links.md.
 
 const ACQUIRE = 1
 const GRANT = 2
 const RELEASE = 3
 const FORGET = 4
 
-/** A process id is nearly always that of one end of the link, and then takes one byte. */
+/**
+ * Tags for encoding a process id. The id is nearly always that of the link's sender or recipient,
+ * and then the tag alone encodes it.
+ */
 const SENDER = 0
 const RECIPIENT = 1
 const OTHER = 2
@@ -23,14 +27,14 @@ type LockMessage = Extract<Message, { type: 'acquire' | 'grant' | 'release' | 'f
 
 const writer = new ByteWriter(8_192)
 
-/** Returns undefined unless each of the messages has a binary form. */
+/** Encodes messages as one frame. Returns undefined if any of them has no binary form. */
 export function encodeLockFrame(messages: readonly Message[], ends: Ends): Uint8Array | undefined {
   if (!messages.every(hasBinaryForm)) return undefined
   for (const message of messages) write(message, ends)
   return writer.take()
 }
 
-/** Returns undefined if any part is malformed. */
+/** Decodes the messages of a frame. Returns undefined if any part of the frame is malformed. */
 export function decodeLockFrame(frame: Uint8Array, ends: Ends): Message[] | undefined {
   const reader = new ByteReader(frame)
   const messages: Message[] = []
@@ -42,7 +46,10 @@ export function decodeLockFrame(frame: Uint8Array, ends: Ends): Message[] | unde
   return reader.failed ? undefined : messages
 }
 
-/** UTF-8 cannot carry half of a surrogate pair, so two such names could arrive as one. */
+/**
+ * A name with a lone surrogate has no binary form. UTF-8 cannot encode it, so two different names
+ * could arrive as the same name.
+ */
 function hasBinaryForm(message: Message): message is LockMessage {
   const { type } = message
   if (type === 'forget') return message.leases.every(([name]) => name.isWellFormed())
@@ -163,7 +170,7 @@ function readText(from: ByteReader): string {
   return from.text(from.left)
 }
 
-/** A lease with an infinite time would never expire. */
+/** Reads a time and rejects NaN and infinity, with which a lease would never expire. */
 function readTime(from: ByteReader): number {
   const time = from.double()
   if (!Number.isFinite(time)) from.fail()

@@ -5,7 +5,10 @@ import type { Message } from './machine/messages.ts'
 import { isMessage } from './machine/validate.ts'
 import { instanceOf, MESSAGES, nameOf, processId } from './protocol.ts'
 
-/** `origin` is the sender's name, in an envelope that goes by way of a third process. */
+/**
+ * A batch of messages for one recipient. `origin` is the sender's name, and is only set if a third
+ * process relays the envelope.
+ */
 type Envelope = readonly [
   senderInstance: string,
   recipient: string,
@@ -14,12 +17,16 @@ type Envelope = readonly [
 ]
 const isEnvelope = tuple(text, text, list(isMessage), optional(text))
 
-/** A burst of requests stays in order, and does not stall the event loop that receives it. */
+/**
+ * The maximum number of messages in one envelope. A larger burst is split in order, so that it does
+ * not block the recipient's event loop.
+ */
 const PER_ENVELOPE = 200
 
 /**
- * Carries the state machine's messages, in one envelope for each recipient and turn. Those of locks go
- * as a binary frame instead, if the link to the recipient can take one.
+ * Sends and receives the state machine's messages. The messages for one recipient from one turn of
+ * the event loop travel in one envelope. Lock messages travel as a binary frame instead, if the
+ * link to the recipient supports that.
  */
 export class Mailbox {
   private readonly node: ClusterNode
@@ -27,7 +34,7 @@ export class Mailbox {
   private outgoing = new Map<string, Message[]>()
   private isFlushing = false
 
-  /** @param relays names those that can pass messages on to a process whose link is cut */
+  /** @param relays returns the members that can forward messages to a process whose link is down */
   constructor(node: ClusterNode, relays: () => readonly string[]) {
     this.node = node
     this.relays = relays
@@ -59,7 +66,10 @@ export class Mailbox {
     else messages.push(message)
   }
 
-  /** Delivers what this process has sent to itself, which may add more, and then sends the rest. */
+  /**
+   * Delivers the messages that this process has sent to itself, which may produce more, and then
+   * sends the messages for other processes.
+   */
   flush(self: string, receive: (message: Message) => void): void {
     if (this.isFlushing || this.outgoing.size === 0) return
     this.isFlushing = true

@@ -1,11 +1,14 @@
-// What the vote needs from `legacy/` while processes of versions 0.1 and 0.2 run, which know no epochs.
+// The interfaces through which the vote uses `legacy/` while the cluster has processes of versions
+// 0.1 and 0.2, which have no epochs.
 import type { ClaimRequest } from '../store/lease-store.ts'
 import type { Ticket } from './machine/lease-client.ts'
 
-/** Reserves at the older processes what this one wins. */
+/**
+ * Reserves the claims and leases that this process wins at the processes of versions 0.1 and 0.2.
+ */
 export interface OlderAcceptors {
   readonly arePresent: boolean
-  /** The longest lease that they allow. */
+  /** The longest lease that the older processes allow. */
   readonly leaseMs: number
   waitsFor(lock: string): boolean
   claim(
@@ -18,7 +21,7 @@ export interface OlderAcceptors {
   release(ticket: Ticket): void
 }
 
-/** How far the claims have been copied to and from the older processes. */
+/** The progress of copying claims to and from the processes of versions 0.1 and 0.2. */
 export interface OlderCopies {
   readonly progressAt: number
   readonly successors: readonly string[]

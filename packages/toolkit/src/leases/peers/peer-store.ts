@@ -20,17 +20,26 @@ import { isProcessId, nameOf } from './protocol.ts'
 
 export { ClaimsFullError, UnconfirmedClaimError } from './errors.ts'
 
-/** A lease that is this old has waited for a blocked event loop, and may not last another turn. */
+/**
+ * If a lease was last confirmed longer ago than this, the event loop was blocked. The lease may not
+ * survive another turn, so its renewal is written to the sockets immediately.
+ */
 const LATE_MS = 750
 
-/** A request for a lease that has no time limit. */
+/** A pending request for a lease. It has no timeout. */
 export interface Asking {
-  /** The lease counts from `since`, on the holder's clock. */
+  /**
+   * Resolves with the grant, or with undefined if the request is refused or cancelled. The lease
+   * counts from `since`, on the holder's clock.
+   */
   readonly granted: Promise<(Grant & { readonly since: number }) | undefined>
   readonly cancel: () => void
 }
 
-/** Says why what the peers have decided may not be used, because others use a coordinator. */
+/**
+ * Gives the reason why this process may not use the peers' decisions, while other processes use a
+ * coordinator.
+ */
 export interface Gate {
   readonly obstacle: string | undefined
   readonly obstacleToClaims: string | undefined
@@ -39,19 +48,28 @@ export interface Gate {
 interface Granted {
   readonly holder: string
   readonly ticket: Ticket
-  /** No work runs under it. See `keepForNextRequest`. */
+  /** True if no work runs under this grant yet. See `keepForNextRequest`. */
   isKept?: true
 }
 
-/** The default store: the oldest processes decide. It turns calls into inputs of the state machine. */
+/**
+ * The default store, in which the oldest processes decide by vote. It turns the `LeaseStore` calls
+ * into inputs of the state machine.
+ */
 export class PeerStore implements LeaseStore {
-  /** Set in a process without a coordinator. A request can outlast the check before it. */
+  /**
+   * Only set in a process without a coordinator. It is checked again after a decision, because the
+   * situation can change while a request is in flight.
+   */
   gate: Gate | undefined
   private readonly node: ClusterNode
   private readonly joining: Joining
   private readonly driver: Driver
   private readonly older: OlderAcceptors
-  /** The leases that were granted, by name. Their holder releases each one, even a lost one. */
+  /**
+   * The granted leases, by name. A holder releases every lease, even a lost one, which removes its
+   * entry.
+   */
   private readonly granted = new Map<string, Granted>()
 
   constructor(node: ClusterNode, joining: Joining, driver: Driver, older: OlderAcceptors) {
@@ -73,11 +91,15 @@ export class PeerStore implements LeaseStore {
   /** Whether this acceptor knows a live lease of a process that gossip does not list. */
   get hasOrphanedLease(): boolean {
     const { driver } = this
-    // The leases of version 0.2 name no process, so they would always seem orphaned.
+    // Skip the leases of version 0.2. Their owner is not a process id, so they would always seem
+    // orphaned.
     return driver.machine.owners.some((id) => isProcessId(id) && driver.statusOf(id) === 'absent')
   }
 
-  /** Says why no decision is possible, even while nobody asks for one. */
+  /**
+   * The reason why the peers cannot decide, if there is one. It is known even while no request is
+   * waiting.
+   */
   get obstacle(): HealthReason | undefined {
     const { node, driver } = this
     const epoch = driver.machine.epochs.current
@@ -88,7 +110,10 @@ export class PeerStore implements LeaseStore {
     return { code: 'no-quorum', message: this.noQuorum().message }
   }
 
-  /** Members without a link may be a cluster of their own, and then only the larger one decides. */
+  /**
+   * Whether at least half of the members have never had a link to this process. They may be a
+   * cluster of their own, and only the larger of the two groups may decide.
+   */
   get isOutnumbered(): boolean {
     const { unknown, joined } = this.node.view
     return unknown.length > 0 && unknown.length >= joined.length
@@ -98,7 +123,7 @@ export class PeerStore implements LeaseStore {
     this.checkCompany()
     failAt(this.gate?.obstacleToClaims)
     const decide = async (): Promise<boolean> => {
-      // A winner keeps its own claim.
+      // A winner stores its own claim, so this process needs memory for a copy.
       const outcome = this.driver.hasRoom('copy')
         ? await this.until<ClaimOutcome>(signal, (machine, done) =>
             machine.claims.claim(request, done),
@@ -113,13 +138,16 @@ export class PeerStore implements LeaseStore {
     return await (this.older.arePresent ? this.older.claim(request, decide, signal) : decide())
   }
 
-  /** @param isRunning the work has begun, so it queues for a name that cannot be granted now */
+  /**
+   * @param isRunning true if the work already runs under a coordinator's lease. A request that
+   * cannot be granted now then queues instead of being refused.
+   */
   async acquire(
     requests: readonly LeaseRequest[],
     signal: AbortSignal,
     isRunning = false,
   ): Promise<(Grant | undefined)[]> {
-    // A listener for each of thousands of requests would be slow.
+    // Use one abort listener for all requests. A listener for each of thousands would be slow.
     const askings: Asking[] = []
     const abort = (): void => {
       for (const each of askings) each.cancel()
@@ -132,7 +160,7 @@ export class PeerStore implements LeaseStore {
         if (known?.isKept) this.granted.set(name, { holder, ticket: known.ticket })
         askings.push(this.ask(request, { waits: isRunning, isRunning }))
       }
-      // The application may block before the turn ends.
+      // Send now, because the application may block the event loop before this turn ends.
       if (isRunning && askings.length > 0) this.driver.flush()
       const grants = await Promise.all(askings.map(({ granted }) => granted))
       if (!signal.aborted) return grants.map((grant) => grant && { token: grant.token })
@@ -152,7 +180,7 @@ export class PeerStore implements LeaseStore {
       const renewing = this.until<undefined>(signal, (machine, done) =>
         machine.leases.renew(tickets, () => done(undefined)),
       )
-      // The application may block before the turn ends.
+      // Send now, because the application may block the event loop before this turn ends.
       this.driver.flush()
       if (tickets.some(({ stamp }) => since - stamp > LATE_MS)) this.node.writeNow(this.acceptors)
       await (this.older.arePresent ? Promise.all([renewing, this.older.renew(tickets)]) : renewing)
@@ -161,18 +189,24 @@ export class PeerStore implements LeaseStore {
     return leases.map((lease) => this.ticketOf(lease, now) !== undefined)
   }
 
-  /** The peers are no longer asked, so a recovery that is still due would come too late to warn. */
+  /**
+   * Warns now about claims that were lost with their acceptors. Call this when a switch to a
+   * coordinator ends, because the recovery that would normally warn may come too late.
+   */
   warnOfLostClaims(): void {
     const lost = this.driver.machine.missingAcceptors
     if (lost.length > 0) this.driver.recovered(lost)
   }
 
-  /** Whether the lease lasts here for at least as long as its holder relies on it. */
+  /**
+   * Whether the peers' lease is valid until `deadline`, the time up to which the holder's work
+   * relies on it.
+   */
   covers(lease: LeaseRequest, deadline: number): boolean {
     return this.ticketOf(lease, deadline - 1) !== undefined
   }
 
-  /** Whether the lease was granted, and is neither over nor released. */
+  /** Whether the lease was granted, and has neither expired nor been released. */
   holds(lease: LeaseRequest): boolean {
     return this.ticketOf(lease, this.driver.holderNow()) !== undefined
   }
@@ -183,7 +217,10 @@ export class PeerStore implements LeaseStore {
     return Promise.resolve()
   }
 
-  /** The next `acquire` of the name adopts this grant, and has the acceptors confirm it afresh. */
+  /**
+   * Keeps a grant for the next `acquire` of the same name, which adopts it and has the acceptors
+   * confirm it again.
+   */
   keepForNextRequest({ name, holder }: LeaseRequest): void {
     const known = this.granted.get(name)
     if (known?.holder === holder) known.isKept = true
@@ -199,8 +236,9 @@ export class PeerStore implements LeaseStore {
     const ask = (floor: number, waits: boolean): Promise<LeaseOutcome> =>
       new Promise((resolve) => {
         settle = resolve
-        // Work that begins at the end of a turn leaves room for a renewal before its second step.
-        // A grant that has waited for one step already would not outlast another.
+        // Resolve at the end of the turn, because work that starts there leaves room for a renewal
+        // before its second blocking step. An old grant resolves at once: it has already waited
+        // through one step, and would not survive another.
         const done = (outcome: LeaseOutcome): void => {
           if (outcome === 'granted' && driver.holderNow() - ticket.stamp > ticket.leaseMs / 4) {
             resolve(outcome)
@@ -214,7 +252,8 @@ export class PeerStore implements LeaseStore {
       if (outcome === 'full') throw new Error('The acceptors hold as many leases as they can.')
       if (outcome === 'late') throw new Error('This process was too busy to use the lease in time.')
       if (outcome === 'refused' || isCancelled) return undefined
-      // A process that was cut off may have asked before it heard of the coordinator.
+      // A process that returns from a network split may have sent this request before it learned
+      // that the others use a coordinator.
       const isBack = known === undefined && this.gate?.obstacleToClaims !== undefined
       const obstacle = isBack ? this.gate?.obstacle : undefined
       if (obstacle !== undefined) this.giveUp(ticket)
@@ -245,7 +284,8 @@ export class PeerStore implements LeaseStore {
     if (this.granted.get(ticket.name)?.ticket === ticket) this.granted.delete(ticket.name)
     if (this.older.arePresent) this.older.release(ticket)
     this.driver.call(({ leases }) => leases.release(ticket))
-    // Others may wait for it, and the application may block again before the turn ends.
+    // After a stall, send the release now. Other processes may be waiting for the lease, and the
+    // application may block again before this turn ends.
     if (this.driver.machine.isWaking) this.driver.flush()
   }
 
@@ -255,7 +295,10 @@ export class PeerStore implements LeaseStore {
     return known.ticket.isValid(now) ? known.ticket : undefined
   }
 
-  /** Starts a call of the machine, which returns how to give it up. */
+  /**
+   * Runs an operation of the state machine as a promise that the signal can abort. `start` returns
+   * the function that cancels the operation.
+   */
   private until<Outcome>(
     signal: AbortSignal,
     start: (machine: Machine, done: (outcome: Outcome) => void) => () => void,
@@ -276,7 +319,10 @@ export class PeerStore implements LeaseStore {
     })
   }
 
-  /** @throws Error if this process knows that there are others, with which it cannot agree */
+  /**
+   * @throws NoQuorumError if this process knows that other processes run, but cannot communicate
+   * with them
+   */
   private checkCompany(): void {
     if (this.isOutnumbered) {
       const names = listNames(this.node.view.unknown)

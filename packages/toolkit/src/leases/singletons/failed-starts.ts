@@ -4,8 +4,9 @@ const SHORTEST_RECOVERY_MS = 30_000
 const LONGEST_RECOVERY_MS = 300_000
 
 /**
- * Counts the starts of a singleton that threw, one after the other. A start may throw only after a
- * timeout of its own, so it counts as good once it has run twice as long as the last one that threw.
+ * Counts how many consecutive starts of a singleton have thrown. A start may only throw after a
+ * timeout of its own, so the count resets once a start has run twice as long as the last failed one
+ * (at least 30 s, at most 5 minutes).
  */
 export class FailedStarts {
   private readonly clock: Clock

@@ -9,27 +9,36 @@ import type { Leases } from '../holder/leases.ts'
 import type { Lease } from '../store/lease-store.ts'
 import { FailedStarts } from './failed-starts.ts'
 
-/** Does the work until the lease's signal aborts. */
+/** A singleton's function. It should do its work until the lease's signal aborts. */
 export type Run = (lease: Lease) => unknown
 
-/** The prefix of the entries of the member state that say what a process does about a singleton. */
+/**
+ * The prefix of the member state entries in which a process announces its role for each singleton.
+ */
 export const SINGLETON = 'singleton:'
 
-/** These values are part of the wire. `ends` means that the run was aborted, but still goes on. */
+/**
+ * A process's role for a singleton. `ends` means that its run was aborted but has not finished yet.
+ * The values are part of the wire format.
+ */
 type Role = 'waits' | 'runs' | 'ends'
 
-/** How long the next run waits for one that was aborted and does not end. */
+/** How long the next run waits for an aborted run that does not finish. */
 const OVERSTAY_MS = 10_000
-/** How long the preferred process has to take a free singleton before the others try. */
+/**
+ * The preferred process's head start for taking a free singleton. After that, the other processes
+ * try too.
+ */
 const HEAD_START_MS = 1_500
 const LONGEST_PAUSE_MS = 30_000
 const restartMs = backoff(1_000, LONGEST_PAUSE_MS)
 
 /**
- * This process's part in one singleton. The lease decides who runs it. The roles that processes
- * announce only spare the store a stream of refused requests, and pick the successor: the youngest
- * process, so that a rolling deploy moves the singleton once, but the oldest after a crash, because
- * the youngest may be the crashed one again.
+ * This process's part in one singleton. The lease decides which process runs it. Each process also
+ * announces its role, but only to spare the store a stream of refused requests and to pick the
+ * successor. The successor is normally the youngest process, so that a rolling deploy moves the
+ * singleton only once. After a crash it is the oldest, because the youngest may be the crashed
+ * process again.
  */
 export class Singleton {
   readonly name: string
@@ -38,7 +47,7 @@ export class Singleton {
   role: Role = 'waits'
   starts = 0
   readonly failedStarts: FailedStarts
-  /** It is undefined once the singleton is stopped. */
+  /** The application's function, or undefined once the singleton has been stopped. */
   private work: Run | undefined
   private readonly node: ClusterNode
   private readonly backend: Backend
@@ -46,9 +55,12 @@ export class Singleton {
   private holding: Holding | undefined
   private released: Promise<void> = Promise.resolve()
   private vacantSince: number | undefined
-  /** It is undefined until this process has seen a holder. */
+  /** Whether the previous holder crashed. Undefined until this process has seen a holder. */
   private followsCrash: boolean | undefined
-  /** This process is the successor of a holder that has gone, but whose lease is not free yet. */
+  /**
+   * True if this process is the successor of a holder that has stopped, but whose lease is not free
+   * yet.
+   */
   private awaitsRelease = false
 
   constructor(node: ClusterNode, backend: Backend, leases: Leases, name: string) {
@@ -60,7 +72,10 @@ export class Singleton {
     this.leaseName = RESERVED + SINGLETON + name
   }
 
-  /** The process that says it runs the singleton, if we can still hear from it. */
+  /**
+   * The process that announces that it runs the singleton, unless that process is unreachable or
+   * stuck.
+   */
   get holder(): Process | undefined {
     return this.node.view.active.find((each) => this.roleOf(each) === 'runs' && this.isHeard(each))
   }
@@ -69,7 +84,10 @@ export class Singleton {
     return this.work === undefined && this.role === 'waits'
   }
 
-  /** Replaces or removes the work. Resolves when the earlier work has given up the lease. */
+  /**
+   * Replaces or removes the singleton's function. Resolves when the previous run has released the
+   * lease.
+   */
   setWork(work: Run | undefined): Promise<void> {
     this.work = work
     this.holding?.abort()
@@ -77,25 +95,33 @@ export class Singleton {
     return this.released
   }
 
-  /** Announces the role, and aborts a run that may not go on. */
+  /** Announces this process's role, and aborts the run if it is no longer allowed. */
   update(): void {
     const { node } = this
     const conflict = this.role === 'runs' ? this.conflict : undefined
     if (conflict !== undefined) this.holding?.lose(conflict)
-    // The others would wait for a preferred successor that cannot ask for the lease.
+    // Announce no role while this process cannot request the lease. Otherwise the other processes
+    // might wait for it as the preferred successor.
     const isUnable = node.phase === 'joining' || this.backend.isCutOff
     const isOut = this.hasEnded || (isUnable && this.role === 'waits')
     node.state.set(SINGLETON + this.name, isOut ? undefined : this.role)
   }
 
-  /** @param hasFailed the process whose role this is has gone without a goodbye */
+  /**
+   * Records a change of a process's role.
+   * @param hasFailed true if the role was removed because that process failed without a goodbye
+   */
   noteRole(role: unknown, former: unknown, hasFailed: boolean): void {
     if (role === 'ends' || role === 'runs' || former === 'runs') this.followsCrash = hasFailed
   }
 
-  /** The lease is held, although nobody says so. A newcomer learns of a crash only in this way. */
+  /**
+   * Records that the store refused the lease although no process announces that it runs the
+   * singleton. This is the only way in which a new process learns that the holder has crashed.
+   */
   noteRefusal(): void {
-    // A newcomer would take an exit for a crash and wait for us, while we wait for it as the youngest.
+    // After a graceful exit, keep asking. A new process would mistake the exit for a crash and wait
+    // for us as the oldest, while we would wait for it as the youngest.
     this.awaitsRelease = this.followsCrash === false
     if (!this.node.view.joined.some((each) => this.roleOf(each) === 'ends'))
       this.followsCrash ??= true
@@ -136,7 +162,8 @@ export class Singleton {
     const working = Promise.resolve().then(() => this.keepRunning(work, lease, aborted))
     this.released = this.releaseAfter(holding, aborted, working)
     this.setRole('runs')
-    // The work may block this thread, and version 0.1 goes by the role alone.
+    // Send the role now. The work may block this thread, and version 0.1 relies on the announced
+    // role alone.
     node.state.flush()
     await aborted
     await working
@@ -186,7 +213,10 @@ export class Singleton {
     this.failedStarts.reset()
   }
 
-  /** The lease may have ended while thousands of others were started. */
+  /**
+   * Calls the singleton's function, unless the lease ended while this start was queued behind many
+   * others.
+   */
   private start(work: Run, lease: Lease): unknown {
     if (lease.signal.aborted) return undefined
     this.starts++
@@ -198,7 +228,10 @@ export class Singleton {
     return this.work !== undefined && isAble && this.conflict === undefined
   }
 
-  /** What ends a run although its lease lasts. A process that is merely stuck still counts. */
+  /**
+   * The reason why a run must end although its lease is still valid, if there is one. A stuck
+   * process still counts towards `minimum`.
+   */
   private get conflict(): string | undefined {
     const { view, minimum, phase } = this.node
     if (view.joined.length + view.provisional.size + (phase === 'joining' ? 1 : 0) < minimum) {
@@ -208,7 +241,10 @@ export class Singleton {
     return rival && `${rival.name} runs it, with version 0.1`
   }
 
-  /** A silent holder loses its lease. Version 0.1 has none, so what it last said still counts. */
+  /**
+   * Whether a process's announced role still counts. An unreachable or stuck holder loses its
+   * lease, so its role is ignored. Version 0.1 has no leases, so its last role always counts.
+   */
   private isHeard(process: Process): boolean {
     return this.isLegacy(process) || (!process.isStuck && this.node.canReach(process.name))
   }

@@ -12,32 +12,41 @@ import { type Run, SINGLETON, Singleton } from './singleton.ts'
 
 export interface SingletonStats {
   readonly name: string
-  /** Whether it runs in this process. */
+  /** Whether the singleton runs in this process. */
   readonly running: boolean
-  /** The name of the process that runs it, as far as this one knows. */
+  /** The name of the process that runs the singleton, as far as this process knows. */
   readonly holder: string | undefined
-  /** How often its function was started in this process. */
+  /** How often the singleton's function was started in this process. */
   readonly starts: number
 }
 
-/** Stops a singleton in this process. It resolves when the run has ended and the lease is free. */
+/**
+ * Stops a singleton in this process. The promise resolves when the run has ended and the lease is
+ * released.
+ */
 export type StopSingleton = (() => Promise<void>) & Disposable & AsyncDisposable
 
 const pollMs = backoff(20, 400)
 
 const FORMER_NAMES = 1_000
-/** What a singleton takes while it runs, with its lease and signal. */
+/** The memory that a running singleton uses, including its lease and signal. */
 const SINGLETON_BYTES = 6_000
 
-/** The singletons that this process takes part in. One call asks for all leases that are due. */
+/**
+ * Manages the singletons that this process has registered. It requests all leases that are due in
+ * one call to the store.
+ */
 export class Singletons implements Feature {
   private readonly node: ClusterNode
   private readonly backend: Backend
   private readonly leases: Leases
   private readonly byName = new Map<string, Singleton>()
-  /** Ends the present registration of each name. */
+  /** The stop function of the current registration of each name. */
   private readonly stops = new Map<string, () => Promise<void>>()
-  /** The `starts` of those that have ended, the oldest first, so that a name counts on. */
+  /**
+   * The start counts of stopped singletons, oldest first, so that counting continues if a name is
+   * registered again.
+   */
   private readonly formerStarts = new Map<string, number>()
   private readonly pollSoon: () => void
   private runs = 0
@@ -55,7 +64,8 @@ export class Singletons implements Feature {
       this.poll()
     })
     node.view.changes.add(this.pollSoon)
-    // A member's entries are removed right after its departure.
+    // Remember which member failed. Its state entries are removed right after its departure, which
+    // triggers the watcher below.
     node.departures.add((name, _instanceId, how) => {
       this.lastFailed = how === 'failed' ? name : undefined
     })
@@ -102,7 +112,7 @@ export class Singletons implements Feature {
     })
   }
 
-  /** How many starts in a row have thrown in this process, while it runs the singleton. */
+  /** How many consecutive starts of the singleton have thrown, while this process holds it. */
   failedStartsOf(name: string): number {
     return this.byName.get(name)?.failedStarts.count ?? 0
   }
@@ -112,7 +122,10 @@ export class Singletons implements Feature {
     return this.handOver(deadline)
   }
 
-  /** A slow run keeps its lease, while the other features hand over what they have. */
+  /**
+   * Waits for all runs to end. A slow run keeps its lease meanwhile, and the other features hand
+   * over their state in parallel.
+   */
   handOver(deadline: number): Promise<unknown> {
     return this.node.leaving.until(() => this.runs === 0, deadline)
   }
@@ -152,7 +165,7 @@ export class Singletons implements Feature {
 
   private async acquireAndRun(due: readonly Singleton[]): Promise<void> {
     this.isAcquiring = true
-    // Without a decision the next poll asks again, and `health()` has the reason.
+    // If the store does not decide, the next poll retries, and `health()` reports the reason.
     const decisions = await this.leases.acquire(due.map((each) => each.leaseName))
     this.isAcquiring = false
     const runs = decisions.flatMap((decision, index) => {

@@ -1,16 +1,25 @@
 import type { Clock } from '../../runtime/runtime.ts'
 
-/** After this long, a retry is more promising than waiting on. */
+/**
+ * The default timeout of one call to a store. After this long, a retry is more promising than
+ * waiting further.
+ */
 export const ATTEMPT_MS = 3_000
-/** A timer that is later than this was held up by a blocked event loop. */
+/** A timer that fires more than this late was delayed by a blocked event loop. */
 const LATE_MS = 50
-/** How often an attempt gets the time back in which this process could not read an answer. */
+/**
+ * How many times a timeout is extended because the event loop was blocked and could not read the
+ * reply.
+ */
 const EXTENSIONS = 3
 
-/** It leaves time for another attempt before the lease ends. */
+/** The timeout of a renewal, which leaves time for another attempt before the lease ends. */
 export const renewalTimeoutMs = (leaseMs: number): number => Math.min(leaseMs / 3, ATTEMPT_MS)
 
-/** Makes one call to a store. It settles in time even if the store ignores the signal. */
+/**
+ * Makes one call to a store, with a timeout. The promise settles in time even if the store ignores
+ * the abort signal.
+ */
 export function attempt<Result>(
   clock: Clock,
   call: (signal: AbortSignal) => Promise<Result>,
@@ -26,7 +35,8 @@ export function attempt<Result>(
       if (isSettled) return
       const error = new Error(`There was no decision within ${Math.round(limitMs)} ms.`)
       controller.abort(error)
-      // The store gets this turn to reject with the real cause.
+      // Wait one turn of the event loop, so that the store can reject first with a more specific
+      // error.
       clock.defer(() => reject(error))
     }
     const timeOut = (): void => {
@@ -35,7 +45,8 @@ export function attempt<Result>(
         dueAt = clock.now() + lateMs
         cancel = clock.after(lateMs, timeOut)
       }
-      // Timers run before the sockets are read, and the answer may have come during a block.
+      // Timers run before sockets are read, and the reply may have arrived while the event loop was
+      // blocked. So give up only after the sockets have been read.
       else clock.defer(giveUp)
     }
     let cancel = clock.after(limitMs, timeOut)

@@ -1,18 +1,21 @@
 export interface BatchLimits {
-  /** The most items in one batch. */
+  /** The maximum number of items in one batch. */
   readonly size: number
-  /** The most batches that run at once. */
+  /** The maximum number of batches that run at once. */
   readonly concurrency: number
 }
 
-/** Runs an item at once if it can. Otherwise the item joins the next batch. */
+/**
+ * Processes items in batches. An item starts at once if the concurrency limit allows, and otherwise
+ * joins the next batch.
+ */
 export class Batcher<Item, Result> {
   private readonly queue: { readonly item: Item; resolve(result: Result): void }[] = []
   private readonly limits: BatchLimits
   private readonly run: (items: Item[]) => Promise<Result[]>
   private running = 0
 
-  /** @param run must not reject */
+  /** @param run processes one batch and returns a result for each item. It must not reject. */
   constructor(limits: BatchLimits, run: (items: Item[]) => Promise<Result[]>) {
     this.limits = limits
     this.run = run

@@ -1,59 +1,75 @@
 import type { Discovery } from '../../discovery/discovery.ts'
 import type { LeaseStore } from './lease-store.ts'
 
-/** An engine outside the cluster that decides on claims and leases, and lists the processes. */
+/**
+ * An external system, such as a database, that decides claims and leases and lists the cluster's
+ * processes.
+ */
 export interface Coordinator {
-  /** Names the engine in messages, such as "PostgreSQL". It holds no secret. */
+  /** The system's name for messages, such as "PostgreSQL". It must not contain secrets. */
   readonly name: string
   /**
-   * Settles within two seconds. It rejects only for a mistake that waiting cannot fix, such as a
-   * wrong password. If the engine is merely away it resolves, and later calls connect again.
+   * Connects to the system, and settles within two seconds. It rejects only for a mistake that
+   * waiting cannot fix, such as a wrong password. If the system is just unreachable, it resolves,
+   * and later calls try to connect again.
    */
   connect(context: CoordinatorContext): Promise<CoordinatorConnection>
 }
 
 export interface CoordinatorContext {
-  /** Applications that share an engine are kept apart by this name. */
+  /** The application's name, which separates applications that share a coordinator. */
   readonly app: string
   /**
-   * The application's option `leaseMs`, if it is set: a whole number from 6,000 to 3,600,000. Use it
-   * unless the coordinator was given a length of its own.
+   * The application's option `leaseMs`, if it is set: a whole number from 6,000 to 3,600,000. Use
+   * it unless the coordinator was configured with its own lease length.
    */
   readonly leaseMs?: number | undefined
   warn(text: string): void
 }
 
-/** An open connection does not keep the process alive. */
+/** An open connection to a coordinator. It does not keep the process alive. */
 export interface CoordinatorConnection {
   readonly leases: LeaseStore
   readonly discovery: Discovery
-  /** Without it, a process decides only once it has joined, and stores are not compared. */
+  /**
+   * Access to the application's record in the store. Without it, a process decides only after it
+   * has joined, and processes do not check that they use the same store.
+   */
   readonly registry?: StoreRegistry | undefined
   close(): Promise<void>
 }
 
-/** What a store keeps about one application. It never expires. */
+/** The record that a store keeps for one application. It never expires. */
 export interface StoreRecord {
   /**
-   * The same for all who share the store, and different for any other store. A copy may keep it,
-   * since processes also check that they see each other's claims.
+   * Identifies the store: all processes that share a store get the same id, and other stores have
+   * other ids. A copy of a store may keep the id, because processes also check that they see each
+   * other's claims.
    */
   readonly id: string
-  /** Tells an operator which store it is, such as "the namespace shop". It holds no secret. */
+  /**
+   * Describes the store to an operator, such as "the namespace shop". It must not contain secrets.
+   */
   readonly location: string
-  /** Whether the peers have stopped deciding. It is false in a new record. */
+  /**
+   * True once the peers have stopped deciding and the coordinator decides alone. False in a new
+   * record.
+   */
   readonly isEstablished: boolean
 }
 
 export interface StoreRegistry {
-  /** Creates the record if there is none. */
+  /** Reads the application's record, and creates it if it does not exist. */
   read(signal: AbortSignal): Promise<StoreRecord>
   setEstablished(isEstablished: boolean, signal: AbortSignal): Promise<void>
   /**
-   * @internal When the listing of an address expires, or 0. It shows whether the store gets the writes
-   * of a process of version 0.3.
+   * @internal Returns when an address's entry in the process list expires, or 0 if it has none.
+   * This shows whether the store receives the writes of a process of version 0.3.
    */
   listedUntil?: ((address: string, signal: AbortSignal) => Promise<number>) | undefined
-  /** @internal Identifies the server that this process talks to. Another one may be a copy. */
+  /**
+   * @internal Identifies the database server to which this process is connected. A different server
+   * may hold a copy of the store.
+   */
   serverId?: (() => string | undefined) | undefined
 }

@@ -1,12 +1,16 @@
 import type { ClusterNode } from '../../node/node.ts'
 import type { Clock } from '../../runtime/runtime.ts'
 
-/** Smaller differences between the two clocks are rounding, or the slewing of the wall clock. */
+/**
+ * Smaller changes in the offset between the wall clock and the monotonic clock come from rounding
+ * or slewing, and are ignored.
+ */
 const JUMP_MS = 250
 
 /**
- * The time by which a holder's leases end. The monotonic clock stands still while a machine is
- * suspended, so each forward jump of the wall clock is added. A jump back is ignored.
+ * The clock by which a holder decides that its leases have ended. The monotonic clock stops while a
+ * machine is suspended, so every forward jump of the wall clock is added to it. Backward jumps are
+ * ignored.
  */
 export class HolderClock {
   private readonly clock: Clock

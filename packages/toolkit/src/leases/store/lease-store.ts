@@ -1,10 +1,10 @@
-/** Asks for the exclusive right to a name. */
+/** A request for the exclusive right to a name. */
 export interface LeaseRequest {
   /** Any text of up to 300 bytes. Claims and leases never use the same name. */
   readonly name: string
   /**
-   * Identifies one call in one process. A retry after an unknown outcome has the same holder, but a
-   * lease that such a retry gets is only released.
+   * Identifies one call in one process. A retry after an unknown outcome uses the same holder. If
+   * such a retry is granted a lease, the caller releases it without running any work.
    */
   readonly holder: string
 }
@@ -12,22 +12,26 @@ export interface LeaseRequest {
 export interface ClaimRequest extends LeaseRequest {
   readonly ttlMs: number
   /**
-   * How long ago the application called `claim`. An earlier claim that was live at that moment
-   * refuses this one even if it has expired since, so a store keeps claims for `CLAIM_RETENTION_MS`.
+   * How long ago the application called `claim`. If an earlier claim was still valid at that
+   * moment, the store refuses this one, even if the earlier claim has expired since. That is why a
+   * store keeps expired claims for `CLAIM_RETENTION_MS`.
    */
   readonly ageMs: number
 }
 
-/** How long a store remembers an expired claim. No request is older than this. */
+/** How long a store remembers an expired claim. No request has a greater `ageMs`. */
 export const CLAIM_RETENTION_MS = 100_000
 
-/** The most leases that one call to a store names. */
+/** The maximum number of leases in one call to a store. */
 export const MAX_NAMES = 5_000
 
-/** A holder stops a tenth early, because its clock may run slower than the store's. */
+/**
+ * The fraction of a lease that a holder uses. It stops a tenth early, because its clock may run
+ * slower than the store's.
+ */
 export const SAFE_SHARE = 0.9
 
-/** What a store gives the new holder of a lease. */
+/** The data that a store returns to the new holder of a lease. */
 export interface Grant {
   /** The fencing token. It is larger than that of every earlier holder of the name. */
   readonly token: bigint
@@ -37,36 +41,50 @@ export interface Grant {
 
 export type HeldLease = LeaseRequest & Grant
 
-/** What a holder gives back. `isLost`: it has lost the lease, and its work may still be running. */
+/**
+ * A lease that its holder releases. `isLost` is set if the holder had already lost the lease, in
+ * which case its work may still be running.
+ */
 export type ReleasedLease = HeldLease & { readonly isLost?: true }
 
 /**
- * Decides who holds a name. Each call is one attempt: it resolves with a decision, or rejects if the
- * store could not decide, with a message that tells an operator why. Waiting, retrying and giving up
- * a lease in time are the caller's work. The signal aborts when the caller stops waiting.
+ * Decides which holder has a name. Each call is one attempt: it resolves with a decision, or
+ * rejects if the store could not decide, with a message that tells an operator why. The caller is
+ * responsible for waiting, retrying and giving up a lease in time. The signal aborts when the
+ * caller stops waiting.
  *
- * A call may take effect after its caller has given up, and after later calls. So a renewal or a
- * repeated claim must never move an expiry back.
+ * A call may take effect after its caller has given up, and even after later calls. So a renewal or
+ * a repeated claim must never move an expiry to an earlier time.
  */
 export interface LeaseStore {
-  /** How long a lease lasts from its last renewal. Holders renew within a quarter of it. */
+  /** How long a lease lasts after its last renewal. Holders renew within a quarter of this time. */
   readonly leaseMs: number
-  /** Takes the name for `ttlMs`. True if this holder has it, also from an earlier attempt. */
+  /**
+   * Claims the name for `ttlMs`. Resolves with true if this holder has the claim, also if an
+   * earlier attempt won it.
+   */
   claim(request: ClaimRequest, signal: AbortSignal): Promise<boolean>
   /**
-   * Gives a grant for each name that is free or already this holder's, and undefined for the others.
-   * Each granted lease lasts `leaseMs` from now. The names of one call are distinct.
+   * Returns a grant for each name that is free or already belongs to this holder, and undefined for
+   * every other name. Each granted lease lasts `leaseMs` from now. The names in one call are
+   * distinct.
    */
   acquire(requests: readonly LeaseRequest[], signal: AbortSignal): Promise<(Grant | undefined)[]>
-  /** Extends each lease to `leaseMs` from now. False for one that is no longer this holder's. */
+  /**
+   * Extends each lease to `leaseMs` from now. The result is false for a lease that no longer
+   * belongs to its holder.
+   */
   renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]>
   /** Frees the name at once, unless another holder has it by now. */
   release(lease: HeldLease, signal: AbortSignal): Promise<void>
-  /** Like `release` for each lease, in one call. Without it, `release` is called for each. */
+  /**
+   * Releases several leases in one call. If a store lacks this method, `release` is called for each
+   * lease.
+   */
   releaseAll?: ((leases: readonly HeldLease[], signal: AbortSignal) => Promise<void>) | undefined
 }
 
-/** What the work under a lock or a singleton is given. */
+/** The argument that the work of a lock or a singleton receives. */
 export interface Lease extends Grant {
   readonly name: string
   /** Aborts when the lease is lost, before any other process can get it. */

@@ -1,6 +1,9 @@
 import { Queue } from '../../common/queue.ts'
 
-/** Admits a limited number of callers at a time: the urgent ones first, and each kind in order. */
+/**
+ * Limits how many callers run at once. Urgent callers are admitted first, and callers of the same
+ * priority in order of arrival.
+ */
 export class Semaphore {
   private free: number
   private readonly urgent = new Queue<() => boolean>()
@@ -10,7 +13,7 @@ export class Semaphore {
     this.free = size
   }
 
-  /** After true, the caller has to `leave`. */
+  /** Takes a slot if one is free. If this returns true, the caller must call `leave` later. */
   tryEnter(): boolean {
     if (this.free === 0) return false
     this.free--
@@ -18,8 +21,9 @@ export class Semaphore {
   }
 
   /**
-   * Calls `admit` when it is this caller's turn. If that returns true, the caller has to `leave`.
-   * Returns a function that gives up the place, unless the turn has come.
+   * Calls `admit` when a slot is free for this caller. If `admit` returns true, the caller has
+   * taken the slot and must call `leave` later. Returns a function that leaves the queue, and that
+   * returns false if `admit` has already been called.
    */
   queue(admit: () => boolean, isUrgent: boolean): () => boolean {
     const queue = isUrgent ? this.urgent : this.others

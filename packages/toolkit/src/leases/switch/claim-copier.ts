@@ -5,12 +5,18 @@ import { attempt } from '../store/attempt.ts'
 import type { LeaseStore } from '../store/lease-store.ts'
 
 const COPIES_AT_ONCE = 16
-/** Marks the holder of a claim at the peers that the coordinator has already. */
+/**
+ * The prefix of a claim's holder at the peers if the coordinator already has that claim, which then
+ * need not be copied.
+ */
 export const COORDINATED = '+'
 
-/** Copies the peers' live claims to the coordinator, which would otherwise let them be won again. */
+/**
+ * Copies the unexpired claims that the peers have decided to the coordinator, which would otherwise
+ * let them be won again.
+ */
 export class ClaimCopier {
-  /** As of the last `advance`. */
+  /** Whether claims remained to be copied at the last call of `advance`. */
   isBehind = false
   private readonly clock: Clock
   private readonly peers: PeerStore
@@ -26,7 +32,7 @@ export class ClaimCopier {
     this.onPage = onPage
   }
 
-  /** Begins to copy the next page of claims, if there is one. */
+  /** Starts copying the next page of claims, if there is one. */
   advance(): void {
     if (this.isCopying) return
     const { claims, cursor, isLast } = this.peers.claims.after(this.clock.now(), this.cursor)
@@ -47,7 +53,8 @@ export class ClaimCopier {
       this.cursor = cursor
       this.onPage()
     } catch {
-      // The next call repeats this page, and until then the peers are still asked.
+      // The next `advance` retries this page. Until it succeeds, new claims still go to the peers
+      // as well.
     }
     this.isCopying = false
   }

@@ -9,8 +9,10 @@ import { COORDINATED } from './claim-copier.ts'
 import { StoreSwitch, type SwitchParts } from './store-switch.ts'
 
 /**
- * A coordinator's store, made safe for the rolling deploy that adds or removes it. While the switch
- * `asksPeers`, a name must be won from both (invariant 7). The peers never decide in its place.
+ * Wraps a coordinator's store to make it safe during the rolling deploy that adds or removes the
+ * coordinator. While `switch.asksPeers` is true, a name must be won at both the coordinator and the
+ * peers (invariant 7 of docs/internals/leases.md). The peers never decide in place of the
+ * coordinator.
  */
 export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   readonly switch: StoreSwitch
@@ -21,7 +23,10 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     this.switch = new StoreSwitch(parts)
   }
 
-  /** Invariant 4: the holder has to stop before its lease ends at either store. */
+  /**
+   * During a switch, the shorter of the two stores' lease lengths. The holder must stop before its
+   * lease ends at either store (invariant 4).
+   */
   get leaseMs(): number {
     const { leaseMs } = this.parts.coordinator
     return this.switch.asksPeers ? Math.min(leaseMs, this.parts.peers.leaseMs) : leaseMs
@@ -32,7 +37,8 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
     await agreement?.verify()
     agreement?.check(request.ageMs)
     const calledAt = node.clock.now() - request.ageMs
-    // Only live claims are copied, so a call from the time of the switch still has to ask the peers.
+    // Expired claims are not copied to the coordinator, so a call that was made during the switch
+    // must still ask the peers.
     const wasSwitching = this.switch.asksPeers || calledAt <= this.switch.machine.askedPeersAt
     if (!(await coordinator.claim(request, signal))) return false
     if (!wasSwitching && !this.switch.asksPeers) return true
@@ -45,34 +51,40 @@ export class CoordinatedStore implements Omit<LeaseStore, 'release'> {
   ): Promise<(Grant | undefined)[]> {
     const { agreement, coordinator, peers } = this.parts
     await agreement?.verify()
-    // A process with another store that has vanished may still hold its lease.
+    // Look back one whole lease, because a process with another store may have vanished and still
+    // hold its lease.
     agreement?.check(coordinator.leaseMs)
     if (!this.switch.asksPeers) {
       const grants = await coordinator.acquire(requests, signal)
       if (!this.switch.asksPeers) return grants
-      // We may have gossiped `harmless` meanwhile, without counting these leases.
+      // A switch began during the request. We may already have gossiped that the peers know all our
+      // leases (`harmless`), which is not true of these.
       throw new Error('A process without the coordinator has just joined.')
     }
-    // After a timeout, nothing would give a reservation back.
+    // Do not start after a timeout, because the abort listener would never run to release the
+    // reservations.
     signal.throwIfAborted()
     let grants: (Grant | undefined)[] = []
     const giveBack = (): void => {
       for (const [index, each] of requests.entries()) if (!grants[index]) void peers.release(each)
     }
-    // A coordinator that hangs must not keep the name from the voters.
+    // If the coordinator hangs, release the reservations at the timeout, so that processes without
+    // a coordinator can get the names.
     signal.addEventListener('abort', giveBack)
     try {
-      // The peers go first, because a reservation there is free to take back.
+      // Ask the peers first, because a reservation there is cheap to undo.
       const reserved = await peers.acquire(requests, signal)
       const wanted = requests.filter((_, index) => reserved[index] !== undefined)
       const answers = wanted.length > 0 ? await coordinator.acquire(wanted, signal) : []
-      // A grant that comes after the timeout has lost its reservation.
+      // Discard a grant that arrives after the timeout, because its reservation at the peers has
+      // been released.
       signal.throwIfAborted()
       grants = reserved.map((reservation) => reservation && answers.shift())
       return grants
     } finally {
       signal.removeEventListener('abort', giveBack)
-      // After a timeout, a reservation under this holder belongs to the next attempt.
+      // After a timeout the listener has already released the reservations. Any that this holder
+      // has now belong to the next attempt.
       if (!signal.aborted) giveBack()
     }
   }

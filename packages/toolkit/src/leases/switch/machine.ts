@@ -1,25 +1,45 @@
-// The switch between the peers and a coordinator, as a process with the coordinator sees it. It does no
-// I/O. The rule is invariant 7 of docs/internals/leases.md: any two processes that gossip connects have
-// a store in common before both decide. A "voter" is a process that has no coordinator and relies on the
-// vote alone, whether or not it is an acceptor. So this process asks the peers too, and voters wait until
-// it is `registered`.
+// The state machine for switching between the peers' vote and a coordinator, as run by a process
+// that has the coordinator. It does no I/O.
+//
+// It upholds invariant 7 of docs/internals/leases.md: any two processes that gossip connects have a
+// store in common before both decide. A "voter" is a process that has no coordinator and relies on
+// the vote alone, whether or not it is an acceptor. While a voter runs, this process asks the peers
+// as well as the coordinator, and the voter waits until this process has registered its leases with
+// the peers. The "mark" is the flag `isEstablished` in the coordinator's record, which says that no
+// voter runs.
 
 /**
- * `asksPeers`: a name has to be won and renewed at the peers as well as at the coordinator.
- * `reports`: what its member state says. While that is `switching`, all others ask the peers too.
+ * The states of the switch. With `asksPeers`, a name must be won and renewed at the peers as well
+ * as at the coordinator. `reports` is the value that the process announces in its member state.
+ * While any process reports `switching`, all others ask the peers too.
  */
 export const STATES = {
-  /** It has seen no switch, and the coordinator's record is not marked as established. */
+  /** This process has seen no switch, and the coordinator's record is not marked as established. */
   fresh: { asksPeers: false, reports: 'coordinator' },
-  /** A voter runs, and the peers do not know all leases of this process yet. */
+  /**
+   * A process without the coordinator runs, and the peers do not know all of this process's leases
+   * yet.
+   */
   registering: { asksPeers: true, reports: 'switching' },
-  /** They know them all. Only in this state does it gossip `harmless`, which lets voters decide. */
+  /**
+   * The peers know all of this process's leases. Only in this state does it gossip `harmless`,
+   * which lets processes without the coordinator decide.
+   */
   registered: { asksPeers: true, reports: 'switching' },
-  /** The last voter has left or failed, and its leases get the time to run out. */
+  /**
+   * The last process without the coordinator has left or failed, and its leases are given time to
+   * expire.
+   */
   draining: { asksPeers: true, reports: 'switching' },
-  /** The peers' claims are copied in every state. This one waits for the last of them. */
+  /**
+   * Some of the peers' claims have yet to be copied to the coordinator. Copying runs in every
+   * state, and this state waits for it to finish.
+   */
   copying: { asksPeers: true, reports: 'switching' },
-  /** Its own part is done, but a switch goes on elsewhere, perhaps beyond a split. */
+  /**
+   * This process has finished switching, but other processes have not, perhaps on the other side of
+   * a network split.
+   */
   following: { asksPeers: true, reports: 'coordinator' },
   /** The coordinator decides alone. */
   settled: { asksPeers: false, reports: 'coordinator' },
@@ -27,22 +47,28 @@ export const STATES = {
 
 export type State = keyof typeof STATES
 
-/** What the process observes at one moment. */
+/** The inputs of the state machine: this process's observations at one moment. */
 export interface Facts {
-  /** Gossip or the member state shows a voter. */
+  /** Gossip or the member state shows a process without the coordinator. */
   readonly hasVoter: boolean
   /** Each lease of this process lasts at the peers as long as its work relies on it. */
   readonly isRegistered: boolean
-  /** Some member seems to have crashed, and may yet refute that. */
+  /** Some member seems to have crashed, but may still refute that. */
   readonly hasProvisionalFailure: boolean
-  /** As an acceptor, it knows a live lease of a process that gossip has dropped. */
+  /**
+   * This process is an acceptor, and knows an unexpired lease of a process that gossip no longer
+   * lists.
+   */
   readonly hasOrphanedLease: boolean
   readonly hasUncopiedClaims: boolean
   /** Another process reports `switching`. */
   readonly othersSwitch: boolean
-  /** The coordinator's record says that no voter runs. */
+  /** The coordinator's record says that every process uses the coordinator. */
   readonly isMarked: boolean
-  /** The record lacks that mark, and this process reaches fewer processes than `minimum`. */
+  /**
+   * The coordinator's record is not marked as established, and this process reaches fewer processes
+   * than `minimum`.
+   */
   readonly isCutOff: boolean
   /** This process has joined, and is not leaving. */
   readonly isReady: boolean
@@ -53,44 +79,57 @@ type Transition = readonly [from: State | 'any', when: Guard, to: State, timer?:
 
 const always: Guard = () => true
 
-/** The first row that matches applies. Each comment says what would go wrong without its rows. */
+/**
+ * The transitions of the switch. The first row that matches applies, and each comment says why its
+ * rows are needed.
+ */
 export const TRANSITIONS: readonly Transition[] = [
-  // A voter would win at the peers what this process holds at the coordinator.
+  // Ask the peers while a voter runs. Otherwise the voter could win a name at the peers that this
+  // process holds at the coordinator.
   ['any', (facts) => facts.hasVoter && facts.isRegistered, 'registered'],
   ['any', (facts) => facts.hasVoter, 'registering'],
-  // A voter that gossip has dropped may only be paused, and still hold a lease. And a new voter may
-  // act on our `harmless` before gossip has withdrawn it.
+  // Keep asking the peers after the last voter has gone. That voter may only be paused, and still
+  // hold a lease. Also, a new voter may act on our `harmless` before gossip has withdrawn it.
   ['registering', always, 'draining', 'starts'],
   ['registered', always, 'draining', 'starts'],
-  // A voter that only seems to have crashed would renew its leases beyond the timer.
+  // Restart the timer while a failure is unconfirmed. A voter that only seems to have crashed would
+  // keep renewing its leases after the timer ends.
   [
     'draining',
     (facts, timerRuns) => timerRuns && facts.hasProvisionalFailure,
     'draining',
     'starts',
   ],
-  // The timer lasts one of our leases, but the voter may have had a longer `leaseMs`.
+  // Also wait for known leases of departed processes. The timer lasts one of our leases, but the
+  // voter may have had a longer `leaseMs`.
   ['draining', (facts, timerRuns) => timerRuns || facts.hasOrphanedLease, 'draining'],
-  // The acceptors that saw that voter go may leave, and hand its lease over to this process.
+  // This process may learn of a departed voter's lease late, when the acceptors that knew it leave
+  // and hand it over.
   ['copying', (facts) => facts.hasOrphanedLease, 'draining'],
   ['following', (facts) => facts.hasOrphanedLease, 'draining'],
-  // The coordinator would let a voter's claim be won again.
+  // Keep asking the peers until their claims are copied, or the coordinator would let a voter's
+  // claim be won again.
   ['any', (facts) => facts.hasUncopiedClaims, 'copying'],
-  // The same, for a voter or a claim that only the other process knows.
+  // Ask the peers while another process is switching, because it may know a voter or a claim that
+  // we do not.
   ['any', (facts) => facts.othersSwitch, 'following'],
-  // The next row would take a new record for one whose mark was cleared, and cost leases for nothing.
+  // A new record has no mark either. Without this row, the next row would mistake it for a record
+  // whose mark was cleared, and end leases needlessly.
   ['fresh', (facts) => !facts.isMarked, 'fresh'],
-  // Voters beyond a split would share our leases. Only the record shows them. Below `minimum` the peers
-  // renew nothing, so asking them ends those leases.
+  // Voters on the other side of a network split could get our leases, and only the cleared mark
+  // reveals them. Below `minimum` the peers renew nothing, so asking them ends our leases.
   ['any', (facts) => facts.isCutOff, 'following'],
   ['any', always, 'settled'],
 ]
 
 export class SwitchMachine {
   state: State = 'fresh'
-  /** The last moment in a state that asks the peers. */
+  /** The last time at which this process was in a state that asks the peers. */
   askedPeersAt = Number.NEGATIVE_INFINITY
-  /** The coordinator has decided alone, so a voter that returns from a split has missed claims. */
+  /**
+   * True if the coordinator has decided without the peers, so that a voter which returns from a
+   * network split has missed claims.
+   */
   hasDecidedAlone = false
   private timerEndsAt = Number.NEGATIVE_INFINITY
   private readonly drainMs: number
@@ -99,19 +138,25 @@ export class SwitchMachine {
     this.drainMs = drainMs
   }
 
-  /** A switch begins as soon as the facts show it, but ends only with a `step`. */
+  /**
+   * Whether decisions need the peers too. This becomes true as soon as the facts show a switch, but
+   * only a `step` makes it false again.
+   */
   asksPeers(now: number, facts: Facts): boolean {
     return STATES[this.state].asksPeers || STATES[this.match(now, facts)[2]].asksPeers
   }
 
-  /** Returns whether the wait for the last voter's leases has just ended. */
+  /**
+   * Applies one transition. Returns whether the wait for the last voter's leases has just ended.
+   */
   step(now: number, facts: Facts): boolean {
     const [, , to, timer] = this.match(now, facts)
     const hasDrained = this.state === 'draining' && to !== 'draining' && !facts.hasVoter
     if (this.asksPeers(now, facts)) this.askedPeersAt = now
     if (timer === 'starts') this.timerEndsAt = now + this.drainMs
     if (!STATES[to].asksPeers) this.hasDecidedAlone ||= facts.isReady
-    // Here the voters went on without us, so telling them of missed claims would stop theirs.
+    // This process was the one that was cut off, and the voters continued without it. Telling them
+    // that they have missed claims would stop their claims for no reason.
     else if (facts.isCutOff) this.hasDecidedAlone = false
     this.state = to
     return hasDrained

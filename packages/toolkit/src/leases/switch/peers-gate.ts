@@ -7,34 +7,54 @@ import type { Gate, PeerStore } from '../peers/peer-store.ts'
 import { MISSED_CLAIMS, NEWCOMER_WAIT, SPLIT_WAIT, STORE, usesPeers } from '../peers/protocol.ts'
 import { type Report, UnregisteredMembers } from './unregistered.ts'
 
-/** The longest default lease at a coordinator, for releases that do not announce theirs. */
+/**
+ * The lease length to assume for releases that do not gossip theirs. It is the longest default of
+ * any coordinator.
+ */
 const ASSUMED_LEASE_MS = 15_000
-/** The time for a process that is cut off to learn from its coordinator that the store changes. */
+/**
+ * How long a process that is cut off from the cluster needs to learn from its coordinator that the
+ * store is changing.
+ */
 const NOTICE_MS = 3_000
-/** Every connected member has heard an announcement by then. */
+/** How long a gossip announcement needs to reach every connected member. */
 const SPREAD_MS = 5_000
 const TICK_MS = 500
-/** A user of the coordinator announces no vote, so no wait counts from that. */
+/**
+ * The value of `announcedAt` in a process with a coordinator. It never announces itself as a voter,
+ * so no wait counts from an announcement.
+ */
 const NO_VOTER = Number.NEGATIVE_INFINITY
-/** Until a voter has announced itself, none of its waits can end. */
+/**
+ * The value of `announcedAt` until a voter has announced itself. Before that, none of its waits can
+ * end.
+ */
 const NOT_YET = Number.POSITIVE_INFINITY
 
 const isWait = where(amount, (ms) => ms <= announcedLeaseMs(StoreUse.highest) + NOTICE_MS)
 
 /**
- * Says whether a voter may decide. It feeds `UnregisteredMembers` from gossip, which still works when
- * links are cut. Users of the coordinator run it too, to tell new voters of members that gossip hides.
+ * Decides whether a process without a coordinator (a voter) may use the peers' decisions. It must
+ * wait while another member may hold a lease that only a coordinator knows. The gate tracks such
+ * members by gossip, which still works when links are down. Processes with a coordinator run the
+ * gate too, to tell new voters about suspected or failed members, of which gossip does not tell a
+ * new process.
  */
 export class PeersGate implements Gate {
   private readonly node: ClusterNode
   private readonly peers: PeerStore
   private readonly members = new UnregisteredMembers()
-  /** The members whose coordinator decided claims while this process was cut off. */
+  /**
+   * The members that report that their coordinator decided claims while this process was cut off.
+   */
   private readonly ahead = new Set<string>()
   private hasSeenCoordinator = false
-  /** When this process gossiped that it is a voter. Its waits count from then. */
+  /** When this process gossiped that it has no coordinator. Its waits count from then. */
   private announcedAt = NO_VOTER
-  /** This voter's wait for members that only the others know of. */
+  /**
+   * How long other members have told this voter to wait, for suspected or failed members that it
+   * does not know itself.
+   */
   private toldMs = 0
   private splitWaitMs = 0
   private cancelTicks: CancelTimer | undefined
@@ -51,7 +71,8 @@ export class PeersGate implements Gate {
       if (member.storeUse < StoreUse.coordinator) this.tellNewcomers()
     })
     membership.suspicions.add((name, isSuspected) => members.suspect(name, isSuspected))
-    // Invariant 6: `left` means that the member itself has confirmed its goodbye.
+    // `left` means that the member itself has confirmed its goodbye, so its work has ended
+    // (invariant 6).
     node.goodbyes.verdicts.add((name, _instanceId, how) => {
       if (how === 'left') members.note(clock.now(), name, undefined)
       else this.rememberSplit(members.fail(clock.now(), name))
@@ -64,7 +85,7 @@ export class PeersGate implements Gate {
     view.changes.add(() => this.update())
   }
 
-  /** This process has no coordinator. */
+  /** Activates the gate. Called at startup in a process that has no coordinator. */
   becomeVoter(): void {
     const { clock, state, self } = this.node
     this.announcedAt = NOT_YET
@@ -76,11 +97,13 @@ export class PeersGate implements Gate {
     })
     state.watch(MISSED_CLAIMS, flag, (member, id, hasMissed) => {
       if (id !== MISSED_CLAIMS + self.name) return
-      // A newcomer has missed them too, but that is how a coordinator is removed.
+      // Ignore the report if this process has only just started. It has missed the coordinator's
+      // claims too, but that is normal in the deploy that removes a coordinator.
       if (hasMissed && clock.now() > this.announcedAt + SPREAD_MS) this.ahead.add(member)
       else this.ahead.delete(member)
     })
-    // Even a voter that cannot decide may inherit the last copy of a claim, and has to be waited for.
+    // Gossip it once this process stores claims. Even a voter that cannot decide may inherit the
+    // last copy of a claim, and the other processes must then wait for it.
     this.cancelTicks = every(clock, TICK_MS, () => {
       if (this.peers.claims.size === 0) return
       this.announce(StoreUse.peersWithClaims)
@@ -88,7 +111,7 @@ export class PeersGate implements Gate {
     })
   }
 
-  /** Says for whom a voter has to wait. */
+  /** The reason why this voter has to wait before it decides, or undefined if it need not wait. */
   get obstacle(): string | undefined {
     if (this.announcedAt === NOT_YET) this.update()
     const { clock, view } = this.node
@@ -120,7 +143,8 @@ export class PeersGate implements Gate {
       this.members.note(clock.now(), each.name, this.reportOn(each))
     this.members.sweep(clock.now(), this.announcedAt, view.provisional.names)
     if (this.announcedAt !== NOT_YET) return
-    // A voter that cannot decide anyway announces nothing, and so costs the coordinator's users nothing.
+    // Announce only once this voter is able to decide. The announcement makes every process with
+    // the coordinator ask the peers too, which would be wasted before then.
     const hasJoined = view.standingOf(membership.self.name)?.rank !== undefined
     if (hasJoined && !this.peers.isOutnumbered) this.announce(StoreUse.peers)
   }
@@ -130,7 +154,10 @@ export class PeersGate implements Gate {
     this.announcedAt = Math.min(this.announcedAt, this.node.clock.now())
   }
 
-  /** A voter passes its own wait on, because those that told it may be gone when the next one arrives. */
+  /**
+   * Announces how long a new voter has to wait. A voter passes on its own remaining wait too,
+   * because the members that told it may be gone when the next voter arrives.
+   */
   private tellNewcomers(): void {
     const { clock, state } = this.node
     const waitMs = Math.max(
@@ -145,8 +172,9 @@ export class PeersGate implements Gate {
   }
 
   /**
-   * With `minimum`, a member that has failed may be the smaller side of a split, which can outlast
-   * all that saw it begin. So the users of the coordinator pass this on for good.
+   * Remembers the wait for a failed member permanently, and announces it, if this process has a
+   * coordinator and `minimum` is set. That member may be on the smaller side of a network split,
+   * and the split can outlast every process that saw it begin.
    */
   private rememberSplit(waitMs: number): void {
     const { minimum, state, self } = this.node
@@ -170,7 +198,10 @@ export class PeersGate implements Gate {
     return { condition: store === 'switching' ? store : condition, leaseMs, newcomerMs: 0 }
   }
 
-  /** A release before 0.5 gossips no store. Without its state, it may use any that was in use here. */
+  /**
+   * Returns the store of a member whose release is older than 0.5, and so does not gossip it. Until
+   * its member state arrives, assume a coordinator if one has been seen in this cluster.
+   */
   private storeOfOlder(name: string): unknown {
     const standing = this.node.view.standingOf(name)
     if (standing === undefined) return this.hasSeenCoordinator ? 'coordinator' : undefined

@@ -1,10 +1,17 @@
 import type { PeerStore } from '../peers/peer-store.ts'
 import type { HeldLease } from '../store/lease-store.ts'
 
-/** The leases that this process holds at any moment, and until when their work relies on them. */
+/**
+ * A live view of the leases that this process holds, each with the deadline until which its work
+ * relies on it.
+ */
 type Holdings = Iterable<{ held: HeldLease; deadline: number; lost: Error | undefined }>
 
-/** During a switch, each lease at the coordinator has a twin at the peers, which keeps voters out. */
+/**
+ * During a switch of store, keeps a matching lease at the peers (a reservation) for each lease at
+ * the coordinator. The reservation stops processes without the coordinator from getting the same
+ * name.
+ */
 export class Reservations {
   private readonly peers: PeerStore
   private readonly holdings: Holdings
@@ -17,7 +24,10 @@ export class Reservations {
     this.holdings = holdings
   }
 
-  /** Invariant 4: a reservation that ends before the work's deadline would let a voter in too soon. */
+  /**
+   * Whether every lease has a reservation that lasts until the work's deadline. A shorter one would
+   * let another process start too soon (invariant 4).
+   */
   get areComplete(): boolean {
     for (const { held, deadline, lost } of this.holdings) {
       if (lost === undefined && !this.peers.covers(held, deadline)) return false
@@ -25,17 +35,23 @@ export class Reservations {
     return true
   }
 
-  /** Says for each lease whether the peers confirm it. A lease from before the switch is new to them. */
+  /**
+   * Renews the reservations, and returns for each lease whether the peers confirm it. A lease from
+   * before the switch has no reservation yet, so one is acquired.
+   */
   async renew(leases: readonly HeldLease[], signal: AbortSignal): Promise<boolean[]> {
     const { peers } = this
-    // A second request for a lease would queue behind the first.
+    // Wait for an earlier call's requests, because a second request for the same lease would queue
+    // behind the first.
     while (this.reserving !== undefined) await this.reserving.catch(() => undefined)
     signal.throwIfAborted()
     const missing = leases.filter((lease) => !peers.holds(lease) && !this.released.has(lease))
-    // It queues: a refusal would end the lease, although the peers may only be holding back their grants.
+    // These requests queue at the leader. A refusal would end the lease, although the peers may
+    // only have put new grants on hold.
     const reserving: Promise<unknown> = peers.acquire(missing, signal, true).finally(() => {
       if (this.reserving === reserving) this.reserving = undefined
-      // A release could not free what had not been granted yet.
+      // Release again the leases that were released meanwhile. The first release could not free a
+      // reservation that had not been granted yet.
       for (const lease of missing) if (this.released.has(lease)) void peers.release(lease)
     })
     if (missing.length > 0) this.reserving = reserving
@@ -53,9 +69,12 @@ export class Reservations {
     void this.peers.release(lease)
   }
 
-  /** A reservation that is left to lapse would refuse its own holder when the next switch begins. */
+  /**
+   * Releases all reservations when a switch is over. A reservation that was left to expire would
+   * refuse its own holder if another switch began.
+   */
   releaseAll(): void {
-    // A renewal that is on its way would find its reservation gone, and end the lease.
+    // Not during a renewal, which would find its reservation gone and end the lease.
     if (this.renewals === 0) for (const { held } of this.holdings) void this.peers.release(held)
   }
 }

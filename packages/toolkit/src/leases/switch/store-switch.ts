@@ -30,7 +30,10 @@ export interface SwitchParts {
   readonly reservations: Reservations
 }
 
-/** Runs the `SwitchMachine`: it gathers the facts, and tells the others and the coordinator the state. */
+/**
+ * Runs the `SwitchMachine`. It gathers the machine's inputs, and reports the resulting state to the
+ * other processes and to the coordinator's record.
+ */
 export class StoreSwitch {
   readonly machine: SwitchMachine
   readonly stop: CancelTimer
@@ -46,11 +49,13 @@ export class StoreSwitch {
     this.stop = every(clock, TICK_MS, () => this.step())
     view.changes.add(() => this.step())
     state.watch(STORE, text, stepSoon)
-    // After a block, a voter may be gone again before the view changes, and its lease still last.
+    // Step as soon as gossip shows a voter. If our event loop was blocked, the voter may be gone
+    // again before the view changes, while its lease is still valid.
     membership.present.add(({ storeUse }) => {
       if (announcesPeers(storeUse)) this.step()
     })
-    // A voter that comes back from a split would win the claims of the meantime again.
+    // Tell a voter that returns from a network split that it has missed claims. Otherwise it would
+    // win the claims that the coordinator decided meanwhile again.
     membership.on('join', ({ member: { name } }) => {
       if (!this.machine.hasDecidedAlone || minimum === 1) return
       const { storeUse } = membership.peers.find((each) => each.name === name) ?? {}
@@ -63,12 +68,18 @@ export class StoreSwitch {
     return this.machine.asksPeers(this.parts.node.clock.now(), this.facts(false))
   }
 
-  /** Whether this process can decide before it has joined: the record says that no voter runs. */
+  /**
+   * Whether this process can decide before it has joined, because the coordinator's record says
+   * that every process uses the coordinator.
+   */
   get needsNoPeers(): boolean {
     return this.mark === true && !this.asksPeers
   }
 
-  /** Voters wait for this process until it gossips `harmless`, or its leases have run out. */
+  /**
+   * Gossips how this process uses the stores. Processes without the coordinator wait until it
+   * gossips `harmless`, or until its leases have expired.
+   */
   announce(): void {
     const { node, coordinator } = this.parts
     const isHarmless = this.machine.state === 'registered'
@@ -77,8 +88,9 @@ export class StoreSwitch {
   }
 
   /**
-   * A mark in the record lets a newcomer decide before it has met anybody. So it is cleared beside a
-   * voter, and set only by a process that knows every member. This never rejects.
+   * Sets or clears `isEstablished` in the coordinator's record. That mark lets a new process decide
+   * before it has met any member. So it is cleared while a process without the coordinator runs,
+   * and only set by a process that knows every member. Never rejects.
    */
   async updateMark(): Promise<void> {
     const { node, agreement, joining } = this.parts
@@ -88,7 +100,10 @@ export class StoreSwitch {
     if (knowsAll && !this.asksPeers) await agreement?.setEstablished(true)
   }
 
-  /** This may be the last process that could clear the mark. */
+  /**
+   * Warns at shutdown if the record's mark should have been cleared but may not be. This may be the
+   * last process that could have cleared it.
+   */
   warnIfStillMarked(): void {
     const { agreement, node } = this.parts
     if (!node.isStarted || agreement === undefined || this.mark === false) return
@@ -99,11 +114,13 @@ export class StoreSwitch {
     const { machine } = this
     const { node, peers, reservations } = this.parts
     if (node.isClosed) return
-    // A voter that is seen during the start has to be remembered, but nothing can be announced yet.
+    // During startup, step the machine so that it remembers any voter that it sees, but announce
+    // nothing yet.
     if (!node.isStarted) return void machine.step(node.clock.now(), this.facts(false))
     const wasRegistered = machine.state === 'registered'
     this.copier.advance()
-    // Invariant 3: claims that only crashed voters knew are lost, and no recovery may come to say so.
+    // Invariant 3: claims that only crashed voters knew are lost. Warn now, because the recovery
+    // that would warn may never happen.
     if (machine.step(node.clock.now(), this.facts(reservations.areComplete)))
       peers.warnOfLostClaims()
     const { asksPeers, reports } = STATES[machine.state]
@@ -113,7 +130,10 @@ export class StoreSwitch {
     void this.updateMark()
   }
 
-  /** @param isRegistered takes a look at every lease, and does not affect who is asked */
+  /**
+   * @param isRegistered passed in because computing it visits every lease. It does not affect which
+   * stores are asked.
+   */
   private facts(isRegistered: boolean): Facts {
     const { node, peers } = this.parts
     const othersSwitch = othersWith(node, (store) => store !== 'coordinator').length > 0
@@ -130,7 +150,10 @@ export class StoreSwitch {
     }
   }
 
-  /** Undefined until the record has been read. */
+  /**
+   * The `isEstablished` mark of the coordinator's record, or undefined until the record has been
+   * read.
+   */
   private get mark(): boolean | undefined {
     return this.parts.agreement?.record?.isEstablished
   }
@@ -139,10 +162,14 @@ export class StoreSwitch {
     return this.gossipShowsVoter || othersWith(this.parts.node, usesPeers).length > 0
   }
 
-  /** The member state alone would miss a voter that no link reaches. */
+  /**
+   * Whether gossip shows a process without the coordinator. The member state alone would miss such
+   * a process if no link reaches it.
+   */
   private get gossipShowsVoter(): boolean {
     const { membership, state, phase } = this.parts.node
-    // An older release says it only in its member state, which normally arrives while we join.
+    // An older release reports its store only in its member state, which normally arrives while we
+    // join. If it is still missing and the record has no mark, assume a voter.
     const isFirstUse = phase !== 'joining' && this.mark === false
     return membership.peers.some(
       ({ name, storeUse }) =>
@@ -151,7 +178,10 @@ export class StoreSwitch {
     )
   }
 
-  /** The last user of the coordinator may leave to a voter that has yet to join and announce itself. */
+  /**
+   * Whether this is the last process with the coordinator, and is leaving to a successor that may
+   * have none. Such a successor may not have joined and announced itself yet.
+   */
   private get leavesToVoter(): boolean {
     const { membership, state, view, phase } = this.parts.node
     if (phase !== 'leaving') return false
@@ -165,7 +195,7 @@ export class StoreSwitch {
   }
 }
 
-/** Names the other processes whose member state reports such a store. */
+/** Returns the names of the other processes whose member state reports a store that `matches`. */
 export function othersWith(node: ClusterNode, matches: (store: unknown) => boolean): string[] {
   const { view, state } = node
   const isKnown = (name: string): boolean =>

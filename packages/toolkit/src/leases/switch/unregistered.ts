@@ -1,41 +1,63 @@
-// The voter's half of invariant 7, without I/O: it decides nothing while another member may hold a lease
-// that only a coordinator knows. That is any user of a coordinator that is not `registered`.
+// The part of a switch of store that concerns a process without a coordinator (a voter). It does no
+// I/O. To uphold invariant 7 of docs/internals/leases.md, a voter decides nothing while another
+// member may hold a lease that only a coordinator knows. That applies to every process with a
+// coordinator that is not in the state `registered`.
 import { STUCK_MS } from '../../runtime/member/messages.ts'
 
-/** A block that is shorter never costs safety, however short the lease is. */
+/**
+ * The minimum wait for a member. A member that is blocked for less than this never endangers
+ * safety, however short its lease is.
+ */
 const SHORTEST_WAIT_MS = 10_000
 const NEVER = Number.NEGATIVE_INFINITY
 const FOR_EVER = Number.POSITIVE_INFINITY
 
-/** Until when a member in each condition may renew at the coordinator alone, given the former value. */
+/**
+ * For each condition of a member, computes until when that member may have renewed leases at the
+ * coordinator alone. `former` is the previously computed time.
+ */
 const RENEWS_UNTIL = {
   running: () => FOR_EVER,
   blocked: (now: number, former = FOR_EVER) => Math.min(former, now - STUCK_MS),
-  /** It may only be paused, so its leases have to run out. */
+  /** A failed member may only be paused, so its leases still have to expire. */
   failed: (now: number, former = FOR_EVER) => Math.min(former, now),
-  /** A release before 0.5 says `switching` first, and registers its leases when it next renews them. */
+  /**
+   * A release before 0.5 reports `switching` first, and registers its leases with the peers at its
+   * next renewal.
+   */
   switching: (now: number, former = NEVER) => Math.min(former, now),
 }
 
-/** What is known of a member that relies on a coordinator alone. */
+/** The observed state of a member that relies on a coordinator alone. */
 export interface Report {
   readonly condition: keyof typeof RENEWS_UNTIL
   readonly leaseMs: number
-  /** How long a newcomer has to wait if gossip hides this member from it. */
+  /**
+   * How long a new process has to wait for this member if gossip does not tell it about the member.
+   */
   readonly newcomerMs: number
 }
 
 interface Member extends Report {
   readonly renewsUntil: number
-  /** Gossip tells a newcomer nothing of a member that is suspected or has failed. */
+  /**
+   * Until when new processes must be told about this member. Gossip does not tell them about a
+   * member that is suspected or has failed.
+   */
   hiddenUntil: number
 }
 
 export class UnregisteredMembers {
-  /** Bound: the members that gossip lists, or that failed within a lease. */
+  /**
+   * The tracked members. The map is bounded by the members that gossip lists, plus those that
+   * failed within the last lease.
+   */
   private readonly byName = new Map<string, Member>()
 
-  /** Without a report, the member is harmless or has ended. */
+  /**
+   * Updates a member. An undefined report removes it, because it has ended or holds no lease that
+   * only a coordinator knows.
+   */
   note(now: number, name: string, report: Report | undefined): void {
     const { renewsUntil: former, hiddenUntil = NEVER } = this.byName.get(name) ?? {}
     if (report === undefined) return void this.byName.delete(name)
@@ -48,7 +70,7 @@ export class UnregisteredMembers {
     if (member !== undefined) member.hiddenUntil = isSuspected ? FOR_EVER : NEVER
   }
 
-  /** Returns how long a newcomer has to wait for the member. */
+  /** Records that a member has failed, and returns how long a new process has to wait for it. */
   fail(now: number, name: string): number {
     const member = this.byName.get(name)
     if (member === undefined) return 0
@@ -57,7 +79,10 @@ export class UnregisteredMembers {
     return member.newcomerMs
   }
 
-  /** Names a member to wait for. One that only seems to have crashed may have woken, and be renewing. */
+  /**
+   * Returns the name of a member that a voter must still wait for. That includes a member whose
+   * crash is unconfirmed, because it may have resumed and be renewing its leases.
+   */
   awaited(now: number, announcedAt: number, provisional: readonly string[]): string | undefined {
     for (const [name, member] of this.byName) {
       if (now < endOfWait(member, announcedAt) || provisional.includes(name)) return name
@@ -73,14 +98,20 @@ export class UnregisteredMembers {
     }
   }
 
-  /** How long a newcomer has to wait for the members that gossip hides from it. */
+  /**
+   * How long a new process has to wait for the suspected and failed members, of which gossip does
+   * not tell it.
+   */
   newcomerWaitMs(now: number): number {
     const members = [...this.byName.values()]
     return Math.max(0, ...members.map((each) => Math.min(each.newcomerMs, each.hiddenUntil - now)))
   }
 }
 
-/** A member that stands still has to be able to hear of this voter's announcement before it goes on. */
+/**
+ * When a voter may stop waiting for a member. The wait also counts from the voter's own
+ * announcement, so that a stalled member has time to hear of the voter before the voter proceeds.
+ */
 function endOfWait({ leaseMs, renewsUntil }: Member, announcedAt: number): number {
   return Math.max(renewsUntil, announcedAt - STUCK_MS) + Math.max(leaseMs, SHORTEST_WAIT_MS)
 }

@@ -6,30 +6,46 @@ import type { Body, Chain, Message, OwnerEntry } from './messages.ts'
 
 export type Vote = Extract<Message, { readonly chain: Chain }>
 
-/** Sends a vote to the next acceptor on its route, or else to its client. */
+/** Sends a vote to the next acceptor on its route, or to the client if no acceptor is left. */
 export function forward(host: Host, epoch: Epoch, vote: Vote): void {
   const { route, client } = vote.chain
   host.send(route.length > 0 ? (epoch.acceptors[route[0]] ?? client) : client, vote)
 }
 
-/** This process as an acceptor: it votes in one epoch, until a later proposal seals it. */
+/**
+ * This process's role as an acceptor. It votes on claims, grants and renewals in one epoch, until a
+ * proposer of a later epoch "seals" it. A sealed acceptor has handed over its state, and no longer
+ * votes in any earlier epoch.
+ */
 export class Acceptor {
   table = new LeaseTable()
-  /** The epoch that the table is of. */
+  /** The epoch to which `table` belongs. */
   installed: Epoch | undefined
-  /** The number of the latest proposal that it has answered or installed. */
+  /**
+   * The number of the latest proposal for which this acceptor was sealed, or which it has
+   * installed.
+   */
   promised = 0
-  /** When the proposer for which it is sealed last asked. */
+  /** When the proposer that sealed this acceptor last sent a request. */
   sealedAt = Number.NEGATIVE_INFINITY
-  /** It stood still for so long that the others may have recovered without it. */
+  /**
+   * True if this process was stalled for so long that the other processes may have run a recovery
+   * without it.
+   */
   isDoubtful = false
   private readonly host: Host
   private readonly epochs: Epochs
   private readonly claims: ClaimLog
-  /** The proposal that has been told of the doubt. */
+  /**
+   * The number of the first proposal that sealed this acceptor after its stall, and so knows that
+   * it is doubtful.
+   */
   private doubtReportedTo = 0
   private wokeAt = Number.NEGATIVE_INFINITY
-  /** The latest renewal of each owner that came between two epochs. */
+  /**
+   * Renewals that arrived between two epochs, the latest for each owner. They are answered once the
+   * new epoch is installed.
+   */
   private readonly postponed = new Map<string, Body<'renew'>>()
 
   constructor(host: Host, epochs: Epochs, claims: ClaimLog) {
@@ -38,14 +54,17 @@ export class Acceptor {
     this.claims = claims
   }
 
-  /** The epoch in which it votes. */
+  /**
+   * The epoch in which this acceptor votes. Undefined if it is sealed, or has not installed the
+   * current epoch.
+   */
   get epoch(): Epoch | undefined {
     const { installed } = this
     const latest = Math.max(this.promised, this.epochs.current?.number ?? 0)
     return installed?.number === latest ? installed : undefined
   }
 
-  /** It has answered a proposal that has not begun. */
+  /** Whether this acceptor has been sealed for a proposed epoch that has not begun yet. */
   get isSealed(): boolean {
     return this.promised > (this.epochs.current?.number ?? 0)
   }
@@ -56,7 +75,10 @@ export class Acceptor {
     this.wokeAt = this.host.holderNow()
   }
 
-  /** No recovery goes past a leader that runs, so its answer to a renewal ends the doubt. */
+  /**
+   * Sends the leader a renewal if this acceptor is doubtful. No recovery happens without a running
+   * leader taking part, so the leader's reply proves that this acceptor has missed none.
+   */
   askAboutDoubt(): void {
     const { host, epoch } = this
     if (!this.isDoubtful || epoch === undefined) return
@@ -76,7 +98,8 @@ export class Acceptor {
   seal(proposal: Epoch): boolean {
     if (proposal.number < this.promised) return false
     this.epochs.merge({ open: [proposal], current: 0, established: 0 })
-    // A proposer that repeats its request may already have counted the first answer.
+    // Only a new proposal is sure to learn of the doubt. A proposer that repeats its request may
+    // already have counted a reply from before the stall.
     if (proposal.number > this.promised) this.doubtReportedTo = proposal.number
     this.promised = proposal.number
     this.sealedAt = this.host.now()
@@ -93,7 +116,10 @@ export class Acceptor {
     for (const [from, renewal] of postponed) this.onRenew(from, renewal)
   }
 
-  /** An established epoch has taken over all that this acceptor knew. */
+  /**
+   * Drops this acceptor's leases. Called when an established epoch, of which this process is not an
+   * acceptor, has taken them over.
+   */
   retire(): void {
     this.table = new LeaseTable()
     this.installed = undefined
@@ -113,7 +139,10 @@ export class Acceptor {
     }
   }
 
-  /** A renewal counts in whichever epoch it arrives, so that a busy holder needs no second try. */
+  /**
+   * Renews the sender's leases. A renewal counts in whichever epoch it arrives, so that a busy
+   * holder does not have to retry after a change of epoch.
+   */
   onRenew(from: string, renewal: Body<'renew'>): void {
     const { host, epoch, epochs, isDoubtful } = this
     if (renewal.epoch < (epochs.current?.number ?? 0)) this.tellNews(from)

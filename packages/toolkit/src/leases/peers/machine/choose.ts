@@ -4,22 +4,26 @@ import type { PeerLiveness } from './liveness.ts'
 export interface ChoiceParts {
   readonly host: Host
   readonly liveness: PeerLiveness
-  /** How long the leases of a process last at this acceptor, or 0 if it has none. */
+  /** Returns how long a process's leases still last at this acceptor, or 0 if it has none. */
   readonly leaseLeftMs: (id: string) => number
 }
 
-/** From this number of processes on there are five acceptors, which survive two crashes. */
+/** A cluster of at least this many processes has five acceptors, and so survives two crashes. */
 const FIVE_FROM = 7
 
-/** A higher minimum needs so many acceptors that it is their majority. */
+/**
+ * The number of acceptors to aim for: three or five, or more if that is needed for `minimum`
+ * acceptors to be a majority.
+ */
 export function acceptorCount(processes: number, minimum: number): number {
   return Math.max(processes >= FIVE_FROM ? 5 : 3, 2 * minimum - 1)
 }
 
 /**
- * Picks the acceptors of an epoch that this process leads: the oldest processes, on different hosts
- * where possible. A present acceptor stays through a short silence. After a long one it goes even
- * without a replacement, because one crash would otherwise leave a majority that needs its answer.
+ * Chooses the acceptors of an epoch that this process will lead: the oldest processes, on different
+ * hosts where possible. A current acceptor is kept through a short silence. After a long silence it
+ * is dropped even without a replacement, because otherwise one more crash would leave no majority
+ * without it.
  */
 export function chooseAcceptors(
   { host, liveness, leaseLeftMs }: ChoiceParts,
@@ -40,8 +44,9 @@ export function chooseAcceptors(
   const isAlone = (peer: Peer): boolean => ![...chosen].some((each) => each.host === peer.host)
   fill(count, staying, (peer) => isWanted(peer) && isAlone(peer))
   fill(count, staying, isWanted)
-  // A busy holder cannot replace a lone acceptor in time. As one of two, it can renew by itself.
-  // One whose steps are too long for its leases would only hold up their expiry.
+  // If the leader would be the only acceptor, add a busy holder. It could not replace a lone
+  // acceptor before its lease ends, but as one of two acceptors it can renew with its own vote.
+  // Skip a holder that blocks too long to keep its leases, since it would only delay their expiry.
   fill(2, staying, (peer) => isFit(peer) && liveness.stepsFit(peer.id, leaseLeftMs(peer.id)))
   fill(minimum, living, isFit)
   return [...chosen].map(({ id }) => id)

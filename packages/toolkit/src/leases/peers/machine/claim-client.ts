@@ -12,12 +12,14 @@ export type ClaimOutcome = 'won' | 'taken' | 'full'
 interface Call {
   readonly request: ClaimRequest
   readonly pending: Pending
-  /** On the monotonic clock. */
+  /** When the call was made, on the monotonic clock. */
   readonly calledAt: number
   readonly done: (outcome: ClaimOutcome) => void
 }
 
-/** The claims that this process is making. */
+/**
+ * Sends this process's claims to the leader, and repeats each one until a quorum has decided it.
+ */
 export class ClaimClient {
   private readonly host: Host
   private readonly epochs: Epochs
@@ -37,7 +39,7 @@ export class ClaimClient {
     return this.calls.size > 0
   }
 
-  /** Returns a function that gives the call up. */
+  /** Starts a claim, and returns a function that cancels it. */
   claim(request: ClaimRequest, done: Call['done']): () => void {
     const { host } = this
     const call = { request, pending: new Pending(host.holderNow()), calledAt: host.now(), done }
@@ -53,7 +55,7 @@ export class ClaimClient {
     if (call === undefined || stamp < this.wokeAt || chain.epoch !== this.epochs.current?.number)
       return
     if (call.pending.tally.add(holder, chain.voters, chain.quorum) === undefined) return
-    // A winner keeps its own claim, for the day when all acceptors that know it are lost.
+    // The winner stores its own claim too, in case all acceptors that know the claim are lost.
     if (holder === caller) this.log.merge(this.host.now(), claim)
     this.calls.delete(idOf(caller, key))
     call.done(holder === caller ? 'won' : 'taken')
@@ -65,7 +67,10 @@ export class ClaimClient {
     call?.done('full')
   }
 
-  /** The others may have recovered without this process, so an earlier answer no longer counts. */
+  /**
+   * Ignores replies to the requests sent so far. Called after a long stall, during which the other
+   * processes may have run a recovery without this one.
+   */
   doubt(): void {
     this.wokeAt = this.host.holderNow()
   }
@@ -91,7 +96,7 @@ export class ClaimClient {
       type: 'claim',
       key: request.name,
       holder: request.holder,
-      // A jump of the wall clock must not shorten the claim.
+      // Use the monotonic clock here, because a jump of the wall clock must not shorten the claim.
       ttlMs: Math.max(1, request.ttlMs - Math.floor(this.host.now() - calledAt)),
       ageMs: request.ageMs + waitedMs,
       stamp: now,

@@ -4,20 +4,26 @@ import { textBytes } from './text-bytes.ts'
 
 export interface ClaimRecord {
   readonly key: string
-  /** It is empty for a claim of version 0.1. */
+  /** Identifies the call that won the claim. Empty for a claim of version 0.1. */
   readonly holder: string
   readonly until: number
-  /** Of two records for one key, that of the later epoch names the holder. */
+  /**
+   * The epoch that decided the claim. If two records have the same key, the holder from the later
+   * epoch wins.
+   */
   readonly epoch: number
   readonly origin: Origin
   readonly sequence: number
   readonly position: number
 }
 
-/** A process that has written claims. */
+/** A process that has written claim records, which it numbers in sequence. */
 interface Origin {
   readonly id: string
-  /** This log has all its claims up to this sequence number, or later ones for their keys. */
+  /**
+   * The log has all of this origin's records up to this sequence number, or newer records for the
+   * same keys.
+   */
   known: number
   records: number
 }
@@ -29,13 +35,22 @@ export interface ClaimPage {
 }
 
 const PAGE_SIZE = 1_000
-/** The memory that a record takes, apart from its texts. */
+/** The memory that a record uses, not counting its key and holder. */
 const RECORD_BYTES = 180
-/** How many pages one call skips when the reader has their claims already. */
+/**
+ * The maximum number of pages that one call of `after` skips because the reader already has their
+ * claims.
+ */
 const PAGES_SKIPPED = 50
-/** One `Map` of a million keys would block the event loop each time it grows. */
+/**
+ * The keys are spread over this many maps. A single `Map` with a million keys would block the event
+ * loop each time it grows.
+ */
 const SHARDS = 32
-/** A copy of a claim seems to end later by its travel time, and that must not count as news. */
+/**
+ * A copied claim seems to expire later than its original, by the time that it spent in transit. A
+ * difference up to this size does not count as an extension.
+ */
 export const TRAVEL_MS = 100
 
 export function entryOf(now: number, record: ClaimRecord): ClaimEntry {
@@ -43,16 +58,22 @@ export function entryOf(now: number, record: ClaimRecord): ClaimEntry {
   return [key, Math.ceil(until - now), holder, epoch, origin.id, sequence]
 }
 
-/** The claims that a process knows, by key and in the order of writing. Logs merge in any order. */
+/**
+ * Stores the claims that a process knows, indexed by key and in the order of writing. Other
+ * processes copy the log page by page with a cursor. Logs can be merged in any order.
+ */
 export class ClaimLog {
   size = 0
   bytes = 0
-  /** The cursor of a reader that has everything. */
+  /** The position of the last write, which is also the cursor of a reader that is up to date. */
   end = 0
   private readonly own: Origin
   private readonly origins = new Map<string, Origin>()
   private readonly shards: (Map<string, ClaimRecord> | undefined)[] = []
-  /** No page is empty. Replaced records stay until the sweep reaches them. */
+  /**
+   * The records in the order of writing. No page is empty. Replaced records stay until a sweep
+   * removes them.
+   */
   private readonly pages: ClaimRecord[][] = []
   private sweepIndex = 0
 
@@ -95,7 +116,8 @@ export class ClaimLog {
       if (isSameOrigin && sequence <= known.sequence) return
       const isLonger = until > known.until + TRAVEL_MS
       const isLater = epoch === known.epoch ? isSameOrigin || isLonger : epoch > known.epoch
-      // Each side of a split may have won the key. It stays taken until the last claim ends.
+      // Both sides of a network split may have won the key. It stays taken until the later of the
+      // two claims expires.
       if (!isLater && isLonger) this.write(now, key, known.holder, until, known.epoch)
       if (!isLater) return
       if (known.until > until + TRAVEL_MS) {
@@ -107,14 +129,17 @@ export class ClaimLog {
     this.put(now, { key, holder, until, epoch, origin: this.originOf(id), sequence, position })
   }
 
-  /** The memory that those of the entries would take whose keys are new. */
+  /** The memory that merging these entries would add, counting only the keys that are new. */
   bytesToAdd(entries: readonly ClaimEntry[]): number {
     let bytes = 0
     for (const [key, , holder] of entries) if (!this.get(key)) bytes += bytesOf(key, holder)
     return bytes
   }
 
-  /** This log has been given all of a log that had this vector. */
+  /**
+   * Advances the version vector, after this log has received everything from a log with the given
+   * vector.
+   */
   cover(vector: VersionVector): void {
     for (const [id, sequence] of vector) {
       const origin = this.origins.get(id)
@@ -122,7 +147,10 @@ export class ClaimLog {
     }
   }
 
-  /** Returns the next page of what was written after the cursor, without what the reader has. */
+  /**
+   * Returns the next page of records written after the cursor, leaving out the records that the
+   * reader's version vector covers.
+   */
   after(now: number, cursor: number, vector: VersionVector = []): ClaimPage {
     const { pages } = this
     const known = new Map(vector)
@@ -140,7 +168,10 @@ export class ClaimLog {
     }
   }
 
-  /** Drops old records from a few pages. Successive calls go round all of them. */
+  /**
+   * Drops the records that are past their retention time from `pageCount` pages. Successive calls
+   * cycle through all pages.
+   */
   sweep(now: number, pageCount: number): void {
     const { pages } = this
     for (let left = Math.min(pageCount, pages.length); left > 0; left--) {
@@ -170,7 +201,10 @@ export class ClaimLog {
     return record
   }
 
-  /** A replaced record is dropped when its own time is over, which saves a lookup for all others. */
+  /**
+   * Returns whether to keep a record, and removes it from the index if not. Even a replaced record
+   * is kept until its own retention ends, which saves a lookup for every record that is kept.
+   */
   private retain(now: number, record: ClaimRecord): boolean {
     const { key, until, origin } = record
     if (until + CLAIM_RETENTION_MS > now) return true

@@ -1,23 +1,33 @@
-/** One set of acceptors. */
+/**
+ * A numbered set of acceptors: the processes that vote on claims and leases until the next epoch
+ * replaces them.
+ */
 export interface Epoch {
-  /** Each proposal has its own, above all that its proposer knows. */
+  /** Unique to each proposal, and higher than every epoch number that the proposer knows. */
   readonly number: number
-  /** The first is the leader. */
+  /** The process ids of the acceptors. The first one is the leader. */
   readonly acceptors: readonly string[]
   readonly minimum: number
-  /** The number of the first epoch or of the latest recovery. Each side of a split has its own. */
+  /**
+   * The number of the first epoch, or of the latest epoch that began with a recovery. Each side of
+   * a network split has its own lineage.
+   */
   readonly lineage: number
 }
 
 /**
- * What a process knows of the epochs. An epoch never travels without it: whoever knew only one that
- * is not established would take its majority for enough, and miss what the earlier ones decided.
+ * A process's knowledge of the epochs. An epoch is always sent together with its history. A process
+ * that knew only an epoch which is not yet established would be satisfied with that epoch's
+ * majority, and would miss the decisions of the earlier epochs.
  */
 export interface History {
   readonly open: readonly Epoch[]
   /** The number of the latest epoch that is known to have begun, or 0. */
   readonly current: number
-  /** The number of the latest epoch in which a majority has all earlier state, or 0. */
+  /**
+   * The number of the latest epoch in which a majority of the acceptors has the state of all
+   * earlier epochs, or 0.
+   */
   readonly established: number
 }
 
@@ -25,17 +35,26 @@ export function begunOf({ open, current }: History): Epoch | undefined {
   return open.find(({ number }) => number === current)
 }
 
-/** The votes for a renewal, or for a grant. A grant always has the leader's, so two overlap. */
+/**
+ * The number of votes needed for a renewal, a grant or a claim. Grants and claims always include
+ * the leader's vote, so any two of their quorums overlap.
+ */
 export function halfOf({ acceptors, minimum }: Epoch): number {
   return Math.max(Math.ceil(acceptors.length / 2), minimum)
 }
 
-/** The votes that end a lease or an epoch. They overlap with every half. */
+/**
+ * The number of votes needed to expire a lease or end an epoch. A majority overlaps with any half
+ * of the acceptors.
+ */
 export function majorityOf({ acceptors }: Epoch): number {
   return Math.floor(acceptors.length / 2) + 1
 }
 
-/** Epoch numbers count in this unit. The rest is a hash of the proposer, which keeps them distinct. */
+/**
+ * Epoch numbers grow in multiples of this step. The remainder is a hash of the proposer's id, so
+ * that concurrent proposals get different numbers.
+ */
 const STEP = 2 ** 20
 
 export function nextNumber(highest: number, proposer: string): number {
@@ -46,9 +65,12 @@ export function nextNumber(highest: number, proposer: string): number {
   return (Math.floor(highest / STEP) + 1) * STEP + hash
 }
 
-/** The epochs that may have decided something which no later epoch has taken over yet. */
+/**
+ * Tracks the current epoch and the "open" epochs: those that may have made decisions which no later
+ * epoch has taken over yet.
+ */
 export class Epochs {
-  /** The latest established epoch and every proposal since, in order. */
+  /** The latest established epoch and every later proposal, in ascending order. */
   open: readonly Epoch[] = []
   current: Epoch | undefined
   established = 0
@@ -64,7 +86,8 @@ export class Epochs {
   merge(history: History): void {
     const { open, current, established } = history
     this.established = Math.max(this.established, established)
-    // A proposal gets its lineage when it begins, so the record of one that has begun counts.
+    // A proposal only gets its final lineage when it begins, so prefer the record of a begun epoch
+    // to that of its proposal.
     const begun = begunOf(history)
     if (begun !== undefined && current > (this.current?.number ?? 0)) this.current = begun
     const byNumber = new Map([...open, ...this.open].map((each) => [each.number, each]))

@@ -3,22 +3,27 @@ import type { Host } from './host.ts'
 import type { LeaseTable } from './lease-table.ts'
 import type { Body } from './messages.ts'
 
-/** A span of the leader's time in which an acceptor had voted for no term that covers it. */
+/** A period, on the leader's clock, in which an owner's session had expired at one acceptor. */
 type Gap = readonly [from: number, to: number]
 
 const ASK_INTERVAL_MS = 50
 
 /**
- * Ends the leases of owners that no longer renew them. The leader's own timer is not enough, because
- * renewals need not reach it. There has to be one moment at which the session had expired at a
- * majority. The holder's deadline was then over too, and a holder never takes a lease back.
+ * Ends the leases of owners that have stopped renewing them. The leader's own timer is not enough,
+ * because a renewal can succeed without reaching the leader. So the leader asks the other
+ * acceptors, and looks for one moment at which the owner's session had expired at a majority. At
+ * that moment the holder's own deadline had passed too, and a holder never resumes a lease that it
+ * has lost.
  */
 export class Expiry {
   private readonly host: Host
   private readonly epoch: Epoch
   private readonly table: LeaseTable
   private readonly expire: (owner: string) => void
-  /** For each owner that has expired here, the latest gap of each other acceptor. */
+  /**
+   * For each owner whose session has expired at the leader, the latest period in which it had
+   * expired at each other acceptor.
+   */
   private gaps = new Map<string, Map<string, Gap>>()
   private askedAt = Number.NEGATIVE_INFINITY
 
@@ -33,7 +38,9 @@ export class Expiry {
     return this.gaps.size > 0
   }
 
-  /** Asks the other acceptors about the owners that have expired here. */
+  /**
+   * Asks the other acceptors how much time is left of each session that has expired at the leader.
+   */
   ask(): void {
     const { host, epoch } = this
     const stamp = host.now()
@@ -58,7 +65,8 @@ export class Expiry {
   onExpired(from: string, { stamp, owners }: Body<'expired'>): void {
     const now = this.host.now()
     for (const [owner, leftMs] of owners) {
-      // The acceptor looked at some time between the stamp and now.
+      // The acceptor read its table at some time between `stamp` and now, so take the period that
+      // is certain in either case.
       this.gaps.get(owner)?.set(from, [now + leftMs, stamp])
       this.decide(owner)
     }

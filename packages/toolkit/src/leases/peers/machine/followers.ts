@@ -5,16 +5,19 @@ import type { Replication } from './replication.ts'
 
 const RETRY_MS = 1_000
 
-/** What the leader has when its epoch begins. */
+/** The leader's state at the start of its epoch. */
 export interface Beginning {
   readonly epoch: Epoch
   readonly history: History
   readonly table: LeaseTable
-  /** The end of its log. */
+  /** The end position of the leader's claim log. */
   readonly end: number
 }
 
-/** The leader's work of giving the other acceptors its leases once, and its claims all the time. */
+/**
+ * Replicates the leader's state to the other acceptors (the followers): a snapshot of the leases
+ * once at the start of the epoch, and the claims continuously.
+ */
 export class Followers {
   private readonly host: Host
   private readonly epoch: Epoch
@@ -36,7 +39,10 @@ export class Followers {
     for (const id of epoch.acceptors.slice(1)) this.install(id)
   }
 
-  /** A majority has all that earlier epochs decided, so nobody needs those any more. */
+  /**
+   * Whether a majority of the acceptors has every decision of the earlier epochs, which are then no
+   * longer needed.
+   */
   get isEstablished(): boolean {
     const hasAll = (id: string): boolean =>
       !this.uninstalled.has(id) && this.replication.hasDelivered(id, this.inherited)

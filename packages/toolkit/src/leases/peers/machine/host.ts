@@ -1,50 +1,87 @@
 import type { History } from './epochs.ts'
 import type { Message } from './messages.ts'
 
-/** How this process sees another. `absent` means that gossip does not list it. */
+/**
+ * How this process sees another one. `unreachable`: no link works. `stuck`: its event loop is
+ * blocked. `absent`: gossip does not list it.
+ */
 export type Status = 'up' | 'unreachable' | 'stuck' | 'absent'
 
-/** A process that gossip lists. Its id is never used by another process, nor after a restart. */
+/** A process that gossip lists. Its id is unique, and changes when the process restarts. */
 export interface Peer {
   readonly id: string
   readonly host: string
-  /** It has finished joining. */
+  /** Whether the process has finished joining. */
   readonly isReady: boolean
   readonly isLeaving: boolean
 }
 
-/** What takes memory: a claim that this leader decides, a copy of one, and a lease or a waiter. */
+/**
+ * The kinds of state that use memory: a claim that this process decides as the leader, a copy of a
+ * claim, and a lease or a waiter for one.
+ */
 export type Growth = 'claim' | 'copy' | 'lease'
 
-/** All that the state machine takes from its surroundings. No call may re-enter the machine. */
+/**
+ * The state machine's interface to its environment: clocks, membership and messaging. No method may
+ * call back into the machine.
+ */
 export interface Host {
   readonly self: string
   /** How long the leases of this process last. */
   readonly leaseMs: number
-  /** The monotonic time. Acceptors use it, because it never runs ahead. */
+  /**
+   * The monotonic time. Acceptors use it because it never runs ahead, so a lease never expires too
+   * early.
+   */
   now(): number
-  /** The monotonic time plus any time in suspension. Holders use it, because it never lags. */
+  /**
+   * The monotonic time plus any time that the machine was suspended. Holders use it because it
+   * never lags, so they never stop too late.
+   */
   holderNow(): number
   wallNow(): number
-  /** Whether the memory budget allows more of this, and this many bytes beyond the usual. */
+  /** Whether the memory budget has room for more state of this kind, plus `bytes` extra bytes. */
   hasRoom(kind: Growth, bytes?: number): boolean
-  /** The fewest acceptors that may decide. */
+  /** The minimum number of acceptors that a decision needs. */
   minimum(): number
-  /** All processes, this one included: the oldest first, and those that are joining last. */
+  /**
+   * All processes, including this one. The oldest come first, and those that are still joining come
+   * last.
+   */
   peers(): readonly Peer[]
-  /** It gave up joining, so there may be processes of which it has never heard. */
+  /**
+   * Whether this process may have missed a running cluster, for example because it gave up joining.
+   */
   mayHaveMissedOthers(): boolean
   statusOf(id: string): Status
-  /** Gossip says that it has had claims. Releases before 0.5 do not say it. */
+  /**
+   * Whether gossip says that the process has stored claims. Releases before 0.5 do not gossip this.
+   */
   hasClaims(id: string): boolean
-  /** The message may be lost, late or repeated. It may be for this process. */
+  /**
+   * Sends a message, possibly to this process itself. The message may be lost, delayed or
+   * duplicated.
+   */
   send(to: string, message: Message): void
-  /** Tells every present and future process of the epoch that this one leads. */
+  /**
+   * Announces the epoch that this process leads to all current and future processes. Undefined
+   * withdraws the announcement.
+   */
   announce(history: History | undefined): void
-  /** Tells every process that the leader of this lineage has all the claims that this one knows. */
+  /**
+   * Announces to all processes that the leader of this lineage has every claim that this process
+   * knows.
+   */
   announceMerged(lineage: number): void
-  /** The lineage that the process has last announced in that way. Version 0.3 announces none. */
+  /**
+   * Returns the lineage that a process last announced with `announceMerged`. Version 0.3 announces
+   * none.
+   */
   mergedInto(id: string): number | undefined
-  /** A recovery has ended, and claims that only these acceptors knew are forgotten. */
+  /**
+   * Reports that a recovery has ended, and that any claim which only the `lost` acceptors knew is
+   * forgotten.
+   */
   recovered(lost: readonly string[]): void
 }

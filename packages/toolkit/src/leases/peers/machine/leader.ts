@@ -8,16 +8,23 @@ import type { Body, Chain, LeaseEntry } from './messages.ts'
 import type { Tokens } from './tokens.ts'
 import { type Waiter, WaitQueues } from './wait-queues.ts'
 
-/** A snapshot has to fit into one message. This is about 150,000 leases with short names. */
+/**
+ * The maximum size of the lease table, whose snapshot must fit into one message. This is about
+ * 150,000 leases with short names.
+ */
 const MAX_LEASE_BYTES = 10 * 2 ** 20
-/** With a larger quorum, asking all acceptors at once is quicker than a chain. */
+/**
+ * The largest quorum whose votes are collected along a chain. For a larger quorum, sending to all
+ * acceptors at once is faster.
+ */
 const LONGEST_CHAIN = 3
-/** How often the holder of a lease that others wait for is asked whether it still has it. */
+/** How often the leader asks the holder of a contended lease whether it still holds the lease. */
 const CHECK_INTERVAL_MS = 1_000
 
 /**
- * The first acceptor of an epoch. It puts requests in order and proposes each decision. A decision
- * counts once its client has the votes of a quorum.
+ * The role of an epoch's first acceptor. The leader orders all requests for claims and leases, and
+ * proposes each decision to the other acceptors. A decision takes effect once the requesting
+ * process (the client) has received the votes of a quorum.
  */
 export class Leader {
   readonly epoch: Epoch
@@ -27,7 +34,10 @@ export class Leader {
   private readonly tokens: Tokens
   private readonly queues: WaitQueues
   private readonly expiry: Expiry
-  /** Grants that only a chain has seen. Those that last until the next tick go to all acceptors. */
+  /**
+   * Grants that only the acceptors on one chain have seen, by name. The next tick sends those that
+   * are still held to all acceptors.
+   */
   private readonly unspread = new Map<string, Waiter>()
   /** Leases that have ended since the last tick. */
   private readonly ended = new Map<string, LeaseEntry>()
@@ -41,7 +51,8 @@ export class Leader {
     this.tokens = tokens
     this.queues = new WaitQueues(host)
     this.expiry = new Expiry(host, epoch, table, (owner) => this.releaseAllOf(owner))
-    // A release may have been lost while there was no leader.
+    // Ask every owner whether it still holds its leases, because a release may have been lost while
+    // there was no leader.
     for (const { owner, leases } of table.sessions.values()) {
       if (leases.size > 0) this.check(owner, [...leases])
     }
@@ -58,7 +69,8 @@ export class Leader {
   onClaim(from: string, { key, holder, ttlMs, ageMs, stamp, isRetry }: Body<'claim'>): void {
     const { host, claims, epoch } = this
     const followers = this.followersUp(from)
-    // A record that cannot get a quorum would block its key although nobody has won it.
+    // Record nothing if no quorum is reachable. The record would block the key although no call has
+    // won it.
     if (followers.length + 1 < halfOf(epoch)) return
     if ((this.table.get(key)?.session.owner ?? holder) !== holder) return
     const now = host.now()
@@ -68,7 +80,8 @@ export class Leader {
       return
     }
     if (record?.holder === holder) {
-      // An epoch in between may have recorded another holder, which this one has to outrank.
+      // An intermediate epoch may have recorded another holder. Rewrite the record in this epoch,
+      // so that it wins the merge.
       if (record.epoch !== epoch.number) {
         record = claims.write(now, key, holder, record.until, epoch.number)
       }
@@ -89,12 +102,14 @@ export class Leader {
     const isHolder = lease?.session.owner === owner && lease.ticket === ticket
     const waiter = { client: from, request, heardAt: now, since: now - request.waitedMs }
     const isFull = lease === undefined && (table.bytes >= MAX_LEASE_BYTES || !host.hasRoom('lease'))
-    // A holder from another lineage asks for its lease again, and names its token.
+    // After a network split, a holder from the other side asks for its lease again, and sends its
+    // token as `floor`.
     const isForeign = !isHolder && owner === from && request.floor > 0
     if (isForeign && lease !== undefined) tokens.addForeign(now, name, request.floor)
     const isOvertaken = isForeign && tokens.isOvertaken(name, request.floor)
     if (isHolder) {
-      // A record without a token in use may never have had a quorum, and is as good as a new grant.
+      // While new grants are on hold, only confirm a lease whose token the holder already uses. Any
+      // other record may never have had a quorum, so confirming it would amount to a new grant.
       const mayGrant = !this.isHolding || request.floor === lease.token
       if (mayGrant) this.grant(waiter, Math.max(lease.token, request.floor), true)
     } else if (isFull || isOvertaken || (owner !== from && this.isClaimed(name, owner))) {
@@ -107,7 +122,8 @@ export class Leader {
       else if (lease.session.until <= now) this.expiry.ask()
       else if (host.statusOf(lease.session.owner) !== 'up') queues.refuseImpatient(name)
       else if (request.waitedMs < 0 || (request.isRetry && queues.isDue(name, CHECK_INTERVAL_MS))) {
-        // Nobody waits for a release to arrive, so one may be on its way, or lost.
+        // Releases are not acknowledged, so the holder's release may be in flight or lost. Ask the
+        // holder.
         this.check(lease.session.owner, [lease])
       }
     }
@@ -150,12 +166,18 @@ export class Leader {
     }
   }
 
-  /** After a recovery, a holder on the other side of a split gets the time to lapse. */
+  /**
+   * Whether new grants are on hold after a recovery, so that the lease of a holder on the other
+   * side of a network split can expire first.
+   */
   private get isHolding(): boolean {
     return this.host.now() < this.table.holdUntil
   }
 
-  /** The lease stays until its holder has ended the work and released it. */
+  /**
+   * Tells each holder if the other side of a network split has granted its name with another token.
+   * The lease stays in the table until the holder has stopped its work and released it.
+   */
   private tellOvertaken(): void {
     const { host, table } = this
     if (host.now() < this.comparedAt + CHECK_INTERVAL_MS) return
@@ -163,13 +185,17 @@ export class Leader {
     for (const [name, token] of this.tokens.foreignEntries) {
       const lease = table.get(name)
       if (lease === undefined || lease.token === token) continue
-      // An earlier merge may have raised the token here, and only the holder knows that of its work.
+      // A recent token is sent even if ours is higher. An earlier merge may have raised the token
+      // in the table, and only the holder knows which token its work uses.
       if (lease.token > token && !this.tokens.isNews(host.now(), name)) continue
       host.send(lease.session.owner, { type: 'check', leases: [[name, lease.ticket, token]] })
     }
   }
 
-  /** An older release takes a short lease on a key before it claims it. */
+  /**
+   * Whether another holder has an unexpired claim on the key. Versions 0.1 and 0.2 take a short
+   * lease on a key before they claim it, and that lease must then be refused.
+   */
   private isClaimed(key: string, holder: string): boolean {
     const claim = this.claims.get(key)
     return claim !== undefined && claim.holder !== holder && claim.until > this.host.now()
@@ -199,16 +225,23 @@ export class Leader {
     if (!isSpread) this.unspread.set(name, waiter)
   }
 
-  /** The wall clock keeps tokens growing through a restart of all processes, if it is about right. */
+  /**
+   * Returns the fencing token for a new grant. Tokens are based on the wall clock, so they keep
+   * growing even if all processes restart, provided that the clock is roughly right.
+   */
   private nextToken({ name, floor }: Body<'acquire'>): number {
     const { table, tokens } = this
     const lowest = floor > 0 ? floor : Math.floor(this.host.wallNow()) * 1_000
-    // After a recovery, only a former holder may know the name's last token.
+    // Also consider the tokens that other processes reported. After a recovery, a former holder may
+    // have been the only one to know the name's last token.
     const highest = Math.max(table.highestToken, tokens.highestForeign, tokens.ownOf(name))
     return Math.max(highest + 1, lowest)
   }
 
-  /** Sends a decision along one chain, or to each acceptor. Returns whether all were sent it. */
+  /**
+   * Sends a decision to the acceptors for their votes, either along one chain or to each acceptor
+   * separately. Returns whether every acceptor will see it.
+   */
   private propose(
     client: string,
     followers: readonly number[],
@@ -217,7 +250,8 @@ export class Leader {
   ): boolean {
     const { host, epoch } = this
     const half = halfOf(epoch)
-    // Of two acceptors the leader is enough, but a decision should survive its crash if it can.
+    // With two acceptors, the leader's vote alone would be enough. Still wait for a reachable
+    // follower, so that the decision survives a crash of the leader.
     const quorum = Math.max(half, Math.min(majorityOf(epoch), followers.length + 1))
     const send = (route: readonly number[]): void => {
       forward(host, epoch, voteOf({ epoch: epoch.number, client, quorum, voters: [0], route }))
@@ -231,7 +265,10 @@ export class Leader {
     return true
   }
 
-  /** The positions of the other acceptors that answer. The client comes first, which saves a hop. */
+  /**
+   * Returns the positions of the reachable followers in the list of acceptors. If the client is a
+   * follower, it comes first, which saves one hop on the chain.
+   */
   private followersUp(client: string): number[] {
     const { acceptors } = this.epoch
     const positions: number[] = []

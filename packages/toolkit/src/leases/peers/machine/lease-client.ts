@@ -7,26 +7,32 @@ import { Pending } from './pending.ts'
 import { RenewalVotes } from './renewal-votes.ts'
 import { Tally } from './tally.ts'
 
-/** `late` means that this process was too busy to use its grant, and has released it. */
+/**
+ * The result of a lease request. `late` means that this process was too busy to use its grant in
+ * time, and has released it.
+ */
 export type LeaseOutcome = 'granted' | 'refused' | 'full' | 'late'
 
-/** One request for a lease, and then the lease. */
+/** Represents a request for a lease and, once that is granted, the lease itself. */
 export class Ticket {
   readonly name: string
   readonly owner: string
   readonly number: number
   readonly leaseMs: number
-  /** It is 0 until the lease is granted. */
+  /** The fencing token, or 0 until the lease is granted. */
   token = 0
-  /** The token that the work was given. Asking another lineage again raises only `token`. */
+  /**
+   * The token that the work was given. When the lease is granted again after a network split, only
+   * `token` is raised.
+   */
   firstToken = 0
-  /** The lease lasts from this time of the holder on. */
+  /** The time from which the lease counts, on the holder's clock. */
   stamp = Number.NEGATIVE_INFINITY
-  /** The lineage in which it was granted. */
+  /** The lineage of the epoch that granted the lease. */
   lineage = 0
-  /** Another lineage has granted the name with a higher token. */
+  /** True if the other side of a network split has granted the same name with a higher token. */
   isOvertaken = false
-  /** The request that the leader has yet to answer. */
+  /** The pending request to the leader, if there is one. */
   question: Question | undefined
 
   constructor(name: string, owner: string, number: number, leaseMs: number) {
@@ -42,11 +48,14 @@ export class Ticket {
 }
 
 export interface QuestionOptions {
-  /** Joins the queue if the lease is held. */
+  /** Whether to join the leader's queue if another holder has the lease. */
   readonly waits: boolean
-  /** How long the call had waited before it was asked here. */
+  /** How long the application's call had already waited before this request was made. */
   readonly waitedMs?: number
-  /** The work runs already, under a coordinator's lease. Asking for a fresher grant would cost a step. */
+  /**
+   * True if the work already runs under a coordinator's lease. An older grant is then accepted,
+   * because asking for a fresher one would cost a busy holder another blocking step.
+   */
   readonly isRunning?: boolean
   /** The lowest acceptable token. */
   readonly floor: number
@@ -55,7 +64,7 @@ export interface QuestionOptions {
 
 interface Question extends Required<QuestionOptions> {
   readonly pending: Pending
-  /** When it was first asked again because its grant had an old stamp. */
+  /** When the request was first sent again because its grant was too old. */
   refreshedAt: number | undefined
 }
 
@@ -65,13 +74,19 @@ interface Renewal {
   readonly done: () => void
 }
 
-/** A holder that blocks at once keeps its lease only if the grant is this fresh. */
+/**
+ * The maximum age of a grant that waited in the queue. If the work blocks the event loop
+ * immediately, it only keeps its lease if the grant was this fresh.
+ */
 const FRESH_MS = 300
 const RENEW_RETRY_MS = 300
-/** A deploy can change the epoch several times during one step of a busy holder. */
+/**
+ * The number of recent epochs whose renewal votes are counted. A deploy can change the epoch
+ * several times while a busy holder is blocked once.
+ */
 const COUNTED_EPOCHS = 8
 
-/** The leases that this process holds or asks for. */
+/** Requests, renews and releases this process's leases at the acceptors. */
 export class LeaseClient {
   private readonly host: Host
   private readonly epochs: Epochs
@@ -101,7 +116,7 @@ export class LeaseClient {
     return valid.map(({ name, number, token }) => [name, number, token])
   }
 
-  /** Whether the grant is for a lease that this process has already. */
+  /** Whether a grant message is about a lease that this process already holds. */
   holds({ owner, ticket }: Body<'grant'>): boolean {
     const known = this.tickets.get(this.keyOf(owner, ticket))
     return known !== undefined && this.held.has(known)
@@ -111,7 +126,9 @@ export class LeaseClient {
     return new Ticket(name, this.host.self, ++this.count, this.host.leaseMs)
   }
 
-  /** Asks for a lease, or for one that is held once more. It replaces an earlier request. */
+  /**
+   * Requests a lease, or requests a held lease again. This replaces the ticket's earlier request.
+   */
   ask(ticket: Ticket, options: QuestionOptions): void {
     const pending = new Pending(this.host.holderNow())
     pending.isRetry = this.tickets.has(this.keyOf(ticket.owner, ticket.number))
@@ -122,13 +139,18 @@ export class LeaseClient {
     this.send(ticket)
   }
 
-  /** Gives up the lease, or the place in the queue. Nobody waits for the leader to hear of it. */
+  /**
+   * Releases the lease, or gives up the place in the queue. The leader does not acknowledge this.
+   */
   release(ticket: Ticket): void {
     this.forget(ticket)
     this.toLeader(ticket.name, ticket.owner, ticket.number)
   }
 
-  /** Renews those that are still valid when a quorum has answered. Returns what gives it up. */
+  /**
+   * Renews the tickets that are still valid when a quorum has replied, and then calls `done`.
+   * Returns a function that cancels the renewal.
+   */
   renew(tickets: readonly Ticket[], done: () => void): () => void {
     const renewal = { tickets, since: this.host.holderNow(), done }
     this.renewals.add(renewal)
@@ -178,7 +200,8 @@ export class LeaseClient {
     for (const [name, ticket, token] of leases) {
       const known = this.tickets.get(ticket)
       if (known !== undefined && this.held.has(known)) {
-        // The response to a request may raise the token.
+        // While a request for this lease is pending, a higher token may be our own, raised by that
+        // request.
         const isOwn = token === known.token || known.question !== undefined
         known.isOvertaken ||= token > known.firstToken && !isOwn
         this.dropIfOver(known, host.holderNow())
@@ -190,7 +213,10 @@ export class LeaseClient {
     }
   }
 
-  /** A busy holder may read the votes of an epoch only after the news of a later one. */
+  /**
+   * Starts counting renewal votes from an epoch. Earlier epochs keep counting, because a busy
+   * holder may read their votes only after it has learned of a later epoch.
+   */
   countVotesOf(epoch: Epoch): void {
     if (this.votes.some((each) => each.epoch.number === epoch.number)) return
     this.votes = [...this.votes, new RenewalVotes(this.host, this.liveness, epoch)]
@@ -213,12 +239,18 @@ export class LeaseClient {
     }
   }
 
-  /** Asks for no new lease until the holders on this side of a split have told the leader, or lapsed. */
+  /**
+   * Requests no new leases for the length of one lease. After a network split, this gives the
+   * holders on this side time to register with the new leader, or to expire.
+   */
   holdBack(): void {
     this.heldBackUntil = this.host.now() + this.host.leaseMs
   }
 
-  /** The acceptors of another lineage may not know our leases, so each is asked for again. */
+  /**
+   * Repeats all pending requests in a new epoch. If the lineage has changed, the new acceptors may
+   * not know our leases, so each held lease is requested again too.
+   */
   onEpoch(): void {
     for (const ticket of this.asking) {
       if (ticket.question !== undefined) ticket.question.pending.tally = new Tally()
@@ -231,7 +263,10 @@ export class LeaseClient {
     if (this.renewals.size > 0) this.sendRenewal()
   }
 
-  /** A renewal may have waited only for this acceptor, and a busy holder's next retry is a step away. */
+  /**
+   * Repeats pending renewals when an acceptor has left or failed. They may have been waiting only
+   * for that acceptor, and a busy holder might not get to its next retry in time.
+   */
   onGone(id: string): void {
     if (this.renewals.size > 0 && this.epochs.current?.acceptors.includes(id)) this.sendRenewal()
   }
@@ -239,7 +274,8 @@ export class LeaseClient {
   tick(): void {
     const now = this.host.holderNow()
     for (const ticket of this.held) this.dropIfOver(ticket, now)
-    // The first request for a name stands for the others, which may be thousands.
+    // Repeat only the first queued request for each name. That keeps the others alive at the
+    // leader, and there may be thousands of them.
     const names = new Set<string>()
     for (const ticket of this.asking) {
       const { question, name } = ticket
@@ -251,7 +287,10 @@ export class LeaseClient {
     if (this.renewals.size > 0 && now >= this.renewedAt + RENEW_RETRY_MS) this.sendRenewal()
   }
 
-  /** Leases that were granted again are as good as renewed, which saves a busy holder a step. */
+  /**
+   * Completes the renewals whose leases have all been granted again by a new lineage. Such a grant
+   * is as good as a renewal, and saves a busy holder one round trip.
+   */
   private endCoveredRenewals(now: number): void {
     for (const { token } of this.asking) if (token > 0) return
     for (const renewal of this.renewals) {
@@ -267,14 +306,20 @@ export class LeaseClient {
     return lineage !== this.epochs.current?.lineage
   }
 
-  /** Its own stalls have made the grant too old. Asking again would keep the lease from all others. */
+  /**
+   * Whether a new grant is too old because this process itself was stalled. Asking for a fresher
+   * grant again and again would keep the lease from all other waiters.
+   */
   private isTooBusy({ token, leaseMs }: Ticket, { refreshedAt }: Question, stamp: number): boolean {
     if (token > 0 || this.host.holderNow() - stamp <= leaseMs / 2) return false
     const isSecondTry = refreshedAt !== undefined && stamp >= refreshedAt
     return this.liveness.stalledMs > (isSecondTry ? 0 : leaseMs / 2)
   }
 
-  /** A lease counts from the holder's own request, and that may have waited in the queue. */
+  /**
+   * Whether a grant is too old to use. A lease counts from when the holder sent its request, and
+   * that request may have waited in the leader's queue.
+   */
   private isTooOld({ leaseMs }: Ticket, question: Question, ageMs: number): boolean {
     const { waits, isRunning, refreshedAt } = question
     return ageMs > (waits && !isRunning && refreshedAt === undefined ? FRESH_MS : leaseMs / 2)
@@ -289,14 +334,17 @@ export class LeaseClient {
     question?.done(outcome)
   }
 
-  /** Releases a lease that its holder has stopped renewing, as the other leases keep it alive. */
+  /**
+   * Releases a lease that its holder has stopped renewing. It would not expire at the acceptors,
+   * because renewals of this process's other leases extend it too.
+   */
   private dropIfOver(ticket: Ticket, now: number): void {
     if (now < ticket.stamp + ticket.leaseMs) return
     if (ticket.question !== undefined) this.settle(ticket, 'refused')
     this.release(ticket)
   }
 
-  /** Stops asking, and tells nobody. */
+  /** Drops a ticket locally, without telling the leader. */
   forget(ticket: Ticket): void {
     ticket.question = undefined
     ticket.stamp = Number.NEGATIVE_INFINITY

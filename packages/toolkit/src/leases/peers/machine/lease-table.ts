@@ -1,11 +1,11 @@
 import { Buffer } from 'node:buffer'
 import type { LeaseEntry, OwnerEntry, Snapshot } from './messages.ts'
 
-/** How long after its expiry a session without leases is still listed. */
+/** How long a session without leases is kept after it expires. */
 const RETENTION_MS = 60_000
-/** The bytes of a lease in a snapshot, apart from its name. */
+/** The size of a lease in a snapshot, not counting its name. */
 const ENTRY_BYTES = 40
-/** The memory that a lease takes beyond those bytes. */
+/** The heap memory that a lease uses in addition to its size in a snapshot. */
 export const LEASE_BYTES = 180
 
 /** The leases of one owner. They expire together, so one small message renews them all. */
@@ -27,13 +27,13 @@ export function leaseEntryOf({ name, ticket, token }: LeaseRecord): LeaseEntry {
   return [name, ticket, token]
 }
 
-/** The leases that one acceptor knows. */
+/** The leases that one acceptor knows, by name and grouped by owner. */
 export class LeaseTable {
   readonly sessions = new Map<string, Session>()
   highestToken = 0
   holdUntil = Number.NEGATIVE_INFINITY
   incompleteUntil = Number.NEGATIVE_INFINITY
-  /** The size of a snapshot, roughly. */
+  /** The approximate size of a snapshot of this table. */
   bytes = 0
   private readonly leases = new Map<string, LeaseRecord>()
 
@@ -45,7 +45,9 @@ export class LeaseTable {
     return this.leases.get(name)
   }
 
-  /** Never shortens a session. */
+  /**
+   * Extends an owner's session to `until`, and creates it if needed. A session is never shortened.
+   */
   extend(owner: string, until: number): Session {
     let session = this.sessions.get(owner)
     if (session === undefined) {
@@ -55,12 +57,15 @@ export class LeaseTable {
     return session
   }
 
-  /** The time until the owner's leases expire here. It is negative once they have. */
+  /** The time until the owner's leases expire at this acceptor. Negative if they have expired. */
   leftMs(now: number, owner: string): number {
     return (this.sessions.get(owner)?.until ?? now - RETENTION_MS) - now
   }
 
-  /** Of two leases for one name, that with the larger token is the later. */
+  /**
+   * Stores a lease, unless the table has one for that name with the same or a higher token. The
+   * higher token belongs to the later grant.
+   */
   put(session: Session, [name, ticket, token]: LeaseEntry): void {
     const known = this.leases.get(name)
     if (known !== undefined && known.token >= token) return
@@ -93,7 +98,7 @@ export class LeaseTable {
     return { owners, highestToken: this.highestToken, holdMs, incompleteMs }
   }
 
-  /** @param withLeases false takes over only the times and the highest token */
+  /** @param withLeases if false, only the snapshot's times and its highest token are merged */
   merge(now: number, snapshot: Snapshot, withLeases: boolean): void {
     for (const [owner, leftMs, leases] of snapshot.owners) {
       const session = this.extend(owner, now + leftMs)

@@ -1,60 +1,90 @@
 import type { Host, Status } from './host.ts'
 
-/** How long a process is waited for, counting only time in which this one was awake. */
+/**
+ * How long to wait for a silent process. Only the time in which this process was running counts.
+ */
 const PATIENCE_MS = 10_000
-/** Gossip calls a process stuck when it has been blocked for this long. */
+/** Gossip reports a process as stuck once its event loop has been blocked for this long. */
 const STUCK_AFTER_MS = 2_000
-/** Waiting for a second step of this length could use up the patience, given that news is late. */
+/**
+ * A block of at least this length counts as long. Stuck reports arrive late, so waiting through a
+ * second such block could exceed `PATIENCE_MS`.
+ */
 const LONG_STEP_MS = 3_500
-/** If a process that has woken works in steps, gossip calls it stuck again within this time. */
+/**
+ * If a process blocks repeatedly, gossip reports it as stuck again within this time after it
+ * resumes.
+ */
 const NEXT_STEP_MS = 3_000
-/** After a longer gap between two inputs, what this process knows of the others is old news. */
+/**
+ * A longer gap between two inputs means that this process was stalled, and that its view of the
+ * other processes is out of date.
+ */
 const ASLEEP_MS = 1_500
-/** The time for fresh news to arrive. */
+/** How long after a stall it takes for up-to-date membership information to arrive. */
 const WAKING_MS = 1_000
-/** A process that was heard this lately has not failed, and is about to refute that. */
+/**
+ * A process that sent a message within this time has not failed, and will soon refute a report that
+ * it has.
+ */
 const REFUTING_MS = 1_000
-/** A link notices silence after 1 s or more, which makes 5 s. Gossip is sooner after lost packets. */
+/**
+ * How long the link to a departed process must have been down before that process counts as lost. A
+ * link needs at least 1 s to notice silence, which makes 5 s in all. Gossip can declare a failure
+ * sooner when packets are lost.
+ */
 const UNREACHABLE_MS = 4_000
-/** A process that leaves closes its links at most this long before it says goodbye. */
+/** A leaving process closes its links at most this long before it says goodbye. */
 const GOODBYE_MS = 1_000
 const MAX_DEPARTED = 1_000
-/** How long a departure is remembered, unless it is that of an acceptor. */
+/**
+ * How long a departure is remembered. The departure of an acceptor of an open epoch is remembered
+ * for longer.
+ */
 const DEPARTED_MS = 600_000
 
 interface Departure {
   readonly how: 'left' | 'failed'
   readonly at: number
-  /** It had no link to this process while it left. */
+  /** True if the departed process had no link to this process while it was leaving. */
   readonly wasCutOff: boolean
-  /** The process itself has confirmed it. */
+  /** True if the departed process has confirmed its goodbye with its own `bye` message. */
   hasEnded?: true
 }
 
 /**
- * Judges whether another process is gone or only slow. Invariants are those of docs/internals/leases.md.
- * There are three degrees of "gone". Each implies those below it, and allows more:
+ * Decides whether another process is gone or only slow. The numbered invariants are those of
+ * docs/internals/leases.md. There are three degrees of "gone". Each implies the ones below it, and
+ * allows more:
  *
- * - `hasEnded`: its own `bye` has confirmed gossip's goodbye. Its leases are freed at once (invariant 6).
+ * - `hasEnded`: gossip says that the process has left, and its own `bye` message has confirmed
+ *   that. Its leases are freed at once (invariant 6).
  * - `isLost`: gossip says that it has failed or left, and its link has been silent for 4 s or a new
- *   process has its name. Or it has been blocked or unlisted for 10 s. A recovery may go on without
- *   its vote (invariant 3).
- * - `isOverdue`: no link has reached it for 10 s. It still counts for every majority (invariant 1), but
- *   the next epoch drops it as an acceptor, and a proposer may stop waiting for its answer.
+ *   process has its name. Or it has been blocked, or missing from gossip, for 10 s. A recovery may
+ *   proceed without its vote (invariant 3).
+ * - `isOverdue`: no link has reached it for 10 s. It still counts for every majority (invariant 1),
+ *   but the next epoch drops it as an acceptor, and a proposer may stop waiting for its reply.
  *
- * The 10 s count only time in which this process was awake, because after its own stall every other
- * process looks silent. `handoverOf` says where the claims of a departed process are. `blockOf`,
- * `stepsFit` and `wasSilentBeforeStall` describe a process that is slow.
+ * The 10 s include only time in which this process was running, because after its own stall every
+ * other process looks silent. `handoverOf` says where the claims of a departed process are.
+ * `blockOf`, `stepsFit` and `wasSilentBeforeStall` describe a slow process. A "step" is one period
+ * in which a process blocks its event loop.
  */
 export class PeerLiveness {
   private readonly host: Host
-  /** Since when a process has been anything but `up`. */
+  /** For each process whose status is not `up`, the time since which that has been so. */
   private readonly silentSince = new Map<string, number>()
-  /** Since when it has been `stuck` or `absent`. A cut link does not count here. */
+  /**
+   * For each process that is `stuck` or `absent`, the time since which it has been. A broken link
+   * does not count here.
+   */
   private readonly downSince = new Map<string, number>()
-  /** The processes that were stuck within `NEXT_STEP_MS`, and the longest step of that series. */
+  /**
+   * The processes that were stuck within the last `NEXT_STEP_MS`, each with the longest block in
+   * its current series of blocks.
+   */
   private readonly stuck = new Map<string, { readonly at: number; readonly longestMs: number }>()
-  /** The processes that sent a message within `REFUTING_MS`. */
+  /** The processes that sent a message within the last `REFUTING_MS`. */
   private readonly heardAt = new Map<string, number>()
   private readonly departed = new Map<string, Departure>()
   private ranAt: number
@@ -66,17 +96,23 @@ export class PeerLiveness {
     this.ranAt = host.holderNow()
   }
 
-  /** This process has just stood still, so its view of the others may be out of date. */
+  /**
+   * Whether this process has just resumed after a stall, so that its view of the other processes
+   * may be out of date.
+   */
   get isWaking(): boolean {
     return this.host.now() < this.wokeAt + WAKING_MS
   }
 
-  /** How long this process stood still, if it has only just woken. */
+  /** How long this process was stalled if it has just resumed, and otherwise 0. */
   get stalledMs(): number {
     return this.isWaking ? this.sleptMs : 0
   }
 
-  /** Is called before each input. Returns how long this process has stood still. */
+  /**
+   * Call this before each input of the state machine. Returns the time since the previous input,
+   * which is long after a stall.
+   */
   run(): number {
     const now = this.host.holderNow()
     const gapMs = now - this.ranAt
@@ -88,7 +124,9 @@ export class PeerLiveness {
     return gapMs
   }
 
-  /** Looks at these processes, and forgets all others. */
+  /**
+   * Records the current status of the given processes, and stops timing the silence of all others.
+   */
   observe(ids: ReadonlySet<string>): void {
     const now = this.host.now()
     const track = (times: Map<string, number>, id: string, since: number | false): void => {
@@ -110,21 +148,28 @@ export class PeerLiveness {
     for (const [id, { at }] of this.stuck) if (now - at >= NEXT_STEP_MS) this.stuck.delete(id)
   }
 
-  /** A message shows that its sender runs, whatever gossip says. */
+  /**
+   * Records a message from a process. It proves that the sender is running, whatever gossip says.
+   */
   heard(id: string): void {
     this.silentSince.delete(id)
     this.downSince.delete(id)
     this.heardAt.set(id, this.host.now())
   }
 
-  /** @param isReplaced another process has its name, so it is not merely cut off */
+  /**
+   * Records that gossip reports a process as left or failed.
+   * @param isReplaced true if another process now has its name, so that it cannot merely be cut off
+   */
   depart(id: string, how: 'left' | 'failed', isReplaced = false): void {
     const { departed } = this
     const at = this.host.now()
     const silentMs = at - Math.max(this.silentSince.get(id) ?? at, this.wokeAt)
-    // A blocked process is silent too, but its links work, and carry its claims when it leaves.
+    // A blocked process is silent too, but it is not cut off: its links work, and carry its claims
+    // when it leaves.
     const wasCutOff = how === 'left' && silentMs >= GOODBYE_MS && !this.stuck.has(id)
-    // The first goodbye stands. A later verdict would count the silence since then as a cut link.
+    // Keep the record of the first goodbye. A later report would mistake the silence since that
+    // goodbye for a broken link.
     if (departed.get(id)?.how !== 'left')
       departed.set(id, { ...departed.get(id), how, at, wasCutOff })
     if (isReplaced) this.silentSince.set(id, at - Math.max(silentMs, UNREACHABLE_MS))
@@ -132,13 +177,16 @@ export class PeerLiveness {
     if (departed.size > MAX_DEPARTED && first !== undefined) departed.delete(first)
   }
 
-  /** The process itself has confirmed its goodbye. */
+  /** Records that a departed process has confirmed its goodbye with its own `bye` message. */
   end(id: string): void {
     const departure = this.departed.get(id)
     if (departure !== undefined) departure.hasEnded = true
   }
 
-  /** If gossip lists it and links reach it well after a goodbye, that was the goodbye of a namesake. */
+  /**
+   * Forgets a process's goodbye if gossip still lists the process and its link still works well
+   * afterwards. The goodbye then came from an earlier process with the same name.
+   */
   noteListed(id: string): void {
     const departure = this.departed.get(id)
     if (departure?.how !== 'left' || this.host.statusOf(id) !== 'up') return
@@ -147,8 +195,9 @@ export class PeerLiveness {
   }
 
   /**
-   * Another process has seen this one leave. If gossip does not list the leaver here, our own count of
-   * its silence says nothing about its links, so the witness's `wasCutOff` replaces ours.
+   * Records a goodbye that another process has witnessed. If gossip here does not list the departed
+   * process, our own timing of its silence says nothing about its links, so the witness's
+   * `wasCutOff` replaces ours.
    */
   hearOfGoodbye(id: string, wasCutOff: boolean): void {
     if (this.departed.get(id)?.how === 'left' || this.hasEnded(id)) return
@@ -165,14 +214,20 @@ export class PeerLiveness {
     }
   }
 
-  /** It was running behind a split after all, so gossip gets the time to find it again. */
+  /**
+   * Forgets the departure of a process that turns out to have been running behind a network split.
+   * Its timers restart, so that gossip has time to find it again.
+   */
   revive(id: string): void {
     if (this.hasEnded(id) || !this.departed.delete(id)) return
     this.silentSince.delete(id)
     this.downSince.delete(id)
   }
 
-  /** The processes that have gone without a confirmed goodbye, and may be running behind a split. */
+  /**
+   * The processes that have departed without a confirmed goodbye, and so may still be running
+   * behind a network split.
+   */
   get failed(): string[] {
     return [...this.departed.keys()].filter(
       (id) => !this.hasEnded(id) && this.host.statusOf(id) === 'absent',
@@ -180,14 +235,18 @@ export class PeerLiveness {
   }
 
   /**
-   * Invariant 6: gossip's goodbye is not enough. It names no instance, so an old one could free the
-   * leases of a running process with the same name.
+   * Whether the process has confirmed its own goodbye. For invariant 6, a goodbye in gossip is not
+   * enough: it has no instance id, so an old goodbye could free the leases of a running process
+   * with the same name.
    */
   hasEnded(id: string): boolean {
     return this.departed.get(id)?.hasEnded === true
   }
 
-  /** Invariant 1: a cut link is never enough, or the processes at both ends of it would recover. */
+  /**
+   * Whether a recovery may proceed without the process. A broken link alone is never enough
+   * (invariant 1), or the processes at both of its ends would each run a recovery.
+   */
   isLost(id: string): boolean {
     if (this.hasEnded(id)) return true
     const status = this.host.statusOf(id)
@@ -195,24 +254,29 @@ export class PeerLiveness {
     if (status !== 'absent' || departure === undefined) {
       return isDown(status) && this.hasLasted(this.downSince.get(id))
     }
-    // Invariant 3: gossip's verdict may be false. It is out of date if we have just woken, and about
-    // to be refuted if the process has just sent a message.
+    // Invariant 3: gossip's report may be wrong. It is out of date if we have just resumed from a
+    // stall, and it is about to be refuted if the process has just sent us a message.
     if (this.isWaking || this.heardAt.has(id)) return false
-    // The link has to be silent too, or an outage of under 5 s could cause a recovery. A goodbye
-    // follows no suspicion that the process could have refuted, so only silence after it counts.
+    // The link must be silent too, or an outage of under 5 s could cause a recovery. A goodbye is
+    // not preceded by a suspicion that the process could have refuted, so only the silence after
+    // the goodbye counts.
     const from = departure.how === 'left' ? departure.at : Number.NEGATIVE_INFINITY
     return this.host.now() - Math.max(this.silentSince.get(id) ?? from, from) >= UNREACHABLE_MS
   }
 
-  /** For progress: one process behind a firewall must not hold up the others for ever. */
+  /**
+   * Whether the process is lost, or has been silent for too long to keep waiting for it. One
+   * process behind a firewall must not block the others forever.
+   */
   isOverdue(id: string): boolean {
     return this.isLost(id) || this.hasLasted(this.silentSince.get(id))
   }
 
   /**
-   * An acceptor that leaves hands its claims over, or warns itself: `done`. Without a link to us, it
-   * may have given them to a process that we cannot reach: `elsewhere`. Taking that for `done` would
-   * lose claims without the warning of invariant 3.
+   * Says what happened to the claims of a departed acceptor. `done`: it left normally, so it has
+   * handed them over or logged a warning itself. `elsewhere`: it left without a link to us, and may
+   * have given them to a process that we cannot reach. Treating that as `done` would lose claims
+   * without the warning that invariant 3 requires.
    */
   handoverOf(id: string): 'done' | 'elsewhere' | 'none' {
     if (this.departed.get(id)?.wasCutOff) return 'elsewhere'
@@ -220,8 +284,9 @@ export class PeerLiveness {
   }
 
   /**
-   * `recent`: it is blocked, or may be only between two steps, so it would be a slow acceptor.
-   * `long`: it is in a step of `LONG_STEP_MS` or more. Neither matters for safety.
+   * Says how a process has been blocking its event loop, which affects only speed and never safety.
+   * `long`: its current block has lasted `LONG_STEP_MS` or more. `recent`: it is blocked or may be
+   * between two blocks, so it would be a slow acceptor.
    */
   blockOf(id: string): 'long' | 'recent' | 'none' {
     const isStuck = this.host.statusOf(id) === 'stuck'
@@ -230,14 +295,18 @@ export class PeerLiveness {
   }
 
   /**
-   * Whether two of its recent steps, which a renewal needs, fit into this time. Each must also be too
-   * short for it to count as lost, or it would cause a recovery in every step as an acceptor.
+   * Whether two of the process's recent blocks fit into `durationMs`, since a renewal spans two
+   * blocks. Each block must also be too short for the process to count as lost, or as an acceptor
+   * it would cause a recovery every time it blocks.
    */
   stepsFit(id: string, durationMs: number): boolean {
     return this.longestStepOf(id) < Math.min(durationMs / 2, PATIENCE_MS)
   }
 
-  /** It was out of reach even before this process last stood still, so that stall is not the cause. */
+  /**
+   * Whether the other process was already silent before this process's latest stall, so that the
+   * stall is not the cause.
+   */
   wasSilentBeforeStall(id: string): boolean {
     return (this.silentSince.get(id) ?? this.wokeAt) < this.wokeAt
   }
@@ -251,7 +320,10 @@ export class PeerLiveness {
   }
 }
 
-/** An acceptor can be absent because gossip has not told us of it yet, so that takes time too. */
+/**
+ * Whether a status counts towards being lost. `absent` does not mean lost at once, because gossip
+ * may simply not have told us about a new acceptor yet.
+ */
 function isDown(status: Status): boolean {
   return status === 'stuck' || status === 'absent'
 }

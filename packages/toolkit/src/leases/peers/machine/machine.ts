@@ -14,11 +14,14 @@ import { Replication } from './replication.ts'
 import { Succession } from './succession.ts'
 import { Tokens } from './tokens.ts'
 
-/** A process that stood still for this long may have been given up as failed or stuck. */
+/**
+ * After a stall of this length, the other processes may have declared this one failed or stuck, and
+ * continued without it.
+ */
 const DOUBT_MS = 4_500
 const PAGES_PER_SWEEP = 10
 const SWEEP_INTERVAL_MS = 500
-/** These may complete a change of epoch. */
+/** The message types that can complete a change of epoch. */
 const PROGRESS = new Set<Message['type']>(['state', 'page', 'copied', 'installed'])
 
 type Handlers = {
@@ -29,9 +32,13 @@ type Handlers = {
 }
 
 /**
- * One process's part in claims and leases on the peers. It does no I/O: the host calls `wake` before
- * each input, and `tick` twice a second, or ten times while it `isBusy`.
- * docs/internals/leases.md explains the protocol.
+ * The state machine with which the processes decide claims and leases by vote, without a
+ * coordinator. It combines this process's roles (client, acceptor, leader and proposer of new
+ * epochs), and routes each message to the right one. docs/internals/leases.md explains the
+ * protocol.
+ *
+ * The machine does no I/O. Its host calls `wake` before each input, and `tick` twice a second, or
+ * ten times a second while `isBusy` is true.
  */
 export class Machine {
   readonly epochs = new Epochs()
@@ -41,14 +48,14 @@ export class Machine {
   readonly acceptor: Acceptor
   readonly replication: Replication
   readonly merging: Merging
-  /** When another process last took part in a change of epoch with this one. */
+  /** When this process last received another process's request or reply for a change of epoch. */
   changingAt = Number.NEGATIVE_INFINITY
   private readonly host: Host
   private readonly liveness: PeerLiveness
   private readonly succession: Succession
   private readonly tokens = new Tokens()
   private leading: { readonly leader: Leader; readonly followers: Followers } | undefined
-  /** When this process last gave a proposer its sealed state, on the holder's clock. */
+  /** When this process last sent its sealed state to a proposer, on the holder's clock. */
   private reportedAt = Number.NEGATIVE_INFINITY
   private sweptAt = Number.NEGATIVE_INFINITY
   private readonly handlers: Handlers = {
@@ -106,24 +113,27 @@ export class Machine {
     )
   }
 
-  /** The memory that it takes. */
+  /** The memory that the machine's state uses. */
   get bytes(): number {
     const waiterBytes = this.leading?.leader.bytes ?? 0
     return this.log.bytes + this.acceptor.table.heapBytes + this.tokens.bytes + waiterBytes
   }
 
-  /** This process has just stood still. */
+  /** Whether this process has just resumed after a stall. */
   get isWaking(): boolean {
     return this.liveness.isWaking
   }
 
-  /** A change of epoch would need its answer. */
+  /**
+   * Whether other processes still need this one: it is an acceptor of an open epoch, or has claims
+   * that the leader may lack.
+   */
   get isNeeded(): boolean {
     const isAcceptor = ({ acceptors }: Epoch): boolean => acceptors.includes(this.host.self)
     return this.merging.hasUnoffered || this.epochs.open.some(isAcceptor)
   }
 
-  /** The processes of which this acceptor knows live leases. */
+  /** The ids of the processes that have unexpired leases at this acceptor. */
   get owners(): string[] {
     const now = this.host.now()
     return [...this.acceptor.table.sessions.values()]
@@ -131,13 +141,13 @@ export class Machine {
       .map(({ owner }) => owner)
   }
 
-  /** The other processes that renew leases with this acceptor. */
+  /** The ids of the other listed processes that renew leases at this acceptor. */
   get holders(): string[] {
     const { host } = this
     return this.owners.filter((id) => id !== host.self && host.statusOf(id) !== 'absent')
   }
 
-  /** The acceptors with which claims would be lost, if a recovery ended now. */
+  /** The missing acceptors whose claims might be lost if a recovery finished now. */
   get missingAcceptors(): string[] {
     const { epochs, host, liveness } = this
     const acceptors = epochs.current?.acceptors
@@ -147,7 +157,10 @@ export class Machine {
     return absent.filter((id) => liveness.handoverOf(id) !== 'done')
   }
 
-  /** Notices that this process has stood still. */
+  /**
+   * Detects a long stall of this process. After one, the process stops leading and distrusts its
+   * state, because the others may have run a recovery without it.
+   */
   wake(): void {
     if (this.liveness.run() < DOUBT_MS) return
     this.acceptor.doubt()
@@ -164,7 +177,8 @@ export class Machine {
       this.acceptor.table.sweep(now)
       this.tokens.sweep(now)
       this.replication.sweep()
-      // Until the first epoch, any process that has failed may have begun one.
+      // Keep all departures until the first epoch is known, because any failed process may have
+      // begun one.
       if (this.epochs.current !== undefined) this.liveness.sweep()
       if (!this.isWaking) this.acceptor.askAboutDoubt()
     }
@@ -176,7 +190,7 @@ export class Machine {
     this.leases.tick()
   }
 
-  /** The host's view of the processes may have changed. */
+  /** Call this when the membership may have changed. It may start or complete a change of epoch. */
   reconsider(): void {
     const ids = new Set<string>()
     for (const { id } of this.host.peers()) {
@@ -190,21 +204,30 @@ export class Machine {
     this.advance()
   }
 
-  /** Whatever gossip says, the process may still be running, so this frees none of its leases. */
+  /**
+   * Records that gossip reports a process as left or failed. The process may still be running, so
+   * this does not free its leases.
+   */
   onDeparture(id: string, how: 'left' | 'failed', isReplaced = false): void {
     this.liveness.depart(id, how, isReplaced)
     this.replication.forget(id)
     this.leases.onGone(id)
   }
 
-  /** A process that has departed has also said so itself, which it does after its work has ended. */
+  /**
+   * Frees the leases of a departed process that has confirmed its own goodbye, which it does only
+   * after its work has ended.
+   */
   onEnded(id: string): void {
     this.liveness.end(id)
     this.leading?.leader.releaseAllOf(id)
     this.leases.onGone(id)
   }
 
-  /** Takes in what another process knows of the epochs. */
+  /**
+   * Merges another process's knowledge of the epochs, and switches to a newer epoch if there is
+   * one.
+   */
   learn(history: History): void {
     const { epochs, acceptor, host } = this
     const former = epochs.current
@@ -218,7 +241,8 @@ export class Machine {
     this.stepDownIfReplaced()
     this.succession.restart()
     if (current.acceptors[0] !== host.self) host.announce(undefined)
-    // The other side of a split does not know what was won on this side, nor what is held.
+    // A new lineage may come from the other side of a network split, which does not know this
+    // side's claims and leases.
     if (current.lineage !== former?.lineage) {
       if (former !== undefined && acceptor.promised !== current.lineage) {
         this.tokens.makeForeign(host.now())
@@ -248,7 +272,8 @@ export class Machine {
     for (const id of message.left) {
       const wasCutOff = message.cutOff?.includes(id) === true
       this.liveness.hearOfGoodbye(id, wasCutOff)
-      // Releases that name none as cut off pass on gossip's word, too.
+      // Releases before 0.5 send no `cutOff`, and also list goodbyes that only gossip reported. So
+      // their list does not confirm that the process has ended.
       if (message.cutOff !== undefined && !wasCutOff) this.liveness.end(id)
     }
     this.learn(message.history)
@@ -270,15 +295,19 @@ export class Machine {
   }
 
   private onResult(vote: Vote): void {
-    // Invariant 3: a sealed process has told the proposer all that it has won, so a recovery would miss
-    // a win whose vote was on its way. A repeated request counts, since the proposal may be abandoned.
+    // Invariant 3: a sealed process has reported all its wins to the proposer, so a recovery would
+    // miss a win whose vote was still in flight. Ignore such a vote. The vote for a request
+    // repeated after the report does count, because the proposal may have been abandoned.
     const isUnreported = this.acceptor.isSealed && vote.stamp <= this.reportedAt
     if (isUnreported && !(vote.type === 'grant' && this.leases.holds(vote))) return
     if (vote.type === 'grant') this.leases.onGrant(vote)
     else this.claims.onDecision(vote)
   }
 
-  /** Returns the leader, or tells the client who that is. */
+  /**
+   * Returns the leader role if this process has it. Otherwise it sends the client the current
+   * epoch, which names the leader.
+   */
   private leaderFor(client: string): Leader | undefined {
     if (this.leading === undefined && this.epochs.current !== undefined)
       this.acceptor.tellNews(client)
@@ -341,14 +370,16 @@ export class Machine {
     const { host, log, epochs } = this
     const earlier = epochs.open.filter(({ number }) => number !== epoch.number)
     const history = { ...epochs.history, open: [...earlier, epoch], current: epoch.number }
-    // The snapshots go first, so that the other acceptors can vote on what follows.
+    // Send the snapshots first, so that the other acceptors can vote on the decisions that follow.
     const followers = new Followers(host, this.replication, { epoch, history, table, end: log.end })
     this.announce(history)
-    // It answers the renewals that have waited, and their senders need the new history for that.
+    // Install after announcing: `install` answers the postponed renewals, and their senders need
+    // the new history to count those replies.
     this.acceptor.install(epoch, table)
     const leader = new Leader(host, epoch, table, log, this.tokens)
     this.leading = { leader, followers }
-    // No leader has acted on a goodbye that came between two epochs, such as the last leader's own.
+    // Free the leases of processes that said goodbye between the two epochs, such as the previous
+    // leader. No leader has done that yet.
     for (const owner of [...table.sessions.keys()]) {
       if (this.liveness.hasEnded(owner)) leader.releaseAllOf(owner)
     }

@@ -2,13 +2,19 @@ import type { ClaimLog } from './claim-log.ts'
 import { type Epoch, majorityOf } from './epochs.ts'
 import type { ProposerParts } from './proposer.ts'
 
-/** Brings what this side of a split has decided to the leader of the lineage that goes on. */
+/**
+ * After a network split heals, sends the claims that this side has decided to the leader of the
+ * surviving lineage. This process makes no new claims until that leader knows them.
+ */
 export class Merging {
-  /** The epochs that this process has left for another lineage, until the leader has their claims. */
+  /**
+   * The epochs that this process has left for another lineage, and whose claims the new leader may
+   * still lack.
+   */
   unmerged: readonly Epoch[] = []
   private readonly parts: ProposerParts
   private readonly log: ClaimLog
-  /** Up to this cursor, the log may have claims that the leader lacks. */
+  /** The log position up to which the leader may be missing claims, or 0 if it has them all. */
   private unoffered = 0
 
   constructor(parts: ProposerParts, log: ClaimLog) {
@@ -20,17 +26,20 @@ export class Merging {
     return this.unoffered > 0
   }
 
-  /** The leader has to learn what this side knows of the key before it decides. */
+  /**
+   * Whether a claim of the key has to wait, because the leader may not know yet what this side of
+   * the split has decided about the key.
+   */
   holdsBack(key: string): boolean {
     return this.unmerged.length > 0 || (this.hasUnoffered && this.log.get(key) !== undefined)
   }
 
-  /** Makes sure that the leader gets all claims that are in the log now. */
+  /** Makes sure that the leader will receive every claim that is in the log now. */
   offerLog(): void {
     this.unoffered = this.log.end
   }
 
-  /** This process has learnt of a lineage in whose beginning it had no part. */
+  /** Starts a merge. Called when this process learns of a lineage that began without it. */
   begin(former: Epoch, current: Epoch): void {
     const { liveness, replication } = this.parts
     for (const id of current.acceptors) liveness.revive(id)
@@ -51,7 +60,11 @@ export class Merging {
     this.unmerged = this.unmerged.filter((epoch) => !this.isMerged(epoch, lineage))
   }
 
-  /** A majority of an epoch knows each of its claims. */
+  /**
+   * Whether the new leader has the claims of a former epoch. That is so once a majority of the
+   * epoch's acceptors has delivered its claims, since any majority knows them all. Overdue
+   * acceptors are not waited for.
+   */
   private isMerged(epoch: Epoch, lineage: number): boolean {
     const { host, liveness } = this.parts
     const { acceptors } = epoch

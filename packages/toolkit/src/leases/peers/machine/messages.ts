@@ -1,6 +1,9 @@
 import type { Epoch, History } from './epochs.ts'
 
-/** A claim with the time that it has left, which is negative once it has expired. */
+/**
+ * A claim as it is sent between processes. `leftMs` is the time until it expires, and is negative
+ * afterwards.
+ */
 export type ClaimEntry = readonly [
   key: string,
   leftMs: number,
@@ -10,7 +13,10 @@ export type ClaimEntry = readonly [
   sequence: number,
 ]
 
-/** For each origin, the sequence number up to which a log has all its claims. */
+/**
+ * Summarizes a claim log: for each process that wrote claims (an origin), the sequence number up to
+ * which the log has them all.
+ */
 export type VersionVector = readonly (readonly [origin: string, sequence: number])[]
 
 export type LeaseEntry = readonly [name: string, ticket: number, token: number]
@@ -20,37 +26,51 @@ export type TokenEntry = readonly [name: string, token: number]
 /** The leases of one process, and the time until they expire together. */
 export type OwnerEntry = readonly [owner: string, leftMs: number, leases: readonly LeaseEntry[]]
 
-/** All that an acceptor knows, except for the claims. */
+/** An acceptor's whole state, except for the claims. */
 export interface Snapshot {
   readonly owners: readonly OwnerEntry[]
   readonly highestToken: number
-  /** For this long no lease may be granted. */
+  /** How much longer new grants are on hold after a recovery. */
   readonly holdMs: number
-  /** For this long `health()` says that claims may have been forgotten. */
+  /** How much longer `health()` reports that a recovery may have lost claims. */
   readonly incompleteMs: number
 }
 
-/** A decision of the leader goes from acceptor to acceptor, and from the last one to the client. */
+/**
+ * The routing data of a decision. The leader's decision travels from acceptor to acceptor,
+ * collecting votes, and from the last acceptor to the client.
+ */
 export interface Chain {
   readonly epoch: number
   readonly client: string
-  /** How many votes the client needs, from this chain and others. */
+  /** How many votes the client needs in total. They may arrive on several chains. */
   readonly quorum: number
-  /** Positions among the acceptors: those that have voted, and those that are still to. */
+  /**
+   * The acceptors that have voted, and in `route` those that have yet to vote, as indexes into the
+   * epoch's list of acceptors.
+   */
   readonly voters: readonly number[]
   readonly route: readonly number[]
 }
 
-/** Asks for a lease. A `stamp` is the holder's own time of sending, and comes back with the votes. */
+/**
+ * Requests a lease. `stamp` is the time of sending on the holder's clock, and is echoed in the
+ * grant.
+ */
 interface Acquire {
   readonly name: string
-  /** The client itself, unless it asks for a process of an older release. */
+  /**
+   * The id of the requesting process, or the holder of an older release on whose behalf it asks.
+   */
   readonly owner: string
-  /** Identifies the request among those of its owner. */
+  /** A number that identifies the request among all requests of the same owner. */
   readonly ticket: number
   readonly stamp: number
   readonly leaseMs: number
-  /** How long it has waited, which keeps its place with a new leader. Negative: it does not wait. */
+  /**
+   * How long the call has waited so far, which lets a new leader restore the order of the queue.
+   * Negative if the request does not want to queue.
+   */
   readonly waitedMs: number
   /** The lowest acceptable token. */
   readonly floor: number
@@ -74,48 +94,73 @@ interface Claim {
 interface State {
   readonly round: number
   readonly history: History
-  /** The leader works as far as this process can tell, so there is no need for another. */
+  /**
+   * True if the sender objects to a new epoch, because the current leader works as far as it can
+   * tell.
+   */
   readonly objects: boolean
-  /** It stood still for so long that the others may have recovered without it. */
+  /**
+   * True if the sender was stalled for so long that the other processes may have run a recovery
+   * without it.
+   */
   readonly isDoubtful: boolean
-  /** The cursor of a reader that has all its claims. */
+  /** The end position of the sender's claim log. */
   readonly end: number
-  /** The acceptors whose goodbye it has heard, and unless they were cut off, has had confirmed. */
+  /**
+   * The acceptors that the sender knows to have left: their goodbye was confirmed, or they are also
+   * listed in `cutOff`.
+   */
   readonly left: readonly string[]
-  /** Those of them that left while no link reached them. Releases before 0.5 name none. */
+  /**
+   * The acceptors in `left` that had no link to the sender while they were leaving. Releases before
+   * 0.5 omit this field.
+   */
   readonly cutOff?: readonly string[] | undefined
-  /** Signs of an earlier epoch, while it knows none. Version 0.3 sends neither. */
+  /**
+   * This field and the next are sent while the sender knows no epoch, as signs that an unknown
+   * epoch may exist. Version 0.3 sends neither.
+   */
   readonly failed?: readonly string[] | undefined
   readonly mayHaveMissedOthers?: boolean | undefined
   readonly sealed?: Sealed | undefined
 }
 
-/** What a process hands to the proposer for which it has stopped voting. */
+/**
+ * The state that a process sends to the proposer that has sealed it, after it has stopped voting in
+ * earlier epochs.
+ */
 export interface Sealed {
-  /** The number of the epoch that the snapshot is of, and whether it is the leader's. */
+  /**
+   * The number of the epoch to which the snapshot belongs. `isLeader` says whether the sender led
+   * that epoch.
+   */
   readonly installed: number
   readonly isLeader: boolean
   readonly snapshot: Snapshot
   readonly leaseMs: number
   readonly held: readonly LeaseEntry[]
-  /** What it has seen granted, for the comparison after a split. Version 0.3 sends none. */
+  /**
+   * The latest tokens that the sender has seen granted, which are compared after a network split.
+   * Version 0.3 omits them.
+   */
   readonly tokens?: readonly TokenEntry[]
 }
 
 export interface Bodies {
-  // Between a client and the acceptors.
+  // Messages between a client and the acceptors.
   acquire: Acquire
   grant: Grant
   refuse: Pick<Acquire, 'owner' | 'ticket'> & { readonly isFull: boolean }
   release: Pick<Acquire, 'name' | 'owner' | 'ticket'>
   /**
-   * Asks an owner whether it still wants these leases. It answers with `release` or `held`. A token
-   * above that of the work means that the other side of a split has granted the name since.
+   * Asks an owner whether it still wants these leases. The owner replies with `release` or `held`.
+   * A token that is higher than the one its work uses means that the other side of a network split
+   * has since granted the same name.
    */
   check: { readonly leases: readonly LeaseEntry[] }
   held: { readonly name: string; readonly ticket: number }
   renew: { readonly epoch: number; readonly stamp: number; readonly leaseMs: number }
-  /** Version 0.3 does not say whether it is doubtful. */
+  /** An acceptor's vote for a renewal. Version 0.3 omits `isDoubtful`. */
   renewed: { readonly epoch: number; readonly stamp: number; readonly isDoubtful?: boolean }
   claim: Claim
   decision: {
@@ -125,7 +170,7 @@ export interface Bodies {
     readonly chain: Chain
   }
   full: { readonly caller: string; readonly key: string }
-  // Between the leader and the other acceptors.
+  // Messages between the leader and the other acceptors.
   install: { readonly epoch: Epoch; readonly history: History; readonly snapshot: Snapshot }
   installed: { readonly epoch: number }
   forget: { readonly epoch: number; readonly leases: readonly LeaseEntry[] }
@@ -135,7 +180,8 @@ export interface Bodies {
     readonly stamp: number
     readonly owners: readonly OwnerEntry[]
   }
-  // A change of epoch. Without a proposal, `collect` binds nobody.
+  // Messages for a change of epoch. A `collect` without a proposal only asks for state, and does
+  // not seal the recipient.
   collect: {
     readonly round: number
     readonly isForced: boolean
@@ -143,9 +189,9 @@ export interface Bodies {
     readonly proposal?: Epoch | undefined
   }
   state: State
-  /** Tells a process that is behind. */
+  /** Sends the epoch history to a process whose knowledge of it is out of date. */
   news: { readonly history: History }
-  // Copying claims.
+  // Messages for copying claims from one log to another.
   offer: { readonly end: number }
   pull: { readonly cursor: number; readonly known: VersionVector }
   page: {
@@ -154,7 +200,10 @@ export interface Bodies {
     readonly claims: readonly ClaimEntry[]
     readonly isLast: boolean
     readonly known: VersionVector
-    /** After a split, what was granted on the sender's side. Version 0.3 sends none. */
+    /**
+     * After a network split, the tokens that were granted on the sender's side. Version 0.3 omits
+     * them.
+     */
     readonly tokens?: readonly TokenEntry[]
   }
   copied: { readonly cursor: number }

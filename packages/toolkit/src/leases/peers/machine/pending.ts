@@ -3,11 +3,11 @@ import { Tally } from './tally.ts'
 const FIRST_RETRY_MS = 300
 const LONGEST_RETRY_MS = 1_000
 
-/** A request that is repeated until it has its votes. */
+/** Tracks the votes and the retry timer of a request, which is repeated until it has a quorum. */
 export class Pending {
   readonly calledAt: number
   tally = new Tally()
-  /** Whether it has been sent before. */
+  /** Whether the request has been sent before. */
   isRetry = false
   sentAt = Number.NEGATIVE_INFINITY
   private dueAt = Number.NEGATIVE_INFINITY

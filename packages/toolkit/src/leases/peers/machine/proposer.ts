@@ -10,59 +10,75 @@ export interface ProposerParts extends ChoiceParts {
   readonly replication: Replication
 }
 
-/** The start of a new epoch. */
+/** The result of a successful proposal: the new epoch and its initial leases. */
 export interface Outcome {
   readonly epoch: Epoch
   readonly table: LeaseTable
-  /** The acceptors with which claims may have been lost. */
+  /** The missing acceptors that may have had the only copy of some claims. */
   readonly lost: readonly string[]
 }
 
 const RETRY_MS = 500
-/** How long the new acceptors report a recovery. An alert that waits a minute stays silent. */
+/**
+ * How long the new acceptors report a recovery in `health()`. It is short enough not to trigger an
+ * alert that waits for a minute.
+ */
 const INCOMPLETE_MS = 30_000
 
 /**
- * One attempt of this process to lead the next epoch. It collects the state of the earlier ones
- * twice. The first round binds nobody: it copies the claims, and shows that the second can succeed.
- * The second seals those that answer, and so stops all voting until the new epoch begins. The
- * proposer seals itself last, so that it votes for renewals while it waits for a busy acceptor.
+ * One attempt by this process to start and lead the next epoch. It collects the state of the
+ * earlier epochs in two rounds. The first round commits no process to anything: it copies the
+ * claims, and checks that the second round can succeed. The second round seals each process that
+ * replies, which stops that process from voting until the new epoch begins. The proposer seals
+ * itself last, so that it keeps voting for renewals while it waits for a busy acceptor.
  *
- * The guards name the invariants of docs/internals/leases.md:
+ * The comments below refer to these invariants from docs/internals/leases.md:
  * 1. Silence never shrinks a majority.
- * 2. A new epoch has the state of a majority of each earlier one, which votes there no more.
- * 3. Recovery is the only other way. It begins when no majority remains, and warns if claims may be lost.
+ * 2. A new epoch has the state of a majority of each earlier epoch, and that majority no longer
+ *    votes there.
+ * 3. The only other way to a new epoch is a recovery. It begins when no majority remains, and warns
+ *    if claims may be lost.
  * 4. A holder stops before its lease ends anywhere else.
  */
 export class Proposer {
   proposal: Epoch | undefined
-  /** There is no reason to object: it is the leader itself, or an earlier proposer has given up. */
+  /**
+   * True if other processes may not object, because the proposer is the current leader or an
+   * earlier proposer has given up.
+   */
   readonly isForced: boolean
   private readonly parts: ProposerParts
   private round: number
   private readonly answers = new Map<string, Body<'state'>>()
   private readonly askedAt = new Map<string, number>()
 
-  /** @param round this and the next number tell its answers from those of other attempts */
+  /**
+   * @param round the number of the first round. It and `round + 1` distinguish this attempt's
+   * replies from those of other attempts.
+   */
   constructor(parts: ProposerParts, round: number, isForced: boolean) {
     this.parts = parts
     this.round = round
     this.isForced = isForced
   }
 
-  /** A later proposal is known, so this one cannot get its quorums. */
+  /** Whether a higher proposal is known, in which case this one cannot get its quorums. */
   get isOutranked(): boolean {
     return this.proposal !== undefined && this.parts.epochs.highest > this.proposal.number
   }
 
   onState(from: string, state: Body<'state'>): void {
-    // Invariant 2: a process that is not sealed can still vote, so its state may lack a later grant.
+    // Invariant 2: in the second round, ignore a process that is not sealed. It can still vote, so
+    // its state may lack a later grant.
     if (state.round !== this.round || (this.proposal !== undefined && !state.sealed)) return
     this.answers.set(from, state)
     this.parts.replication.onOffer(from, state)
   }
 
-  /** Asks whoever has yet to answer. Returns the new epoch once it may begin. */
+  /**
+   * Sends the requests that are due, and moves to the next round if possible. Returns the new epoch
+   * once it may begin.
+   */
   advance(): Outcome | undefined {
     const { host, epochs } = this.parts
     if (this.proposal === undefined) {
@@ -77,17 +93,22 @@ export class Proposer {
     return undefined
   }
 
-  /** Begins the second round. @param present the acceptors that stay through a short silence */
+  /**
+   * Begins the second round.
+   * @param present the current acceptors, which are kept even if they have been silent for a short
+   * time
+   */
   private propose(present: readonly string[]): void {
     const { host, epochs } = this.parts
     const acceptors = chooseAcceptors(this.parts, present)
     const number = nextNumber(epochs.highest, host.self)
     const proposal = { number, acceptors, minimum: host.minimum(), lineage: number }
-    // Only a recovery could end an epoch whose majority never answers.
+    // Do not propose an epoch whose majority is unreachable, because only a recovery could end it.
     const able = acceptors.filter((id) => host.statusOf(id) === 'up' || this.answers.has(id))
     if (able.length < Math.max(majorityOf(proposal), proposal.minimum)) return
     this.proposal = proposal
-    // Invariant 2: later proposers cannot know whether this epoch began, so they need its majority too.
+    // Invariant 2: record the proposal as open. Later proposers cannot know whether this epoch
+    // began, so they need a majority of it too.
     epochs.merge({ open: [proposal], current: 0, established: 0 })
     this.round++
     for (const id of this.answers.keys()) if (id !== host.self) this.answers.delete(id)
@@ -95,8 +116,9 @@ export class Proposer {
   }
 
   /**
-   * A leader that works in long steps answers once in each. If it is the only other acceptor, sealing
-   * it stops nobody else, so the first round does not wait for it. The second round still does.
+   * Whether the only missing reply is from a leader that is in a long block, and is the only other
+   * acceptor. Such a leader replies only once between two blocks. Sealing it stops no third
+   * process, so the first round does not wait for it. The second round still does.
    */
   private lacksOnlyBlockedLeader(): boolean {
     const { host, epochs, liveness } = this.parts
@@ -108,12 +130,18 @@ export class Proposer {
     return this.earlier.every(isPair)
   }
 
-  /** The epochs that may have decided something. A mere proposal counts: it may have begun unnoticed. */
+  /**
+   * The earlier epochs that may have made decisions. Other proposals count too, because they may
+   * have begun without our knowledge.
+   */
   private get earlier(): Epoch[] {
     return this.parts.epochs.open.filter(({ number }) => number !== this.proposal?.number)
   }
 
-  /** Those that have answered are asked again too, which tells them that this attempt goes on. */
+  /**
+   * Sends or repeats this round's request. Processes that have replied are asked again too, which
+   * tells them that this attempt is still running.
+   */
   private ask(): void {
     const { host, replication } = this.parts
     const { proposal, earlier } = this
@@ -132,7 +160,8 @@ export class Proposer {
       if (askedAt !== undefined && (now < askedAt + RETRY_MS || status !== 'up')) continue
       this.askedAt.set(id, now)
       this.collect(id)
-      // It may block again as soon as it has answered.
+      // Request a blocked process's claims right away, because it may block again as soon as it has
+      // replied.
       if (status === 'stuck') replication.pull(id)
     }
   }
@@ -144,9 +173,9 @@ export class Proposer {
   }
 
   /**
-   * Whether the answers hold all that the new epoch must know. A doubtful acceptor has stood still, and
-   * the others may have recovered without it. A majority of such acceptors would miss all that was
-   * decided since (invariant 2), so they do not count for the usual way.
+   * Whether the replies contain everything that the new epoch must know. Doubtful acceptors do not
+   * count towards a quorum: they were stalled, and the others may have run a recovery without them.
+   * A majority of doubtful acceptors would miss every decision made since (invariant 2).
    */
   private hasEnough(): boolean {
     if (!this.hasAnswered(this.parts.host.self)) return false
@@ -154,8 +183,9 @@ export class Proposer {
   }
 
   /**
-   * The usual way, invariant 2: a majority of each earlier epoch. It overlaps with every half that has
-   * decided something, and once it is sealed, no half is left to decide more.
+   * The normal condition for a new epoch (invariant 2): a majority of each earlier epoch's
+   * acceptors passes `counts`. That majority overlaps with every half that has made a decision, and
+   * once it is sealed, too few acceptors are left to make more.
    */
   private hasQuorums(counts: (id: string) => boolean): boolean {
     const { earlier } = this
@@ -165,48 +195,58 @@ export class Proposer {
   }
 
   /**
-   * The way for the first epoch, after a long stall, and when a majority is lost. No quorum vouches
-   * for the past then, so every process that is not lost has to say what it knows.
+   * The fallback condition for a new epoch: every process that is not lost has replied. It applies
+   * to the first epoch, after a long stall, and when a majority is lost. In those cases no quorum
+   * is known to have all earlier decisions.
    */
   private hasEverybody(): boolean {
     const { host, liveness } = this.parts
     const living = host.peers().filter(({ id }) => !liveness.isLost(id))
     const silent = living.filter(({ id }) => !this.hasAnswered(id))
     if (!this.maySkip(silent, living.length)) return false
-    // Invariant 3: a joining process has not met everybody, and would begin an epoch beside theirs.
+    // Invariant 3: a process that is still joining has not met all members, and could begin a
+    // second epoch beside theirs.
     const isReady = living.some(({ id, isReady }) => id === host.self && isReady)
-    // Doubtful acceptors count here, because somebody would have told us of a recovery.
+    // Doubtful acceptors do count here, because one of the replies would have told us about a
+    // recovery.
     const isSettled = (epoch: Epoch): boolean =>
       this.hasMajority(epoch) || (isReady && this.isBeyondRepair(epoch))
     return this.earlier.length > 0 ? this.earlier.every(isSettled) : isReady
   }
 
   /**
-   * Whether "everybody" can leave out processes that gossip lists, but that have not answered. Always
-   * waiting would be safe, but one closed link port would stop the cluster. The guards serve invariant 1.
+   * Whether the proposal may proceed without the `silent` processes, which gossip lists but which
+   * have not replied. Always waiting would be safe, but then one closed link port would stop the
+   * whole cluster. The checks below protect invariant 1.
    */
   private maySkip(silent: readonly Peer[], livingCount: number): boolean {
     const { host, liveness } = this.parts
-    // Only the larger group goes on. Otherwise two groups without a link would skip each other.
+    // Only the larger group may proceed. Otherwise two groups without a link between them would
+    // skip each other.
     if (2 * silent.length >= livingCount) return false
     // A process that is merely slow may be about to report a lease or a later epoch.
     if (silent.some(({ id }) => !liveness.isOverdue(id))) return false
-    // The new epoch would let that claim be won again.
+    // If a silent process has the only copy of a claim, the new epoch would let that claim be won
+    // again.
     if (silent.some(({ id }) => this.mayHaveLastCopy(id))) return false
-    // The silent ones must not be deciding in an epoch of their own. Fewer than the minimum cannot.
+    // The silent processes must not be deciding in an epoch of their own. They cannot if they are
+    // fewer than `minimum`.
     if (silent.length < host.minimum()) return true
     return !this.mayHaveUnknownEpoch() || this.canDoWithout(silent)
   }
 
-  /** Whether a silent process may know a claim that none of the answers has. */
+  /** Whether a silent process may know a claim that is missing from all replies. */
   private mayHaveLastCopy(id: string): boolean {
     const { host, epochs, liveness } = this.parts
-    // Gossip says that it has had claims, so there was an epoch that nobody here knows.
+    // If we know no epoch but gossip says that the process has claims, there was an epoch that we
+    // have missed.
     if (epochs.current === undefined && host.hasClaims(id)) return true
     return this.earlier.some((epoch) => {
-      // All who voted for a claim may be missing, and the silent process may be its winner.
+      // Every acceptor that voted for some claim may be missing, and the silent process may be that
+      // claim's winner.
       if (!this.hasHalf(epoch)) return this.lostWithClaims(epoch).length > 0
-      // The leader's half could decide without ours, and may have left its claims to that process.
+      // The leader's half of the acceptors could decide without the half that replied, and the
+      // departed leader may have handed its claims to the silent process.
       return liveness.handoverOf(epoch.acceptors[0]) === 'elsewhere' && !this.hasMajority(epoch)
     })
   }
@@ -219,44 +259,63 @@ export class Proposer {
     return epoch.acceptors.filter((id) => this.agrees(id)).length >= majorityOf(epoch)
   }
 
-  /** No majority can vouch for the past, so processes that do not answer may have gone on alone. */
+  /**
+   * Whether the silent processes may have begun an epoch that we do not know. Only a majority of
+   * acceptors that are neither lost nor doubtful rules that out.
+   */
   private mayHaveUnknownEpoch(): boolean {
     return !this.hasQuorums((id) => !this.parts.liveness.isLost(id) && !this.isDoubtful(id))
   }
 
-  /** Invariants 2 and 3 leave the silent processes two ways to an epoch of their own. */
+  /**
+   * Whether the replies rule out that the silent processes have begun their own epoch. By
+   * invariants 2 and 3, they could have done so by a normal change of epoch or by a recovery.
+   */
   private canDoWithout(silent: readonly Peer[]): boolean {
     const { earlier } = this
-    // A numbered step seals a majority, so any half would know of it. A first epoch seals nobody here.
+    // A normal change of epoch seals a majority, so any half of the acceptors would know about it.
+    // A first epoch cannot be ruled out in this way, because it seals none of the processes that
+    // replied.
     if (earlier.length === 0 || !earlier.every((epoch) => this.hasHalf(epoch))) return false
-    // A recovery would have waited for an acceptor that was awake, so that one would know of it.
+    // A recovery would have waited for any acceptor that was not stalled, so such an acceptor would
+    // know about it.
     const wasAwake = (id: string): boolean => this.hasAnswered(id) && !this.isDoubtful(id)
     if (earlier.every(({ acceptors }) => acceptors.some(wasAwake))) return true
-    // All that answer have stood still, so nothing proves that there was no recovery. If the stall
-    // broke the links, they will come back. An older cut may last for ever, and is treated as a split.
+    // Every acceptor that replied was stalled, so nothing proves that there was no recovery. If the
+    // stall broke the links, they will reconnect, so keep waiting. A link that broke earlier may
+    // stay down forever, and is treated as a network split.
     return silent.every(({ id }) => this.parts.liveness.wasSilentBeforeStall(id))
   }
 
   /** Invariant 3: whether the epoch has lost its majority, and may be ended by a recovery. */
   private isBeyondRepair(epoch: Epoch): boolean {
     const { liveness } = this.parts
-    // Our view may be wrong: it is from before our own stall, or another process sees the leader work.
+    // Our view may be wrong if it dates from before our own stall, or if another process still sees
+    // the leader working.
     if (liveness.isWaking || [...this.answers.values()].some(({ objects }) => objects)) return false
     const [leader] = epoch.acceptors
-    // Invariant 1: silent acceptors remain. Otherwise both ends of a cut link would recover.
+    // Invariant 1: an acceptor that is merely silent still counts. Otherwise the processes at both
+    // ends of a broken link would each run a recovery.
     const remaining = epoch.acceptors.filter((id) => !liveness.isLost(id))
-    // The leader has all claims. Without it, any acceptor may have the last copy of one.
+    // The leader has all claims, so its reply is enough. If it is lost, any acceptor may have the
+    // last copy of a claim.
     const awaited = remaining.includes(leader) ? [leader] : remaining
     return remaining.length < majorityOf(epoch) && awaited.every((id) => this.hasAnswered(id))
   }
 
-  /** Invariant 2: an answer counts only once its claims are copied, or they could be won again. */
+  /**
+   * Invariant 2: a process's reply counts only once its claims have been copied, or they could be
+   * won again.
+   */
   private hasAnswered(id: string): boolean {
     const state = this.answers.get(id)
     return state !== undefined && this.parts.replication.hasFetched(id, state.end)
   }
 
-  /** A process objects while it sees the leader work, so that one bad link does not depose a leader. */
+  /**
+   * Whether a process has replied without objecting. It objects while it sees the leader working,
+   * so that one bad link cannot depose a leader.
+   */
   private agrees(id: string): boolean {
     return this.hasAnswered(id) && this.answers.get(id)?.objects === false
   }
@@ -280,12 +339,16 @@ export class Proposer {
     const missing = recovered.flatMap((epoch) => this.lostWithClaims(epoch))
     const lost = [...new Set([...missing, ...this.possibleFounders()])]
     if (lost.length > 0) table.incompleteUntil = now + INCOMPLETE_MS
-    // The lost acceptors may go on behind a split. A new lineage makes the sides merge when they meet.
+    // The lost acceptors may still be running behind a network split. Starting a new lineage makes
+    // the two sides merge when they meet again.
     const lineage = recovered.length > 0 ? undefined : epochs.current?.lineage
     return { epoch: { ...proposal, lineage: lineage ?? proposal.number }, table, lost }
   }
 
-  /** Invariant 4: all who voted for a lease may be lost, and it would be granted while its holder runs. */
+  /**
+   * Adds the leases that their holders report themselves (invariant 4). Every acceptor that voted
+   * for a lease may be lost, and the name would then be granted again while its holder still runs.
+   */
   private addHolders(table: LeaseTable, sealed: ReadonlyMap<string, Sealed>): void {
     const now = this.parts.host.now()
     for (const [id, { held, leaseMs }] of sealed) {
@@ -294,8 +357,10 @@ export class Proposer {
   }
 
   /**
-   * Invariant 4 across a split, which only `minimum` promises. If no quorum vouches for the past, the
-   * other side may have a holder that we do not know. It cannot renew, so one lease's wait outlasts it.
+   * Whether the new epoch must grant nothing for the length of one lease. This keeps invariant 4
+   * across a network split, which is only promised with `minimum`. If no quorum has all earlier
+   * decisions, the other side may have a holder that we do not know. That holder cannot renew, so
+   * it stops within one lease.
    */
   private mustWaitOut(proposal: Epoch): boolean {
     if (proposal.minimum === 1) return false
@@ -304,7 +369,10 @@ export class Proposer {
     return this.earlier.length > 0 && !this.hasQuorums((id) => this.agrees(id))
   }
 
-  /** Processes that are silent or have failed may have begun an epoch of which nobody here has heard. */
+  /**
+   * While no epoch is known, returns the silent and failed processes. They may have begun an epoch
+   * that none of the replying processes has heard of.
+   */
   private possibleFounders(): string[] {
     const { host, epochs, liveness } = this.parts
     if (epochs.current !== undefined) return []
@@ -314,8 +382,9 @@ export class Proposer {
   }
 
   /**
-   * The acceptors that the warning of invariant 3 names. No claim is lost if half of them answer with
-   * the leader, which has all claims, or if the missing ones handed theirs over.
+   * Returns the missing acceptors to name in the warning about lost claims (invariant 3). No claim
+   * is lost if half of the acceptors have replied including the leader, which has all claims, or if
+   * the missing acceptors handed their claims over.
    */
   private lostWithClaims(epoch: Epoch): string[] {
     const missing = epoch.acceptors.filter((id) => !this.hasAnswered(id))
@@ -325,7 +394,11 @@ export class Proposer {
   }
 }
 
-/** The latest epoch has the leases of all earlier ones, and its leader knows which have ended. */
+/**
+ * Builds the new epoch's lease table from the sealed states. It takes the leases of the latest
+ * epoch, which include those of all earlier ones. If that epoch's leader has replied, only its
+ * leases are taken, because it knows which have ended.
+ */
 function mergeTables(now: number, answers: readonly Sealed[]): LeaseTable {
   const latest = Math.max(...answers.map(({ installed }) => installed))
   const sources = answers.filter(({ installed }) => installed === latest)

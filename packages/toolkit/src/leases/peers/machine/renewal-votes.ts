@@ -4,13 +4,16 @@ import type { PeerLiveness } from './liveness.ts'
 import type { Body } from './messages.ts'
 import { Tally } from './tally.ts'
 
-/** The votes that the acceptors of one epoch have given to the renewals of this process. */
+/**
+ * Counts the votes of one epoch's acceptors for this process's lease renewals. A renewal is
+ * identified by its stamp, the time at which it was sent.
+ */
 export class RenewalVotes {
   readonly epoch: Epoch
   private readonly host: Host
   private readonly liveness: PeerLiveness
   private readonly tally = new Tally()
-  /** The latest stamp that an acceptor without doubt has confirmed. */
+  /** The stamp of the latest renewal confirmed by an acceptor that is not doubtful. */
   private vouchedFor = Number.NEGATIVE_INFINITY
 
   constructor(host: Host, liveness: PeerLiveness, epoch: Epoch) {
@@ -19,7 +22,10 @@ export class RenewalVotes {
     this.epoch = epoch
   }
 
-  /** Returns the latest stamp that enough acceptors have confirmed, if there is one. */
+  /**
+   * Records a vote. Returns the stamp of the latest renewal that enough acceptors have confirmed,
+   * if there is one.
+   */
   add(from: string, { stamp, isDoubtful }: Body<'renewed'>): number | undefined {
     const { epoch } = this
     const voter = epoch.acceptors.indexOf(from)
@@ -30,12 +36,14 @@ export class RenewalVotes {
   }
 
   /**
-   * Doubtful acceptors may have slept through a recovery, so they confirm a renewal only with one
-   * that was awake, or with all that remain. Returns the latest stamp for which that holds.
+   * Doubtful acceptors were stalled and may have missed a recovery. So a renewal counts only if an
+   * acceptor that is not doubtful has confirmed it, or if all remaining acceptors have. Returns the
+   * stamp of the latest such renewal.
    */
   private beyondDoubt(): number {
     const { epoch, host, liveness, tally } = this
-    // After a restart, gossip lists the name again, and only a link shows that it is another process.
+    // Check `hasEnded` too. After a restart, gossip lists the same name again, and only a link
+    // would show that it is a new process.
     const remains = (id: string): boolean =>
       host.statusOf(id) !== 'absent' && !liveness.hasEnded(id)
     const stamps = epoch.acceptors.flatMap((id, voter) => (remains(id) ? tally.stampOf(voter) : []))

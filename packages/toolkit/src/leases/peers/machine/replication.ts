@@ -6,24 +6,31 @@ import type { Tokens } from './tokens.ts'
 /** How long a pull may stay unanswered before it is repeated. */
 const RETRY_MS = 1_000
 
-/** How far claims have been copied between this process and one other, as cursors. */
+/**
+ * The progress of copying claims to and from one other process, as positions in the sending log.
+ */
 class CopyProgress {
   fetched = 0
   delivered = 0
-  /** The end of its log, as last offered. */
+  /** The end position of the other process's log, according to its latest offer. */
   offered = 0
   pulledAt = Number.NEGATIVE_INFINITY
 }
 
-/** Copies claims between logs. The process that has news offers it, and the other pulls. */
+/**
+ * Copies claims between the logs of two processes. The process with new claims sends an offer, and
+ * the other process pulls them page by page.
+ */
 export class Replication {
-  /** When a page last came or went that had more behind it. */
+  /** When a page of claims was last sent or received with more pages still to follow. */
   progressAt = Number.NEGATIVE_INFINITY
   private readonly host: Host
   private readonly log: ClaimLog
   private readonly tokens: Tokens
   private readonly peers = new Map<string, CopyProgress>()
-  /** A reader gets the tokens when it passes this cursor. */
+  /**
+   * The log position reserved for the tokens. The page that passes this position also carries them.
+   */
   private tokensAt = 0
 
   constructor(host: Host, log: ClaimLog, tokens: Tokens) {
@@ -32,12 +39,18 @@ export class Replication {
     this.tokens = tokens
   }
 
-  /** Makes the foreign tokens part of the log, so that they are offered and pulled with it. */
+  /**
+   * Gives the tokens from the other side of a network split a position in the log, so that they are
+   * offered and pulled together with the claims.
+   */
   shareTokens(): void {
     this.tokensAt = ++this.log.end
   }
 
-  /** Whether this process has the other's log up to the cursor, by default as far as it was offered. */
+  /**
+   * Whether this process has copied another process's log up to the cursor, which defaults to the
+   * end of the latest offer.
+   */
   hasFetched(id: string, cursor = this.progressOf(id).offered): boolean {
     return id === this.host.self || this.progressOf(id).fetched >= cursor
   }
@@ -74,7 +87,8 @@ export class Replication {
     const now = this.host.now()
     const progress = this.progressOf(from)
     if (after !== progress.fetched) return
-    // The sender offers its log again, and the copy goes on when claims have expired here.
+    // Drop the page if there is no memory for it. The sender will offer its log again, and copying
+    // resumes once claims have expired here.
     const bytes = this.log.bytesToAdd(claims)
     if (bytes > 0 && !this.host.hasRoom('copy', bytes)) return
     for (const entry of claims) this.log.merge(now, entry)
@@ -97,7 +111,10 @@ export class Replication {
     this.peers.delete(id)
   }
 
-  /** A request about a process that has gone brings its entry back. */
+  /**
+   * Drops the entries of absent processes. `forget` is not enough, because any later lookup of a
+   * process recreates its entry.
+   */
   sweep(): void {
     for (const id of this.peers.keys()) if (this.host.statusOf(id) === 'absent') this.forget(id)
   }

@@ -5,18 +5,30 @@ import type { Peer } from './host.ts'
 import type { Body } from './messages.ts'
 import { type Outcome, Proposer, type ProposerParts } from './proposer.ts'
 
-/** `forced`: nobody may object, because this is the leader or an earlier proposer has given up. */
+/**
+ * Why this process proposes an epoch. `vacant`: there is no working leader that stays. `forced`:
+ * this process is the leader or an earlier proposer has given up, so other processes may not
+ * object.
+ */
 type Reason = 'forced' | 'vacant'
 
-/** Each process waits this much longer than the one before it, so that usually only one proposes. */
+/**
+ * Each candidate waits this much longer than the one ahead of it, so that usually only one process
+ * proposes an epoch.
+ */
 const STAGGER_MS = 1_000
-/** How long a sealed acceptor waits for a proposer that no longer asks. */
+/**
+ * How long a sealed acceptor waits after its proposer's last request before it proposes an epoch
+ * itself.
+ */
 const SEALED_MS = 2_000
-/** How long a process keeps giving way to an older proposer that gets nowhere. */
+/** How long a process keeps deferring to an older proposer that makes no progress. */
 const GIVE_WAY_MS = 15_000
 const OUTRANKED_MS = 300
 
-/** Decides when this process proposes an epoch. Nothing here matters for safety. */
+/**
+ * Decides when this process proposes a new epoch. This class affects only progress, never safety.
+ */
 export class Succession {
   private readonly parts: ProposerParts
   private readonly acceptor: Acceptor
@@ -30,7 +42,10 @@ export class Succession {
     this.acceptor = acceptor
   }
 
-  /** Starts, goes on with or gives up an attempt. Returns the new epoch once it may begin. */
+  /**
+   * Starts, continues or abandons an attempt to begin a new epoch. Returns the epoch once it may
+   * begin.
+   */
   advance(isLeading: boolean): Outcome | undefined {
     const now = this.parts.host.now()
     if (this.proposer?.isOutranked) this.giveWay(OUTRANKED_MS)
@@ -48,7 +63,7 @@ export class Succession {
     return this.proposer?.advance()
   }
 
-  /** What the attempt has collected is out of date. */
+  /** Abandons the current attempt, because the state that it has collected is out of date. */
   restart(): void {
     this.proposer = undefined
     this.wantedSince = undefined
@@ -58,7 +73,9 @@ export class Succession {
     this.proposer?.onState(from, state)
   }
 
-  /** Returns whether this process objects to the sender's attempt. */
+  /**
+   * Handles another proposer's request, and returns whether this process objects to a new epoch.
+   */
   onCollect(from: string, { isForced, proposal }: Body<'collect'>, isLeading: boolean): boolean {
     const { host, epochs } = this.parts
     if (from === host.self || proposal !== undefined) return false
@@ -78,7 +95,7 @@ export class Succession {
     return this.parts.epochs.current?.acceptors[0] === this.parts.host.self
   }
 
-  /** The processes that could lead, in the order in which they try. */
+  /** The processes that could become the leader, in the order in which they propose. */
   private get candidates(): string[] {
     const { host } = this.parts
     const up = host.peers().filter(({ id }) => host.statusOf(id) === 'up')
@@ -104,7 +121,8 @@ export class Succession {
   private isOutdated(current: Epoch | undefined): boolean {
     const { host } = this.parts
     const present = current?.acceptors ?? []
-    // A leader that is leaving waits to be replaced, unless all are leaving.
+    // A leaving leader does not propose an epoch but waits to be replaced, unless all processes are
+    // leaving.
     if (this.peerOf(host.self)?.isLeaving && !this.peerOf(this.candidates[0])?.isLeaving)
       return false
     const chosen = chooseAcceptors(this.parts, present)

@@ -1,10 +1,16 @@
-/** Counts the votes for one thing. A vote for something else starts the count anew. */
+/**
+ * Counts the acceptors' votes for one subject, such as a holder or a token. A vote for a different
+ * subject restarts the count.
+ */
 export class Tally {
   private subject: unknown
-  /** The stamp that each voter has confirmed. */
+  /** The latest request time (stamp) that each voter has confirmed. */
   private readonly stamps = new Map<number, number>()
 
-  /** Returns the latest stamp that a quorum has confirmed, if there is one. */
+  /**
+   * Records votes. Returns the latest stamp that a quorum has confirmed, or undefined if there is
+   * no quorum yet.
+   */
   add(subject: unknown, voters: readonly number[], quorum: number, stamp = 0): number | undefined {
     const { stamps } = this
     if (subject !== this.subject) stamps.clear()

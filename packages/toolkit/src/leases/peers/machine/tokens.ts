@@ -3,10 +3,10 @@ import type { TokenEntry } from './messages.ts'
 const NEWS_MS = 15_000
 const MAX_NAMES = 1_000
 const RETENTION_MS = 3_600_000
-/** The memory that an entry with a long name takes. */
+/** The memory that an entry uses, assuming a long name. */
 const ENTRY_BYTES = 400
 
-/** The highest token of each of the names that were granted last. */
+/** Remembers the highest token of each recently granted name. */
 class Recent {
   private readonly tokens = new Map<string, { readonly token: number; readonly at: number }>()
 
@@ -26,13 +26,14 @@ class Recent {
     return this.tokens.get(name)?.token ?? 0
   }
 
-  /** Returns whether it is news. */
+  /** Records a token. Returns whether it is higher than the name's known token. */
   add(now: number, name: string, token: number): boolean {
     const { tokens } = this
     if (token <= this.get(name)) return false
     tokens.delete(name)
     tokens.set(name, { token, at: now })
-    // Dropping many at once is cheaper than one with each grant.
+    // Let the map grow to twice its limit, because evicting many entries at once is cheaper than
+    // evicting one per grant.
     if (tokens.size > 2 * MAX_NAMES) this.sweep(now)
     return true
   }
@@ -47,11 +48,13 @@ class Recent {
 }
 
 /**
- * The tokens of leases that may have ended. Each side of a split grants the same names, and a fenced
- * store takes writes only with the highest token that it has seen, so the sides compare them.
+ * Remembers the fencing tokens of recent leases, including those that have ended. During a network
+ * split both sides grant the same names, and a fenced resource only accepts writes with the highest
+ * token that it has seen. So the sides compare their tokens when they meet. A "foreign" token is
+ * one that another lineage has granted.
  */
 export class Tokens {
-  /** The highest token of another lineage. */
+  /** The highest token that another lineage is known to have granted. */
   highestForeign = 0
   private readonly own = new Recent()
   private readonly foreign = new Recent()
@@ -60,12 +63,12 @@ export class Tokens {
     return ENTRY_BYTES * (this.own.size + this.foreign.size)
   }
 
-  /** What this process has seen granted. */
+  /** The tokens that this process has seen granted. */
   get ownEntries(): TokenEntry[] {
     return this.own.entries
   }
 
-  /** What another lineage has granted. */
+  /** The tokens that another lineage has granted. */
   get foreignEntries(): TokenEntry[] {
     return this.foreign.entries
   }
@@ -78,7 +81,7 @@ export class Tokens {
     return this.foreign.get(name)
   }
 
-  /** Whether the foreign token of this name has only just become known. */
+  /** Whether this process has only recently learned another lineage's token for this name. */
   isNews(now: number, name: string): boolean {
     return now < this.foreign.addedAt(name) + NEWS_MS
   }
@@ -91,13 +94,19 @@ export class Tokens {
     this.own.add(now, name, token)
   }
 
-  /** Returns whether it is news. */
+  /**
+   * Records a token from another lineage. Returns whether it is higher than the name's known
+   * foreign token.
+   */
   addForeign(now: number, name: string, token: number): boolean {
     this.highestForeign = Math.max(this.highestForeign, token)
     return this.foreign.add(now, name, token)
   }
 
-  /** This process has left its lineage for another. */
+  /**
+   * Records all tokens seen so far as foreign. Called when this process leaves its lineage for
+   * another.
+   */
   makeForeign(now: number): void {
     for (const [name, token] of this.own.entries) this.addForeign(now, name, token)
   }

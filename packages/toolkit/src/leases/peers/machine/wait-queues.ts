@@ -2,12 +2,12 @@ import type { Host } from './host.ts'
 import type { Body } from './messages.ts'
 import { textBytes } from './text-bytes.ts'
 
-/** A request for a lease, as the leader last heard it. */
+/** A queued request for a lease, in the version that the leader received last. */
 export interface Waiter {
   readonly client: string
   readonly request: Body<'acquire'>
   readonly heardAt: number
-  /** When its call was made. */
+  /** When the application made the call, on the leader's clock. */
   readonly since: number
 }
 
@@ -18,23 +18,35 @@ interface Queue {
   checkedAt: number
 }
 
-/** A client repeats its first request for a name each second. A silent one holds nobody up. */
+/**
+ * A client that has been silent for this long is skipped, so that it does not block the queue. A
+ * waiting client repeats its first request for a name every second.
+ */
 const SILENT_MS = 3_000
-/** A client that seems unreachable or stuck gets the lease only right after it was heard. */
+/**
+ * A client that seems unreachable or stuck only gets the lease if its latest request arrived within
+ * this time.
+ */
 const DOUBTED_MS = 50
 /**
- * Requests that are not repeated are dropped, as their release may have been lost. They get their
- * place back when they are repeated after all.
+ * A client's requests are dropped if it has not repeated any for this long, because its release may
+ * have been lost. A request that is repeated later gets its place back.
  */
 const FORGET_MS = 10_000
-/** How long a request that does not wait is kept while the holder is asked. */
+/**
+ * How long the leader keeps a request that does not want to queue, while it checks whether the
+ * holder still has the lease.
+ */
 const CHECK_MS = 1_000
-/** Further requests are dropped, and their clients repeat them. */
+/** The maximum number of queued requests. Further requests are dropped, and their clients retry. */
 const MAX_WAITERS = 100_000
-/** The memory that a waiter with a queue of its own takes, apart from the name. */
+/** The memory that a waiter uses if it is alone in its queue, not counting the lease's name. */
 const WAITER_BYTES = 700
 
-/** The leader's queue for each lease that is wanted, in the order of the calls. */
+/**
+ * The leader's queues of waiting requests, one for each lease name, ordered by the time of the
+ * application's call.
+ */
 export class WaitQueues {
   bytes = 0
   private readonly host: Host
@@ -78,7 +90,10 @@ export class WaitQueues {
     if (index >= 0) this.take(name, index)
   }
 
-  /** Removes the first waiter that can take the lease now. Those that do not wait are refused. */
+  /**
+   * Removes and returns the first waiter that can take the lease now. The remaining requests that
+   * do not want to queue are refused.
+   */
   takeFirst(name: string): Waiter | undefined {
     const { host } = this
     const queue = this.queues.get(name)
@@ -95,7 +110,10 @@ export class WaitQueues {
     return waiter
   }
 
-  /** Refuses the requests for a name that do not wait, if they came before the given time. */
+  /**
+   * Refuses the requests for a name that do not want to queue, if they were made before the given
+   * time.
+   */
   refuseImpatient(name: string, before = Number.POSITIVE_INFINITY): void {
     if (this.impatient === 0) return
     this.removeAll(name, (waiter) => {
@@ -106,7 +124,10 @@ export class WaitQueues {
     })
   }
 
-  /** Returns true at most once in each interval. */
+  /**
+   * Whether it is time to check with the holder of a contended name again. Returns true at most
+   * once per interval.
+   */
   isDue(name: string, intervalMs: number): boolean {
     const queue = this.queues.get(name)
     const now = this.host.now()
@@ -115,7 +136,10 @@ export class WaitQueues {
     return true
   }
 
-  /** Drops what has waited in vain, and returns the names that are still wanted. */
+  /**
+   * Drops the requests of silent clients, refuses overdue requests that do not want to queue, and
+   * returns the names that still have waiters.
+   */
   sweep(): string[] {
     const { queues } = this
     const now = this.host.now()
