@@ -93,6 +93,54 @@ const leaseLayer = (files, forbidden) => {
   return config
 }
 
+/**
+ * The contents of the agent's folders, from the bottom up. An entry may import only the entries
+ * before it. `*` stands for the folder's other files, and `a|b` for two that ignore each other.
+ */
+const agentLayers = {
+  '': ['failure.ts|version.ts', 'output', 'configuration', 'contract', 'daemon', 'cli', '*'],
+  cli: ['client|completion|inspect|sim|views', 'backup|demo', 'commands', '*'],
+  daemon: [
+    'logging',
+    'disk',
+    'network',
+    'events',
+    'lifecycle',
+    'diagnosis',
+    'metrics',
+    'http',
+    '*',
+  ],
+  'daemon/http': ['server', 'routing', 'page|routes', '*'],
+}
+const agentFolders = (parent) =>
+  (agentLayers[parent] ?? [])
+    .flatMap((entry) => entry.split('|'))
+    .filter((name) => name !== '*' && !name.endsWith('.ts'))
+    .map((name) => (parent === '' ? name : `${parent}/${name}`))
+    .flatMap((folder) => [folder, ...agentFolders(folder)])
+const agentLayer = (folder) => {
+  const message = 'Imports in the agent point down: see `agentLayers` in eslint.config.js.'
+  const names = folder.split('/')
+  const forbidden = names.map((name, depth) => {
+    const entries = agentLayers[names.slice(0, depth).join('/')]
+    const position = entries.findIndex((entry) => entry.split('|').includes(name))
+    const allowed = ['\\.\\.', ...entries.slice(0, position)].join('|')
+    return `^(\\.\\./){${names.length - depth}}(?!(${allowed})(/|$))`
+  })
+  const rules = layer('memberlist/(src|dist)/')
+  rules['no-restricted-imports'][1].patterns.push(...forbidden.map((regex) => ({ regex, message })))
+  // The rule above does not see `import()`. A selector cannot contain a slash.
+  const lazy = forbidden.map((regex) => ({
+    selector: `ImportExpression[source.value=/${regex.replaceAll('/', '\\u002F')}/]`,
+    message,
+  }))
+  return {
+    files: [`packages/agent/src/${folder}/**/*.ts`],
+    rules: { ...rules, 'no-restricted-syntax': ['error', hardPrivate, ...lazy] },
+  }
+}
+
 export default tseslint.config(
   {
     ignores: [
@@ -198,6 +246,7 @@ export default tseslint.config(
     files: ['packages/agent/src/**/*.ts', 'packages/simulator/src/**/*.ts'],
     rules: layer('memberlist/(src|dist)/'),
   },
+  ...agentFolders('').map(agentLayer),
   {
     // Virtual time and network: the tests of all layers run in them, so they know none.
     files: ['packages/virtual/src/**/*.ts'],

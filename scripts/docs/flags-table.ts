@@ -1,5 +1,5 @@
-import { loadCommands } from '../../packages/agent/src/commands/all.ts'
-import type { NamedCommand } from '../../packages/agent/src/commands/command.ts'
+import { loadCommands } from '../../packages/agent/src/cli/commands/all.ts'
+import type { NamedCommand } from '../../packages/agent/src/cli/commands/command.ts'
 import { flagName } from '../../packages/agent/src/configuration/flag.ts'
 
 export const flagsDocument: URL = new URL('../../docs/reference/agent.md', import.meta.url)

@@ -1,5 +1,5 @@
-import { loadCommands } from '../../packages/agent/src/commands/all.ts'
-import type { NamedCommand } from '../../packages/agent/src/commands/command.ts'
+import { loadCommands } from '../../packages/agent/src/cli/commands/all.ts'
+import type { NamedCommand } from '../../packages/agent/src/cli/commands/command.ts'
 import { flagsTable } from '../../scripts/docs/flags-table.ts'
 import { prose } from './prose.ts'
 

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { commands } from '../../packages/agent/src/commands/all.ts'
+import { commands } from '../../packages/agent/src/cli/commands/all.ts'
 import { documentPaths, halfSourced, withBounds } from '../../scripts/docs/bounds.ts'
 import { tuningDocuments, withSettingsTable } from '../../scripts/docs/settings-table.ts'
 

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { Metrics } from '../../packages/agent/src/agent/reporting/metrics.ts'
-import { deprecatedMetrics } from '../../packages/agent/src/deprecated.ts'
+import { deprecatedMetrics } from '../../packages/agent/src/daemon/metrics/deprecated.ts'
+import { Metrics } from '../../packages/agent/src/daemon/metrics/metrics.ts'
 import { FakeMemberlist } from '../../packages/agent/test/fakes/fake-memberlist.ts'
 import { FakeStore } from '../../packages/agent/test/fakes/fake-store.ts'
 import {
@@ -79,7 +79,7 @@ describe.each(['docs/operations/monitoring.md', 'docs/zh/operations/monitoring.m
     })
 
     it('has every warning and every reason of refusal', () => {
-      const agent = [...read('packages/agent/src/agent/run.ts').matchAll(/code: '([\w-]+)'/g)]
+      const agent = [...read('packages/agent/src/daemon/run.ts').matchAll(/code: '([\w-]+)'/g)]
       const codes = [
         ...rejectionReasons,
         ...Object.keys(ownWarnings),

@@ -80,3 +80,8 @@ const exitCodesOf: Partial<Record<MemberlistError['code'], ExitCode>> = {
   ERR_JOIN: exitCodes.unreachable,
   ERR_UNREACHABLE: exitCodes.unreachable,
 }
+
+export function systemCode(error: unknown): string | undefined {
+  const code = error instanceof Error && 'code' in error ? error.code : undefined
+  return typeof code === 'string' ? code : undefined
+}

@@ -1,8 +1,8 @@
 import { printableWithStack } from '@hearsay/input'
 import { CommanderError } from 'commander'
+import { runProgram } from './cli/program.ts'
 import { CommandFailure, type ExitCode, exitCodes, failureOf } from './failure.ts'
 import { flushed, type Surroundings } from './output/streams.ts'
-import { runProgram } from './program.ts'
 
 const interrupted = new AbortController()
 let signalCode: ExitCode | undefined

@@ -1,8 +1,8 @@
 import { describe, expect, expectTypeOf, it } from 'vitest'
-import { steps } from '../../agent/src/diagnosis/advice.ts'
-import { verdictCodes } from '../../agent/src/diagnosis/schemas.ts'
-import type { MemberJson, AgentEvent as Told } from '../../agent/src/http/schemas.ts'
-import type { HistoryJson } from '../../agent/src/live/schemas.ts'
+import { verdictCodes } from '../../agent/src/contract/diagnosis-schemas.ts'
+import type { HistoryJson } from '../../agent/src/contract/live-schemas.ts'
+import type { MemberJson, AgentEvent as Told } from '../../agent/src/contract/schemas.ts'
+import { steps } from '../../agent/src/daemon/diagnosis/advice.ts'
 import type { AgentEvent, History, MemberState } from '../src/api/types.ts'
 import { chineseSteps, chineseVerdicts } from '../src/i18n/chinese-verdicts.ts'
 

@@ -1,5 +1,5 @@
 // What a failed round prints, since the files of a CI run are often gone when somebody looks.
-import type { AgentEvent } from '../../../packages/agent/src/http/schemas.ts'
+import type { AgentEvent } from '../../../packages/agent/src/contract/schemas.ts'
 import type { Evidence } from './evidence.ts'
 import type { Line } from './ledger.ts'
 

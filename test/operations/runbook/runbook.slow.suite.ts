@@ -3,7 +3,10 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, expect, it } from 'vitest'
-import type { VerdictJson, ViewJson } from '../../../packages/agent/src/diagnosis/schemas.ts'
+import type {
+  VerdictJson,
+  ViewJson,
+} from '../../../packages/agent/src/contract/diagnosis-schemas.ts'
 import { createNetwork, installDebian, root, until as waitFor } from '../../support/index.ts'
 import { settle } from '../chaos/settle.ts'
 import { SUBNET, World } from '../chaos/world/world.ts'

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { VerdictJson } from '../../../packages/agent/src/diagnosis/schemas.ts'
+import type { VerdictJson } from '../../../packages/agent/src/contract/diagnosis-schemas.ts'
 import type { World } from '../chaos/world/world.ts'
 
 /**

@@ -2,12 +2,12 @@ import { limits, type Settings } from '@hearsay/memberlist'
 import { dskitSettings, type TlsOptions } from '@hearsay/memberlist/transport'
 import { SPEAKS_BYTES } from '@hearsay/memberlist/wire'
 import { encodeTags, serfSettings } from '@hearsay/serf'
-import { tagsFromMetadata } from '../agent/network/serf.ts'
 import { usageFailure } from '../failure.ts'
 import type { agentFlags } from './agent-flags.ts'
 import type { Values } from './flag.ts'
 import type { Resolved } from './resolve.ts'
 import { effectiveSettings } from './settings.ts'
+import { tagsFromMetadata } from './tags.ts'
 
 type ResolvedFlags = Resolved<typeof agentFlags>
 

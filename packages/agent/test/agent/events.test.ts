@@ -1,9 +1,9 @@
 import { MemberlistError, type MemberlistEvent } from '@hearsay/memberlist'
 import { describe, expect, test } from 'vitest'
-import { eventJson } from '../../src/agent/reporting/event-json.ts'
-import { EventLog } from '../../src/agent/reporting/event-log.ts'
-import { memberJson } from '../../src/agent/reporting/member-json.ts'
-import { eventSchema, memberSchema } from '../../src/http/schemas.ts'
+import { eventSchema, memberSchema } from '../../src/contract/schemas.ts'
+import { eventJson } from '../../src/daemon/events/event-json.ts'
+import { EventLog } from '../../src/daemon/events/event-log.ts'
+import { memberJson } from '../../src/daemon/events/member-json.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 
 const time = '2026-01-02T03:04:05.678Z'

@@ -1,10 +1,10 @@
 import { Memberlist, MemoryNetwork } from '@hearsay/memberlist'
 import { expect, onTestFinished, test } from 'vitest'
-import { defaultGossipPort, openGossip } from '../../src/agent/network/gossip.ts'
-import { Keys } from '../../src/agent/network/keys.ts'
 import { agentConfiguration } from '../../src/configuration/agent-configuration.ts'
 import { agentFlags } from '../../src/configuration/agent-flags.ts'
 import { resolveFlags } from '../../src/configuration/resolve.ts'
+import { defaultGossipPort, openGossip } from '../../src/daemon/network/gossip.ts'
+import { Keys } from '../../src/daemon/network/keys.ts'
 
 test.each([
   ['127.0.0.1', defaultGossipPort],

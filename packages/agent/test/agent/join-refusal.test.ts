@@ -1,8 +1,8 @@
 import { MemberlistError } from '@hearsay/memberlist'
 import { visitorName } from 'hearsay/internal'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { Readiness } from '../../src/agent/lifecycle/readiness.ts'
-import { joinFirst } from '../../src/agent/run.ts'
+import { Readiness } from '../../src/daemon/lifecycle/readiness.ts'
+import { joinFirst } from '../../src/daemon/run.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
 

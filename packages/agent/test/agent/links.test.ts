@@ -1,7 +1,7 @@
 import { Keyring, local, Memberlist } from '@hearsay/memberlist'
 import { anything, connectCluster } from 'hearsay/internal'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { peersOf } from '../../src/agent/network/links.ts'
+import { peersOf } from '../../src/daemon/network/links.ts'
 
 async function agentOf(name: string, key?: Uint8Array) {
   const keyring = key === undefined ? {} : { keyring: new Keyring([key]) }

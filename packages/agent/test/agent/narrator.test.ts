@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { createLog } from '../../src/agent/reporting/log.ts'
-import { Narrator } from '../../src/agent/reporting/narrator.ts'
+import { Narrator } from '../../src/daemon/events/narrator.ts'
+import { createLog } from '../../src/daemon/logging/log.ts'
 import { plain } from '../../src/output/color.ts'
 import { FakeSink } from '../fakes/fake-surroundings.ts'
 

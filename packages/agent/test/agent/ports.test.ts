@@ -1,6 +1,6 @@
 import { MemberlistError } from '@hearsay/memberlist'
 import { describe, expect, test } from 'vitest'
-import { place } from '../../src/agent/network/ports.ts'
+import { place } from '../../src/daemon/network/ports.ts'
 
 const taken = (port: number) => new MemberlistError('ERR_ADDRESS_IN_USE', `${port} is taken`)
 

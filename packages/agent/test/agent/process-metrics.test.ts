@@ -1,7 +1,7 @@
 import hooks from 'node:perf_hooks'
 import { collectDefaultMetrics, Registry } from 'prom-client'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { addProcessMetrics } from '../../src/agent/reporting/process-metrics.ts'
+import { addProcessMetrics } from '../../src/daemon/metrics/process-metrics.ts'
 
 let histogram: hooks.RecordableHistogram
 let registry: Registry

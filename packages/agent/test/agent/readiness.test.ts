@@ -1,6 +1,6 @@
 import { KvError, openNativeStore } from '@hearsay/kv'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { Readiness } from '../../src/agent/lifecycle/readiness.ts'
+import { Readiness } from '../../src/daemon/lifecycle/readiness.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { tagsFromMetadata } from '../../src/agent/network/serf.ts'
 import { agentConfiguration } from '../../src/configuration/agent-configuration.ts'
 import { agentFlags } from '../../src/configuration/agent-flags.ts'
 import { resolveFlags } from '../../src/configuration/resolve.ts'
+import { tagsFromMetadata } from '../../src/configuration/tags.ts'
 
 const configure = (commandLine) =>
   agentConfiguration(resolveFlags(agentFlags, { commandLine, environment: {} }))

@@ -3,8 +3,8 @@ import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { decodeEntry, entryLines } from '../../src/backup/export-format.ts'
-import { SetAside } from '../../src/backup/set-aside.ts'
+import { decodeEntry, entryLines } from '../../src/contract/export-format.ts'
+import { SetAside } from '../../src/daemon/disk/set-aside.ts'
 
 /** `vi.mock` would miss a module that an earlier file has loaded. */
 function spyOnWrites() {

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { SuccessorSearch } from '../../src/agent/lifecycle/successor-search.ts'
+import { SuccessorSearch } from '../../src/daemon/lifecycle/successor-search.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 
 test.each([

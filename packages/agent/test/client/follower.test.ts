@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, get, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { readEvents } from '../../src/client/follower.ts'
+import { readEvents } from '../../src/cli/client/follower.ts'
 
 test('A stream on which not even a heartbeat comes is closed', async () => {
   const server = createServer((_, response) => response.write('data: hello\n\n'))

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type Desk, opensPage } from '../../src/cluster/browser.ts'
+import { type Desk, opensPage } from '../../src/cli/demo/browser.ts'
 
 const desk = (more: Partial<Desk> = {}): Desk => ({
   environment: { DISPLAY: ':0' },

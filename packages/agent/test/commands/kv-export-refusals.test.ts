@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { openGoExampleStore, openNativeStore, openStorage } from '@hearsay/kv'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { temporaryDirectory } from '../../../kv/test/storage/contents.ts'
-import { DataDirectory } from '../../src/agent/disk/data-directory.ts'
+import { DataDirectory } from '../../src/daemon/disk/data-directory.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 import { listening } from './listening.ts'
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { KvError } from '@hearsay/kv'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { sentText } from '../../src/commands/kv-write.ts'
+import { sentText } from '../../src/cli/commands/kv-write.ts'
 import { listening } from './listening.ts'
 import { run } from './run.ts'
 

@@ -1,5 +1,5 @@
 import { onTestFinished } from 'vitest'
-import { HttpServer } from '../../src/http/server/server.ts'
+import { HttpServer } from '../../src/daemon/http/server/server.ts'
 import { type ApiOptions, apiOf } from '../fakes/api.ts'
 import { fakeSurroundings } from '../fakes/fake-surroundings.ts'
 import { run } from './run.ts'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { groups, loadCommands } from '../../src/commands/all.ts'
+import { groups, loadCommands } from '../../src/cli/commands/all.ts'
 import { flagName } from '../../src/configuration/flag.ts'
 import { version } from '../../src/version.ts'
 import { fakeSurroundings } from '../fakes/fake-surroundings.ts'

@@ -1,7 +1,7 @@
 import { MemberlistError } from '@hearsay/memberlist'
 import { CommanderError } from 'commander'
+import { runProgram } from '../../src/cli/program.ts'
 import { CommandFailure, failureOf } from '../../src/failure.ts'
-import { runProgram } from '../../src/program.ts'
 import { type FakeSurroundings, fakeSurroundings } from '../fakes/fake-surroundings.ts'
 
 export interface Ran {

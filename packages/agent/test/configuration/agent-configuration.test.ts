@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { agentConfiguration } from '../../src/configuration/agent-configuration.ts'
 import { agentFlags } from '../../src/configuration/agent-flags.ts'
-import { reportSettings, reportValues } from '../../src/configuration/report.ts'
 import { resolveFlags } from '../../src/configuration/resolve.ts'
 import { effectiveSettings } from '../../src/configuration/settings.ts'
+import { reportSettings, reportValues } from '../../src/contract/configuration-report.ts'
 import { failureOf } from '../fakes/failure-of.ts'
 
 const key = 'AAAAAAAAAAAAAAAAAAAAAA=='

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { EventLoopDelay } from '../../src/diagnosis/event-loop-delay.ts'
+import { EventLoopDelay } from '../../src/daemon/diagnosis/event-loop-delay.ts'
 
 /** @param lateMs how late each timer comes, one after the other */
 function overloadAfter(lateMs: readonly number[]): number | undefined {

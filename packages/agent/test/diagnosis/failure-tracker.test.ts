@@ -1,7 +1,7 @@
 import { channels, Keyring, type MemberState } from '@hearsay/memberlist'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { memberJson } from '../../src/agent/reporting/member-json.ts'
-import { FailureTracker } from '../../src/diagnosis/failure-tracker.ts'
+import { FailureTracker } from '../../src/daemon/diagnosis/failure-tracker.ts'
+import { memberJson } from '../../src/daemon/events/member-json.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 
 const dayMs = 86_400_000

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { steps } from '../../src/diagnosis/advice.ts'
-import { detectLaunch, launchSchema } from '../../src/diagnosis/launch.ts'
+import { steps } from '../../src/daemon/diagnosis/advice.ts'
+import { detectLaunch, launchSchema } from '../../src/daemon/diagnosis/launch.ts'
 
 const search = 'search shop.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { NameConflicts } from '../../src/diagnosis/name-conflicts.ts'
-import type { Reachability, Target } from '../../src/diagnosis/port-probe.ts'
+import { NameConflicts } from '../../src/daemon/diagnosis/name-conflicts.ts'
+import type { Reachability, Target } from '../../src/daemon/diagnosis/port-probe.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 
 /** An agent that has just heard of a second process called `b`. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { TcpOnly } from '../../src/diagnosis/tcp-only.ts'
+import { TcpOnly } from '../../src/daemon/diagnosis/tcp-only.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 
 test('A member that answers over TCP alone is told of for as long as the library warns, or until it is gone', () => {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import type { Reachability } from '../../src/diagnosis/port-probe.ts'
-import type { Report } from '../../src/diagnosis/report.ts'
-import type { MemberInfo, Snapshot } from '../../src/diagnosis/snapshot.ts'
-import { noVerdictLine } from '../../src/diagnosis/verdict-lines.ts'
-import { verdictsOf } from '../../src/diagnosis/verdicts.ts'
+import { noVerdictLine } from '../../src/cli/views/verdict-lines.ts'
+import type { Reachability } from '../../src/daemon/diagnosis/port-probe.ts'
+import type { Report } from '../../src/daemon/diagnosis/report.ts'
+import type { MemberInfo, Snapshot } from '../../src/daemon/diagnosis/snapshot.ts'
+import { verdictsOf } from '../../src/daemon/diagnosis/verdicts.ts'
 
 const now = Date.UTC(2026, 0, 2, 6, 27, 40)
 const minute = 60_000

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
-import { steps } from '../../src/diagnosis/advice.ts'
-import { reportSchema } from '../../src/diagnosis/report.ts'
-import { verdictsOf } from '../../src/diagnosis/verdicts.ts'
+import { steps } from '../../src/daemon/diagnosis/advice.ts'
+import { reportSchema } from '../../src/daemon/diagnosis/report.ts'
+import { verdictsOf } from '../../src/daemon/diagnosis/verdicts.ts'
 import { FakeInspector } from '../fakes/fake-inspector.ts'
 
 const dueAt = Date.parse('2030-01-01T03:00:00.000Z')

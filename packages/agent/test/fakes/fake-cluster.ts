@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events'
 import { HearsayError, type Stop, type Topic } from 'hearsay'
-import type { AgentCluster, AgentNode, Peers } from '../../src/agent/network/links.ts'
+import type { AgentCluster, AgentNode, Peers } from '../../src/daemon/network/links.ts'
 
 const self = { name: 'self', host: '127.0.0.1', port: 7_946, meta: {} }
 /** Topics and questions without a network: it remembers what it was given. */

@@ -13,7 +13,7 @@ import {
   type Settings,
   type Target,
 } from '@hearsay/memberlist'
-import type { AgentMemberlist } from '../../src/agent/network/memberlist-port.ts'
+import type { AgentMemberlist } from '../../src/daemon/network/memberlist-port.ts'
 
 const versions = { min: 1, max: 5, current: 2 }
 

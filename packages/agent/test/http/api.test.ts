@@ -9,7 +9,7 @@ import {
   membersSchema,
   pingSchema,
   problemSchema,
-} from '../../src/http/schemas.ts'
+} from '../../src/contract/schemas.ts'
 import { apiOf } from '../fakes/api.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 

@@ -5,8 +5,8 @@ import { text } from 'node:stream/consumers'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
-import { HttpExchange } from '../../src/http/server/exchange.ts'
-import { HttpServer } from '../../src/http/server/server.ts'
+import { HttpExchange } from '../../src/daemon/http/server/exchange.ts'
+import { HttpServer } from '../../src/daemon/http/server/server.ts'
 import { apiOf } from '../fakes/api.ts'
 
 const get = (path: string) => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { FirstCopy } from '../../src/agent/lifecycle/first-copy.ts'
+import { FirstCopy } from '../../src/daemon/lifecycle/first-copy.ts'
 import { apiOf } from '../fakes/api.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'

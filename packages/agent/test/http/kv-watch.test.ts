@@ -1,8 +1,8 @@
 // @module-tag slow
 import { type Change, KvError } from '@hearsay/kv'
 import { describe, expect, test } from 'vitest'
-import { httpLimits } from '../../src/http/limits.ts'
-import { kvChangeSchema } from '../../src/http/schemas/kv.ts'
+import { kvChangeSchema } from '../../src/contract/kv-schemas.ts'
+import { httpLimits } from '../../src/contract/limits.ts'
 import { apiOf } from '../fakes/api.ts'
 import { dataOf, idOf, open } from './frames.ts'
 

@@ -1,7 +1,7 @@
 import { KvError, kvLimits } from '@hearsay/kv'
 import { describe, expect, test } from 'vitest'
-import { kvListSchema, kvWrittenSchema } from '../../src/http/schemas/kv.ts'
-import { problemSchema } from '../../src/http/schemas.ts'
+import { kvListSchema, kvWrittenSchema } from '../../src/contract/kv-schemas.ts'
+import { problemSchema } from '../../src/contract/schemas.ts'
 import { apiOf } from '../fakes/api.ts'
 
 type Api = ReturnType<typeof apiOf>

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { PageFiles } from '../../src/http/page/page-files.ts'
+import { PageFiles } from '../../src/daemon/http/page/page-files.ts'
 
 let folder = ''
 let page = new PageFiles(undefined)

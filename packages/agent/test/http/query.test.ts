@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { parseQuery } from '../../src/http/server/query.ts'
+import { parseQuery } from '../../src/daemon/http/server/query.ts'
 import { apiOf } from '../fakes/api.ts'
 
 test('A query is read as URLSearchParams reads it, and the first of a name counts', () => {

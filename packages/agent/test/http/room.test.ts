@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest'
-import { Room } from '../../src/http/server/room.ts'
+import { Room } from '../../src/daemon/http/server/room.ts'
 
 const stays = new AbortController().signal
 const nobody = () => {}

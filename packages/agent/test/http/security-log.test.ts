@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { openKeys } from '../../src/agent/network/keys.ts'
-import { rateLimited } from '../../src/agent/reporting/rate-limited.ts'
 import { keyId, keyText } from '../../src/configuration/key.ts'
+import { rateLimited } from '../../src/daemon/logging/rate-limited.ts'
+import { openKeys } from '../../src/daemon/network/keys.ts'
 import { apiOf } from '../fakes/api.ts'
 
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } })

@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { connect } from 'node:net'
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest'
-import { problemSchema } from '../../src/http/schemas.ts'
-import { HttpServer } from '../../src/http/server/server.ts'
+import { problemSchema } from '../../src/contract/schemas.ts'
+import { HttpServer } from '../../src/daemon/http/server/server.ts'
 import { apiOf } from '../fakes/api.ts'
 
 const open: HttpServer[] = []

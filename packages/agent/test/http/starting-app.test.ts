@@ -1,9 +1,9 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { httpLimits } from '../../src/http/limits.ts'
-import { HttpServer } from '../../src/http/server/server.ts'
-import { StartingApp } from '../../src/http/starting-app.ts'
+import { httpLimits } from '../../src/contract/limits.ts'
+import { HttpServer } from '../../src/daemon/http/server/server.ts'
+import { StartingApp } from '../../src/daemon/http/starting-app.ts'
 import { apiOf } from '../fakes/api.ts'
 import { ask } from '../fakes/ask.ts'
 

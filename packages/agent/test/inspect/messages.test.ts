@@ -25,7 +25,7 @@ import {
   securityOf,
   userMessage,
 } from '../../../memberlist/test/wire/stream-samples.ts'
-import { type InspectOptions, inspect } from '../../src/inspect/inspect.ts'
+import { type InspectOptions, inspect } from '../../src/cli/inspect/inspect.ts'
 
 const concat = (...parts: Uint8Array[]) => new Uint8Array(Buffer.concat(parts))
 const compound = (...parts: Uint8Array[]) => {

@@ -3,8 +3,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { samples } from '../../../memberlist/test/wire/samples.ts'
 import { bytesOf } from '../../../memberlist/test/wire/stream-samples.ts'
-import { inspect } from '../../src/inspect/inspect.ts'
-import { type CapturedInput, isCapture, readCapture } from '../../src/inspect/pcap.ts'
+import { inspect } from '../../src/cli/inspect/inspect.ts'
+import { type CapturedInput, isCapture, readCapture } from '../../src/cli/inspect/pcap.ts'
 import { concat, FIRST_MS, flags, ipv4, ipv6, linked, pcap, pcapng, tcp, udp } from './captures.ts'
 
 const there = { source: 40_000, destination: 7_946 }

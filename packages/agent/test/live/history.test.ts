@@ -1,8 +1,8 @@
 import { channel } from 'node:diagnostics_channel'
 import type { MemberlistStats } from '@hearsay/memberlist'
 import { afterEach, describe, expect, test } from 'vitest'
-import { MetricHistory } from '../../src/live/history.ts'
-import { historySchema } from '../../src/live/schemas.ts'
+import { historySchema } from '../../src/contract/live-schemas.ts'
+import { MetricHistory } from '../../src/daemon/metrics/history.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 
 const histories: MetricHistory[] = []

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { historySchema, spreadSchema } from '../../src/live/schemas.ts'
+import { historySchema, spreadSchema } from '../../src/contract/live-schemas.ts'
 import { apiOf } from '../fakes/api.ts'
 
 const json = async (response: Response): Promise<unknown> => response.json()

@@ -1,9 +1,9 @@
 import type { Spread } from '@hearsay/kv'
 import { afterEach, describe, expect, test } from 'vitest'
-import { EventLog } from '../../src/agent/reporting/event-log.ts'
-import { eventSchema } from '../../src/http/schemas.ts'
-import { spreadSchema } from '../../src/live/schemas.ts'
-import { SpreadEvents, spreadJson } from '../../src/live/spread.ts'
+import { spreadSchema } from '../../src/contract/live-schemas.ts'
+import { eventSchema } from '../../src/contract/schemas.ts'
+import { EventLog } from '../../src/daemon/events/event-log.ts'
+import { SpreadEvents, spreadJson } from '../../src/daemon/metrics/spread.ts'
 import { FakeMemberlist, memberOf } from '../fakes/fake-memberlist.ts'
 import { FakeStore } from '../fakes/fake-store.ts'
 

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeEach, describe, expect, test } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
-import { groups, loadCommands } from '../../src/commands/all.ts'
-import { completionScript, type Shell, shells } from '../../src/commands/completion.ts'
+import { groups, loadCommands } from '../../src/cli/commands/all.ts'
+import { completionScript, type Shell, shells } from '../../src/cli/commands/completion.ts'
 
 const commands = await loadCommands()
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { memberJson } from '../../src/agent/reporting/member-json.ts'
-import type { AgentEvent } from '../../src/http/schemas.ts'
+import { eventLine } from '../../src/contract/event-line.ts'
+import type { AgentEvent } from '../../src/contract/schemas.ts'
+import { memberJson } from '../../src/daemon/events/member-json.ts'
 import { plain } from '../../src/output/color.ts'
-import { eventLine } from '../../src/output/event-line.ts'
 import { memberOf } from '../fakes/fake-memberlist.ts'
 
 const time = '2026-01-02T03:04:05.678Z'

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { eventSchema } from '../../src/http/schemas.ts'
+import { eventSchema } from '../../src/contract/schemas.ts'
 import { agent, Hearsay, hearsay } from './hearsay.ts'
 
 const patience = { timeout: 60_000 }

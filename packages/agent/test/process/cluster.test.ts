@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
-import type { SharedKey } from '../../src/cluster/shared-keys.ts'
+import type { SharedKey } from '../../src/cli/demo/shared-keys.ts'
 import { Hearsay, isRunning } from './hearsay.ts'
 
 interface Agents {

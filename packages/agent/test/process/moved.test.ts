@@ -2,7 +2,7 @@
 
 import { beforeEach, describe, expect, test } from 'vitest'
 import { needs } from '../../../../test/support/platform.ts'
-import type { MemberJson } from '../../src/http/schemas.ts'
+import type { MemberJson } from '../../src/contract/schemas.ts'
 import { agent, type Hearsay } from './hearsay.ts'
 
 const patience = { timeout: 60_000 }

@@ -1,24 +1,24 @@
 /** The agent's answers, typed by its own schemas. Only types are imported: none of its code. */
 
-import type { OverviewJson } from '../../../agent/src/http/schemas/work.ts'
-import type { KeysJson, MemberJson } from '../../../agent/src/http/schemas.ts'
+import type { KeysJson, MemberJson } from '../../../agent/src/contract/schemas.ts'
+import type { OverviewJson } from '../../../agent/src/contract/work-schemas.ts'
 
+export type { BytesJson as Bytes } from '../../../agent/src/contract/basic-schemas.ts'
 export type {
   ChangesJson as Changes,
   VerdictJson as Verdict,
   ViewJson as View,
-} from '../../../agent/src/diagnosis/schemas.ts'
-export type { BytesJson as Bytes } from '../../../agent/src/http/schemas/basics.ts'
+} from '../../../agent/src/contract/diagnosis-schemas.ts'
 export type {
   KvEntryJson as KeyEntry,
   KvListJson as KeyPage,
-} from '../../../agent/src/http/schemas/kv.ts'
+} from '../../../agent/src/contract/kv-schemas.ts'
+export type { SpreadJson as Spread } from '../../../agent/src/contract/live-schemas.ts'
 export type {
   LinksJson as Links,
   OwnersJson as Owners,
   TopicsJson as Topics,
-} from '../../../agent/src/http/schemas/topics.ts'
-export type { SpreadJson as Spread } from '../../../agent/src/live/schemas.ts'
+} from '../../../agent/src/contract/topic-schemas.ts'
 
 export const memberStates = ['alive', 'suspect', 'failed', 'left'] as const
 export type MemberState = (typeof memberStates)[number]

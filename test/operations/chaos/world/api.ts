@@ -1,5 +1,5 @@
-import type { KvListJson } from '../../../../packages/agent/src/http/schemas/kv.ts'
-import type { MemberJson } from '../../../../packages/agent/src/http/schemas.ts'
+import type { KvListJson } from '../../../../packages/agent/src/contract/kv-schemas.ts'
+import type { MemberJson } from '../../../../packages/agent/src/contract/schemas.ts'
 
 /** An answer, or how it came that there is none. */
 export interface Answer {

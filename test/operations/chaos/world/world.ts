@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { AgentEvent } from '../../../../packages/agent/src/http/schemas.ts'
+import type { AgentEvent } from '../../../../packages/agent/src/contract/schemas.ts'
 import type { Host, Network } from '../../../support/index.ts'
 import { Ledger } from '../ledger.ts'
 import { LARGE, type Shape } from '../shape.ts'

@@ -1,0 +1,118 @@
+import { lookup, resolveSrv } from 'node:dns/promises'
+import { cleanJoinAddress, splitList } from '@hearsay/input'
+import { parseJoinAddress, systemClock, within } from '@hearsay/memberlist/internal'
+import { z } from 'zod'
+import { isLoopback } from '../../configuration/address.ts'
+import { keyId, readKey } from '../../configuration/key.ts'
+import { coordinatorId, idsIn } from '../../contract/configuration-report.ts'
+import { configSchema, keysSchema, memberSchema } from '../../contract/schemas.ts'
+import type { ApiClient } from './api-client.ts'
+import { type ClusterVariables, clusterVariables } from './cluster-variables.ts'
+
+const lookupMs = 2_000
+
+/** Which cluster a running agent belongs to. It uses only routes that every release has. */
+export class AgentIdentity {
+  readonly name: string
+  readonly label: string | undefined
+  private readonly client: ApiClient
+  private readonly values: ReadonlyMap<string, unknown>
+
+  /** @throws CommandFailure */
+  static async read(client: ApiClient): Promise<AgentIdentity> {
+    const schema = configSchema.pick({ name: true, values: true }).loose()
+    const { name, values } = await client.call({ path: '/v1/config' }, schema)
+    return new AgentIdentity(client, name, new Map(values.map((each) => [each.name, each.value])))
+  }
+
+  private constructor(client: ApiClient, name: string, values: ReadonlyMap<string, unknown>) {
+    const label = values.get('label')
+    this.client = client
+    this.name = name
+    this.values = values
+    this.label = typeof label === 'string' ? label : undefined
+  }
+
+  /** False for an agent that was joined by address, and for releases before 0.5. */
+  get namesCoordinator(): boolean {
+    return this.configuredIds('coordinator').length > 0
+  }
+
+  /** How it contradicts the variables, if it does. @throws CommandFailure */
+  async mismatch(variables: ClusterVariables): Promise<string | undefined> {
+    const [label, key, join, coordinator] = clusterVariables.map((name) => variables.get(name))
+    if (label !== undefined && label !== this.label) {
+      const has = this.label === undefined ? 'no label' : `the label "${this.label}"`
+      return `it has ${has}, but HEARSAY_LABEL is "${label}"`
+    }
+    if (key !== undefined && !(await this.hasKey(splitList(key)))) {
+      return 'it does not have the key in HEARSAY_KEY'
+    }
+    if (coordinator !== undefined && this.namesCoordinator) {
+      const isSame = this.configuredIds('coordinator').includes(coordinatorId(coordinator))
+      if (!isSame) return 'its coordinator is not the one in HEARSAY_COORDINATOR'
+    }
+    if (join !== undefined && !(await this.knowsAnyOf(splitList(join)))) {
+      return 'it knows no member at the addresses in HEARSAY_JOIN'
+    }
+    return undefined
+  }
+
+  private configuredIds(flag: string): string[] {
+    return idsIn(this.values.get(flag))
+  }
+
+  /** After a rotation, a shell beside the agent still has the key that the agent started with. */
+  private async hasKey(texts: readonly string[]): Promise<boolean> {
+    const { keys } = await this.client.call({ path: '/v1/keys' }, keysSchema.loose())
+    const ids = [
+      ...keys.map(({ id }) => id),
+      ...this.configuredIds('key'),
+      ...this.configuredIds('unused-key'),
+    ]
+    return texts.some((text) => {
+      try {
+        return ids.includes(keyId(readKey(text)))
+      } catch {
+        return false
+      }
+    })
+  }
+
+  private async knowsAnyOf(texts: readonly string[]): Promise<boolean> {
+    const addresses = texts.flatMap((text) => cleanJoinAddress(text) ?? [])
+    // The address of a load balancer is no member's, but the agent may have joined through it.
+    const joined = [this.values.get('join')].flat()
+    if (addresses.some((address) => joined.includes(address))) return true
+    const [members, resolved] = await Promise.all([
+      this.client.call({ path: '/v1/members' }, z.array(memberSchema.loose())),
+      Promise.all(addresses.map((address) => within(systemClock, lookupMs, resolve(address)))),
+    ])
+    const ownHost = members.find(({ local }) => local)?.host
+    // A member on this machine may listen on all addresses, and advertise only the outer one.
+    const isKnown = ({ host, port }: Endpoint): boolean =>
+      members.some(
+        (member) =>
+          (member.host === host || (isLoopback(host) && member.host === ownHost)) &&
+          (port === 0 || member.port === port),
+      )
+    return resolved.some((endpoints) => endpoints?.some(isKnown))
+  }
+}
+
+/** The port is 0 if the address has none. */
+interface Endpoint {
+  readonly host: string
+  readonly port: number
+}
+
+async function resolve(address: string): Promise<Endpoint[]> {
+  const { host, port, kind } = parseJoinAddress(address, 0)
+  if (kind === 'literal') return [{ host, port }]
+  const names = kind === 'name' ? [{ name: host, port }] : await resolveSrv(host).catch(() => [])
+  const found = names.map(async (each) => {
+    const hosts = await lookup(each.name, { all: true }).catch(() => [])
+    return hosts.map((one) => ({ host: one.address, port: each.port }))
+  })
+  return (await Promise.all(found)).flat()
+}

@@ -1,0 +1,192 @@
+import { once, setMaxListeners } from 'node:events'
+import { type IncomingMessage, request as overHttp, STATUS_CODES } from 'node:http'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { bytesFromText } from '@hearsay/memberlist'
+import type { z } from 'zod'
+import { incompleteHeader } from '../../contract/incomplete-header.ts'
+import { CommandFailure, exitCodes, systemCode, usageFailure } from '../../failure.ts'
+import { printable } from '../../output/printable.ts'
+import { partsOf } from '../../output/streams.ts'
+
+export interface ApiClientOptions {
+  readonly http: string
+  readonly token: string | undefined
+  readonly timeout: number
+}
+
+export interface Call {
+  readonly method?: 'GET' | 'PUT' | 'POST' | 'DELETE'
+  readonly path: string
+  readonly json?: unknown
+  readonly bytes?: Uint8Array
+  readonly headers?: Readonly<Record<string, string>>
+  readonly onSent?: (bytes: number) => void
+  /** How long the agent itself may take for this call. It is added to `--timeout`. */
+  readonly takesMs?: number
+  /** Reuses connections. A command with many calls would otherwise run out of ports. */
+  readonly keepAlive?: boolean
+}
+
+const partBytes = 65_536
+
+export class ApiClient {
+  /** Is called once, at the first answer of an agent that may still lack keys. */
+  onIncomplete: (() => void) | undefined
+  private readonly options: ApiClientOptions
+  private readonly signal: AbortSignal
+
+  constructor(options: ApiClientOptions, signal: AbortSignal) {
+    this.options = options
+    this.signal = signal
+    // Each call that is under way listens to it.
+    setMaxListeners(0, signal)
+  }
+
+  /**
+   * The JSON answer, checked with a schema that should allow further fields.
+   * @throws CommandFailure
+   */
+  async call<Shape extends z.ZodType>(call: Call, shape: Shape): Promise<z.output<Shape>> {
+    return this.parse(await this.read(await this.open(call)), shape)
+  }
+
+  /** @throws CommandFailure */
+  parse<Shape extends z.ZodType>(answer: Buffer, shape: Shape): z.output<Shape> {
+    try {
+      return shape.parse(JSON.parse(answer.toString('utf8')))
+    } catch {
+      throw this.stranger()
+    }
+  }
+
+  /** Not by `fetch`, which refuses some ports that an agent may use. @throws CommandFailure */
+  async open({
+    method = 'GET',
+    path,
+    json,
+    onSent,
+    takesMs = 0,
+    ...call
+  }: Call): Promise<IncomingMessage> {
+    const { http, token, timeout } = this.options
+    const bytes = json === undefined ? call.bytes : Buffer.from(JSON.stringify(json))
+    const type = json === undefined ? 'application/octet-stream' : 'application/json'
+    const headers = {
+      ...(token !== undefined && { authorization: `Bearer ${token}` }),
+      ...(bytes !== undefined && { 'content-type': type, 'content-length': bytes.length }),
+      ...call.headers,
+    }
+    const request = http.startsWith('https:') ? (await import('node:https')).request : overHttp
+    const outgoing = request(`${http}${path}`, {
+      method,
+      headers,
+      signal: this.signal,
+      agent: call.keepAlive === true ? undefined : false,
+    })
+    // Counted from the last bytes of the body.
+    const timeoutMs = timeout + takesMs
+    const timer = setTimeout(() => {
+      outgoing.destroy(new Error(`no answer within ${timeoutMs} ms`))
+    }, timeoutMs)
+    const moved = (_: number, sent: number) => {
+      timer.refresh()
+      onSent?.(sent)
+    }
+    // After the answer has begun, whoever reads it hears of errors.
+    outgoing.on('error', () => {})
+    Readable.from(partsOf(bytes ?? new Uint8Array(0), partBytes, moved)).pipe(outgoing)
+    const answered = once(outgoing, 'response').finally(() => clearTimeout(timer))
+    const [incoming] = (await answered.catch(this.unreachable)) as [IncomingMessage]
+    if (incompleteHeader in incoming.headers) {
+      this.onIncomplete?.()
+      this.onIncomplete = undefined
+    }
+    if ((incoming.statusCode ?? 500) < 300) return incoming
+    throw await this.refused((await this.read(incoming)).toString('utf8'), incoming.statusCode)
+  }
+
+  read(incoming: IncomingMessage): Promise<Buffer> {
+    const { timeout } = this.options
+    if (!incoming.complete) {
+      incoming.setTimeout(timeout, () =>
+        incoming.destroy(new Error(`its answer stalled for ${timeout} ms`)),
+      )
+    }
+    return buffer(incoming).catch(this.unreachable)
+  }
+
+  private readonly unreachable = (error: Error): never => {
+    if (this.signal.aborted) throw error
+    const { origin } = new URL(this.options.http)
+    const why = reasons[systemCode(error) ?? ''] ?? error.message
+    throw new CommandFailure(
+      exitCodes.unreachable,
+      'ERR_UNREACHABLE',
+      `No agent answers at ${origin}: ${why}.`,
+      'Start one with `hearsay agent`, or name another with --http.',
+    )
+  }
+
+  private async refused(text: string, status = 500): Promise<CommandFailure> {
+    // A command whose answer is not JSON needs zod only here.
+    const { problemSchema } = await import('../../contract/schemas.ts')
+    try {
+      const { code, detail, hint } = problemSchema.parse(JSON.parse(text))
+      const exitCode = code === 'ERR_JOIN' ? exitCodes.unreachable : exitCodes.failed
+      return new CommandFailure(exitCode, code, printable(detail), hint && printable(hint))
+    } catch {
+      return status === 404 ? this.stranger() : this.refusedByProxy(status)
+    }
+  }
+
+  /** An agent explains each of its own refusals. */
+  private refusedByProxy(status: number): CommandFailure {
+    const answer = `${status} ${STATUS_CODES[status] ?? ''}`.trim()
+    const text = `A proxy or another server at ${this.options.http} answered ${answer}.`
+    if (status === 413) {
+      const hint = 'Allow bodies of 16 MiB there (nginx: client_max_body_size 16m).'
+      return new CommandFailure(exitCodes.failed, 'ERR_TOO_LARGE', text, hint)
+    }
+    const hint = "Check that it reaches the agent, or give the agent's own address with --http."
+    return new CommandFailure(exitCodes.unreachable, 'ERR_UNREACHABLE', text, hint)
+  }
+
+  private stranger(): CommandFailure {
+    return new CommandFailure(
+      exitCodes.unreachable,
+      'ERR_UNREACHABLE',
+      `What answers at ${this.options.http} is no hearsay agent.`,
+      "Give the agent's HTTP address with --http; the agent tells it when it starts.",
+    )
+  }
+}
+
+const reasons: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'the connection was refused',
+  ECONNRESET: 'the connection was reset',
+  ENOTFOUND: 'the name does not resolve',
+  EAI_AGAIN: 'the name does not resolve now',
+  EHOSTUNREACH: 'there is no route to it',
+  ENETUNREACH: 'there is no route to it',
+  ETIMEDOUT: 'the connection timed out',
+  EPROTO: 'it does not speak TLS',
+}
+
+/** A URL drops these parts of a path, so the request would go to another route. */
+export function fitsPath(name: string): boolean {
+  return !['', '.', '..'].includes(name)
+}
+
+/** A name or key as part of a path, percent-encoded. @throws CommandFailure with exit code 2 */
+export function namePath(name: string): string {
+  if (!fitsPath(name)) {
+    throw name === ''
+      ? usageFailure('The name is empty.', 'If it comes from a variable, set that.', 'ERR_NAME')
+      : usageFailure(`The command line cannot use the name "${name}".`, undefined, 'ERR_NAME')
+  }
+  // It need not be UTF-8.
+  return Buffer.from(bytesFromText(name))
+    .toString('latin1')
+    .replace(/[^A-Za-z0-9_.~-]/g, (byte) => `%${Buffer.from(byte, 'latin1').toString('hex')}`)
+}

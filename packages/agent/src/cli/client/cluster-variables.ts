@@ -1,0 +1,28 @@
+import { cleanEnvironment, isEmptyList } from '@hearsay/input'
+import type { Surroundings } from '../../output/streams.ts'
+
+export const clusterVariables = [
+  'HEARSAY_LABEL',
+  'HEARSAY_KEY',
+  'HEARSAY_JOIN',
+  'HEARSAY_COORDINATOR',
+] as const
+
+/** A variable that says which cluster a process belongs to. */
+export type ClusterVariable = (typeof clusterVariables)[number]
+export type ClusterVariables = ReadonlyMap<ClusterVariable, string>
+
+/** The cluster's variables that are set. */
+export function clusterVariablesOf(
+  environment: Surroundings['environment'],
+  except?: ClusterVariable,
+): ClusterVariables {
+  const cleaned = cleanEnvironment(environment)
+  return new Map(
+    clusterVariables.flatMap((name) => {
+      const text = cleaned[name]
+      const namesNobody = name === 'HEARSAY_JOIN' && isEmptyList(text ?? '')
+      return text === undefined || name === except || namesNobody ? [] : [[name, text] as const]
+    }),
+  )
+}

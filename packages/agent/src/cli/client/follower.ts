@@ -1,0 +1,105 @@
+import type { IncomingMessage } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { backoff } from '@hearsay/memberlist/internal'
+import { createParser } from 'eventsource-parser'
+import { readDuration } from '../../configuration/duration.ts'
+import { defaulted } from '../../configuration/flag.ts'
+import { httpLimits } from '../../contract/limits.ts'
+import { CommandFailure, exitCodes } from '../../failure.ts'
+import type { ApiClient } from './api-client.ts'
+
+export const reconnectFlag = defaulted(
+  'TIME',
+  'how long to try to reconnect; 0s exits at once',
+  readDuration(0, 86_400_000),
+  '10s',
+)
+
+export interface Followed {
+  readonly path: string
+  readonly lastId: string | undefined
+  /** The id to send when the connection broke before any event had one. */
+  readonly idAfterwards?: string
+  readonly opened?: () => void
+  readonly isLast?: (data: string) => boolean
+}
+
+/** Reads a stream. When it breaks, connects again and continues after the last id. */
+export async function* follow(
+  client: ApiClient,
+  { path, lastId: first, idAfterwards, isLast = () => false, opened }: Followed,
+  patienceMs: number,
+  signal: AbortSignal,
+): AsyncGenerator<ReceivedEvent> {
+  let lastId = first
+  const open = () => {
+    const headers = lastId === undefined ? {} : { 'last-event-id': lastId }
+    return client.open({ path, headers })
+  }
+  let stream = await open()
+  lastId ??= idAfterwards
+  opened?.()
+  while (true) {
+    try {
+      for await (const event of readEvents(stream)) {
+        lastId = event.id ?? lastId
+        yield event
+        if (isLast(event.data)) return
+      }
+    } catch (error) {
+      if (signal.aborted) throw error
+    }
+    stream = await openAgain(open, patienceMs, signal)
+  }
+}
+
+async function openAgain(
+  open: () => Promise<IncomingMessage>,
+  patienceMs: number,
+  signal: AbortSignal,
+): Promise<IncomingMessage> {
+  const deadline = performance.now() + patienceMs
+  const pauseMs = backoff(100, 2_000)
+  for (let attempt = 0; ; attempt++) {
+    const waitMs = pauseMs(attempt)
+    try {
+      return await open()
+    } catch (error) {
+      const isGone = error instanceof CommandFailure && error.exitCode === exitCodes.unreachable
+      if (!isGone || performance.now() + waitMs > deadline) throw error
+      await sleep(waitMs, undefined, { signal })
+    }
+  }
+}
+
+export interface ReceivedEvent {
+  readonly id: string | undefined
+  readonly data: string
+}
+
+/** One line of a stream may hold a message of 20 MiB in base64. */
+const maxLineLength = 32 * 1_048_576
+
+/** An agent that hangs, or whose machine is gone, does not end the connection. */
+const MAX_SILENCE_MS = 3 * httpLimits.heartbeatMs
+
+/** The events of a server-sent event stream, as they come. Ends when the stream ends, or is silent. */
+export async function* readEvents(
+  incoming: IncomingMessage,
+  silenceMs = MAX_SILENCE_MS,
+): AsyncGenerator<ReceivedEvent> {
+  const events: ReceivedEvent[] = []
+  const parser = createParser({
+    maxBufferSize: maxLineLength,
+    onEvent: ({ id, data }) => events.push({ id, data }),
+    onError: (error) => {
+      if (error.type === 'max-buffer-size-exceeded') throw error
+    },
+  })
+  incoming.setEncoding('utf8')
+  incoming.setTimeout(silenceMs, () => incoming.destroy())
+  for await (const chunk of incoming) {
+    parser.feed(String(chunk))
+    yield* events.splice(0)
+  }
+}

@@ -1,0 +1,28 @@
+import { kvLimits } from '@hearsay/kv'
+import { usageFailure } from '../../failure.ts'
+
+export const keyOperand = { form: '<key>', meaning: 'the key: 1 to 512 bytes, may contain slashes' }
+
+/** The address of a call on a key, with its query. @throws CommandFailure before anything is asked */
+export function keyPath(key = '', query: Query = {}): string {
+  const bytes = Buffer.byteLength(key)
+  if (bytes < 1 || bytes > kvLimits.keyBytes || !key.isWellFormed()) {
+    throw usageFailure(
+      `The key has ${bytes} bytes; expected 1 to ${kvLimits.keyBytes} bytes of UTF-8.`,
+      undefined,
+      'ERR_KV_KEY',
+    )
+  }
+  // In a path `.` and `..` would mean folders, however they are written.
+  return `/v1/kv/${queryText({ key, ...query })}`
+}
+
+type Query = Readonly<Record<string, string | number | undefined>>
+
+export function queryText(parameters: Query): string {
+  const query = new URLSearchParams()
+  for (const [name, value] of Object.entries(parameters)) {
+    if (value !== undefined) query.set(name, String(value))
+  }
+  return query.size === 0 ? '' : `?${query.toString()}`
+}

@@ -1,0 +1,28 @@
+import { kvLimits } from '@hearsay/kv'
+import { type KvEntryJson, kvEntrySchema, kvListSchema } from '../../contract/kv-schemas.ts'
+import type { ApiClient } from './api-client.ts'
+import { queryText } from './kv-key.ts'
+
+interface KeyRange {
+  readonly prefix?: string | undefined
+  readonly after?: string | undefined
+  readonly limit?: number | undefined
+}
+
+const pageSchema = kvListSchema.loose().extend({ entries: kvEntrySchema.loose().array() })
+
+/** Lists the keys in a range, with one request for each page. */
+export async function* pages(
+  client: ApiClient,
+  { prefix, limit = Number.POSITIVE_INFINITY, after: first }: KeyRange,
+): AsyncGenerator<readonly KvEntryJson[]> {
+  let after = first
+  for (let left = limit; left > 0; ) {
+    const query = queryText({ prefix, after, limit: Math.min(left, kvLimits.pageEntries) })
+    const { entries, next } = await client.call({ path: `/v1/kv${query}` }, pageSchema)
+    yield entries
+    if (next === undefined) return
+    after = next
+    left -= entries.length
+  }
+}

@@ -1,0 +1,66 @@
+import { agentConfiguration } from '../../configuration/agent-configuration.ts'
+import { agentFlags } from '../../configuration/agent-flags.ts'
+import { toggle } from '../../configuration/flag.ts'
+import { placeholderProblem } from '../../configuration/placeholder.ts'
+import {
+  type ReportedValue,
+  reportSettings,
+  reportValues,
+  withKeysInEffect,
+} from '../../contract/configuration-report.ts'
+import { usageFailure } from '../../failure.ts'
+import { command } from './command.ts'
+
+const flags = {
+  ...agentFlags,
+  check: toggle('print the configuration in effect, with the source of each value, and exit'),
+}
+
+export const agent = command({
+  description:
+    'Events go to stdout, one JSON object per line (readable lines on a terminal), the log to stderr. On SIGINT or SIGTERM the agent says goodbye and exits with 0; a second signal ends it at once.',
+  flags,
+  examples: [
+    ['hearsay agent', 'a first member, on this machine alone'],
+    [
+      'hearsay agent --join 127.0.0.1:7946',
+      'one more; ports that are taken are replaced by free ones',
+    ],
+    [
+      'hearsay agent --bind 10.0.0.5 --keyring-file keys.json --check',
+      'what would be in effect, and where each value comes from',
+    ],
+  ],
+  streams: ({ check }) => !check,
+  run: async ({ output, resolved, surroundings, values }) => {
+    const configuration = await agentConfiguration(resolved)
+    const problem = placeholderProblem(configuration)
+    if (problem !== undefined && values.check) throw usageFailure(problem)
+    const notes = problem === undefined ? resolved.notes : [...resolved.notes, problem]
+    const { profile, set } = values
+    const report = {
+      values: reportValues(flags, resolved),
+      settings: reportSettings(profile, configuration.settings, set, resolved.origins.set),
+    }
+    if (!values.check) {
+      // Loaded here, because the other commands start sooner without it.
+      const { runAgent } = await import('../../daemon/run.ts')
+      return runAgent({ configuration, report, notes, output, surroundings })
+    }
+    const { checkAgent } = await import('../../daemon/check.ts')
+    const { keys, keyringPath } = await checkAgent(configuration)
+    report.values = withKeysInEffect(report.values, keys, keyringPath)
+    const { coordinatorOf } = await import('../../daemon/network/coordinator.ts')
+    await coordinatorOf(configuration)
+    for (const note of notes) output.narrate(note)
+    const row = ({ name, value, label }: ReportedValue) => [name, textOf(value), label]
+    if (output.format === 'json') output.answer(report, [])
+    else output.list([...report.values, ...report.settings], ['NAME', 'VALUE', 'SOURCE'], row)
+    return undefined
+  },
+})
+
+function textOf(value: unknown): string {
+  if (value === null) return ''
+  return typeof value === 'string' ? value : JSON.stringify(value)
+}

@@ -1,0 +1,128 @@
+import { z } from 'zod'
+import { clientFlags, timeoutFlag } from '../../configuration/common-flags.ts'
+import { defaulted, type Flags, wholeNumber } from '../../configuration/flag.ts'
+import { maxRows } from '../../contract/work-schemas.ts'
+import type { Visitor } from '../../daemon/visit.ts'
+import { reasonOf } from '../../failure.ts'
+import type { Output } from '../../output/output.ts'
+import { AgentIdentity } from '../client/agent-identity.ts'
+import { ApiClient, type Call } from '../client/api-client.ts'
+import { clusterVariablesOf } from '../client/cluster-variables.ts'
+import { queryText } from '../client/kv-key.ts'
+import {
+  type AnyCommand,
+  type ClientFlags,
+  type ClientInvocation,
+  type ClientSpecification,
+  command,
+  type Invocation,
+  introduceAgent,
+  probeMs,
+} from './command.ts'
+
+export interface ClusterInvocation<Own extends Flags> extends ClientInvocation<Own> {
+  /** Undefined if a running agent is asked. */
+  readonly visitor: Visitor | undefined
+}
+
+export const limitFlags = {
+  limit: defaulted('N', 'list at most this many', wholeNumber(1, maxRows), '1000'),
+}
+
+const joinMs = 10_000
+/** What the agent may need beyond its wait for the processes. */
+const answerMs = 2_000
+
+/**
+ * A command that needs no agent. If none was named, and none at the default address matches the
+ * variables, it joins the application's cluster for a moment and asks an agent in its own process.
+ */
+export function clusterCommand<Own extends Flags, Input = undefined>(
+  specification: Omit<ClientSpecification<Own>, 'run' | 'changes'> & {
+    /** Reads and checks what the user gave, before any cluster is joined for it. */
+    readonly readInput?: (invocation: Invocation<ClientFlags<Own>>) => Promise<Input>
+    readonly run: (
+      invocation: ClusterInvocation<Own>,
+      input: Input,
+    ) => ReturnType<ClientSpecification<Own>['run']>
+  },
+): AnyCommand {
+  const { description = '', flags, readInput, run, ...others } = specification
+  return command<ClientFlags<Own>>({
+    ...others,
+    description: `${description} Without an agent, it joins the cluster for a moment, by the application's own variables.`,
+    flags: { ...clientFlags, timeout: timeoutFlag('3s'), ...flags } as ClientFlags<Own>,
+    run: async (invocation) => {
+      const { output, resolved, surroundings, values } = invocation
+      const { interrupted } = surroundings
+      const input = (await readInput?.(invocation)) as Input
+      const isNamed = resolved.origins.http.source !== 'default'
+      const obstacle = isNamed ? undefined : await whyNotDefaultAgent(invocation)
+      if (obstacle === undefined) {
+        await introduceAgent(invocation)
+        const client = new ApiClient(values, interrupted)
+        return await run({ ...invocation, client, visitor: undefined }, input)
+      }
+      const { visit } = await import('../../daemon/visit.ts')
+      const timeoutMs = Math.max(joinMs, values.timeout)
+      return await visit(surroundings, { timeoutMs, whyNoAgent: obstacle }, async (visitor) => {
+        if (output.format === 'table') {
+          output.narrate(`Cluster "${visitor.label}", joined at ${visitor.contact}.`)
+        }
+        const client = new ApiClient({ ...visitor, timeout: values.timeout }, interrupted)
+        return await run({ ...invocation, client, visitor }, input)
+      })
+    },
+  })
+}
+
+/** Undefined if the agent at the default address may be asked. In doubt, joining is the safe way. */
+async function whyNotDefaultAgent({
+  surroundings: { environment, interrupted },
+  values: { http, token },
+}: Invocation<typeof clientFlags>): Promise<string | undefined> {
+  if (!(await isAgent(http, interrupted))) return 'No agent answers.'
+  const variables = clusterVariablesOf(environment)
+  if (variables.size === 0) return undefined
+  const client = new ApiClient({ http, token, timeout: probeMs }, interrupted)
+  const unsure = `The agent at ${http} may belong to another cluster.`
+  try {
+    const agent = await AgentIdentity.read(client)
+    const mismatch = await agent.mismatch(variables)
+    if (mismatch !== undefined)
+      return `The agent at ${http} belongs to another cluster: ${mismatch}.`
+    return variables.has('HEARSAY_COORDINATOR') && !agent.namesCoordinator ? unsure : undefined
+  } catch (error) {
+    return `${unsure} ${reasonOf(error)}`
+  }
+}
+
+/** The application itself may listen at the agent's default port, and must not get a write. */
+async function isAgent(http: string, signal: AbortSignal): Promise<boolean> {
+  const client = new ApiClient({ http, token: undefined, timeout: probeMs }, signal)
+  const document = z.object({ info: z.object({ title: z.string().regex(/hearsay/i) }) })
+  return await client.call({ path: '/openapi.json' }, document).then(
+    () => true,
+    () => false,
+  )
+}
+
+/** Says on stderr what an answer lacks, so that stdout has only its rows. */
+export function noteSilent(output: Output, silent: readonly string[], consequence: string): void {
+  if (silent.length === 0) return
+  output.narrate(
+    `No answer from ${silent.join(', ')} (unreachable, blocked or older than 0.4): ${consequence}`,
+  )
+}
+
+/** A call for which the agent asks the processes. `--timeout` is how long it waits for them. */
+export function askPath(
+  { values: { timeout } }: { readonly values: { readonly timeout: number } },
+  path: string,
+  query: Parameters<typeof queryText>[0] = {},
+): Call {
+  return {
+    path: path + queryText({ ...query, timeout: `${timeout}ms` }),
+    takesMs: timeout + answerMs,
+  }
+}

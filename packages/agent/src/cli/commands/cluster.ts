@@ -1,0 +1,60 @@
+import { commonFlags } from '../../configuration/common-flags.ts'
+import { choice, collected, defaulted, wholeNumber } from '../../configuration/flag.ts'
+import { effectiveSettings, profileNames, readSettings } from '../../configuration/settings.ts'
+import { launcherGone, openChoices, opensPage } from '../demo/browser.ts'
+import { runCluster } from '../demo/run.ts'
+import { command } from './command.ts'
+
+const flags = {
+  ...commonFlags,
+  nodes: defaulted('N', 'how many agents', wholeNumber(1, 64), '3'),
+  profile: choice('P', 'settings to start from', profileNames, 'local'),
+  open: choice(
+    'WHEN',
+    'the dashboard in a browser; auto: where there is a desktop',
+    openChoices,
+    'auto',
+  ),
+  kv: choice(
+    'WIRE',
+    'go-example shares the keys with the Go example and its TypeScript version',
+    ['native', 'go-example'],
+    'native',
+  ),
+  set: collected('NAME=VALUE', 'one setting, such as probeIntervalMs=500', readSettings),
+}
+
+export const cluster = command({
+  description:
+    'Starts the agents as processes on free ports, joins them, writes some keys at one and reads them at the others. Shows what each of them gets on the topic `demo`. Opens the page if there is a desktop, and shows a live table. Kill one and watch what happens. When you stop this command, it stops all agents.',
+  flags,
+  examples: [
+    ['hearsay cluster', 'three agents'],
+    ['hearsay cluster --open never', 'no browser'],
+    ['hearsay cluster --kv go-example', 'three that share their keys with the Go example'],
+    ['hearsay cluster --nodes 5 --set probeIntervalMs=500', 'five that notice failures sooner'],
+  ],
+  streams: () => true,
+  run: ({ output, surroundings, values }) => {
+    const { kv, nodes, open, profile, set } = values
+    const { environment, interrupted, stdout } = surroundings
+    effectiveSettings(profile, set)
+    const settings = Object.entries(set).flatMap(([name, value]) => ['--set', `${name}=${value}`])
+    const wire = kv === 'native' ? [] : ['--kv', kv]
+    const flags = ['--profile', profile, ...settings, ...wire]
+    const isByNpm = environment['npm_command'] !== undefined
+    const desk = { environment, isTerminal: stdout.isTTY === true, platform: process.platform }
+    return runCluster({
+      nodes,
+      flags,
+      hints: {
+        program: isByNpm ? 'npx hearsay' : 'hearsay',
+        flags: profile === 'lan' ? [...settings, ...wire] : flags,
+      },
+      interrupted: isByNpm ? AbortSignal.any([interrupted, launcherGone()]) : interrupted,
+      opensDashboard: opensPage(open, desk),
+      output,
+      surroundings,
+    })
+  },
+})

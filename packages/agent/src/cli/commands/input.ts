@@ -1,0 +1,88 @@
+import { addAbortSignal, type Readable } from 'node:stream'
+import { decodeText, parseJsonInput, readInputFile, TextReader } from '@hearsay/input'
+import { limits } from '@hearsay/memberlist'
+import { CommandFailure, exitCodes, failureOf, reasonOf, usageFailure } from '../../failure.ts'
+import type { Surroundings } from '../../output/streams.ts'
+
+/** The argument, or stdin if that is `-`, or missing while stdin is no terminal. */
+export async function readMessage(
+  operand: string | undefined,
+  { stdin }: Surroundings,
+  missing = 'There is no message. Give one as the last argument, or - for stdin.',
+  maxBytes?: number,
+): Promise<Uint8Array> {
+  if (operand !== undefined && operand !== '-') return new TextEncoder().encode(operand)
+  if (operand === undefined && stdin.isTTY === true) throw usageFailure(missing)
+  return readAll(stdin, maxBytes)
+}
+
+export async function readAll(
+  stdin: Surroundings['stdin'],
+  maxBytes: number = limits.userMessageBytes,
+): Promise<Uint8Array> {
+  const chunks: Buffer[] = []
+  let length = 0
+  for await (const chunk of stdin) {
+    const bytes = Buffer.from(chunk as Uint8Array)
+    length += bytes.length
+    if (length > maxBytes) throw tooLarge('stdin', maxBytes)
+    chunks.push(bytes)
+  }
+  return Buffer.concat(chunks)
+}
+
+export async function readText(stdin: Surroundings['stdin'], maxBytes: number): Promise<string> {
+  return decodeText(await readAll(stdin, maxBytes), 'stdin')
+}
+
+/** The bytes of a file. @throws CommandFailure when it cannot be read or has more than `maxBytes` */
+export function readFileBytes(path: string, maxBytes: number): Uint8Array {
+  try {
+    return readInputFile(path, maxBytes)
+  } catch (error) {
+    if (failureOf(error).code === 'ERR_TOO_LARGE') throw tooLarge(path, maxBytes)
+    throw usageFailure(
+      `--file got ${path}, which cannot be read: ${reasonOf((error as Error).cause)}.`,
+    )
+  }
+}
+
+function tooLarge(source: string, maxBytes: number): CommandFailure {
+  const text = `${source} has more than ${maxBytes} bytes, which is the limit. Nothing was sent.`
+  return new CommandFailure(exitCodes.failed, 'ERR_TOO_LARGE', text, 'Send it in parts.')
+}
+
+/**
+ * Reads a message from a shell: JSON, or plain text without quotes. Text that begins like JSON must
+ * be valid JSON. Otherwise a missing bracket would silently turn an object into a string.
+ * @throws CommandFailure with exit code 2
+ */
+export function readJson(text: string, isText: boolean, where = ''): unknown {
+  if (isText) return text
+  try {
+    return parseJsonInput(text, where || 'The data')
+  } catch (error) {
+    if (!/^\s*["{[]/.test(text)) return text
+    throw usageFailure(reasonOf(error), 'Correct it, or give --text if it is meant as a text.')
+  }
+}
+
+/** Input without line ends must not fill the memory. */
+const maxLineBytes = 1_048_576
+
+/** The lines of stdin, in batches of those that are available. @throws CommandFailure */
+export async function* readLines(stdin: Readable, signal: AbortSignal): AsyncGenerator<string[]> {
+  let rest = ''
+  const reader = new TextReader('stdin')
+  for await (const chunk of addAbortSignal(signal, stdin)) {
+    const lines = (rest + reader.read(Buffer.from(chunk as Uint8Array))).split(/\r?\n/)
+    rest = lines.pop() ?? ''
+    if (rest.length > maxLineBytes) {
+      const text = `A line of stdin has more than ${maxLineBytes} bytes, the most that a line may have.`
+      throw new CommandFailure(exitCodes.failed, 'ERR_TOO_LARGE', text, 'Send it in parts.')
+    }
+    if (lines.length > 0) yield lines
+  }
+  rest += reader.read(new Uint8Array(0), true)
+  if (rest !== '') yield [rest]
+}

@@ -1,0 +1,197 @@
+import { createReadStream, createWriteStream, statSync } from 'node:fs'
+import { realpath, rename, rm } from 'node:fs/promises'
+import { addAbortSignal } from 'node:stream'
+import { finished, pipeline } from 'node:stream/promises'
+import { byteSizeText } from '../../configuration/byte-size.ts'
+import { single, toggle } from '../../configuration/flag.ts'
+import { copyRemedy } from '../../contract/copy-remedy.ts'
+import { decodeEntry, entryLines, headerLine, lastLine } from '../../contract/export-format.ts'
+import { CommandFailure, exitCodes, usageFailure } from '../../failure.ts'
+import { printable } from '../../output/printable.ts'
+import { type Progress, withProgress } from '../../output/progress.ts'
+import type { Sink } from '../../output/streams.ts'
+import { type Caveats, readEntries, writeEntries } from '../backup/transfer.ts'
+import { clientCommand, introduceAgent } from './command.ts'
+
+interface Totals {
+  keys: number
+  bytes: number
+}
+
+type Lines = AsyncIterable<string | Buffer>
+
+const prefixFlag = single('TEXT', 'only keys that begin with it', (text) => text)
+
+export const kvExport = clientCommand({
+  description:
+    'Saves every key with its value and expiry time, also from agents of earlier releases. Writes that happen during the export may be missing from it. A file is replaced only when the export is complete.',
+  operands: [{ form: '[file]', meaning: 'the file to write; - or none: stdout' }],
+  flags: {
+    prefix: prefixFlag,
+    allowIncomplete: toggle('export even if the agent knows that it may lack keys'),
+  },
+  introducesAgent: true,
+  examples: [
+    ['hearsay kv export keys.ndjson', 'all keys of the agent at 127.0.0.1:4001'],
+    ['hearsay kv export config.ndjson --prefix config/', 'some of them'],
+  ],
+  run: async (invocation) => {
+    const { client, operands, output, surroundings, values } = invocation
+    const [file = '-'] = operands
+    // A terminal merges stderr into the data, as in `docker exec -it … > file`.
+    const isQuiet = file === '-' && output.isTerminal
+    if (!isQuiet) await introduceAgent(invocation)
+    let lack: string | undefined
+    const refuse = (hint: string): void => {
+      if (values.allowIncomplete) return
+      throw new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', `This agent ${lack}`, hint)
+    }
+    const check = ({
+      incomplete,
+      remedy = 'Export from another agent.',
+      copyOf,
+    }: Caveats): void => {
+      if (incomplete) {
+        lack = `may lack keys, because ${printable(incomplete)}.`
+        refuse(`${printable(remedy)} To save what this one has, add --allow-incomplete.`)
+      } else if (copyOf !== undefined) {
+        lack = `may lack keys, because it runs alone on a copy of the data directory of ${printable(copyOf)}.`
+        if (!hasContent(file)) return
+        refuse(
+          `${copyRemedy.join} ${copyRemedy.stayAlone} To save what it has, name a new file or add --allow-incomplete.`,
+        )
+      }
+    }
+    const totals = { keys: 0, bytes: 0 }
+    const write = (progress?: Progress): Promise<void> => {
+      async function* lines(): Lines {
+        // The header waits for the agent's first answer, so that a failure prints nothing.
+        let header = headerLine()
+        for await (const part of readEntries(client, values.prefix, check)) {
+          totals.keys += part.keys
+          totals.bytes += part.bytes
+          progress?.update(`Exported ${totalsText(totals)}`)
+          yield* [header, part.lines].filter(({ length }) => length > 0)
+          header = ''
+        }
+        yield header + lastLine(totals.keys)
+      }
+      return file === '-' ? writeTo(surroundings.stdout, lines()) : replaceFile(file, lines())
+    }
+    const written = isQuiet ? write() : withProgress(surroundings, 'Exporting', write)
+    await written.catch((error: unknown) => {
+      throw explained(error, file, 'The export is not complete.')
+    })
+    if (isQuiet) return
+    if (lack !== undefined) output.narrate(`Warning: this agent ${lack}`)
+    const summary = `Exported ${totalsText(totals)}.`
+    if (file === '-') output.narrate(summary)
+    else output.answer(totals, [summary])
+  },
+})
+
+export const kvImport = clientCommand({
+  description:
+    'Overwrites the keys that are in the file, and leaves all others alone. Keys that have expired since the export are skipped. A file is checked before the first write; a pipe is checked as it is read.',
+  operands: [{ form: '[file]', meaning: 'what `kv export` wrote, also gzipped; - or none: stdin' }],
+  flags: { prefix: prefixFlag },
+  examples: [
+    ['hearsay kv import keys.ndjson', 'into the agent at 127.0.0.1:4001, and so everywhere'],
+    ['hearsay kv import keys.ndjson --prefix config/', 'restore only these keys'],
+    ['hearsay kv export | hearsay kv import --http 127.0.0.1:4002', 'from one cluster to another'],
+  ],
+  run: async ({ client, operands: [file = '-'], output, resolved, surroundings, values }) => {
+    const { stdin, interrupted } = surroundings
+    if (file === '-' && stdin.isTTY === true) {
+      throw usageFailure('There is nothing to import. Give a file that `hearsay kv export` wrote.')
+    }
+    // A script may have set the variable for its exports, and earlier releases imported all keys.
+    const { source, label } = resolved.origins.prefix
+    const prefix = source === 'flag' ? values.prefix : undefined
+    if (prefix !== values.prefix) output.narrate(`${label} does not limit an import. Use --prefix.`)
+    if (prefix === '')
+      output.narrate('Warning: --prefix is empty, so every key in the file is imported.')
+    const isWanted = (line: string): boolean => !prefix || decodeEntry(line).key.startsWith(prefix)
+    let others = 0
+    let isFile = false
+    async function* read(isChecked: boolean): AsyncGenerator<string[]> {
+      const input = file === '-' ? stdin : createReadStream(file, { highWaterMark: 2 ** 19 })
+      others = 0
+      try {
+        for await (const lines of entryLines(addAbortSignal(interrupted, input), isChecked)) {
+          const wanted = lines.filter(isWanted)
+          others += lines.length - wanted.length
+          yield wanted
+        }
+      } finally {
+        // A fault leaves the file open. A pipe is not waited for, since a read of it may never end.
+        if (isFile) await finished(input.destroy()).catch(() => undefined)
+      }
+    }
+    const totals = { keys: 0, bytes: 0, expired: 0 }
+    await withProgress(surroundings, 'Checking the file', async (progress) => {
+      isFile = file !== '-' && statSync(file).isFile()
+      let all = 0
+      if (isFile) for await (const lines of read(false)) all += lines.length
+      progress.update(() => `Imported ${totalsText(totals)}${isFile ? ` of ${all}` : ''}`)
+      await writeEntries(client, read(isFile), totals)
+    }).catch((error: unknown) => {
+      const outcome =
+        totals.keys === 0
+          ? 'Nothing was imported.'
+          : `The import stopped after ${totalsText(totals)}.`
+      // A signal ends the command without a failure to print.
+      if (interrupted.aborted)
+        output.narrate(
+          `Interrupted after at least ${totalsText(totals)}. You can repeat the import.`,
+        )
+      throw explained(error, file, outcome)
+    })
+    const skipped = totals.expired > 0 ? `, and skipped ${totals.expired} that had expired` : ''
+    if (others > 0) output.narrate(`Keys left out for not beginning with "${prefix}": ${others}.`)
+    output.answer(totals, [`Imported ${totalsText(totals)}${skipped}.`])
+  },
+})
+
+function totalsText({ keys, bytes }: Totals): string {
+  return `${keys} ${keys === 1 ? 'key' : 'keys'} (${byteSizeText(bytes)})`
+}
+
+async function writeTo(sink: Sink, lines: Lines): Promise<void> {
+  for await (const line of lines) {
+    await new Promise<void>((resolve, reject) => {
+      sink.write(line, (error) => (error ? reject(error) : resolve()))
+    })
+  }
+}
+
+/** An empty file, as from `mktemp`, is no backup. */
+function hasContent(file: string): boolean {
+  const existing = file === '-' ? undefined : statSync(file, { throwIfNoEntry: false })
+  return existing?.isFile() === true && existing.size > 0
+}
+
+/** A failed export must not destroy the previous one, so the file gets its name at the end. */
+async function replaceFile(file: string, lines: Lines): Promise<void> {
+  const existing = statSync(file, { throwIfNoEntry: false })
+  // A pipe or a device is written to, not replaced.
+  if (existing?.isFile() === false) return pipeline(lines, createWriteStream(file))
+  const path = existing === undefined ? file : await realpath(file)
+  const partial = `${path}.${process.pid}.partial`
+  try {
+    await pipeline(lines, createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true }))
+    await rename(partial, path)
+  } finally {
+    await rm(partial, { force: true })
+  }
+}
+
+/** Adds to a failure how far the command got. */
+function explained(error: unknown, file: string, outcome: string): unknown {
+  if (error instanceof CommandFailure) {
+    return new CommandFailure(error.exitCode, error.code, `${error.message} ${outcome}`, error.hint)
+  }
+  if (!(error instanceof Error && 'syscall' in error)) return error
+  const text = `${file === '-' ? 'The pipe' : file} cannot be used: ${error.message}. ${outcome}`
+  return new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', printable(text))
+}

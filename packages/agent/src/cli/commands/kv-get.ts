@@ -1,0 +1,33 @@
+import type { IncomingHttpHeaders } from 'node:http'
+import { bytesJson } from '../../contract/bytes-json.ts'
+import { printable } from '../../output/printable.ts'
+import { keyOperand, keyPath } from '../client/kv-key.ts'
+import { clientCommand } from './command.ts'
+
+export const kvGet = clientCommand({
+  description:
+    'Prints the value byte for byte. On a terminal, control characters are shown as escapes. With -o json you also get its version, and who wrote it when.',
+  operands: [keyOperand],
+  examples: [
+    ['hearsay kv get config/web > web.json', 'the bytes as they were put'],
+    ['hearsay kv get config/web -o json', 'with version and origin, for a script'],
+  ],
+  run: async ({ client, operands: [key = ''], output, values: { output: asked } }) => {
+    const incoming = await client.open({ path: keyPath(key) })
+    const value = await client.read(incoming)
+    if (asked !== undefined && asked !== 'table') {
+      output.answer({ key, ...aboutValue(incoming.headers), value: bytesJson(value) }, [])
+    } else if (output.isTerminal) output.lines(value.toString('utf8').split('\n').map(printable))
+    else output.bytes(value)
+  },
+})
+
+function aboutValue(headers: IncomingHttpHeaders) {
+  const text = (name: string) => String(headers[name] ?? '')
+  return {
+    version: text('etag').replace(/^"|"$/g, ''),
+    origin: decodeURIComponent(text('hearsay-origin')),
+    modifiedAt: text('hearsay-modified-at'),
+    ...('hearsay-expires-at' in headers && { expiresAt: text('hearsay-expires-at') }),
+  }
+}

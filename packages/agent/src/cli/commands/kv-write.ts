@@ -1,0 +1,129 @@
+import { kvLimits } from '@hearsay/kv'
+import { byteSizeText } from '../../configuration/byte-size.ts'
+import { durationText, readDuration } from '../../configuration/duration.ts'
+import { single, toggle, type Values, wholeNumber } from '../../configuration/flag.ts'
+import { type KvWrittenJson, kvWrittenSchema } from '../../contract/kv-schemas.ts'
+import { usageFailure } from '../../failure.ts'
+import type { Output } from '../../output/output.ts'
+import { printable } from '../../output/printable.ts'
+import { withProgress } from '../../output/progress.ts'
+import { keyOperand, keyPath } from '../client/kv-key.ts'
+import { type ClientInvocation, clientCommand } from './command.ts'
+import { readFileBytes, readMessage } from './input.ts'
+
+const deleteFlags = {
+  ifVersion: single('V', 'only if that agent has this version', (text) => text),
+  acks: single('N', 'wait until this many other members have stored it', wholeNumber(0, 1_024)),
+  acksTimeout: single('TIME', 'how long to wait for them', readDuration(1, kvLimits.askMs), {
+    defaultText: '2s',
+  }),
+}
+
+const putFlags = {
+  ...deleteFlags,
+  file: single('FILE', 'read the value from this file', (text) => text),
+  ttl: single('TIME', 'forget the key after this time', readDuration(1, kvLimits.ttlMs)),
+  ifAbsent: toggle('only if that agent does not have the key'),
+}
+
+export const kvPut = clientCommand({
+  description:
+    'Exits with 1 if the condition does not hold (then nothing changes) or if too few members confirmed in time (then it is written).',
+  operands: [
+    keyOperand,
+    { form: '[value]', meaning: 'the value; - or none: stdin, byte for byte, up to 16 MiB' },
+  ],
+  flags: putFlags,
+  examples: [
+    ['hearsay kv put motd "back at noon" --ttl 2h', 'a text that expires'],
+    ['hearsay kv put config/web --file web.json --acks 2', 'a file that two others hold, too'],
+  ],
+  run: async (invocation) => {
+    const { client, output, surroundings, values } = invocation
+    const [key = '', operand] = invocation.operands
+    const ttl = values.ttl && durationText(values.ttl)
+    const path = keyPath(key, { ...acksQuery(values), ttl })
+    const value = await readValue(operand, invocation)
+    if (values.ifAbsent && values.ifVersion !== undefined) {
+      throw usageFailure('--if-absent and --if-version are both given; use one of them.')
+    }
+    const headers: Record<string, string> = values.ifAbsent
+      ? { 'if-none-match': '*' }
+      : condition(values)
+    const total = byteSizeText(value.length)
+    const answer = await withProgress(surroundings, `Writing ${total}`, (progress) =>
+      client.call(
+        {
+          method: 'PUT',
+          path,
+          bytes: value,
+          headers,
+          takesMs: values.acksTimeout ?? 0,
+          onSent: (bytes) => progress.update(sentText(bytes, value.length, values.acks)),
+        },
+        kvWrittenSchema.loose(),
+      ),
+    )
+    tell(output, answer, `${byteSizeText(value.length)} written as version`)
+    // Consul and curl read a file for this form.
+    if (/^@./.test(operand ?? '')) {
+      output.narrate(
+        "The value was written as it is, with its @. For a file's content, use --file.",
+      )
+    }
+  },
+})
+
+export const kvDel = clientCommand({
+  description:
+    'Exits with 1 if that agent did not have the key. A write that is still on its way there is deleted all the same.',
+  operands: [keyOperand],
+  flags: deleteFlags,
+  examples: [
+    ['hearsay kv del motd', 'on the agent at 127.0.0.1:4001, and so everywhere'],
+    ['hearsay kv del config/web --acks 1', 'and wait until another one knows of it'],
+  ],
+  run: async ({ client, operands, output, surroundings, values }) => {
+    const path = keyPath(operands[0], acksQuery(values))
+    const takesMs = values.acksTimeout ?? 0
+    const call = { method: 'DELETE', path, headers: condition(values), takesMs } as const
+    const answer = await withProgress(surroundings, 'Deleting', () =>
+      client.call(call, kvWrittenSchema.loose()),
+    )
+    tell(output, answer, 'Deleted by version')
+  },
+})
+
+/** Progress of what can take long: the upload, then the acknowledgements of other members. */
+export function sentText(bytes: number, total: number, acks: number | undefined): string {
+  const size = byteSizeText(total)
+  if (bytes < total) return `Sent ${byteSizeText(bytes)} of ${size}`
+  const forWhat = acks === undefined || acks === 0 ? 'for the answer' : `until ${acks} more hold it`
+  return `Sent ${size}, waiting ${forWhat}`
+}
+
+async function readValue(
+  operand: string | undefined,
+  { surroundings, values: { file } }: ClientInvocation<typeof putFlags>,
+): Promise<Uint8Array> {
+  if (file !== undefined && operand !== undefined) {
+    throw usageFailure('A value and --file are both given; use one of them.')
+  }
+  if (file !== undefined) return readFileBytes(file, kvLimits.valueBytes)
+  const missing = 'There is no value. Give one after the key, use --file, or - for stdin.'
+  return readMessage(operand, surroundings, missing, kvLimits.valueBytes)
+}
+
+function condition({ ifVersion }: Values<typeof deleteFlags>): Record<string, string> {
+  return ifVersion === undefined ? {} : { 'if-match': `"${ifVersion}"` }
+}
+
+function acksQuery({ acks, acksTimeout }: Values<typeof deleteFlags>) {
+  return { acks, timeout: acksTimeout && durationText(acksTimeout) }
+}
+
+function tell(output: Output, answer: KvWrittenJson, what: string): void {
+  const { holders, version } = answer
+  const others = holders.length === 0 ? '' : `; held by ${holders.join(', ')}, too`
+  output.answer(answer, [printable(`${what} ${version}${others}.`)])
+}

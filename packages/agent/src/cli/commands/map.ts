@@ -1,0 +1,125 @@
+import { addAbortSignal } from 'node:stream'
+import { parseJsonInput } from '@hearsay/input'
+import { kvLimits } from '@hearsay/kv'
+import { durationText, readDuration } from '../../configuration/duration.ts'
+import { single } from '../../configuration/flag.ts'
+import {
+  mapChangeSchema,
+  mapEntrySchema,
+  mapListSchema,
+  otherMapsText,
+} from '../../contract/work-schemas.ts'
+import { usageFailure } from '../../failure.ts'
+import { fit, jsonText, printable } from '../../output/printable.ts'
+import { namePath } from '../client/api-client.ts'
+import { askPath, clusterCommand, limitFlags } from './cluster-command.ts'
+import { readText } from './input.ts'
+
+const mapOperand = { form: '<map>', meaning: 'the name that the program gives to cluster.map' }
+const keyOperand = { form: '<key>', meaning: 'the key' }
+
+export const mapList = clusterCommand({
+  description: 'A list ends after about 1 MiB of values.',
+  operands: [mapOperand, { form: '[prefix]', meaning: 'only keys that begin with this' }],
+  flags: limitFlags,
+  examples: [
+    ['hearsay map list flags', 'all keys of cluster.map("flags"), with their values'],
+    ['hearsay map list shop:prices eu/ -o ndjson', 'some keys, an object a line'],
+  ],
+  run: async (invocation) => {
+    const { client, operands, output, values } = invocation
+    const [map = '', prefix] = operands
+    const call = askPath(invocation, `/v1/maps/${namePath(map)}`, { prefix, limit: values.limit })
+    const { entries, truncated, otherMaps } = await client.call(call, mapListSchema.loose())
+    if (otherMaps !== undefined) {
+      output.narrate(`The map ${JSON.stringify(map)} has no keys. ${otherMapsText(otherMaps)}`)
+    }
+    if (truncated)
+      output.narrate(`There are more keys than these ${entries.length}. Give a prefix.`)
+    output.list(entries, ['KEY', 'VALUE'], ({ key, value }) => [key, jsonText(value)])
+  },
+})
+
+export const mapGet = clusterCommand({
+  description: 'It prints JSON, and exits with 1 if there is no such key.',
+  operands: [mapOperand, keyOperand],
+  examples: [
+    ['hearsay map get flags checkout', 'the value of cluster.map("flags").get("checkout")'],
+    ['hearsay map get shop:prices eu/7 | jq .cents', 'one field of it'],
+  ],
+  run: async (invocation) => {
+    const { value } = await invocation.client.call(keyCall(invocation), mapEntrySchema.loose())
+    invocation.output.json(value)
+  },
+})
+
+export const mapSet = clusterCommand({
+  description: 'The value must be JSON, so a text needs its quotes.',
+  operands: [mapOperand, keyOperand, { form: '<json>', meaning: 'the value; -: stdin' }],
+  flags: {
+    ttl: single('TIME', 'forget the key after this time', readDuration(1, kvLimits.ttlMs)),
+  },
+  examples: [
+    ['hearsay map set flags checkout false', 'turn a flag off in every process'],
+    [`hearsay map set flags banner '"Back at noon"' --ttl 2h`, 'a text that expires'],
+  ],
+  readInput: async ({ operands: [, , operand = ''], surroundings: { interrupted, stdin } }) => {
+    if (operand !== '-') return checkedJson(operand)
+    return checkedJson(await readText(addAbortSignal(interrupted, stdin), kvLimits.valueBytes))
+  },
+  run: async (invocation, text) => {
+    const { client, output, values } = invocation
+    const call = keyCall(invocation, { ttl: values.ttl && durationText(values.ttl) })
+    const { otherMaps, ...change } = await client.call(
+      { ...call, method: 'PUT', bytes: Buffer.from(text) },
+      mapChangeSchema.loose(),
+    )
+    if (otherMaps !== undefined) {
+      const map = JSON.stringify(invocation.operands[0])
+      output.narrate(`This is the first key of the map ${map}. ${otherMapsText(otherMaps)}`)
+    }
+    const before = change.existed ? `It was ${shortJson(change.previous)}` : 'The key is new'
+    output.answer(change, [printable(`"${change.key}" is set. ${before}.`)])
+  },
+})
+
+export const mapDel = clusterCommand({
+  description: 'It exits with 1 if there is no such key.',
+  operands: [mapOperand, keyOperand],
+  examples: [
+    ['hearsay map del flags checkout', 'in every process'],
+    ['hearsay map del flags checkout -o json', 'and print the value that it had'],
+  ],
+  run: async (invocation) => {
+    const { client, output } = invocation
+    const change = await client.call(
+      { ...keyCall(invocation), method: 'DELETE' },
+      mapChangeSchema.loose(),
+    )
+    output.answer(change, [
+      printable(`"${change.key}" is deleted. It was ${shortJson(change.previous)}.`),
+    ])
+  },
+})
+
+function keyCall(
+  invocation: Parameters<typeof askPath>[0] & { readonly operands: readonly string[] },
+  query: Parameters<typeof askPath>[2] = {},
+): ReturnType<typeof askPath> {
+  const [map = '', key] = invocation.operands
+  return askPath(invocation, `/v1/maps/${namePath(map)}/`, { key, ...query })
+}
+
+function checkedJson(text: string): string {
+  try {
+    parseJsonInput(text, 'The value')
+    return text
+  } catch (error) {
+    const hint = `Nothing was changed. A text needs its quotes, which the shell must not remove: '"slow"'.`
+    throw usageFailure((error as Error).message, hint, 'ERR_DATA')
+  }
+}
+
+function shortJson(value: unknown): string {
+  return fit(jsonText(value ?? null), 200)
+}

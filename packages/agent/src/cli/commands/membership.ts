@@ -1,0 +1,77 @@
+import { splitList } from '@hearsay/input'
+import { parseJoinAddress } from '@hearsay/memberlist/internal'
+import { readDuration } from '../../configuration/duration.ts'
+import { defaulted } from '../../configuration/flag.ts'
+import { joinedText } from '../../contract/event-line.ts'
+import { dismissedSchema, joinedSchema, leftSchema } from '../../contract/schemas.ts'
+import { printable } from '../../output/printable.ts'
+import { withProgress } from '../../output/progress.ts'
+import { namePath } from '../client/api-client.ts'
+import { clientCommand } from './command.ts'
+
+export const join = clientCommand({
+  description: 'Exits with 0 if at least one address answered, otherwise with 3.',
+  changes: 'HEARSAY_JOIN',
+  operands: [{ form: '<address...>', meaning: 'HOST, HOST:PORT or NAME/HOST:PORT' }],
+  flags: {
+    joinTimeout: defaulted('TIME', 'when the attempt is over', readDuration(1, 3_600_000), '10s'),
+  },
+  examples: [
+    ['hearsay join 127.0.0.1:7947', 'join the member there'],
+    ['hearsay join 10.0.0.1 db-3/10.0.0.2:7946 --join-timeout 3s', 'try two, for three seconds'],
+  ],
+  run: async ({ client, operands, output, surroundings, values: { joinTimeout } }) => {
+    const addresses = operands.flatMap(splitList)
+    for (const address of addresses) parseJoinAddress(address, 0)
+    const call = {
+      method: 'POST',
+      path: '/v1/join',
+      json: { addresses, timeoutMs: joinTimeout },
+      takesMs: joinTimeout,
+    } as const
+    const joined = await withProgress(surroundings, `Joining ${addresses.join(', ')}`, () =>
+      client.call(call, joinedSchema.loose()),
+    )
+    for (const { address, detail } of joined.errors) {
+      output.narrate(printable(`${address}: ${detail}`))
+    }
+    output.answer(joined, [`${joinedText(joined)}.`])
+  },
+})
+
+export const leave = clientCommand({
+  description:
+    'With --data-dir the agent also forgets the other members, so it does not rejoin by itself at its next start.',
+  examples: [
+    ['hearsay leave', 'the agent at 127.0.0.1:4001 leaves'],
+    ['hearsay leave --http 127.0.0.1:4002', 'another one does'],
+  ],
+  run: async ({ client, output, surroundings }) => {
+    // The agent may first have to hand its keys over.
+    const call = { method: 'POST', path: '/v1/leave', takesMs: 30_000 } as const
+    const answer = await withProgress(surroundings, 'Telling the others', () =>
+      client.call(call, leftSchema.loose()),
+    )
+    output.answer(answer, [`${printable(answer.name)} left.`])
+  },
+})
+
+export const forget = clientCommand({
+  description:
+    'Agents show a failed member until it comes back. Use this if it never will: then no agent shows it any more. If it does come back, it is a member again.',
+  operands: [{ form: '<member>', meaning: 'the name of a member that failed' }],
+  examples: [
+    ['hearsay forget node-2', 'node-2 is not coming back'],
+    ['hearsay forget node-2 --http 127.0.0.1:4002', 'the same, said to another agent'],
+  ],
+  run: async ({ client, operands: [name = ''], output }) => {
+    const call = { method: 'DELETE', path: `/v1/members/${namePath(name)}` } as const
+    const answer = await client.call(call, dismissedSchema.loose())
+    output.answer(answer, [`${printable(answer.name)} is forgotten.`])
+    if (answer.notTold.length > 0) {
+      output.narrate(
+        `No answer from ${printable(answer.notTold.join(', '))}: these agents may still show it.`,
+      )
+    }
+  },
+})

@@ -1,0 +1,66 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { z } from 'zod'
+import { type clientFlags, timeoutFlag } from '../../configuration/common-flags.ts'
+import { readDuration } from '../../configuration/duration.ts'
+import { defaulted } from '../../configuration/flag.ts'
+import { viewSchema } from '../../contract/diagnosis-schemas.ts'
+import { memberSchema } from '../../contract/schemas.ts'
+import { CommandFailure } from '../../failure.ts'
+import { printable } from '../../output/printable.ts'
+import { Screen } from '../../output/screen.ts'
+import { type TopInput, topLines } from '../views/top-frame.ts'
+import { type ClientInvocation, clientCommand } from './command.ts'
+import { withClientFlags } from './suggested-commands.ts'
+
+export const top = clientCommand({
+  description:
+    'Like `hearsay doctor`, but live. If stdout is not a terminal, it prints the answer of GET /v1/view again and again, until no agent answers.',
+  flags: {
+    timeout: timeoutFlag('8s'),
+    interval: defaulted('TIME', 'time between two looks', readDuration(500, 3_600_000), '1s'),
+  },
+  examples: [
+    ['hearsay top', 'as the agent at 127.0.0.1:4001 sees it'],
+    ['hearsay top --interval 5s --http 127.0.0.1:4002', 'another one, less often'],
+  ],
+  streams: () => true,
+  run: async (invocation) => {
+    const { output, values } = invocation
+    const { interrupted, stdout } = invocation.surroundings
+    // If no agent answers at the start, it fails like every other command.
+    let latest = await look(invocation)
+    const screen = output.format === 'table' && output.isTerminal ? new Screen(stdout) : undefined
+    let trouble: string | undefined
+    try {
+      while (!interrupted.aborted) {
+        const told = trouble === undefined ? [] : [` ${output.paint('red', trouble)}`]
+        if (screen !== undefined) {
+          screen.draw([...told, ...topLines(latest, screen.size, output.paint)])
+        } else if (output.format !== 'table') output.json(latest.view)
+        else output.lines(topLines(latest, { columns: 120, rows: 1_000 }, output.paint))
+        await sleep(values.interval, undefined, { signal: interrupted })
+        try {
+          latest = await look(invocation)
+          trouble = undefined
+        } catch (error) {
+          // Elsewhere an old view would look like a new one.
+          if (screen === undefined || !(error instanceof CommandFailure)) throw error
+          trouble = `This data is from ${new Date(latest.now).toISOString().slice(11, 19)} UTC. ${printable(error.message)}`
+        }
+      }
+    } catch (error) {
+      if (!interrupted.aborted) throw error
+    } finally {
+      screen?.close()
+    }
+  },
+})
+
+async function look(invocation: ClientInvocation<typeof clientFlags>): Promise<TopInput> {
+  const { client } = invocation
+  const [members, view] = await Promise.all([
+    client.call({ path: '/v1/members' }, z.array(memberSchema.loose())),
+    client.call({ path: '/v1/view' }, viewSchema.loose()),
+  ])
+  return { members, view: withClientFlags(view, invocation), now: Date.now() }
+}

@@ -1,0 +1,211 @@
+import { linkLimits } from '@hearsay/memberlist/links'
+import type { z } from 'zod'
+import { single, toggle, wholeNumber } from '../../configuration/flag.ts'
+import { publishedSchema, type TopicEventJson } from '../../contract/topic-schemas.ts'
+import { usageFailure } from '../../failure.ts'
+import type { Output } from '../../output/output.ts'
+import { jsonText, printable } from '../../output/printable.ts'
+import { namePath } from '../client/api-client.ts'
+import { follow, reconnectFlag } from '../client/follower.ts'
+import { queryText } from '../client/kv-key.ts'
+import { type ClientInvocation, clientCommand } from './command.ts'
+import { readAll, readJson, readLines, readText } from './input.ts'
+
+const pubFlags = {
+  text: toggle('treat every message as text, even if it looks like JSON'),
+  bytes: toggle('all of stdin is one message of bytes'),
+}
+
+export const pub = clientCommand({
+  description:
+    'Every process that subscribes gets it: applications that call joinCluster, and other agents. A message is JSON, or text without quotes. Each line of stdin is one message, sent at once.',
+  operands: [
+    { form: '<topic>', meaning: 'the name of the topic' },
+    { form: '[data]', meaning: 'the message; - or none: each line of stdin' },
+  ],
+  flags: pubFlags,
+  examples: [
+    [`hearsay pub prices '{"id":7,"cents":499}'`, 'an object'],
+    ['tail -f app.log | hearsay pub logs --text -', 'each line as it is written'],
+  ],
+  run: async (invocation) => {
+    const published = await publishAll(invocation)
+    const { messages, receivers } = published
+    const what = messages === 1 ? '1 message' : `${messages} messages`
+    const whom = receivers === 1 ? '1 process' : `${receivers} processes`
+    invocation.output.answer(published, [`${what} published to ${whom}.`])
+  },
+})
+
+type Published = z.infer<typeof publishedSchema>
+
+async function publishAll({
+  client,
+  operands: [topic = '', operand],
+  surroundings,
+  values: { bytes: isBytes, text: isText },
+}: ClientInvocation<typeof pubFlags>): Promise<Published> {
+  const { interrupted, stdin } = surroundings
+  const publish = (bytes: Uint8Array, type: string): Promise<Published> => {
+    const call = { method: 'POST', path: `/v1/topics/${namePath(topic)}`, bytes } as const
+    return client.call({ ...call, headers: { 'content-type': type } }, publishedSchema.loose())
+  }
+  const publishData = (messages: readonly unknown[]) => {
+    const lines = messages.map((message) => `${JSON.stringify(message)}\n`).join('')
+    return publish(Buffer.from(lines), 'application/x-ndjson')
+  }
+  if (isBytes) {
+    if (operand !== undefined && operand !== '-') {
+      throw usageFailure('--bytes takes the message from stdin; give no data, or - for it.')
+    }
+    return publish(await readAll(stdin, linkLimits.publicationBytes), 'application/octet-stream')
+  }
+  if (operand !== undefined && operand !== '-') return publishData([readJson(operand, isText)])
+  if (operand === undefined && stdin.isTTY === true) {
+    throw usageFailure('There is no message. Give one as the last argument, or - for stdin.')
+  }
+  const total = { messages: 0, receivers: 0 }
+  let line = 0
+  for await (const lines of readLines(stdin, interrupted)) {
+    const messages: unknown[] = []
+    try {
+      for (const text of lines) {
+        line++
+        if (text.trim() !== '' || isText) messages.push(readJson(text, isText, `Line ${line}`))
+      }
+    } finally {
+      // If a line is refused, those before it are published.
+      if (messages.length > 0) total.receivers = (await publishData(messages)).receivers
+      total.messages += messages.length
+    }
+  }
+  return total
+}
+
+const subFlags = {
+  raw: toggle('print only the data, text without quotes; gaps go to stderr'),
+  count: single('N', 'exit after this many messages', wholeNumber(1, 1_000_000_000)),
+  reconnect: reconnectFlag,
+}
+
+export const sub = clientCommand({
+  description:
+    'Prints everything published from now on. `gap` means that messages may be missing: load again what you keep from this topic.',
+  operands: [{ form: '<topic>', meaning: 'the name of the topic' }],
+  flags: subFlags,
+  examples: [
+    ['hearsay sub prices -o ndjson', 'an object a line, with who published it'],
+    ['hearsay sub deploys --raw --count 1', 'wait for the next one, and print it'],
+  ],
+  streams: () => true,
+  run: async ({ client, operands: [topic = ''], output, surroundings, values }) => {
+    const { count, raw, reconnect } = values
+    const { interrupted } = surroundings
+    const followed = {
+      path: `/v1/topics/${namePath(topic)}`,
+      lastId: undefined,
+      // After a reconnect, the stream says that messages may be missing.
+      idAfterwards: '0',
+      opened: () => output.narrate(`Subscribed to ${printable(topic)}.`),
+    }
+    let shown = 0
+    for await (const { data } of follow(client, followed, reconnect, interrupted)) {
+      const event = JSON.parse(data) as TopicEventJson
+      if (raw) printRaw(event, output)
+      else if (output.format === 'table') output.line(lineOf(event, output))
+      else output.json(event)
+      if (event.event === 'message' && ++shown === count) return
+    }
+  },
+})
+
+function printRaw(event: TopicEventJson, output: Output): void {
+  if (event.event === 'gap') output.narrate(gapText(event))
+  else output.data(event.data)
+}
+
+function lineOf(event: TopicEventJson, { paint }: Output): string {
+  const clock = paint('dim', new Date().toISOString().slice(11, 23))
+  if (event.event === 'gap') return `${clock}  ${paint('yellow', gapText(event))}`
+  return `${clock}  ${paint('cyan', printable(event.from))}  ${jsonText(event.data)}`
+}
+
+function gapText({ from, reason }: Extract<TopicEventJson, { event: 'gap' }>): string {
+  const whose = from === undefined ? 'Messages' : `Messages of ${printable(from)}`
+  return `${whose} may be missing (${reason}).`
+}
+
+const askFlags = {
+  owner: single('KEY', 'ask the process that owns this key', (text) => text),
+  any: toggle('ask any process that handles this name'),
+  text: toggle('treat the data as text, even if it looks like JSON'),
+  bytes: toggle('the data is the bytes of stdin'),
+  raw: toggle('print a text without quotes'),
+}
+
+export const ask = clientCommand({
+  description:
+    'Applications answer with cluster.handle(NAME, …). Prints the answer as JSON, or bytes as they are. If there is no answer, it exits with 1 and prints a code that says why, such as ERR_NO_HANDLER or ERR_TIMEOUT.',
+  operands: [
+    { form: '<member>', meaning: 'the process to ask; leave it out with --owner or --any' },
+    { form: '[name]', meaning: 'the name that the application gave to cluster.handle' },
+    { form: '[data]', meaning: 'the data: JSON, text, or - for stdin' },
+  ],
+  flags: askFlags,
+  examples: [
+    ['hearsay ask api-1 stock 7', 'the member api-1'],
+    [`hearsay ask --owner doc-1 edit '{"text":"hello"}'`, 'the member that keeps doc-1'],
+    ['hearsay ask --any resize --bytes - < large.png > small.png', 'bytes, both ways'],
+  ],
+  run: async (invocation) => {
+    const { client, output, values } = invocation
+    const { any, owner, raw, timeout } = values
+    if (any && owner !== undefined) {
+      throw usageFailure('--owner and --any are both given; use one of them.')
+    }
+    const isOpen = any || owner !== undefined
+    const [member, name, operand, surplus] = isOpen
+      ? [undefined, ...invocation.operands]
+      : invocation.operands
+    if (name === undefined) {
+      throw usageFailure(
+        'Give a member and the name that it handles.',
+        'Or --owner KEY or --any, and the name alone.',
+      )
+    }
+    if (surplus !== undefined) {
+      throw usageFailure('With --owner or --any, give no member, only the name and the data.')
+    }
+    const query = { member, owner, ...(any && { any: '' }), timeout: `${timeout}ms` }
+    const incoming = await client.open({
+      method: 'POST',
+      path: `/v1/ask/${namePath(name)}${queryText(query)}`,
+      takesMs: timeout,
+      ...(await contentOf(invocation, operand)),
+    })
+    const answer = await client.read(incoming)
+    if (incoming.headers['content-type'] === 'application/octet-stream') output.bytes(answer)
+    else if (raw) output.data(JSON.parse(answer.toString()))
+    else output.json(JSON.parse(answer.toString()))
+  },
+})
+
+/** Nothing, JSON or bytes. Stdin only where it is asked for: a loop in a shell may read from it, too. */
+async function contentOf(
+  { surroundings, values }: ClientInvocation<typeof askFlags>,
+  operand: string | undefined,
+): Promise<{ readonly bytes?: Uint8Array; readonly headers?: Readonly<Record<string, string>> }> {
+  if (values.bytes) {
+    if (operand !== undefined && operand !== '-') {
+      throw usageFailure('--bytes takes the data from stdin; give none, or - for it.')
+    }
+    return { bytes: await readAll(surroundings.stdin, linkLimits.requestBytes) }
+  }
+  if (operand === undefined) return {}
+  const text =
+    operand === '-'
+      ? (await readText(surroundings.stdin, linkLimits.requestBytes)).replace(/\r?\n$/, '')
+      : operand
+  const json = JSON.stringify(readJson(text, values.text))
+  return { bytes: Buffer.from(json), headers: { 'content-type': 'application/json' } }
+}

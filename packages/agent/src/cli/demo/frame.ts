@@ -1,0 +1,119 @@
+import { addressText } from '../../configuration/address.ts'
+import type { MemberJson } from '../../contract/schemas.ts'
+import { ageText } from '../../output/age.ts'
+import { type Paint, stateCell } from '../../output/color.ts'
+import { fit } from '../../output/printable.ts'
+import { type Cell, tableLines } from '../../output/table.ts'
+import type { ChildAgent } from './child-agent.ts'
+import { demoPath } from './demo-topic.ts'
+import { type SharedKey, sharedLine } from './shared-keys.ts'
+
+export interface FrameInput {
+  readonly children: readonly ChildAgent[]
+  readonly reporter: ChildAgent | undefined
+  readonly latest: readonly string[]
+  readonly shared: readonly SharedKey[]
+  readonly now: number
+  readonly program: string
+  readonly flags: readonly string[]
+  readonly isStopping: boolean
+  readonly platform: NodeJS.Platform
+}
+
+export interface FrameSize {
+  readonly columns: number
+  readonly rows: number
+}
+
+/** The live picture: who is there, what can be done, what happened last. Fits the size. */
+export function frameLines(input: FrameInput, size: FrameSize, paint: Paint): string[] {
+  const table = tableLines(headings, memberRows(input), { paint, width: size.columns - 2 })
+  const hints = hintLines(input, size.columns - 2, paint).slice(0, Math.max(1, size.rows - 4))
+  // Two blank lines, the hints, and one line to spare for the cursor.
+  const room = Math.max(2, size.rows - hints.length - 3)
+  const shownTable =
+    table.length <= room
+      ? table
+      : [...table.slice(0, room - 1), paint('dim', `… and ${table.length - room + 1} more`)]
+  const left = size.rows - shownTable.length - hints.length - 4
+  const shared = left > input.shared.length ? input.shared.map(sharedLine) : []
+  const leftForLatest = left - block(shared).length
+  const latest = leftForLatest > 0 ? input.latest.slice(-Math.min(leftForLatest, 6)) : []
+  const texts = [...block(shared), ...block(latest)].map((line) => fit(line, size.columns - 2))
+  return [...shownTable, '', ...hints, ...texts].map((line) => ` ${line}`)
+}
+
+function block(lines: readonly string[]): readonly string[] {
+  return lines.length === 0 ? [] : ['', ...lines]
+}
+
+const headings = ['NAME', 'STATE', 'FOR', 'GOSSIP', 'HTTP', 'PROCESS', 'SEEN BY']
+
+function memberRows({ children, reporter, now }: FrameInput): Cell[][] {
+  const running = children.filter((child) => child.isRunning)
+  const row = (name: string, member?: MemberJson, child?: ChildAgent): Cell[] => {
+    const state = member?.state ?? (child?.isRunning === true ? 'starting' : 'forgotten')
+    // The news is still spreading where not all see the same.
+    const same = running.filter((each) => each.view.get(name)?.state === state)
+    return [
+      name,
+      stateCell(state),
+      member?.since === undefined ? '' : ageText(now - Date.parse(member.since)),
+      member === undefined ? (child?.ready?.gossip ?? '') : addressText(member.host, member.port),
+      httpCell(child),
+      processCell(child),
+      member === undefined ? '' : `${same.length} of ${running.length}`,
+    ]
+  }
+  const view = new Map(reporter?.view)
+  const own = children.map((child) => row(child.name, view.get(child.name), child))
+  for (const { name } of children) view.delete(name)
+  return [...own, ...Array.from(view, ([name, member]) => row(name, member))]
+}
+
+/** The port alone where the host is that of the gossip beside it. */
+function httpCell(child: ChildAgent | undefined): string {
+  if (child?.ready === undefined) return ''
+  const { gossip, http } = child.ready
+  const host = gossip.slice(0, gossip.lastIndexOf(':'))
+  return http.startsWith(`${host}:`) ? http.slice(host.length) : http
+}
+
+function processCell(child: ChildAgent | undefined): Cell {
+  if (child === undefined) return 'not ours'
+  if (child.exit === undefined) return String(child.pid ?? '')
+  const { code, signal } = child.exit
+  return { text: signal === null ? `ended, code ${code}` : `killed ${signal}`, hue: 'red' }
+}
+
+function hintLines(input: FrameInput, width: number, paint: Paint): string[] {
+  const { children, reporter, program, flags, isStopping } = input
+  if (isStopping) return ['Stopping all agents …']
+  const ready = reporter?.ready
+  const victim = children.findLast((child) => child.isRunning && child !== reporter) ?? reporter
+  if (ready === undefined) {
+    const isStarting = children.some(({ isRunning }) => isRunning)
+    return [paint('dim', isStarting ? 'Starting the agents …' : 'No agent runs.')]
+  }
+  const other = children.findLast(({ isRunning }) => isRunning)?.ready?.http ?? ready.http
+  // The forms for Windows work in both cmd and PowerShell, which treat nested quotes differently.
+  const [kill, curl, quote, data] =
+    input.platform === 'win32'
+      ? ['taskkill /F /PID', 'curl.exe', '"', '42']
+      : ['kill -9', 'curl', "'", `'"hi"'`]
+  const example = `npm run example key-value -- --members ${ready.gossip} --port 4100`
+  const hints: readonly (readonly [string, string])[] = [
+    ['Kill one', `${kill} ${victim?.pid ?? ''}`],
+    ['Add one', [program, 'agent', ...flags, '--join', ready.gossip].join(' ')],
+    ...(flags.includes('go-example') ? [['Example', example] as const] : []),
+    ['Dashboard', `http://${ready.http}/`],
+    ['Publish', `${curl} http://${other}${demoPath} -d ${data}`],
+    ['Write', `${curl} ${quote}http://${ready.http}/add?key=foo&val=bar${quote}`],
+    ['Read', `${curl} ${quote}http://${other}/get?key=foo${quote}`],
+    ['Stop all', 'Ctrl-C'],
+  ]
+  return hints.map(([what, how]) => {
+    const label = what.padEnd(11)
+    return `${paint('bold', label)}${fit(how, width - label.length)}`
+  })
+}

@@ -1,0 +1,119 @@
+import { eventLine } from '../../contract/event-line.ts'
+import type { AgentEvent } from '../../contract/schemas.ts'
+import { type ExitCode, exitCodes, reasonOf } from '../../failure.ts'
+import { type Paint, plain } from '../../output/color.ts'
+import type { Output } from '../../output/output.ts'
+import { Screen } from '../../output/screen.ts'
+import { aborted, type Surroundings } from '../../output/streams.ts'
+import { openPage } from './browser.ts'
+import type { ChildAgent } from './child-agent.ts'
+import { type Heard, heardLine, showTopic } from './demo-topic.ts'
+import { type FrameSize, frameLines } from './frame.ts'
+import { type SharedKey, sharedLine, shareKeys } from './shared-keys.ts'
+import { Supervisor } from './supervisor.ts'
+
+export interface ClusterOptions {
+  readonly nodes: number
+  readonly flags: readonly string[]
+  readonly hints: { readonly program: string; readonly flags: readonly string[] }
+  readonly interrupted: AbortSignal
+  readonly opensDashboard: boolean
+  readonly output: Output
+  readonly surroundings: Surroundings
+}
+
+const frameMs = 200
+const keptEvents = 16
+const drawn = new Set<AgentEvent['event']>(['join', 'suspect', 'alive', 'fail', 'leave', 'message'])
+
+/**
+ * Runs `hearsay cluster` until it is interrupted, or until no agent runs any more. On a
+ * terminal it draws a live table. Elsewhere it prints lines: the events of the first agent,
+ * and the coming and going of the processes.
+ */
+export async function runCluster(options: ClusterOptions): Promise<ExitCode> {
+  const { hints, interrupted, nodes, output } = options
+  const { environment, stdout } = options.surroundings
+  const isLive = output.format === 'table' && stdout.isTTY === true
+  const screen = isLive ? new Screen(stdout) : undefined
+  const nobodyLeft = new AbortController()
+  const latest: string[] = []
+  let shared: readonly SharedKey[] = []
+  let isStopping = false
+
+  const tell = (event: object, line: string) => {
+    if (output.format !== 'table') output.json({ time: new Date().toISOString(), ...event })
+    else if (screen === undefined && line !== '') output.line(line)
+  }
+  const keep = (line: string) => {
+    if (isLive && latest.push(line) > keptEvents) latest.shift()
+  }
+  const onHeard = (heard: Heard) => {
+    const line = heardLine(heard)
+    tell({ event: 'heard', ...heard }, line)
+    keep(line)
+  }
+  const onEvent = (child: ChildAgent, event: AgentEvent) => {
+    if (isStopping || child !== supervisor.reporter || event.event === 'ready') return
+    tell({ ...event, agent: child.name }, eventLine(event, output.paint))
+    const isOtherWire = event.event === 'warning' && event.code === 'kv-wire'
+    if (drawn.has(event.event) || isOtherWire) keep(eventLine(event, plain))
+  }
+  const onExit = ({ exit, name, pid }: ChildAgent) => {
+    const how = exit?.signal ?? `exit code ${exit?.code ?? '?'}`
+    tell({ event: 'exited', name, pid, ...exit }, `Process ${pid} of ${name} ended: ${how}`)
+    if (supervisor.children.every((each) => !each.isRunning)) nobodyLeft.abort()
+  }
+  const flags = ['--log-level', 'error', ...options.flags]
+  const supervisor = new Supervisor({ environment, nodes, flags, onEvent, onExit })
+  const frame = (size: FrameSize, paint: Paint) => {
+    const { children, reporter } = supervisor
+    const told = { latest, shared, isStopping, now: Date.now(), platform: process.platform }
+    return frameLines({ children, reporter, ...told, ...hints }, size, paint)
+  }
+  const draw = () => screen?.draw(frame(screen.size, output.paint))
+  const clock = setInterval(draw, frameMs)
+  /** A demonstration that fails is reported, and the cluster keeps running. */
+  const attempt = (failure: string, work: Promise<void>) =>
+    work.catch((error: unknown) => {
+      if (!interrupted.aborted) output.narrate(`${failure}: ${reasonOf(error)}`)
+    })
+
+  try {
+    const first = await supervisor.start(interrupted)
+    const { children } = supervisor
+    const agents = children.map(({ name, pid, ready }) => {
+      return { name, pid, gossip: ready?.gossip, http: ready?.http }
+    })
+    tell({ event: 'ready', name: first.name, gossip: first.gossip, http: first.http, agents }, '')
+    if (!isLive) {
+      // This table is never redrawn.
+      await supervisor.converged(interrupted)
+      const size = { columns: 120, rows: children.length + 16 }
+      for (const line of frame(size, output.narrationPaint)) output.narratePainted(line)
+    }
+    const share = async () => {
+      shared = await shareKeys(children, interrupted)
+      for (const key of shared) tell({ event: 'shared', ...key }, sharedLine(key))
+    }
+    await attempt('Keys could not be tried out', share())
+    await attempt('A topic could not be tried out', showTopic(children, interrupted, onHeard))
+    if (options.opensDashboard) {
+      const page = openPage(`http://${first.http}/`)
+      await attempt('The dashboard could not be opened in a browser', page)
+    }
+    await aborted(AbortSignal.any([interrupted, nobodyLeft.signal]))
+  } catch (error) {
+    if (!interrupted.aborted) throw error
+  } finally {
+    isStopping = true
+    if (!isLive) output.narrate('Stopping all agents …')
+    draw()
+    await supervisor[Symbol.asyncDispose]()
+    clearInterval(clock)
+    screen?.close()
+  }
+  if (interrupted.aborted) return exitCodes.done
+  output.narrate('No agent runs any more.')
+  return exitCodes.failed
+}

@@ -1,0 +1,118 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { AgentEvent, MemberJson } from '../../contract/schemas.ts'
+import { CommandFailure, exitCodes } from '../../failure.ts'
+import { ChildAgent, type Ready } from './child-agent.ts'
+
+export interface SupervisorOptions {
+  readonly environment: Readonly<Record<string, string | undefined>>
+  readonly nodes: number
+  readonly flags: readonly string[]
+  readonly onEvent: (child: ChildAgent, event: AgentEvent) => void
+  readonly onExit: (child: ChildAgent) => void
+}
+
+/** Up to so many start one after the other, so that the ports are in the order of the names. */
+const mostInOrder = 5
+const startTimeoutMs = 30_000
+const convergenceTimeoutMs = 5_000
+const stopTimeoutMs = 8_000
+
+export class Supervisor implements AsyncDisposable {
+  readonly children: ChildAgent[] = []
+  private readonly options: SupervisorOptions
+  private isStopping = false
+
+  constructor(options: SupervisorOptions) {
+    this.options = options
+  }
+
+  /** Resolves with the first agent when that one sees all the others alive. @throws CommandFailure */
+  async start(signal: AbortSignal): Promise<Ready> {
+    const { nodes } = this.options
+    const first = await this.ready(this.launch('node-1', []), signal)
+    for (let number = 2; number <= nodes; number++) {
+      const child = this.launch(`node-${number}`, ['--join', first.gossip])
+      if (nodes <= mostInOrder) await this.ready(child, signal)
+    }
+    await Promise.all(this.children.map((child) => this.ready(child, signal)))
+    await this.until(() => this.seesAll(this.reporter), signal)
+    return first
+  }
+
+  /** Waits until every agent sees all the others, or gossip has had enough time for that. */
+  async converged(signal: AbortSignal): Promise<void> {
+    const deadline = performance.now() + convergenceTimeoutMs
+    while (!this.children.every((child) => this.seesAll(child)) && performance.now() < deadline) {
+      await sleep(20, undefined, { signal })
+    }
+  }
+
+  private seesAll(child: ChildAgent | undefined): boolean {
+    const isAlive = ({ state }: MemberJson) => state === 'alive'
+    return [...(child?.view.values() ?? [])].filter(isAlive).length >= this.options.nodes
+  }
+
+  /** The first agent that runs: the table shows its view of the others. */
+  get reporter(): ChildAgent | undefined {
+    return this.children.find((child) => child.isRunning && child.ready !== undefined)
+  }
+
+  private launch(name: string, flags: readonly string[]): ChildAgent {
+    const { environment, onEvent, onExit } = this.options
+    const child = new ChildAgent(environment, name, [...this.options.flags, ...flags], onEvent)
+    this.children.push(child)
+    void child.exited.then(() => {
+      if (!this.isStopping) onExit(child)
+    })
+    return child
+  }
+
+  private async ready(child: ChildAgent, signal: AbortSignal): Promise<Ready> {
+    await this.until(() => child.ready !== undefined, signal)
+    if (child.ready === undefined) throw new Error('unreachable')
+    return child.ready
+  }
+
+  private async until(isTrue: () => boolean, signal: AbortSignal): Promise<void> {
+    const deadline = performance.now() + startTimeoutMs
+    while (!isTrue()) {
+      const ended = this.children.find((child) => !child.isRunning)
+      if (ended !== undefined) throw startFailure(ended)
+      if (performance.now() > deadline) {
+        throw new CommandFailure(
+          exitCodes.failed,
+          'ERR_TIMEOUT',
+          `The agents did not find each other within ${startTimeoutMs} ms.`,
+          'See whether a firewall keeps processes of this machine apart.',
+        )
+      }
+      await sleep(20, undefined, { signal })
+    }
+  }
+
+  /**
+   * All leave in good order; what does not in time is killed. One stays until the others are gone:
+   * a member that leaves tells somebody, and would wait in vain if all left at once.
+   */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.isStopping = true
+    const last = this.reporter
+    const late = setTimeout(() => {
+      for (const child of this.children) child.stop('SIGKILL')
+    }, stopTimeoutMs)
+    await stop(this.children.filter((child) => child !== last))
+    if (last !== undefined) await stop([last])
+    clearTimeout(late)
+  }
+}
+
+async function stop(children: readonly ChildAgent[]): Promise<void> {
+  for (const child of children) child.stop('SIGTERM')
+  await Promise.all(children.map((child) => child.exited))
+}
+
+function startFailure({ name, exit, narration }: ChildAgent): CommandFailure {
+  const how = exit?.signal ?? `exit code ${exit?.code ?? '?'}`
+  const why = narration.join('\n') || undefined
+  return new CommandFailure(exitCodes.failed, 'ERR_CHILD', `${name} ended with ${how}.`, why)
+}

@@ -1,0 +1,118 @@
+import { availableParallelism } from 'node:os'
+import { splitList } from '@hearsay/input'
+import { namedScenarios, type Range, ruleSets } from '@hearsay/simulator'
+import { commonFlags } from '../../configuration/common-flags.ts'
+import { readDuration, withUnit } from '../../configuration/duration.ts'
+import {
+  collected,
+  defaulted,
+  oneOf,
+  repeated,
+  single,
+  toggle,
+  wholeNumber,
+} from '../../configuration/flag.ts'
+import { Refusal } from '../../configuration/refusal.ts'
+import { profileNames, readSettings } from '../../configuration/settings.ts'
+
+/** The scenario that is itself drawn from the seed. */
+export const SWARM = 'swarm'
+
+export const MAX_SEED = 2 ** 32 - 1
+
+/** What is simulated: the flags of `hearsay sim` and of `hearsay sim replay`. */
+export const scenarioFlags = {
+  ...commonFlags,
+  nodes: single('N', 'how many members', wholeNumber(2, 100_000), {
+    defaultText: '100, or what the file says',
+  }),
+  profile: single('P', 'settings to start from', oneOf(profileNames), {
+    choices: profileNames,
+    defaultText: 'lan, or what the file says',
+  }),
+  set: collected('NAME=VALUE', 'one setting, such as probeIntervalMs=500', readSettings),
+  rules: single('R', "whose rules to follow: hearsay's, Go's or SWIM's", oneOf(ruleSets), {
+    choices: ruleSets,
+    defaultText: 'ours, or what the file says',
+  }),
+  scenario: defaulted(
+    'NAME|FILE',
+    'what happens: a name of `hearsay sim list`, or a file of JSON',
+    (text) => text,
+    'crash',
+    { choices: [...namedScenarios.map(({ name }) => name), SWARM] },
+  ),
+  loss: single('P', 'how many packets are lost: 0.05 or 5%', readLoss, {
+    defaultText: 'none',
+  }),
+  delay: single('MS[..MS]', 'how long a packet travels', readDelay, {
+    defaultText: '0.25ms..0.75ms',
+  }),
+  checkers: single(
+    'WHICH',
+    'whether to check that the protocol works; none ends a run with its faults, and takes less memory',
+    oneOf(['all', 'none']),
+    { choices: ['all', 'none'], defaultText: 'all, or what the file says' },
+  ),
+  for: single('TIME', 'how long faults happen, in virtual time', readDuration(1_000, 86_400_000), {
+    defaultText: 'what the scenario says',
+  }),
+}
+
+export const simFlags = {
+  ...scenarioFlags,
+  seed: single('S', 'the first seed; each run has the next one', wholeNumber(0, MAX_SEED), {
+    defaultText: 'drawn, and told first',
+  }),
+  runs: defaulted('R', 'runs, each with a seed of its own', wholeNumber(1, 100_000), '5'),
+  sweep: repeated(
+    'NAME=A,B,…',
+    'a setting with several values, side by side; repeat for every combination',
+    readSweep,
+    { partsOf: (text) => text.split(/[\s,;]+(?=\w+=)/) },
+  ),
+  compare: repeated(
+    'FILE FILE…',
+    'files side by side: scenarios, or settings for one of the list',
+    (text) => text,
+    // The name of a file may have spaces.
+    { partsOf: (text) => text.split(/[,;]/).flatMap((path) => path.trim() || []) },
+  ),
+  report: single('FILE.html', 'write a report: one file, works offline', (text) => text),
+  workers: single('N', 'runs at the same time', wholeNumber(1, 256), {
+    defaultText: `one for each processor, ${availableParallelism()} here, as far as memory allows`,
+  }),
+  force: toggle('start even if there seems to be too little memory'),
+}
+
+function readLoss(text: string): number {
+  const [, digits, percent] = /^(\d+(?:\.\d+)?)(%?)$/.exec(text) ?? []
+  const value = Number(digits) / (percent === '%' ? 100 : 1)
+  if (digits !== undefined && value <= 1) return value
+  throw new Refusal('a share from 0 to 1, such as 0.05, or a percentage, such as 5%')
+}
+
+const largestDelayMs = 60_000
+
+/** Reads `2ms`, `0.5..20ms` or `0.5ms..20ms`: the last unit counts for both ends. */
+function readDelay(text: string): Range {
+  const parts = text.split('..').map((part) => /^(\d+(?:\.\d+)?)(ms|s)?$/.exec(part))
+  const unit = parts.at(-1)?.[2]
+  if (unit === undefined && !parts.includes(null)) throw new Refusal(withUnit(text))
+  const values = parts.map((part) => Number(part?.[1]) * ((part?.[2] ?? unit) === 's' ? 1_000 : 1))
+  const [from = Number.NaN, to = from] = values
+  if (values.length <= 2 && from <= to && to <= largestDelayMs) return [from, to]
+  throw new Refusal('a time or a range up to 60s, the lower end first, such as 2ms or 1ms..20ms')
+}
+
+function readSweep(text: string): { setting: string; values: (number | boolean)[] } {
+  const [, setting = '', list = ''] = /^([^=]*)=(.*)$/s.exec(text) ?? []
+  const texts = splitList(list)
+  const values = texts.map((value) => Object.values(readSettings([`${setting}=${value}`]))[0])
+  const usable = values.filter((value) => value !== undefined)
+  if (usable.length === 0) {
+    readSettings([`${setting}=`])
+    throw new Refusal('NAME=A,B,… with at least one value', `"${text}"`)
+  }
+  return { setting, values: [...new Set(usable)] }
+}

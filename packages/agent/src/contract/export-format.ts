@@ -1,0 +1,192 @@
+/*
+ * An export is JSON, one object a line:
+ *
+ *     {"format":"hearsay-kv","version":1}
+ *     {"key":"motd","base64":"aGk=","expiresAt":"2030-01-01T00:00:00.000Z","crc32":…}
+ *     {"keys":1}
+ *
+ * It is plain ASCII, so that it survives shells that transcode what they redirect.
+ */
+import { pipeline } from 'node:stream'
+import { constants, crc32, createGunzip } from 'node:zlib'
+import { kvLimits } from '@hearsay/kv'
+import { encodingOf } from '@hearsay/memberlist/internal'
+import { z } from 'zod'
+import { CommandFailure, exitCodes, systemCode } from '../failure.ts'
+
+const FORMAT = 'hearsay-kv'
+const VERSION = 1
+/** A line has room for the largest value in base64, and the longest key in escapes. */
+const MAX_LINE_LENGTH = Math.ceil(kvLimits.valueBytes / 3) * 4 + 8 * kvLimits.keyBytes
+const GZIP_FIRST_BYTE = 0x1f
+/** A terminal merges stderr into the data: progress before a line, and notes on lines of their own. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: progress begins by clearing the line
+const TERMINAL_TEXT = /^(?:\r?\u001b\[K[^{]*|(?:Cluster "|Warning: this agent |Exported \d+ key).*)/
+
+export interface ExportEntry {
+  readonly key: string
+  readonly value: Buffer
+  /** ISO 8601. */
+  readonly expiresAt: string | undefined
+}
+
+const headerSchema = z.object({ format: z.literal(FORMAT), version: z.int().positive() })
+const entrySchema = z.object({
+  key: z.string(),
+  base64: z.string(),
+  expiresAt: z.iso.datetime().optional(),
+  crc32: z.int(),
+})
+const lineSchema = z.union([entrySchema, z.object({ keys: z.int() })])
+
+/** The lines of many entries, with their number and the length of their values. */
+export interface ExportPart {
+  readonly lines: string | Buffer
+  readonly keys: number
+  readonly bytes: number
+}
+
+export function partOf(entries: readonly ExportEntry[]): ExportPart {
+  const bytes = entries.reduce((sum, { value }) => sum + value.length, 0)
+  return { lines: entries.map(entryLine).join(''), keys: entries.length, bytes }
+}
+
+export function headerLine(): string {
+  return `${asciiJson({ format: FORMAT, version: VERSION })}\n`
+}
+
+export function entryLine(entry: ExportEntry): string {
+  const { key, value, expiresAt } = entry
+  // Only the key can need escapes, and looking for them in the value would double the work.
+  const expiry = expiresAt === undefined ? '' : `,"expiresAt":${asciiJson(expiresAt)}`
+  return `{"key":${asciiJson(key)},"base64":"${value.toString('base64')}"${expiry},"crc32":${checksum(entry)}}\n`
+}
+
+export function lastLine(keys: number): string {
+  return `${asciiJson({ keys })}\n`
+}
+
+/**
+ * Yields the lines of the entries, many at a time.
+ * @param isChecked an earlier reading has found them intact. Whoever writes them checks them again
+ * @throws CommandFailure at the first fault, after it has yielded the lines before it
+ */
+export async function* entryLines(
+  chunks: AsyncIterable<Uint8Array>,
+  isChecked = false,
+): AsyncGenerator<string[]> {
+  let hasHeader = false
+  let hasEnded = false
+  let keys = 0
+  const isEntry = (text: string): boolean => {
+    if (text.trim() === '') return false
+    if (hasEnded) throw invalid('goes on after the end of the export')
+    if (!hasHeader) {
+      checkHeader(text)
+      hasHeader = true
+      return false
+    }
+    if (!(isChecked && text.startsWith('{"key":'))) {
+      const line = parseLine(lineSchema, text)
+      if (line === undefined) throw invalid(`is truncated or damaged after ${keys} keys`)
+      if ('keys' in line) {
+        if (line.keys !== keys) throw invalid(`has ${keys} keys, but ${line.keys} were exported`)
+        hasEnded = true
+        return false
+      }
+      if (intactEntry(line) === undefined) throw invalid(`is damaged after ${keys} keys`)
+    }
+    keys++
+    return true
+  }
+  for await (const lines of linesOf(unzipped(chunks))) {
+    const intact: string[] = []
+    try {
+      for (const line of lines) {
+        const text = line.replace(TERMINAL_TEXT, '')
+        if (isEntry(text)) intact.push(text)
+      }
+    } finally {
+      yield intact
+    }
+  }
+  if (!hasEnded) throw invalid(`is truncated after ${keys} keys`)
+}
+
+/** @throws CommandFailure */
+export function decodeEntry(text: string): ExportEntry {
+  const line = parseLine(entrySchema, text)
+  const entry = line && intactEntry(line)
+  if (entry === undefined) throw invalid('has changed since it was checked')
+  return entry
+}
+
+/** Undefined if the checksum is wrong. */
+export function intactEntry(line: z.infer<typeof entrySchema>): ExportEntry | undefined {
+  const { key, base64, expiresAt } = line
+  const entry = { key, value: Buffer.from(base64, 'base64'), expiresAt }
+  return checksum(entry) === line.crc32 ? entry : undefined
+}
+
+function checkHeader(text: string): void {
+  const header = parseLine(headerSchema, text)
+  if (header === undefined) throw invalid('is truncated, or was not written by `hearsay kv export`')
+  if (header.version > VERSION) throw invalid('was written by a later version of hearsay')
+}
+
+function checksum({ key, value, expiresAt = '' }: ExportEntry): number {
+  return crc32(`${key}\n${expiresAt}`, crc32(value))
+}
+
+function asciiJson(value: object | string): string {
+  return JSON.stringify(value).replace(/[^ -~]/g, escaped)
+}
+
+function escaped(unit: string): string {
+  return `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
+}
+
+function parseLine<Line>(schema: z.ZodType<Line>, text: string): Line | undefined {
+  try {
+    return schema.parse(JSON.parse(text))
+  } catch {
+    return undefined
+  }
+}
+
+async function* unzipped(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const rest = (async function* () {
+    yield* chunks
+  })()
+  const { value: first = new Uint8Array() } = await rest.next()
+  const all = (async function* () {
+    yield first
+    yield* rest
+  })()
+  // A file that is cut off gives what it has, and then lacks its last line.
+  const options = { finishFlush: constants.Z_SYNC_FLUSH }
+  try {
+    yield* first[0] === GZIP_FIRST_BYTE ? pipeline(all, createGunzip(options), () => {}) : all
+  } catch (error) {
+    throw systemCode(error)?.startsWith('Z_') ? invalid('is a damaged gzip file') : error
+  }
+}
+
+async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string[]> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined
+  let rest = ''
+  for await (const chunk of chunks) {
+    // Windows PowerShell redirects into UTF-16, with a byte order mark.
+    decoder ??= new TextDecoder(encodingOf(chunk))
+    const lines = decoder.decode(chunk, { stream: true }).split('\n')
+    lines[0] = rest + (lines[0] ?? '')
+    rest = lines.pop() ?? ''
+    if (rest.length > MAX_LINE_LENGTH) throw invalid('has a longer line than any export can have')
+    yield lines
+  }
+  yield [rest]
+}
+
+function invalid(what: string): CommandFailure {
+  return new CommandFailure(exitCodes.failed, 'ERR_KV_EXPORT', `The file ${what}.`)
+}

@@ -1,0 +1,175 @@
+import { kvLimits } from '@hearsay/kv'
+import { z } from 'zod'
+import { readDuration } from '../configuration/duration.ts'
+import { wholeNumber } from '../configuration/flag.ts'
+import {
+  bytesSchema,
+  count,
+  flagText,
+  instant,
+  named,
+  object,
+  presence,
+  text,
+} from './basic-schemas.ts'
+import { httpLimits } from './limits.ts'
+
+const key = text.describe('1 to 512 bytes of UTF-8')
+const version = text.describe('Changes with every write; the ETag without its quotes')
+const origin = text.describe('The member that took the write')
+
+export const kvEntrySchema = z.strictObject({
+  key,
+  version,
+  origin,
+  bytes: count.describe('Length of the value'),
+  modifiedAt: instant,
+  expiresAt: instant.optional(),
+})
+export type KvEntryJson = z.infer<typeof kvEntrySchema>
+
+export const kvListSchema = object('KvList', {
+  entries: z.array(kvEntrySchema).describe('By the bytes of the key'),
+  next: text.optional().describe('When there are more: give it as `after`'),
+})
+export type KvListJson = z.infer<typeof kvListSchema>
+
+export const kvWrittenSchema = object('KvWritten', {
+  key,
+  version,
+  existed: z.boolean().describe('Whether the key was here before'),
+  holders: z
+    .array(text)
+    .describe('Members that are known to hold the write by now, this one aside'),
+})
+export type KvWrittenJson = z.infer<typeof kvWrittenSchema>
+
+/** The last line of a page of an export. */
+export const kvPageEndSchema = z.object({
+  keys: count,
+  bytes: count,
+  large: z.object(kvEntrySchema.pick({ key: true, bytes: true, expiresAt: true }).shape).optional(),
+  next: text.optional(),
+  /** Why the agent may lack keys, or false. 0.7 does not say. */
+  incomplete: z.union([text, z.literal(false)]).optional(),
+  /** What to do about it, if there is no other agent to export from. */
+  remedy: text.optional(),
+  /** The agent whose data directory this one has a copy of, if it has been alone since. */
+  copyOf: text.optional(),
+})
+export type KvPageEndJson = z.infer<typeof kvPageEndSchema>
+
+export const kvImportSchema = object('KvImport', {
+  entries: z
+    .array(
+      z.object({
+        key,
+        base64: text.describe('The value'),
+        expiresAt: instant.optional(),
+        crc32: z.int().describe('Of the value, the key, a line feed and `expiresAt`, in turn'),
+      }),
+    )
+    .max(httpLimits.batchKeys)
+    .describe('Lines of a file that `hearsay kv export` wrote'),
+})
+export type KvImportJson = z.infer<typeof kvImportSchema>
+
+export const kvImportedSchema = object('KvImported', {
+  keys: count.describe('Entries that were written'),
+  bytes: count.describe('The length of their values'),
+  expired: count.describe('Entries that were skipped, because they have expired'),
+  failure: z
+    .strictObject({ code: text, detail: text, hint: text })
+    .optional()
+    .describe('Why one of the other entries was not written'),
+})
+export type KvImportedJson = z.infer<typeof kvImportedSchema>
+
+/** The stream of changes leaves out larger values. Read the key to get them. */
+export const maxWatchedValueBytes = 65_536
+
+const last = z
+  .literal(true)
+  .optional()
+  .describe('Ends the state after a `reset`: on its last put, or on the reset if there is none')
+
+export const kvChangeSchema = named(
+  'KvChange',
+  z
+    .discriminatedUnion('type', [
+      z.strictObject({
+        type: z.literal('put'),
+        key,
+        version,
+        origin,
+        bytes: count,
+        value: bytesSchema
+          .optional()
+          .describe(`Left out when it is over ${maxWatchedValueBytes} bytes: read the key`),
+        expiresAt: instant.optional(),
+        last,
+      }),
+      z.strictObject({ type: z.enum(['delete', 'expire']), key, version, origin }),
+      z.strictObject({ type: z.literal('reset'), last }),
+    ])
+    .describe(
+      'What became of a key. After a `reset` the whole state follows as puts: the reader was away for too long, or asked for it',
+    ),
+)
+export type KvChangeJson = z.infer<typeof kvChangeSchema>
+
+const since = text
+  .max(256)
+  .optional()
+  .describe(
+    'With `watch`, as the Last-Event-ID header: go on after this one; 0: the whole state first',
+  )
+
+const keyParameter = text
+  .optional()
+  .describe('The key, where the path ends with `/v1/kv/`: for browsers, which fold `.` and `..`')
+
+export const kvReadQuery = z.strictObject({
+  key: keyParameter,
+  watch: presence.describe('Changes of the key as server-sent events'),
+  since,
+})
+
+export const kvListQuery = z.strictObject({
+  prefix: text.optional().describe('Only keys that begin with it'),
+  limit: flagText(wholeNumber(1, kvLimits.pageEntries)).describe(
+    'Entries in one answer; default 100',
+  ),
+  after: text.optional().describe('Only keys that come after this one'),
+  watch: presence.describe('Changes of these keys as server-sent events'),
+  since,
+})
+
+export const kvExportQuery = kvListQuery.pick({ prefix: true, after: true })
+
+const writeQuery = {
+  key: keyParameter,
+  acks: flagText(wholeNumber(0, 1_024)).describe(
+    'Answer when so many other members hold the write',
+  ),
+  timeout: flagText(readDuration(1, kvLimits.askMs)).describe(
+    'How long to wait for them; default 2s',
+  ),
+  trace: presence.describe('Follow how the write spreads: GET /v1/spread'),
+}
+
+export const kvPutQuery = z.strictObject({
+  ttl: flagText(readDuration(1, kvLimits.ttlMs)).describe(
+    'Forget the key after this time, such as 30s or 24h',
+  ),
+  expires: instant
+    .optional()
+    .describe('Instead of `ttl`: forget the key at this time; ISO 8601, UTC'),
+  ...writeQuery,
+})
+
+export const kvDeleteQuery = z.strictObject(writeQuery)
+
+const formKey = text.optional().describe('The key')
+export const exampleReadQuery = z.looseObject({ key: formKey })
+export const exampleAddQuery = z.looseObject({ key: formKey, val: text.optional() })

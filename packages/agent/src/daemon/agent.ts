@@ -1,0 +1,447 @@
+import { setMaxListeners } from 'node:events'
+import { isGoExampleMessage, type KeyValueStore, type KvEventMap } from '@hearsay/kv'
+import { handOverKeys, onSourceLost } from '@hearsay/kv/internal'
+import { type JoinOptions, type JoinResult, MemberlistError } from '@hearsay/memberlist'
+import { isSerfMessage, type Serf } from '@hearsay/serf'
+import { type Inspector, text as isText, isVisitor } from 'hearsay/internal'
+import { tagsFromMetadata } from '../configuration/tags.ts'
+import { base64 } from '../contract/bytes-json.ts'
+import { copyRemedy } from '../contract/copy-remedy.ts'
+import type { DismissedJson, JoinedJson, MemberJson } from '../contract/schemas.ts'
+import { Diagnosis } from './diagnosis/diagnosis.ts'
+import { FailureTracker } from './diagnosis/failure-tracker.ts'
+import { GoExampleWriters } from './diagnosis/go-example-writers.ts'
+import type { DataDirectory } from './disk/data-directory.ts'
+import { eventJson, isVisible, joinedJson } from './events/event-json.ts'
+import type { EventLog } from './events/event-log.ts'
+import { memberJson } from './events/member-json.ts'
+import { Narrator } from './events/narrator.ts'
+import type { AgentServices } from './http/routes/agent-services.ts'
+import { Completeness } from './lifecycle/completeness.ts'
+import type { Whereabouts } from './lifecycle/lack.ts'
+import { dataGone, Readiness } from './lifecycle/readiness.ts'
+import { SuccessorSearch } from './lifecycle/successor-search.ts'
+import type { Log } from './logging/log.ts'
+import { MetricHistory } from './metrics/history.ts'
+import { Metrics } from './metrics/metrics.ts'
+import { SpreadEvents } from './metrics/spread.ts'
+import { Census } from './network/census.ts'
+import type { Keys } from './network/keys.ts'
+import { type AgentCluster, type AgentNode, askAll, type Peers } from './network/links.ts'
+import type { AgentMemberlist } from './network/memberlist-port.ts'
+
+export interface AgentParts {
+  readonly list: AgentMemberlist
+  readonly store: KeyValueStore
+  readonly events: EventLog
+  readonly keys: Keys
+  readonly log: Log
+  readonly data: DataDirectory | undefined
+  readonly cluster: AgentCluster | undefined
+  readonly node: AgentNode | undefined
+  readonly inspector?: Inspector | undefined
+  readonly peers: Peers
+  /** It has just joined, so it learns of recent failures from the application's processes. */
+  readonly isVisitor?: boolean
+  readonly serf?: Serf | undefined
+  /** Only with `--serf`: an agent that is configured as for earlier releases keeps their output. */
+  readonly hidesSerfMessages?: boolean
+  readonly forgetFailedMs: number
+  /** Whether events go to the log, too: not where they are readable on the same terminal. */
+  readonly narratesEvents: boolean
+  /** Called when a client asked the member to leave: the process ends then. */
+  readonly onLeaveAsked: () => void
+}
+
+/** A member with what an operator needs around it: events, keys, who sees whom, metrics. */
+export class Agent implements AgentServices, Disposable {
+  readonly list: AgentMemberlist
+  readonly store: KeyValueStore
+  readonly events: EventLog
+  readonly keys: Keys
+  readonly log: Log
+  readonly cluster: AgentCluster | undefined
+  readonly inspector: Inspector | undefined
+  readonly readiness: Readiness
+  readonly completeness: Completeness
+  readonly failures: FailureTracker
+  readonly diagnosis: Diagnosis
+  readonly metrics: Metrics
+  readonly history: MetricHistory
+  readonly census: Census
+  readonly startedAt = new Date()
+  readonly leaving: AbortSignal
+  private readonly parts: AgentParts
+  private readonly narrator: Narrator
+  private readonly spreads: SpreadEvents
+  private readonly successors: SuccessorSearch
+  readonly leaveAsked: () => void
+  private readonly left = new AbortController()
+  /** Where its HTTP API is, HOST:PORT, once it is ready. */
+  http: string | undefined
+  private hasLeft = false
+  /** Events from before `ready`, which must be the first line of the output. */
+  private held: (() => void)[] | undefined = []
+  private saving: NodeJS.Timeout | undefined
+  private readonly dataWatch: NodeJS.Timeout
+  private hasUnsavedMembers = false
+  private unreachedAddresses: readonly string[] = []
+
+  constructor(parts: AgentParts) {
+    this.leaving = this.left.signal
+    // One listener for each request that a client waits for.
+    setMaxListeners(0, this.leaving)
+    this.parts = parts
+    this.list = parts.list
+    this.store = parts.store
+    this.events = parts.events
+    this.keys = parts.keys
+    this.log = parts.log
+    this.cluster = parts.cluster
+    this.inspector = parts.inspector
+    this.leaveAsked = parts.onLeaveAsked
+    this.failures = new FailureTracker({
+      list: parts.list,
+      forgetAfterMs: parts.forgetFailedMs,
+      onForgotten: (member) => this.forgotten(member),
+    })
+    this.spreads = new SpreadEvents(this)
+    this.readiness = new Readiness(parts.list, parts.store)
+    const wasLast = parts.data?.wasLast() === true
+    this.completeness = new Completeness(parts.list, parts.store, this.readiness.firstCopy, wasLast)
+    this.successors = new SuccessorSearch({ ...parts, isLeaving: () => this.isLeaving })
+    parts.peers.answer(dismissal, isText, (name) => this.failures.dismiss(name))
+    this.narrator = new Narrator(parts.log, parts.narratesEvents)
+    this.tellOfStore()
+    this.followSerf()
+    this.endCopyIfJoined()
+    this.warnOfCopy()
+    this.list.on('event', (event) => {
+      // `left` is the last event, but others may still send something.
+      if (this.hasLeft) return
+      if (event.type === 'message' && this.isInternal(event.bytes)) return
+      // The protocol forgets it; it is still shown.
+      if (event.type === 'forget' && this.failures.isRemembered(event.member.name)) return
+      if (event.type === 'join') this.endCopyIfJoined()
+      if (!isVisible(event)) return
+      this.afterReady(() => {
+        if (event.type === 'joined') this.joined(joinedJson(event.result))
+        this.events.append(eventJson(event))
+        this.narrator.tell(event)
+        const isLast =
+          (event.type === 'leave' || event.type === 'fail') && this.list.members.length === 1
+        if (event.type === 'join' || event.type === 'forget' || isLast) this.saveMembers()
+      })
+    })
+    this.diagnosis = new Diagnosis({
+      list: parts.list,
+      failures: this.failures,
+      store: parts.store,
+      peers: parts.peers,
+      overviews: parts.inspector?.overviews,
+      isVisitor: parts.isVisitor === true,
+      dataDir: parts.data?.path,
+      isDataGone: () => this.readiness.isDataGone,
+      copyOf: () => this.copyOf,
+      http: () => this.http,
+      goExampleWriters: new GoExampleWriters(parts.list, (name) => this.warnOfGoExample(name)),
+      onCutOff: (isCutOff) => this.readiness.foundCutOff(isCutOff),
+    })
+    this.metrics = new Metrics(this, () => this.diagnosis.verdicts())
+    this.history = new MetricHistory(this)
+    this.census = new Census(parts.cluster, parts.node, parts.peers)
+    this.dataWatch = setInterval(() => this.lookAtData(), dataWatchMs).unref()
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.dataWatch)
+    clearTimeout(this.saving)
+    this.readiness.firstCopy[Symbol.dispose]()
+    this.completeness[Symbol.dispose]()
+    this.history[Symbol.dispose]()
+    this.diagnosis[Symbol.dispose]()
+    this.spreads[Symbol.dispose]()
+    this.failures[Symbol.dispose]()
+  }
+
+  /** Stops showing a lost member, here and at all other agents. Undefined: there is none. */
+  async dismiss(name: string): Promise<DismissedJson | undefined> {
+    if (!this.failures.dismiss(name)) return undefined
+    const answers = await askAll(this.parts.peers, dismissal, name, dismissalMs)
+    const names = (isTold: boolean) =>
+      answers.flatMap(([peer, answer]) => ((answer !== undefined) === isTold ? peer : []))
+    return { name, told: names(true), notTold: names(false) }
+  }
+
+  private forgotten(member: MemberJson): void {
+    this.readiness.dismissed(member.name)
+    this.afterReady(() => this.events.append({ event: 'forget', member }))
+  }
+
+  private afterReady(tell: () => void): void {
+    if (this.held === undefined) tell()
+    else this.held.push(tell)
+  }
+
+  /** Messages of the store and of Serf's layer are no events. Some of Serf's contain gossip keys. */
+  private isInternal(message: Uint8Array): boolean {
+    if (this.parts.hidesSerfMessages) return isSerfMessage(message)
+    return this.store.wire === 'go-example' && isGoExampleMessage(message)
+  }
+
+  private followSerf(): void {
+    this.parts.serf?.on('user', ({ name, payload }) => {
+      if (this.hasLeft) return
+      this.afterReady(() =>
+        this.events.append({ event: 'serf-event', name, payload: base64(payload) }),
+      )
+    })
+    // `serf force-leave` does for a failed member what `hearsay forget` does.
+    this.parts.serf?.on('member-leave', ({ member: { name } }) => {
+      if (this.failures.failed.some((each) => each.name === name)) this.failures.dismiss(name)
+    })
+  }
+
+  updateMeta(bytes: Uint8Array, timeoutMs: number): Promise<void> {
+    const { serf, list } = this.parts
+    return (
+      serf?.setTags(tagsFromMetadata(bytes), { timeoutMs }) ?? list.updateMeta(bytes, { timeoutMs })
+    )
+  }
+
+  private tellOfStore(): void {
+    const tellFull = ({ full, bytes, maxBytes }: KvEventMap['full']): void =>
+      this.afterReady(() => {
+        if (full) this.events.append({ event: 'kv-full', bytes, maxBytes })
+        this.narrator.storeFull(full, maxBytes)
+      })
+    this.store.on('full', tellFull)
+    if (this.store.stats().full) tellFull(this.store.stats())
+    onSourceLost(this.store, (name) => {
+      this.completeness.sourceLost()
+      if (this.readiness.firstCopy.isSettled) return
+      this.readiness.firstCopy.sourceLost()
+      const text = `${name} went away before this agent had copied its keys. Keys that no other member has are missing until it returns with its data.`
+      this.warn('kv-copy-interrupted', text)
+    })
+    this.store.on('writable', (isWritable) => {
+      if (isWritable)
+        this.afterReady(() => this.log.info('The key/value store takes writes again.'))
+    })
+    this.store.on('warning', ({ code, text }) => {
+      if (code === 'damaged') this.completeness.damaged()
+      // A full store is reported by an event of its own.
+      if (code !== 'full') this.warn(`kv-${code}`, text)
+    })
+  }
+
+  private warnOfGoExample(name: string): void {
+    const text = `Start all agents with --kv go-example (the demo: npm start -- --kv go-example). ${name} writes keys as the Go example does, and this agent ignores them.`
+    this.warn('kv-wire', text)
+  }
+
+  private warn(code: string, text: string): void {
+    this.afterReady(() => {
+      this.events.append({ event: 'warning', code, text })
+      this.log.warn({ code }, text)
+    })
+  }
+
+  /** The member's own counters, but with the lost ones that the protocol has forgotten. */
+  stats(): ReturnType<AgentMemberlist['stats']> {
+    const stats = this.list.stats()
+    return { ...stats, members: { ...stats.members, failed: this.failures.failed.length } }
+  }
+
+  announceReady(gossip: string, http: string): void {
+    this.http = http
+    const member = memberJson(this.list.local)
+    this.events.append({ event: 'ready', name: this.list.local.name, gossip, http, member })
+    const held = this.held ?? []
+    this.held = undefined
+    for (const append of held) append()
+  }
+
+  /**
+   * Joins and emits the outcome as an event. It does not throw when nobody was reached: see
+   * `reached`. The member then goes on in the background, and that outcome is an event, too.
+   */
+  async join(addresses: readonly string[], options: JoinOptions): Promise<JoinedJson> {
+    return joinedJson(await this.joinOnce(addresses, options))
+  }
+
+  /** The join at the start. It lasts for as long as the cluster turns this agent away. */
+  joinCluster(addresses: readonly string[], timeoutMs: number | undefined): Promise<void> {
+    return this.readiness.joinRefusal.follow(
+      async () => (await this.joinOnce(addresses, { timeoutMs, retry: true })).outcomes,
+      (text) => this.log.warn(`Not ready. ${text}`),
+    )
+  }
+
+  private async joinOnce(
+    addresses: readonly string[],
+    options: JoinOptions,
+  ): Promise<Omit<JoinResult, 'errors'>> {
+    this.readiness.isJoining = true
+    const attempted = attempt(this.parts.serf ?? this.list, addresses, options).finally(() => {
+      this.readiness.isJoining = false
+    })
+    const result = await attempted
+    const joined = joinedJson(result)
+    this.joined(joined)
+    this.events.append({ event: 'joined', ...joined })
+    const isTriedAgain = options.retry ?? this.list.settings.reconnectIntervalMs > 0
+    this.narrator.joined(joined, isTriedAgain)
+    return result
+  }
+
+  /** Forgets the saved members, because the original may be down at the copy's next start. */
+  foundCopy(original: string): void {
+    this.narrator.isCopy = true
+    this.keep((data) => {
+      data.copyOf = original
+      this.endCopyIfJoined()
+      this.warnOfCopy()
+      data.forgetMembers()
+    })
+    this.saveMembers()
+  }
+
+  /** The agent whose data directory this one has a copy of, until this one has had a peer. */
+  get copyOf(): string | undefined {
+    return this.parts.data?.copyOf
+  }
+
+  private endCopyIfJoined(): void {
+    const { data, list } = this.parts
+    if (data?.copyOf === undefined) return
+    if (list.members.some(({ local, name }) => !local && !isVisitor(name))) data.copyOf = undefined
+  }
+
+  private warnOfCopy(): void {
+    if (this.copyOf === undefined) return
+    const text = `The data directory is a copy from ${this.copyOf}, so this agent does not join that cluster by itself. ${copyRemedy.join} ${copyRemedy.stayAlone}`
+    this.warn('data-copy', text)
+  }
+
+  get whereabouts(): Whereabouts {
+    const { data } = this.parts
+    const saved = data?.knownMembers() ?? []
+    const isSaved = (address: string): boolean =>
+      saved.some((each) => each === address || each.endsWith(`/${address}`))
+    const others = this.unreachedAddresses.filter((address) => !isSaved(address))
+    return { missing: [...saved, ...new Set(others)], membersPath: data?.membersPath }
+  }
+
+  get isLeaving(): boolean {
+    return this.readiness.isLeaving
+  }
+
+  /** Finding only ourselves at these addresses counts as an answer, and so does a taken name. */
+  private joined({ reached, errors }: JoinedJson): void {
+    this.unreachedAddresses = errors.map(({ address }) => address)
+    const isRefused = errors.some(({ code }) => code === nameTaken)
+    this.readiness.isSeeking = reached === 0 && errors.length > 0 && !isRefused
+  }
+
+  /** Says goodbye and ends. Clients can ask for this, and signals do it. */
+  async leave(timeoutMs: number, forget: boolean): Promise<void> {
+    if (this.isLeaving) return
+    this.writeMembers()
+    this.readiness.isLeaving = true
+    this.left.abort()
+    this.readiness.joinRefusal.end()
+    this.readiness.firstCopy[Symbol.dispose]()
+    clearTimeout(this.saving)
+    if (forget) this.keep((data) => data.forgetMembers())
+    try {
+      const isFirstCopy = await this.successors.run()
+      // It hands over the claims that it keeps for others while they still see it as a member.
+      await this.parts.node?.drain(handOverMs)
+      await handOverKeys(this.store, handOverKeysMs)
+      await this.warnOfLastCopy()
+      await (this.parts.serf ?? this.list).leave({
+        timeoutMs: isFirstCopy ? Math.max(timeoutMs, firstCopyLeaveMs) : timeoutMs,
+      })
+    } catch (error) {
+      this.narrator.leaveFailed(error)
+    }
+    this.hasLeft = true
+    this.events.append({ event: 'left', name: this.list.local.name })
+  }
+
+  private async warnOfLastCopy(): Promise<void> {
+    const { keys } = this.store.stats()
+    const hasDisk = this.parts.data !== undefined && !this.readiness.isDataGone
+    if (hasDisk || keys === 0 || !(await this.successors.isLast())) return
+    this.log.warn(
+      `This agent stops with ${keys === 1 ? '1 key' : `${keys} keys`} in memory, and no member that keeps running has a copy. Keys that no agent has on disk are lost. Use --data-dir to keep them.`,
+    )
+  }
+
+  /**
+   * Writes at once, because a process may be killed as soon as it has joined. After that, at most
+   * once a second, because a thousand members may join in one second.
+   */
+  private saveMembers(): void {
+    this.hasUnsavedMembers = this.saving !== undefined
+    if (this.hasUnsavedMembers || this.isLeaving) return
+    this.writeMembers()
+    this.saving = setTimeout(() => {
+      this.saving = undefined
+      if (this.hasUnsavedMembers) this.saveMembers()
+    }, 1_000).unref()
+  }
+
+  private writeMembers(): void {
+    this.keep((data) => data.saveMembers(this.list.members, this.completeness.reason === undefined))
+  }
+
+  private lookAtData(): void {
+    if (this.parts.data?.isGone !== true) return
+    clearInterval(this.dataWatch)
+    this.readiness.isDataGone = true
+    this.afterReady(() => {
+      this.events.append({ event: 'warning', code: 'data-gone', text: dataGone })
+      this.log.error(dataGone)
+    })
+  }
+
+  private keep(write: (data: DataDirectory) => void): void {
+    try {
+      if (this.parts.data !== undefined) write(this.parts.data)
+    } catch (error) {
+      this.log.warn({ error: String(error) }, 'The known members could not be kept.')
+    }
+  }
+}
+
+const dataWatchMs = 5_000
+const dismissal = 'hearsay:dismiss'
+const dismissalMs = 3_000
+const handOverMs = 1_000
+/** With the other steps of leaving, this fits into the 30 s that supervisors usually allow. */
+const handOverKeysMs = 24_000
+/** A successor that was only just found needs every key, not only the last few writes. */
+const firstCopyLeaveMs = 40_000
+
+async function attempt(
+  list: Pick<AgentMemberlist, 'join'>,
+  addresses: readonly string[],
+  options: JoinOptions,
+): Promise<Omit<JoinResult, 'errors'>> {
+  try {
+    return await list.join(addresses, options)
+  } catch (error) {
+    const isOutcome = error instanceof MemberlistError && outcomeCodes.has(error.code)
+    if (!isOutcome) throw error
+    const outcomes = error.data['outcomes'] as JoinResult['outcomes']
+    // The ones that answered report no error: they know another process by our name.
+    const all = outcomes.map((outcome) => ({ ...outcome, error: outcome.error ?? error }))
+    return { joined: 0, outcomes: all }
+  }
+}
+
+const nameTaken = 'ERR_NAME_TAKEN'
+/** These errors of a join become events, and the agent keeps running. */
+const outcomeCodes: ReadonlySet<string> = new Set(['ERR_JOIN', nameTaken])

@@ -1,0 +1,88 @@
+import { isVisitor } from 'hearsay/internal'
+import { z } from 'zod'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import type { Report } from './report.ts'
+
+/** The log covers one hour and takes at most about 100 kB. */
+const keptMs = 3_600_000
+const maxChanges = 1_000
+/** A member flaps if it is suspected or fails this often within this time. */
+const flappingMs = 600_000
+const flappingSuspicions = 5
+const flappingFailures = 2
+/** A shorter failure is a stale accusation from a member that was itself cut off. */
+const awayMs = 3_000
+/** Failures this close together point at the network, not at one member. */
+const togetherMs = 30_000
+
+const reportedChangeSchema = z.object({
+  ageMs: z.number().nonnegative(),
+  member: z.string(),
+  state: z.enum(['alive', 'suspect', 'failed', 'left']),
+  by: z.string().optional(),
+})
+export const reportedChangesSchema = reportedChangeSchema.array().max(maxChanges)
+
+/** `at`: milliseconds since the epoch. */
+type Change = Omit<z.infer<typeof reportedChangeSchema>, 'ageMs'> & { readonly at: number }
+
+const byEvent = {
+  join: 'alive',
+  alive: 'alive',
+  suspect: 'suspect',
+  fail: 'failed',
+  leave: 'left',
+} as const
+
+export class MemberChangeLog {
+  private readonly log: Change[] = []
+
+  constructor(list: Pick<AgentMemberlist, 'on'>) {
+    list.on('event', (event) => {
+      if (!(event.type in byEvent) || !('member' in event)) return
+      if (event.member.local || isVisitor(event.member.name)) return
+      const state = byEvent[event.type as keyof typeof byEvent]
+      const by = 'from' in event && typeof event.from === 'string' ? { by: event.from } : {}
+      this.log.push({ at: Date.now(), member: event.member.name, state, ...by })
+      if (this.log.length > maxChanges) this.log.shift()
+    })
+  }
+
+  /** Oldest first. */
+  get kept(): readonly Change[] {
+    const first = Date.now() - keptMs
+    while ((this.log[0]?.at ?? first) < first) this.log.shift()
+    return this.log
+  }
+
+  report(): z.infer<typeof reportedChangesSchema> {
+    const now = Date.now()
+    return this.kept.map(({ at, ...change }) => ({ ageMs: Math.max(0, now - at), ...change }))
+  }
+
+  /** Members that are repeatedly suspected or declared failed, and always recover. */
+  flapping(): Report['flapping'] {
+    const now = Date.now()
+    const recent = this.kept.filter(({ at }) => at > now - flappingMs)
+    const found: Report['flapping'] = []
+    for (const name of new Set(recent.map(({ member }) => member))) {
+      const own = recent.filter(({ member }) => member === name)
+      const since = own[0]?.at ?? now
+      const suspicions = own.filter(({ state }) => state === 'suspect').length
+      const isAlone = ({ at }: Change) =>
+        recent.every(
+          (each) =>
+            each.member === name || each.state !== 'failed' || Math.abs(each.at - at) > togetherMs,
+        )
+      const failures = own.filter((each, index) => {
+        const isAway = (own[index + 1]?.at ?? now) - each.at > awayMs
+        return each.state === 'failed' && isAway && isAlone(each)
+      }).length
+      const isBack = own.at(-1)?.state === 'alive'
+      const isOften = suspicions >= flappingSuspicions || failures >= flappingFailures
+      const times = Math.max(suspicions, failures)
+      if (isBack && isOften) found.push({ name, times, sinceMs: now - since })
+    }
+    return found.slice(0, 64)
+  }
+}

@@ -1,0 +1,289 @@
+import type { Overview } from 'hearsay'
+import { anything, type Inspector, isVisitor } from 'hearsay/internal'
+import type { ChangesJson, ViewJson } from '../../contract/diagnosis-schemas.ts'
+import type { MemberJson } from '../../contract/schemas.ts'
+import type { Peers } from '../network/links.ts'
+import { reportedChangesSchema } from './change-log.ts'
+import { PortProbe, type Reachability } from './port-probe.ts'
+import { type Report, reportSchema } from './report.ts'
+import { Reporter, type ReporterParts } from './reporter.ts'
+import { knownMembers, type MemberInfo, type Snapshot } from './snapshot.ts'
+import { verdictsOf } from './verdicts.ts'
+import { viewJson } from './view-json.ts'
+
+const requests = { report: 'hearsay:sees', changes: 'hearsay:changes' } as const
+
+/** Members answer within a few ms, unless they are frozen. */
+const answerMs = 1_000
+/** How long a failed member has to answer when its port is open. */
+const handshakeMs = 1_500
+/** How long a view is cached. */
+const freshMs = 1_000
+/** While probes fail, the agent checks this often whether it is itself cut off. */
+const isolationCheckMs = 1_000
+/** If no member answers this many checks in a row, they all hang, or this member is cut off. */
+const maxSilentChecks = 5
+/** How many members one check asks. A single answer is enough. */
+const maxAskedAtOnce = 8
+/** For metrics, each agent asks ten others a second on average, however many there are. */
+const perMemberMs = 100
+const maxObservers = 64
+
+const versions = { min: 0, max: 0, current: 0 }
+/** Of a failed member, a process of the application reports only the name and the address. */
+const unknownMember: Omit<MemberJson, 'name' | 'host' | 'port'> = {
+  state: 'failed',
+  incarnation: 0,
+  meta: { text: '' },
+  protocol: versions,
+  delegate: versions,
+  local: false,
+}
+
+export interface DiagnosisParts extends ReporterParts {
+  readonly peers: Peers
+  readonly overviews?: Inspector['overviews'] | undefined
+  /** Whether to take over the failures that the application's processes report. */
+  readonly isVisitor?: boolean
+  /** Receives whether this member is probably cut off from all others. */
+  readonly onCutOff?: (isCutOff: boolean) => void
+}
+
+interface ReceivedReport {
+  readonly report: Report
+  readonly clock: { readonly aheadMs: number; readonly errorMs: number }
+}
+
+interface CachedView {
+  readonly at: number
+  readonly forgottenCount: number
+  readonly view: Promise<ViewJson>
+}
+
+/** Collects a report from every member, probes the ports of the silent ones, and derives verdicts. */
+export class Diagnosis implements Disposable {
+  private readonly parts: DiagnosisParts
+  private readonly reporter: Reporter
+  private readonly portProbe: PortProbe
+  private readonly startedAt = new Date()
+  /** From each member's last report, for when it no longer answers. Bound: the members. */
+  private readonly processes = new Map<string, Pick<MemberInfo, 'http' | 'launch'>>()
+  private readonly timer: NodeJS.Timeout
+  private isCutOff = false
+  private silentChecks = 0
+  private cached: CachedView | undefined
+
+  constructor(parts: DiagnosisParts) {
+    this.parts = parts
+    // The handshake is a join, which also brings back a member whose network was cut.
+    this.portProbe = new PortProbe((target) => parts.list.reconnect(target, handshakeMs))
+    this.reporter = new Reporter(parts)
+    parts.peers.answer(requests.report, anything, () => {
+      void this.reporter.nameConflicts.probe()
+      return this.reporter.report()
+    })
+    parts.peers.answer(requests.changes, anything, () => this.reporter.changes.report())
+    parts.list.on('event', (event) => {
+      if (parts.list.members.length > maxObservers) return
+      // Older agents know of failures from before this one started.
+      if (event.type === 'joined' || event.type === 'fail') void this.view()
+      // Once a member hangs, it is too late to ask how it was started.
+      if (event.type === 'join' && !isVisitor(event.member.name))
+        void this.learnFrom(event.member.name)
+    })
+    this.timer = setInterval(() => {
+      const hasCause = this.isCutOff || this.silentChecks > 0 || parts.failures.hearsNobody
+      if (hasCause) void this.checkIsolation()
+    }, isolationCheckMs)
+    this.timer.unref()
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.timer)
+    this.portProbe[Symbol.dispose]()
+    this.reporter[Symbol.dispose]()
+  }
+
+  /** All callers within a second get the same view. */
+  view(): Promise<ViewJson> {
+    const now = performance.now()
+    const { forgottenCount } = this.parts.failures
+    const isSame = this.cached?.forgottenCount === forgottenCount
+    if (this.cached !== undefined && isSame && now - this.cached.at < freshMs) {
+      return this.cached.view
+    }
+    const view = this.snapshot().then((snapshot) => viewJson(snapshot, verdictsOf(snapshot)))
+    this.cached = { at: now, forgottenCount, view }
+    void view.then(({ verdicts }) => this.noteCutOff(verdicts))
+    return view
+  }
+
+  /** For callers that poll, such as Prometheus. The larger the cluster, the longer they are cached. */
+  async verdicts(): Promise<ViewJson['verdicts']> {
+    const freshMs = this.parts.list.members.length * perMemberMs
+    const { cached } = this
+    const isFresh = cached !== undefined && performance.now() - cached.at < freshMs
+    return (await (isFresh ? cached.view : this.view())).verdicts
+  }
+
+  async changes(): Promise<ChangesJson> {
+    const { list, peers } = this.parts
+    const own = { observer: list.local.name, log: this.reporter.changes.report() }
+    const others = peers.names.slice(0, maxObservers - 1).map(async (observer) => {
+      const answer = await peers.ask(observer, requests.changes, undefined, answerMs)
+      return { observer, log: reportedChangesSchema.safeParse(answer).data ?? [] }
+    })
+    const now = Date.now()
+    const changes = [own, ...(await Promise.all(others))].flatMap(({ observer, log }) =>
+      log.map(({ ageMs, ...change }) => ({ at: now - ageMs, observer, ...change })),
+    )
+    return {
+      startedAt: this.startedAt.toISOString(),
+      changes: changes
+        .sort((a, b) => a.at - b.at)
+        .map(({ at, ...change }) => ({ time: new Date(at).toISOString(), ...change })),
+    }
+  }
+
+  /** Finds out whether probes fail because of their targets or because of our own network. */
+  private async checkIsolation(): Promise<void> {
+    const isAnswered = await this.isAnyPeerAnswering()
+    // The loss of an only peer leaves a member ready, so a silence can begin only with two peers.
+    const hasPeers = this.parts.peers.names.length > (this.silentChecks > 0 ? 0 : 1)
+    const isSilent = !isAnswered && hasPeers && this.parts.failures.hearsNobody
+    this.silentChecks = isSilent ? this.silentChecks + 1 : 0
+    this.reportCutOff()
+    if (this.isCutOff || !isAnswered) await this.view()
+  }
+
+  private async isAnyPeerAnswering(): Promise<boolean> {
+    const names = this.parts.peers.names
+    const first = Math.floor(Math.random() * names.length)
+    const some = [...names.slice(first), ...names.slice(0, first)].slice(0, maxAskedAtOnce)
+    const answers = some.map(async (name) => {
+      if ((await this.requestReport(name)) === undefined)
+        throw new Error(`${name} does not answer.`)
+    })
+    return await Promise.any(answers).then(
+      () => true,
+      () => false,
+    )
+  }
+
+  private noteCutOff(verdicts: ViewJson['verdicts']): void {
+    const self = this.parts.list.local.name
+    this.isCutOff = verdicts.some(({ code, members }) => code === 'cut-off' && members[0] === self)
+    this.reportCutOff()
+  }
+
+  private reportCutOff(): void {
+    this.parts.onCutOff?.(this.isCutOff || this.silentChecks >= maxSilentChecks)
+  }
+
+  private async snapshot(): Promise<Snapshot> {
+    const { list, failures, peers } = this.parts
+    const self = list.local.name
+    const names = peers.names
+    const answers = await Promise.all(names.map((name) => this.requestReport(name)))
+    const received = new Map(
+      names.flatMap((name, index) => {
+        const answer = answers[index]
+        return answer === undefined ? [] : [[name, answer] as const]
+      }),
+    )
+    for (const [name, { report }] of received) this.learn(name, report)
+    const now = Date.now()
+    const members = knownMembers(list, failures, now)
+    const known = new Set(members.map(({ name }) => name))
+    for (const name of this.processes.keys()) if (!known.has(name)) this.processes.delete(name)
+    // If no peer answers, all of them are suspect, not only the one that missed a probe.
+    const isSilence = names.length > 1 && received.size === 0
+    const targets = members.filter(
+      ({ isSuspectOrFailed, name }) =>
+        !received.has(name) && (isSuspectOrFailed || (isSilence && names.includes(name))),
+    )
+    const hasProcesses = [...received.values()].some(({ report }) => report.health !== undefined)
+    const [reach, work] = await Promise.all([
+      this.portProbe.probe(targets),
+      hasProcesses ? this.troubledWork() : undefined,
+      this.reporter.nameConflicts.probe(),
+    ])
+    const report = this.reporter.report()
+    const suspects = isSilence ? silentMembers(report, reach) : []
+    // A visitor has just started, which delays its timers.
+    const overloadMs = this.parts.isVisitor === true ? undefined : report.overloadMs
+    const own: ReceivedReport = {
+      report: { ...report, overloadMs, sees: [...report.sees, ...suspects] },
+      clock: { aheadMs: 0, errorMs: 0 },
+    }
+    this.processes.set(self, { http: report.http, launch: report.runs })
+    const all = [[self, own] as const, ...received]
+    return {
+      now,
+      self,
+      members: new Map(
+        members.map(({ name, isSuspectOrFailed: _, ...info }) => [
+          name,
+          { ...info, ...this.processes.get(name) },
+        ]),
+      ),
+      reports: new Map(all.map(([name, { report }]) => [name, report])),
+      reach,
+      work,
+      clocks: new Map(all.flatMap(([name, { clock }]) => (isVisitor(name) ? [] : [[name, clock]]))),
+    }
+  }
+
+  private async troubledWork(): Promise<Overview | undefined> {
+    const filter = { lists: ['locks', 'singletons', 'objects', 'jobs'], troubled: true } as const
+    // It rejects only while this agent leaves.
+    return await this.parts.overviews?.read({ timeoutMs: answerMs }, filter).catch(() => undefined)
+  }
+
+  private async requestReport(name: string): Promise<ReceivedReport | undefined> {
+    const sentAt = Date.now()
+    const answer = await this.parts.peers.ask(name, requests.report, undefined, answerMs)
+    const roundTripMs = Date.now() - sentAt
+    const { data: report } = reportSchema.safeParse(answer)
+    if (report === undefined) return undefined
+    const aheadMs = report.now - sentAt - roundTripMs / 2
+    return { report, clock: { aheadMs, errorMs: roundTripMs } }
+  }
+
+  private async learnFrom(name: string): Promise<void> {
+    const received = await this.requestReport(name)
+    if (received !== undefined) this.learn(name, received.report)
+  }
+
+  /** Another agent may know of failures that this one missed, or have seen a failed member later. */
+  private learn(name: string, { http, lost, runs, sees }: Report): void {
+    this.processes.set(name, { http, launch: runs })
+    const now = Date.now()
+    for (const member of lost) {
+      const seen = sees.find((each) => each.name === member.name && each.state === 'failed')
+      if (seen === undefined) continue
+      const { heardMs, sinceMs } = seen
+      const lastSeen =
+        heardMs === undefined ? undefined : { by: member.lastSeenBy ?? name, at: now - heardMs }
+      this.parts.failures.adopt(member, now - sinceMs, lastSeen)
+    }
+    // Processes never forget a failure, so a lasting agent would show those that were dismissed.
+    if (this.parts.isVisitor !== true) return
+    for (const { name: failed, at, sinceMs } of sees) {
+      if (at === undefined) continue
+      const since = now - sinceMs
+      this.parts.failures.adopt({ ...unknownMember, name: failed, ...at }, since, {
+        by: name,
+        at: since,
+      })
+    }
+  }
+}
+
+/** Members that the protocol does not suspect yet, although not even their hosts answer. */
+function silentMembers({ sees }: Report, reach: ReadonlyMap<string, Reachability>): Report['sees'] {
+  const reported = new Set(sees.map(({ name }) => name))
+  return [...reach].flatMap(([name, result]) =>
+    result === 'silent' && !reported.has(name) ? [{ name, state: 'suspect', sinceMs: 0 }] : [],
+  )
+}

@@ -1,0 +1,211 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { channels, type Member, type MemberlistEvent } from '@hearsay/memberlist'
+import { isVisitor } from 'hearsay/internal'
+import type { MemberJson } from '../../contract/schemas.ts'
+import { memberJson } from '../events/member-json.ts'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+
+/** Beyond this many failed members, the oldest failure is forgotten. */
+const maxFailures = 1_000
+
+export interface LastSeen {
+  readonly by: string
+  readonly at: number
+}
+
+interface Failure {
+  readonly member: MemberJson
+  /** It was known to have a replica of the key/value store. */
+  readonly keepsMap: boolean
+  readonly since: number
+  seen: LastSeen | undefined
+}
+
+export interface FailureTrackerOptions {
+  readonly list: Pick<
+    AgentMemberlist,
+    'allMembers' | 'keyring' | 'local' | 'member' | 'members' | 'on'
+  >
+  readonly forgetAfterMs: number
+  /** Called when a failed member is dismissed, expires, or loses its address to another. */
+  readonly onForgotten: (member: MemberJson) => void
+  readonly now?: () => number
+}
+
+/**
+ * Remembers failed members until they return or are dismissed. The protocol forgets them after a
+ * minute, but an operator who looks an hour later must still see what is missing.
+ *
+ * Without a key names can be forged, so a member that never answered a probe is not remembered.
+ */
+export class FailureTracker implements Disposable {
+  private readonly options: FailureTrackerOptions
+  private readonly now: () => number
+  /** By name, in the order in which they failed. Bound: `maxFailures`. */
+  private readonly failures = new Map<string, Failure>()
+  /** When each was dismissed, so that reports of others do not bring it back. Bound: `maxFailures`. */
+  private readonly dismissed = new Map<string, number>()
+  /** Grows when a failed member is forgotten, which outdates cached views. */
+  forgottenCount = 0
+  /** When each member last answered a probe of ours. Bound: the members that the protocol knows. */
+  private readonly heard = new Map<string, number>()
+  /** Members that we have suspected since the last ack from anyone. Bound: as above. */
+  private readonly silent = new Set<string>()
+
+  constructor(options: FailureTrackerOptions) {
+    this.options = options
+    this.now = options.now ?? Date.now
+    for (const member of options.list.allMembers) {
+      if (member.state === 'failed') this.add(member, member.since, undefined)
+    }
+    options.list.on('event', (event) => this.onEvent(event))
+    subscribe(channels.probe.name, this.probed)
+  }
+
+  [Symbol.dispose](): void {
+    unsubscribe(channels.probe.name, this.probed)
+  }
+
+  heardAt(name: string): number | undefined {
+    return this.heard.get(name)
+  }
+
+  /** A probe failed and none has succeeded since, so our own network may be down. */
+  get hearsNobody(): boolean {
+    return this.silent.size > 0
+  }
+
+  /** The protocol's members, and the failed ones that it has forgotten. */
+  get members(): MemberJson[] {
+    const others = this.options.list.allMembers.filter(({ state }) => state !== 'failed')
+    return [...others.map((member) => memberJson(member)), ...this.failed]
+  }
+
+  get failed(): MemberJson[] {
+    const first = this.now() - this.options.forgetAfterMs
+    for (const [name, { since }] of this.failures) if (since < first) this.forget(name)
+    return [...this.failures.values()].map(failureJson)
+  }
+
+  /** The failed replicas of the store. They lack all writes since their failure. */
+  get replicas(): readonly string[] {
+    return [...this.failures].flatMap(([name, { keepsMap }]) => (keepsMap ? [name] : []))
+  }
+
+  find(name: string): MemberJson | undefined {
+    const failure = this.failures.get(name)
+    if (failure !== undefined) return failureJson(failure)
+    const member = this.options.list.member(name)
+    return member === undefined || member.state === 'failed' ? undefined : memberJson(member)
+  }
+
+  isRemembered(name: string): boolean {
+    return this.failures.has(name)
+  }
+
+  dismiss(name: string): boolean {
+    this.dismissed.delete(name)
+    this.dismissed.set(name, this.now())
+    if (this.dismissed.size > maxFailures) this.dismissed.delete(first(this.dismissed))
+    return this.forget(name)
+  }
+
+  /** Takes over a failure that another agent reports, unless our own knowledge contradicts it. */
+  adopt(member: MemberJson, since: number, seen: LastSeen | undefined): void {
+    const { name } = member
+    const known = this.options.list.member(name)
+    const isElsewhere = known !== undefined && known.state !== 'failed'
+    const wasDismissed = (this.dismissed.get(name) ?? 0) >= since
+    const isInvented = seen === undefined && this.options.list.keyring === undefined
+    if (isInvented || isElsewhere || wasDismissed || this.isReplaced(member)) return
+    const failure = this.failures.get(name)
+    if (failure === undefined) this.add(member, since, seen)
+    else if (seen !== undefined && seen.at > (failure.seen?.at ?? 0)) failure.seen = seen
+  }
+
+  private onEvent(event: MemberlistEvent): void {
+    switch (event.type) {
+      case 'suspect':
+        if (event.from === this.options.list.local.name && !isVisitor(event.member.name))
+          this.silent.add(event.member.name)
+        return
+      case 'fail': {
+        const { name, since } = event.member
+        const at = this.heard.get(name)
+        const seen = at === undefined ? undefined : { by: this.options.list.local.name, at }
+        this.add(event.member, since, seen)
+        return
+      }
+      case 'join':
+        for (const { member } of this.failures.values()) {
+          if (member.name !== event.member.name && this.isReplaced(member)) this.forget(member.name)
+        }
+        this.failures.delete(event.member.name)
+        return
+      case 'alive':
+      case 'leave':
+        this.failures.delete(event.member.name)
+        return
+      case 'forget':
+        this.heard.delete(event.member.name)
+        if (!this.isReal(event.member.name)) this.failures.delete(event.member.name)
+        return
+      default:
+        return
+    }
+  }
+
+  /** With a key no name is forged, and a member may crash before it answers its first probe. */
+  private isReal(name: string): boolean {
+    return this.options.list.keyring !== undefined || this.failures.get(name)?.seen !== undefined
+  }
+
+  private add(given: Member | MemberJson, since: number, seen: LastSeen | undefined): void {
+    if (isVisitor(given.name)) return
+    const isOurs = 'speaks' in given
+    const member = isOurs ? memberJson(given) : given
+    const keepsMap = isOurs && given.speaks?.map === true
+    this.failures.delete(member.name)
+    this.failures.set(member.name, { member, keepsMap, since, seen })
+    if (this.failures.size > maxFailures) this.forget(first(this.failures))
+  }
+
+  private forget(name: string): boolean {
+    const failure = this.failures.get(name)
+    if (failure === undefined) return false
+    this.failures.delete(name)
+    this.forgottenCount++
+    this.options.onForgotten(failureJson(failure))
+    return true
+  }
+
+  /** Another member has its address, which usually means that it restarted under a new name. */
+  private isReplaced({ name, host, port }: MemberJson): boolean {
+    return this.options.list.members.some(
+      (other) => other.name !== name && other.host === host && other.port === port,
+    )
+  }
+
+  private readonly probed = (message: unknown): void => {
+    const { member, to } = message as { readonly member: string; readonly to: string }
+    if (member !== this.options.list.local.name) return
+    this.heard.set(to, this.now())
+    this.silent.clear()
+  }
+}
+
+function failureJson({ member, since, seen }: Failure): MemberJson {
+  const { roundTripMs: _, suspicion: __, ...others } = member
+  return {
+    ...others,
+    state: 'failed',
+    local: false,
+    since: new Date(since).toISOString(),
+    ...(seen && { lastSeenBy: seen.by, lastSeen: new Date(seen.at).toISOString() }),
+  }
+}
+
+function first(map: ReadonlyMap<string, unknown>): string {
+  const [name = ''] = map.keys()
+  return name
+}

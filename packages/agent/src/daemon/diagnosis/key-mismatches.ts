@@ -1,0 +1,58 @@
+import type { MemberlistEvent } from '@hearsay/memberlist'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import { type Report, warningLastsMs } from './report.ts'
+
+const maxMismatches = 64
+const maxPorts = 16
+
+const kinds: Readonly<Record<string, Report['strangers'][number]['kind']>> = {
+  undecryptable: 'key',
+  'no-key': 'key',
+  plaintext: 'key',
+  'label-mismatch': 'label',
+  'label-missing': 'label',
+  'label-unexpected': 'label',
+}
+
+interface Mismatch extends Omit<Report['strangers'][number], 'sinceMs'> {
+  readonly since: number
+  readonly lastAt: number
+}
+
+/** Tracks hosts that send to this member with another key or label. */
+export class KeyMismatches {
+  /** By kind and host. Bound: `maxMismatches`. */
+  private readonly known = new Map<string, Mismatch>()
+
+  constructor(list: Pick<AgentMemberlist, 'on'>) {
+    list.on('event', (event) => this.onEvent(event))
+  }
+
+  /** Leaves out the hosts that have answered a probe since, because their key was corrected. */
+  report(heardAt: (mismatch: Mismatch) => number): Report['strangers'] {
+    const now = Date.now()
+    for (const [key, mismatch] of this.known) {
+      const { lastAt } = mismatch
+      if (heardAt(mismatch) > lastAt || now - lastAt > warningLastsMs) this.known.delete(key)
+    }
+    return [...this.known.values()].map(({ since, lastAt: _, ...mismatch }) => {
+      return { ...mismatch, sinceMs: now - since }
+    })
+  }
+
+  private onEvent(event: MemberlistEvent): void {
+    if (event.type !== 'warning') return
+    const kind = kinds[event.code]
+    const { host, port = 0, text } = event
+    if (kind !== undefined && host !== undefined) this.add({ kind, host, text }, port)
+  }
+
+  private add(mismatch: Omit<Mismatch, 'since' | 'lastAt' | 'ports'>, port: number): void {
+    const key = `${mismatch.kind} ${mismatch.host}`
+    const known = this.known.get(key)
+    if (known === undefined && this.known.size >= maxMismatches) return
+    const now = Date.now()
+    const ports = [...new Set([port, ...(known?.ports ?? [])])].slice(0, maxPorts)
+    this.known.set(key, { ...mismatch, ports, since: known?.since ?? now, lastAt: now })
+  }
+}

@@ -1,0 +1,67 @@
+import type { MemberlistEvent } from '@hearsay/memberlist'
+import { addressText } from '../../configuration/address.ts'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import { PortProbe, type Target } from './port-probe.ts'
+import { type Report, warningLastsMs } from './report.ts'
+
+const maxConflicts = 64
+
+interface Conflict extends Target {
+  readonly since: number
+  readonly lastAt: number
+}
+
+/** Tracks processes that use the name of another member, until they end. */
+export class NameConflicts implements Disposable {
+  private readonly list: Pick<AgentMemberlist, 'member' | 'on'>
+  private readonly portProbe: Pick<PortProbe, 'probe' | typeof Symbol.dispose>
+  private readonly now: () => number
+  /** By name. Bound: `maxConflicts`. */
+  private readonly known = new Map<string, Conflict>()
+
+  constructor(
+    list: Pick<AgentMemberlist, 'member' | 'on'>,
+    // An open port is proof enough that the process still runs.
+    portProbe: Pick<PortProbe, 'probe' | typeof Symbol.dispose> = new PortProbe(() =>
+      Promise.resolve(true),
+    ),
+    now: () => number = Date.now,
+  ) {
+    this.list = list
+    this.portProbe = portProbe
+    this.now = now
+    list.on('event', (event) => this.onEvent(event))
+  }
+
+  [Symbol.dispose](): void {
+    this.portProbe[Symbol.dispose]()
+  }
+
+  /** Forgets the processes that have ended. They are not members, so gossip does not report that. */
+  async probe(): Promise<void> {
+    const found = await this.portProbe.probe([...this.known.values()])
+    for (const [name, result] of found) if (result !== 'answers') this.known.delete(name)
+  }
+
+  report(): Report['namesakes'] {
+    const now = this.now()
+    for (const [name, { host, lastAt, port }] of this.known) {
+      const member = this.list.member(name)
+      // The member that had the name is gone, and this one has taken its place.
+      const isMember = member?.host === host && member.port === port
+      if (isMember || now - lastAt > warningLastsMs) this.known.delete(name)
+    }
+    return [...this.known.values()].map(({ host, name, port, since }) => {
+      return { name, at: addressText(host, port), sinceMs: now - since }
+    })
+  }
+
+  private onEvent(event: MemberlistEvent): void {
+    if (event.type !== 'conflict') return
+    const { host, name, port } = event.other
+    const known = this.known.get(name)
+    if (known === undefined && this.known.size >= maxConflicts) return
+    const now = this.now()
+    this.known.set(name, { name, host, port, since: known?.since ?? now, lastAt: now })
+  }
+}

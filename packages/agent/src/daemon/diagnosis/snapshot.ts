@@ -1,0 +1,119 @@
+import type { Overview } from 'hearsay'
+import { isVisitor } from 'hearsay/internal'
+import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
+import type { BytesJson } from '../../contract/schemas.ts'
+import { memberJson } from '../events/member-json.ts'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import type { FailureTracker } from './failure-tracker.ts'
+import type { Launch } from './launch.ts'
+import type { Reachability } from './port-probe.ts'
+import type { Report } from './report.ts'
+
+export interface MemberInfo {
+  readonly host: string
+  readonly port: number
+  readonly tags?: readonly string[] | undefined
+  readonly http?: string | undefined
+  readonly launch?: Launch | undefined
+  /** How long this agent has seen it in its current state. */
+  readonly sinceMs: number
+  /** It has links, so it can be asked for a report. */
+  readonly hasLinks: boolean
+  /** Its gossip thread answers, but the application's main thread does not. */
+  readonly isStuck: boolean
+}
+
+const unknownMember: MemberInfo = {
+  host: '127.0.0.1',
+  port: 0,
+  sinceMs: 0,
+  hasLinks: false,
+  isStuck: false,
+}
+
+/** All reports and port probes at one moment. Verdicts are pure functions of a snapshot. */
+export interface Snapshot {
+  /** Milliseconds since the epoch. */
+  readonly now: number
+  readonly self: string
+  readonly members: ReadonlyMap<string, MemberInfo>
+  /** By observer, including this agent. */
+  readonly reports: ReadonlyMap<string, Report>
+  /** The results of probing the ports of suspect and failed members. */
+  readonly reach: ReadonlyMap<string, Reachability>
+  /** The locks, singletons, objects and jobs of the application that may be in trouble. */
+  readonly work?: Overview | undefined
+  /** Each observer's clock offset, and the error of that measurement. */
+  readonly clocks: ReadonlyMap<string, { readonly aheadMs: number; readonly errorMs: number }>
+}
+
+export type Observation =
+  | { readonly state: 'alive' }
+  | { readonly state: 'never' }
+  | Report['sees'][number]
+
+/** How one observer sees one member. */
+export function observationOf(report: Report, name: string): Observation {
+  const seen = report.sees.find((each) => each.name === name)
+  if (seen !== undefined) return seen
+  return { state: report.knows === undefined || report.knows.includes(name) ? 'alive' : 'never' }
+}
+
+export function infoOf({ members }: Snapshot, name = ''): MemberInfo {
+  return members.get(name) ?? unknownMember
+}
+
+/** Adds to a verdict how long it has held, and how many of the observers agree. */
+export function verdict(
+  { now, reports }: Snapshot,
+  about: Omit<VerdictJson, 'since' | 'agree' | 'of'>,
+  {
+    agree = 1,
+    of = reports.size,
+    sinceMs,
+  }: { readonly agree?: number; readonly of?: number; readonly sinceMs?: number } = {},
+): VerdictJson {
+  const since = sinceMs === undefined ? {} : { since: new Date(now - sinceMs).toISOString() }
+  return { ...about, ...since, agree, of }
+}
+
+export interface NamedMemberInfo extends MemberInfo {
+  readonly name: string
+  /** This agent considers it suspect or failed. */
+  readonly isSuspectOrFailed: boolean
+}
+
+/** All members that this agent knows, including the failed ones, but no other visitor. */
+export function knownMembers(
+  list: Pick<AgentMemberlist, 'members'>,
+  failures: Pick<FailureTracker, 'failed'>,
+  now: number,
+): NamedMemberInfo[] {
+  const gone = failures.failed.map(({ name, host, meta, port, since = '' }) => ({
+    name,
+    isSuspectOrFailed: true,
+    host,
+    port,
+    tags: tagsOf(meta),
+    sinceMs: now - Date.parse(since),
+    hasLinks: false,
+    isStuck: false,
+  }))
+  const lasting = list.members.filter(({ local, name }) => local || !isVisitor(name))
+  const present = lasting.map((member) => ({
+    name: member.name,
+    isSuspectOrFailed: member.state === 'suspect',
+    host: member.host,
+    port: member.port,
+    tags: tagsOf(memberJson(member).meta),
+    sinceMs: now - member.since,
+    hasLinks: member.speaks?.links !== undefined,
+    isStuck: member.speaks?.links?.isStuck ?? false,
+  }))
+  return [...gone, ...present]
+}
+
+/** Splits metadata such as `role=db zone=a` into tags. */
+function tagsOf(meta: BytesJson): readonly string[] {
+  return 'text' in meta ? meta.text.split(/[\s,;]+/).filter((word) => word.includes('=')) : []
+}

@@ -1,0 +1,42 @@
+import { isVisitor } from 'hearsay/internal'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import { type Report, warningLastsMs } from './report.ts'
+
+/** A round of probes takes about one second for each member. This allows for two rounds. */
+const perMemberMs = 2_000
+const maxReported = 64
+
+/** Members that answer this one over TCP alone, since UDP does not get through. */
+export class TcpOnly {
+  private readonly list: Pick<AgentMemberlist, 'members' | 'on'>
+  private readonly now: () => number
+  /** By address. Bound: the members. */
+  private readonly known = new Map<string, { readonly since: number; readonly lastAt: number }>()
+
+  constructor(list: Pick<AgentMemberlist, 'members' | 'on'>, now: () => number = Date.now) {
+    this.list = list
+    this.now = now
+    list.on('event', (event) => {
+      if (event.type !== 'warning' || event.code !== 'udp-blocked') return
+      const key = `${event.host} ${event.port}`
+      const lastAt = now()
+      this.known.set(key, { since: this.known.get(key)?.since ?? lastAt, lastAt })
+    })
+  }
+
+  report(): Report['tcpOnly'] {
+    const now = this.now()
+    const { members } = this.list
+    const names = new Map(members.map(({ host, name, port }) => [`${host} ${port}`, name]))
+    const longest = Math.max(warningLastsMs, perMemberMs * members.length)
+    return [...this.known]
+      .flatMap(([key, { lastAt, since }]) => {
+        const name = names.get(key)
+        const counts = name !== undefined && !isVisitor(name) && now - lastAt <= longest
+        if (counts) return [{ name, sinceMs: now - since }]
+        this.known.delete(key)
+        return []
+      })
+      .slice(0, maxReported)
+  }
+}

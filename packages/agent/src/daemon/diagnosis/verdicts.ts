@@ -1,0 +1,158 @@
+import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
+import { namesText } from '../../output/names-text.ts'
+import { steps } from './advice.ts'
+import { applicationHealth } from './application-health.ts'
+import { disagreements } from './disagreements.ts'
+import { expiredCertificates, unencrypted } from './encryption.ts'
+import { groupByTime, type MissingMember, missingMembers } from './missing-members.ts'
+import { overload, overloadedMembers } from './overload.ts'
+import { flapping, selfReports, unreadableMembers } from './self-reports.ts'
+import { infoOf, type MemberInfo, type Snapshot, verdict } from './snapshot.ts'
+import { workVerdicts } from './work.ts'
+
+/** What is wrong, worst first. A suspect member gets no verdict: most suspicions are refuted. */
+export function verdictsOf(snapshot: Snapshot): VerdictJson[] {
+  const unreadable = unreadableMembers(snapshot)
+  const missing = missingMembers(snapshot).filter(({ name }) => !unreadable.has(name))
+  const unreachable = groupByTime(missing.filter(({ reach }) => reach === 'silent'))
+  const [latest = []] = unreachable
+  const present = [...snapshot.members].filter(
+    ([name, { hasLinks }]) =>
+      name !== snapshot.self &&
+      (snapshot.reports.has(name) || !(hasLinks || missing.some((one) => one.name === name))),
+  )
+  // With only one other member, nobody can tell which of the two is cut off.
+  const isAlone = present.length === 0 && latest.length > 1
+  const apart = isAlone ? unreachable.slice(1) : unreachable
+  const overloaded = overloadedMembers(snapshot)
+  // Overload makes acks late, which explains these verdicts.
+  const isExplained = ({ members }: VerdictJson) => members.some((name) => overloaded.has(name))
+  // If this agent is overloaded, its other verdicts are unreliable, so that comes first.
+  const isFirst = overloaded.has(snapshot.self)
+  // No member answers an agent whose certificate has expired, so silence does not show a hang.
+  const isRefused = snapshot.reports.get(snapshot.self)?.isCertificateExpired === true
+  return [
+    ...(isFirst ? overload(snapshot) : []),
+    ...expiredCertificates(snapshot, missing),
+    ...(isAlone ? [alone(snapshot, latest)] : []),
+    ...apart.map((group) => cutOff(snapshot, group, present.length + 1)),
+    ...groupByTime(missing.filter(({ reach }) => reach === 'open' && !isRefused)).map((group) =>
+      hangs(snapshot, group),
+    ),
+    ...groupByTime(missing.filter(({ reach }) => reach === 'refused')).map((group) =>
+      ended(snapshot, group),
+    ),
+    ...(isFirst ? [] : overload(snapshot)),
+    ...disagreements(snapshot).filter((each) => !isExplained(each)),
+    ...selfReports(snapshot),
+    ...applicationHealth(snapshot),
+    ...workVerdicts(snapshot),
+    ...flapping(snapshot).filter((each) => !isExplained(each)),
+    ...unencrypted(snapshot),
+  ]
+}
+
+type Words = Pick<VerdictJson, 'code' | 'text' | 'why' | 'steps'>
+
+function about(snapshot: Snapshot, group: readonly MissingMember[], words: Words): VerdictJson {
+  const members = group.map(({ name }) => name).sort()
+  return verdict(
+    snapshot,
+    { ...words, members },
+    {
+      agree: Math.min(...group.map(({ agree }) => agree)),
+      of: Math.max(...group.map(({ of }) => of)),
+      sinceMs: sinceMsOf(group),
+    },
+  )
+}
+
+function sinceMsOf(group: readonly MissingMember[]): number {
+  return Math.max(...group.map(({ sinceMs }) => sinceMs))
+}
+
+function alone(snapshot: Snapshot, group: readonly MissingMember[]): VerdictJson {
+  const { self } = snapshot
+  const words = {
+    code: 'cut-off' as const,
+    text: 'You are probably the one that is cut off.',
+    why:
+      `${self} hears none of the others, and it is more likely that one member lost its network than ` +
+      'that all the others did. Its view of them is out of date, and writes made here do not reach them.',
+    members: [self],
+    steps: steps.alone(...firstOf(snapshot, group)),
+  }
+  return verdict(snapshot, words, { of: 1, sinceMs: sinceMsOf(group) })
+}
+
+function cutOff(snapshot: Snapshot, group: readonly MissingMember[], here: number): VerdictJson {
+  const names = groupText(
+    snapshot,
+    group.map(({ name }) => name),
+  )
+  if (group.length > 1) {
+    const isSmaller = here < group.length
+    return about(snapshot, group, {
+      code: 'split',
+      text: `${names} are cut off from the other ${here}.`,
+      why:
+        'They went silent together, so it is probably the network between them, not the machines. ' +
+        (isSmaller
+          ? `This side is the smaller one, with ${here} of ${here + group.length}. `
+          : '') +
+        'Writes made on one side stay there until the network is back.',
+      steps: steps.split(...firstOf(snapshot, group)),
+    })
+  }
+  return about(snapshot, group, {
+    code: 'cut-off',
+    text: here > 1 ? `${names} is cut off from the other ${here}.` : `${names} is out of reach.`,
+    why:
+      'Its machine does not answer either: the network is cut, or the machine is off. ' +
+      (here > 1
+        ? 'Writes made there stay there until it is back.'
+        : `With two members nobody can tell which of them is cut off: it may be ${snapshot.self}.`),
+    steps: steps.cutOff(...firstOf(snapshot, group)),
+  })
+}
+
+function hangs(snapshot: Snapshot, group: readonly MissingMember[]): VerdictJson {
+  const isOne = group.length === 1
+  return about(snapshot, group, {
+    code: 'hangs',
+    text: `${namesText(group.map(({ name }) => name))} ${isOne ? 'hangs' : 'hang'}.`,
+    why: isOne
+      ? 'Its port is open, but the process does not answer. The others go on without it.'
+      : 'Their ports are open, but the processes do not answer. The others go on without them.',
+    steps: steps.hangs(...firstOf(snapshot, group)),
+  })
+}
+
+function ended(snapshot: Snapshot, group: readonly MissingMember[]): VerdictJson {
+  const isOne = group.length === 1
+  return about(snapshot, group, {
+    code: 'failed',
+    text: `${namesText(group.map(({ name }) => name))} crashed.`,
+    why: isOne
+      ? 'Its machine answers, but nothing listens on the gossip port: the process ended without leaving.'
+      : `Their machines answer, but nothing listens on the gossip ports: ${group.length} processes ended without leaving.`,
+    steps: steps.failed(...firstOf(snapshot, group)),
+  })
+}
+
+/** Names a large group by a tag that only its members have, such as their zone. */
+function groupText({ members }: Snapshot, names: readonly string[]): string {
+  const having = (tag: string) => [...members].filter(([, { tags }]) => tags?.includes(tag))
+  const common = members.get(names[0] ?? '')?.tags?.find((tag) => {
+    const all = having(tag)
+    return all.length === names.length && all.every(([name]) => names.includes(name))
+  })
+  return names.length > 3 && common !== undefined
+    ? `All ${names.length} members with ${common}`
+    : namesText(names)
+}
+
+function firstOf(snapshot: Snapshot, group: readonly MissingMember[]): [string, MemberInfo] {
+  const name = group[0]?.name ?? ''
+  return [name, infoOf(snapshot, name)]
+}

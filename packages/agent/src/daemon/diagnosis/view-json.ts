@@ -1,0 +1,48 @@
+import { addressText } from '../../configuration/address.ts'
+import type { VerdictJson, ViewJson } from '../../contract/diagnosis-schemas.ts'
+import { type MemberInfo, type Observation, observationOf, type Snapshot } from './snapshot.ts'
+
+/** The body of `GET /v1/view`. Names come from the network, so they are never assigned as keys. */
+export function viewJson(snapshot: Snapshot, verdicts: VerdictJson[]): ViewJson {
+  const { members, reports } = snapshot
+  const names = [...members.keys()].sort()
+  const sees = [...reports].map(([observer, report]) => {
+    const seen = names.flatMap((name): [string, Seen][] => {
+      const observation = observationOf(report, name)
+      if (name === observer || observation.state === 'alive') return []
+      return [[name, seenJson(observation)]]
+    })
+    return [observer, Object.fromEntries(seen)] as const
+  })
+  const roundTrips = [...reports].map(
+    ([observer, report]) => [observer, Object.fromEntries(report.roundTrips)] as const,
+  )
+  return {
+    members: names,
+    sees: Object.fromEntries(sees),
+    roundTrips: Object.fromEntries(roundTrips),
+    http: Object.fromEntries([...members].flatMap(([name, info]) => httpOf(name, info))),
+    verdicts,
+  }
+}
+
+/** An API that listens on all addresses is reached at the gossip address. */
+function httpOf(name: string, { host, http }: MemberInfo): [string, string][] {
+  if (http === undefined) return []
+  const port = Number(http.slice(http.lastIndexOf(':') + 1))
+  const isAnywhere = /^(0\.0\.0\.0|\[::\]):/.test(http)
+  return [[name, isAnywhere ? addressText(host, port) : http]]
+}
+
+type Seen = ViewJson['sees'][string][string]
+
+function seenJson(observation: Exclude<Observation, { readonly state: 'alive' }>): Seen {
+  if (observation.state === 'never') return { state: 'never', sinceMs: 0 }
+  const { by, heardMs, sinceMs, state } = observation
+  return {
+    state,
+    sinceMs: Math.round(sinceMs),
+    ...(by !== undefined && { by }),
+    ...(heardMs !== undefined && { heardMs: Math.round(heardMs) }),
+  }
+}

@@ -1,0 +1,122 @@
+import type { JobOverview, Overview, SingletonOverview } from 'hearsay'
+import type { VerdictJson } from '../../contract/diagnosis-schemas.ts'
+import { ageText } from '../../output/age.ts'
+import { namesText } from '../../output/names-text.ts'
+import { steps } from './advice.ts'
+import { infoOf, type Snapshot, verdict } from './snapshot.ts'
+
+/** A job that was removed from the application never runs again, so its last failure has to lapse. */
+const failureCountsMs = 7 * 86_400_000
+/** One or two failed starts may be a dependency that is starting too. The third comes after 3 s. */
+const minFailedStarts = 3
+/** How many of a kind get a verdict. The commands list them all. */
+const maxOfKind = 5
+
+/** The reasons of `health()` that have a verdict here. */
+export const ownReasons: ReadonlySet<string | undefined> = new Set([
+  'object-stuck',
+  'memory-pressure',
+])
+
+/** What is wrong with the application's own work, the longest-standing of each kind first. */
+export function workVerdicts(snapshot: Snapshot): VerdictJson[] {
+  const { locks = [], singletons = [], objects = [], jobs = [] } = snapshot.work ?? {}
+  const kinds = [
+    memoryPressure(snapshot),
+    locks.flatMap((lock) => heldLock(snapshot, lock)),
+    singletons.flatMap((singleton) => failingSingleton(snapshot, singleton)),
+    objects.map((object) => stuckObject(snapshot, object)),
+    jobs.flatMap((job) => failedJob(snapshot, job)),
+  ]
+  return kinds.flatMap((verdicts) => verdicts.slice(0, maxOfKind))
+}
+
+function heldLock(snapshot: Snapshot, lock: Overview['locks'][number]): VerdictJson[] {
+  const { name, holder, heldMs, waiting } = lock
+  if (holder === undefined || waiting === 0) return []
+  const about = {
+    code: 'lock-held' as const,
+    subject: name,
+    text: `${waiting === 1 ? '1 call waits' : `${waiting} calls wait`} for the lock "${name}", which ${holder} holds.`,
+    why: 'It has been held for over a minute. Its holder is alive and renews the lease, so the lock stays taken until the work returns.',
+    members: [holder],
+    steps: steps.lockHeld(name, infoOf(snapshot, holder)),
+  }
+  return [verdict(snapshot, about, { of: 1, sinceMs: heldMs })]
+}
+
+function failingSingleton(snapshot: Snapshot, singleton: SingletonOverview): VerdictJson[] {
+  const { name, holder, failedStarts } = singleton
+  if (holder === undefined || failedStarts < minFailedStarts) return []
+  const about = {
+    code: 'singleton-failing' as const,
+    subject: name,
+    text: `The singleton "${name}" keeps failing at ${holder}.`,
+    why: `Its last ${failedStarts} starts threw an error. That process keeps the lease and tries again, so no other process takes over.`,
+    members: [holder],
+    steps: steps.singleton(name, infoOf(snapshot, holder)),
+  }
+  return [verdict(snapshot, about, { of: 1 })]
+}
+
+function stuckObject(snapshot: Snapshot, object: Overview['objects'][number]): VerdictJson {
+  const { type, id, member, runningMs } = object
+  const about = {
+    code: 'object-stuck' as const,
+    subject: `${type}/${id}`,
+    text: `The object "${type}/${id}" is stuck at ${member}.`,
+    why: 'A call, or its `open` or `close`, has outlasted `timeoutMs`. Calls that wait for it time out.',
+    members: [member],
+    steps: steps.objectStuck(type, infoOf(snapshot, member)),
+  }
+  return verdict(snapshot, about, { of: 1, sinceMs: runningMs })
+}
+
+function failedJob(snapshot: Snapshot, { name, runs }: JobOverview): VerdictJson[] {
+  const run = runs.find(({ outcome }) => outcome !== 'running')
+  if (run === undefined) return []
+  const { member, outcome, scheduledAt } = run
+  const ageMs = Math.max(0, snapshot.now - Date.parse(scheduledAt))
+  if (outcome === 'done' || ageMs > failureCountsMs) return []
+  const [code, what, why] =
+    outcome === 'failed'
+      ? (['job-failed', `failed at ${member}`, 'The job threw an error.'] as const)
+      : outcome === 'lost'
+        ? ([
+            'job-lost',
+            `was lost with ${member}`,
+            'Its process ended or was cut off before the run did, so it may be half done.',
+          ] as const)
+        : ([
+            'job-lost',
+            'did not happen',
+            'The cluster could not decide in time which process should run it.',
+          ] as const)
+  const about = {
+    code,
+    subject: name,
+    text: `The last run of the job "${name}" ${what}.`,
+    why: `${why} It was due ${ageText(ageMs)} ago, and is not repeated.`,
+    members: [member],
+    steps: steps.job(name, infoOf(snapshot, member)),
+  }
+  return [verdict(snapshot, about, { of: 1, sinceMs: ageMs })]
+}
+
+function memoryPressure(snapshot: Snapshot): VerdictJson[] {
+  const reported = [...snapshot.reports].flatMap(([name, { health }]) => {
+    const reason = health?.reasons.find(({ code }) => code === 'memory-pressure')
+    return reason === undefined ? [] : [{ name, message: reason.message }]
+  })
+  const [first] = reported
+  if (first === undefined) return []
+  const members = reported.map(({ name }) => name).sort()
+  const about = {
+    code: 'memory-pressure' as const,
+    text: `${namesText(members)} ${members.length === 1 ? 'is' : 'are'} short of memory for hearsay.`,
+    why: `${first.name}: ${first.message}`,
+    members,
+    steps: steps.memory(),
+  }
+  return [verdict(snapshot, about, { of: 1 })]
+}

@@ -1,0 +1,32 @@
+import { renameSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { readInputFile } from '@hearsay/input'
+import { makeDirectory } from '@hearsay/kv/internal'
+import { CommandFailure, exitCodes, reasonOf, systemCode, usageFailure } from '../../failure.ts'
+
+/** Writes all or nothing, for the owner's eyes only. */
+export function writePrivately(path: string, text: string): void {
+  const fresh = `${path}.${process.pid}.new`
+  try {
+    makeDirectory(dirname(path))
+    writeFileSync(fresh, text, { mode: 0o600, flush: true })
+    renameSync(fresh, path)
+  } catch (error) {
+    rmSync(fresh, { force: true })
+    throw new CommandFailure(
+      exitCodes.failed,
+      'ERR_FILE',
+      `${path} cannot be written: ${reasonOf(error)}.`,
+      'Check that the directory exists and belongs to this user.',
+    )
+  }
+}
+
+export function readIfThere(path: string): Buffer | undefined {
+  try {
+    return readInputFile(path)
+  } catch (error) {
+    if (systemCode((error as Error).cause) === 'ENOENT') return undefined
+    throw usageFailure(reasonOf(error))
+  }
+}

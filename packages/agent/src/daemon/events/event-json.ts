@@ -1,0 +1,64 @@
+import type { JoinResult, Member, MemberlistEvent } from '@hearsay/memberlist'
+import { base64 } from '../../contract/bytes-json.ts'
+import type { AgentEvent, JoinedJson } from '../../contract/schemas.ts'
+import { memberJson } from './member-json.ts'
+
+export type Untimed<Event> = Event extends { time: string } ? Omit<Event, 'time'> : never
+
+/** An event of the member, in the form for stdout and the event stream. */
+export function eventJson(event: MemberlistEvent): Untimed<AgentEvent> {
+  switch (event.type) {
+    case 'join':
+    case 'alive':
+    case 'leave':
+    case 'forget':
+      return about(event.type, event)
+    case 'update':
+      return { ...about('update', event), previous: memberJson(event.previous) }
+    case 'suspect':
+    case 'fail':
+      return { ...about(event.type, event), from: event.from }
+    case 'message': {
+      const { from, via, host, port } = event
+      const sender = from === undefined ? {} : { from: from.name }
+      return { event: 'message', bytes: base64(event.bytes), via, ...sender, host, port }
+    }
+    case 'conflict':
+      return { ...about('conflict', { member: event.existing }), other: memberJson(event.other) }
+    case 'joined':
+      return { event: 'joined', ...joinedJson(event.result) }
+    case 'health':
+      return { event: 'health', score: event.score }
+    case 'pause':
+      return { event: 'pause', pausedMs: event.pausedMs }
+    case 'warning': {
+      const { code, text, host, port } = event
+      return { event: 'warning', code, text, host, port }
+    }
+  }
+}
+
+/**
+ * Whether one can see a change: what a member says of itself to other processes, such as the port of
+ * its links, is in no event.
+ */
+export function isVisible(event: MemberlistEvent): boolean {
+  if (event.type !== 'update') return true
+  const shown = (member: Member): string => {
+    const { host, port, meta, protocol, delegate } = memberJson(member)
+    return JSON.stringify([host, port, meta, protocol, delegate])
+  }
+  return shown(event.member) !== shown(event.previous)
+}
+
+function about<Name extends string>(event: Name, { member }: { readonly member: Member }) {
+  return { event, member: memberJson(member) }
+}
+
+export function joinedJson({ joined, outcomes }: Omit<JoinResult, 'errors'>): JoinedJson {
+  const addresses = [...new Set(outcomes.map(({ address }) => address))]
+  const errors = outcomes.flatMap(({ address, error }) =>
+    error === undefined ? [] : [{ address, code: error.code, detail: error.message }],
+  )
+  return { addresses, reached: joined, errors }
+}

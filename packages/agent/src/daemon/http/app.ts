@@ -1,0 +1,193 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import { httpLimits } from '../../contract/limits.ts'
+import { HttpProblem } from '../../contract/problem.ts'
+import type { ConfigJson } from '../../contract/schemas.ts'
+import { rateLimited } from '../logging/rate-limited.ts'
+import { CrossOrigin, createGuard, type Guard } from './guard.ts'
+import { indexPage } from './page/page.ts'
+import type { PageFiles } from './page/page-files.ts'
+import type { AgentServices } from './routes/agent-services.ts'
+import { backupRoutes } from './routes/backup-routes.ts'
+import { clusterRoutes } from './routes/cluster-routes.ts'
+import { deprecatedRoutes } from './routes/deprecated.ts'
+import { exampleRoutes } from './routes/example-routes.ts'
+import { kvRoutes, withoutStore } from './routes/kv-routes.ts'
+import { memberRoutes } from './routes/member-routes.ts'
+import { operatorRoutes } from './routes/operator-routes.ts'
+import { topicRoutes } from './routes/topic-routes.ts'
+import { viewRoutes } from './routes/view-routes.ts'
+import { workRoutes } from './routes/work-routes.ts'
+import { openApiDocument } from './routing/openapi.ts'
+import { type Replied, type Route, route } from './routing/route.ts'
+import { type Found, Router } from './routing/router.ts'
+import { HttpExchange } from './server/exchange.ts'
+import { Pipeline } from './server/pipeline.ts'
+import { problemOf, problemReply } from './server/problem-reply.ts'
+import { jsonReply, Reply, StreamReply, write } from './server/reply.ts'
+import { type Claim, Room } from './server/room.ts'
+import { Turns } from './server/turns.ts'
+
+interface AppParts {
+  readonly agent: AgentServices
+  readonly report: Pick<ConfigJson, 'values' | 'settings'>
+  readonly token: string | undefined
+  readonly corsOrigins: readonly string[]
+  readonly page: PageFiles
+  /** With false, calls on keys and values are refused. Default true. */
+  readonly hasStore?: boolean
+}
+
+/** The whole API. Every request takes this path, whatever it asks for. */
+export class App {
+  private readonly parts: AppParts
+  private readonly crossOrigin: CrossOrigin
+  private readonly guard: Guard
+  private readonly router: Router
+  private readonly room = new Room()
+  private readonly turns = new Turns()
+  private readonly pipelines = new WeakMap<Socket, Pipeline>()
+  private readonly logWrongToken = rateLimited((text) => this.parts.agent.log.warn(text))
+
+  constructor(parts: AppParts) {
+    const { agent, corsOrigins, hasStore = true, page, report, token } = parts
+    const hasToken = token !== undefined
+    const storeRoutes = [...kvRoutes(agent), ...backupRoutes(agent), ...exampleRoutes(agent)]
+    const routes = [
+      ...memberRoutes(agent),
+      ...clusterRoutes(agent),
+      ...topicRoutes(agent),
+      ...workRoutes(agent),
+      ...(hasStore ? storeRoutes : withoutStore(storeRoutes)),
+      ...viewRoutes(agent),
+      ...operatorRoutes(agent, report, hasToken),
+      ...deprecatedRoutes(agent.list),
+    ]
+    const document = openApiDocument(routes, hasToken)
+    this.parts = parts
+    this.crossOrigin = new CrossOrigin(corsOrigins)
+    this.guard = createGuard(token, this.crossOrigin)
+    this.router = new Router([
+      ...routes,
+      fileRoute('/openapi.json', () => jsonReply(document)),
+      fileRoute('/', () => indexPage(agent.list.local.name, routes, hasToken)),
+      ...page.paths.map((path) => fileRoute(path, ({ client }) => page.find(path)?.(client))),
+    ])
+  }
+
+  readonly answer = (incoming: IncomingMessage, outgoing: ServerResponse): void => {
+    const exchange = new HttpExchange(incoming, outgoing)
+    const found = this.router.find(exchange.path)
+    // Health checks do not queue.
+    if (found?.place.open === true) this.serve(exchange, found)
+    else {
+      exchange.pipeline = this.pipelineOf(incoming.socket)
+      exchange.pipeline.add(() => this.serve(exchange, found))
+    }
+  }
+
+  private pipelineOf(socket: Socket): Pipeline {
+    let pipeline = this.pipelines.get(socket)
+    if (pipeline === undefined) {
+      pipeline = new Pipeline(socket, this.turns)
+      this.pipelines.set(socket, pipeline)
+    }
+    return pipeline
+  }
+
+  /** @param claim memory for the answer, if it had to wait for some */
+  private serve(exchange: HttpExchange, found: Found | undefined, claim?: Claim): void {
+    const write = (reply: Replied) => this.write(exchange, found, reply, claim)
+    try {
+      const replied = this.reply(exchange, found)
+      if (!(replied instanceof Promise)) write(replied)
+      else replied.then(write).catch((error: unknown) => this.fail(exchange, error))
+    } catch (error) {
+      this.fail(exchange, error)
+    }
+  }
+
+  private reply(exchange: HttpExchange, found: Found | undefined): Replied | Promise<Replied> {
+    const isPreflight = this.crossOrigin.isPreflight(exchange)
+    const open = isPreflight || found?.place.open === true
+    this.guard(exchange, { open, writes: found?.place.writes === true })
+    if (isPreflight) return this.crossOrigin.preflight()
+    if (found === undefined) {
+      throw new HttpProblem('ERR_NOT_FOUND', `There is nothing at ${exchange.path}.`)
+    }
+    return found.place.route(exchange.method).run(exchange, found.parameters, this.room)
+  }
+
+  private write(
+    exchange: HttpExchange,
+    found: Found | undefined,
+    reply: Replied,
+    given: Claim | undefined,
+  ): void {
+    const { method, outgoing } = exchange
+    const more = this.crossOrigin.headers(exchange)
+    if (reply instanceof StreamReply) {
+      exchange.tookEffect()
+      if (method === 'HEAD') write(outgoing, new Reply('', reply.headers), more)
+      // A stream that is opened after its client has left would never be closed.
+      else if (!outgoing.destroyed) reply.open(outgoing, more)
+      return
+    }
+    const { length } = reply.body
+    if (method !== 'GET' || length <= httpLimits.smallAnswerBytes) {
+      exchange.tookEffect()
+      write(outgoing, reply, more)
+      return
+    }
+    if (outgoing.socket === null && !outgoing.destroyed) {
+      // An earlier answer on this connection is still being sent. Memory reserved for this one
+      // would be idle until then.
+      outgoing.once('socket', () => this.turns.run(() => this.serve(exchange, found, given)))
+      return
+    }
+    const cutOff = () => void outgoing.destroy()
+    const claim = given ?? this.room.take(length, cutOff)
+    if (claim !== undefined) {
+      exchange.tookEffect()
+      write(outgoing, reply, more, claim)
+      return
+    }
+    // The answer is built again once there is room, so that waiting takes no memory.
+    this.room
+      .wait(length, cutOff, exchange.gone)
+      .then((later) => {
+        outgoing.once('close', later.release)
+        this.turns.run(() => this.serve(exchange, found, later))
+      })
+      .catch((error: unknown) => this.fail(exchange, error))
+  }
+
+  private fail(exchange: HttpExchange, error: unknown): void {
+    const { outgoing } = exchange
+    exchange.tookEffect()
+    const problem = problemOf(error)
+    if (problem.code === 'ERR_INTERNAL') {
+      this.parts.agent.log.error(
+        { error: error instanceof Error ? error.stack : error },
+        'A request failed.',
+      )
+    }
+    // A request without any token is how the dashboard learns that it needs one.
+    if (problem.code === 'ERR_UNAUTHORIZED' && exchange.header('authorization') !== undefined) {
+      this.logWrongToken(`A request from ${exchange.address} was refused for its wrong token.`)
+    }
+    if (outgoing.headersSent) outgoing.destroy()
+    else write(outgoing, problemReply(problem), this.crossOrigin.headers(exchange))
+  }
+}
+
+/** What is served beside the calls: it has no data, so it needs no token. */
+function fileRoute(path: string, handle: Route['handle']): Route {
+  return route({
+    call: `GET ${path}` as Route['call'],
+    open: true,
+    summary: '',
+    answer: { description: '' },
+    handle,
+  })
+}

@@ -1,0 +1,104 @@
+import { createHash } from 'node:crypto'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { dirname, extname, join, relative, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { RequestHead } from '../server/exchange.ts'
+import { entityTag, hasTag, Reply } from '../server/reply.ts'
+
+/** The content types of the files that Vite builds for the page, by extension. */
+const contentTypes: Readonly<Record<string, string>> = {
+  '': 'text/html; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.svg': 'image/svg+xml',
+  '.txt': 'text/plain; charset=utf-8',
+}
+
+/** The page loads nothing from elsewhere, and no other page may embed it. */
+const pageHeaders = {
+  'content-security-policy':
+    "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; object-src 'none'",
+  'cross-origin-opener-policy': 'same-origin',
+  'referrer-policy': 'no-referrer',
+}
+
+const encodings: Readonly<Record<string, string>> = { '.br': 'br', '.gz': 'gzip' }
+
+/** By encoding; without one it is the file itself. */
+type PageFile = Map<string | undefined, { readonly bytes: Uint8Array; readonly tag: string }>
+
+/**
+ * The built dashboard, kept in memory: a few hundred kB that never change while the agent runs.
+ * Only the files found at the start are served, so no path can lead anywhere else.
+ */
+export class PageFiles {
+  /** By path, such as `/assets/index-4f2a.js`. The page itself is `/`. */
+  private readonly files = new Map<string, PageFile>()
+
+  /** @param folder the output of Vite. If it is undefined, missing or empty, there is no page. */
+  constructor(folder: string | undefined) {
+    if (folder === undefined) return
+    for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
+      if (!entry.isFile()) continue
+      const path = join(entry.parentPath, entry.name)
+      const encoding = encodings[extname(path)]
+      const url = `/${relative(folder, path).split(sep).join('/')}`
+        .replace(/\.(br|gz)$/, '')
+        .replace(/^\/index\.html$/, '/')
+      const bytes = new Uint8Array(readFileSync(path))
+      const tag = createHash('sha256').update(bytes).digest('base64url').slice(0, 22)
+      const file = this.files.get(url) ?? (new Map() as PageFile)
+      this.files.set(url, file.set(encoding, { bytes, tag }))
+    }
+  }
+
+  get paths(): string[] {
+    return [...this.files.keys()]
+  }
+
+  find(path: string): ((head: Pick<RequestHead, 'header'>) => Reply) | undefined {
+    const file = this.files.get(path)
+    return file && ((head) => reply(path, file, head))
+  }
+}
+
+function reply(path: string, file: PageFile, head: Pick<RequestHead, 'header'>): Reply {
+  const accepted = head.header('accept-encoding') ?? ''
+  const encoding = Object.values(encodings).find(
+    (name) => file.has(name) && accepts(accepted, name),
+  )
+  const { bytes, tag } = file.get(encoding) ?? { bytes: new Uint8Array(0), tag: '' }
+  // Names in `assets` contain a hash of the content, so the content under a name never changes.
+  const isConstant = path.startsWith('/assets/')
+  const headers = {
+    ...pageHeaders,
+    etag: entityTag(tag),
+    'cache-control': isConstant ? 'public, max-age=31536000, immutable' : 'no-cache',
+    ...(file.size > 1 && { vary: 'accept-encoding' }),
+  }
+  if (hasTag(head.header('if-none-match'), tag, 'weak too')) return new Reply('', headers, 304)
+  return new Reply(bytes, {
+    ...headers,
+    'content-type': contentTypes[extname(path)] ?? 'application/octet-stream',
+    ...(encoding !== undefined && { 'content-encoding': encoding }),
+  })
+}
+
+/** Whether `Accept-Encoding` has that encoding, with a weight that is not 0. */
+function accepts(header: string, encoding: string): boolean {
+  return header.split(',').some((each) => {
+    const [name = '', ...parameters] = each.split(';').map((part) => part.trim().toLowerCase())
+    return name === encoding && !parameters.some((parameter) => /^q=0(\.0*)?$/.test(parameter))
+  })
+}
+
+/** The folder of the built dashboard, if any: in a checkout its package has it, else this one. */
+export function builtPage(): string | undefined {
+  try {
+    return dirname(createRequire(import.meta.url).resolve('@hearsay/dashboard/page/index.html'))
+  } catch {
+    const installed = fileURLToPath(new URL('./page', import.meta.url))
+    return existsSync(installed) ? installed : undefined
+  }
+}

@@ -1,0 +1,119 @@
+import { listPacked } from '@hearsay/kv/internal'
+import { entryLine, intactEntry } from '../../../contract/export-format.ts'
+import { incompleteHeader } from '../../../contract/incomplete-header.ts'
+import {
+  type KvImportedJson,
+  type KvImportJson,
+  type KvPageEndJson,
+  kvExportQuery,
+  kvImportedSchema,
+  kvImportSchema,
+} from '../../../contract/kv-schemas.ts'
+import { httpLimits } from '../../../contract/limits.ts'
+import { HttpProblem } from '../../../contract/problem.ts'
+import { explainLack } from '../../lifecycle/lack.ts'
+import { type Route, route } from '../routing/route.ts'
+import { problemOf } from '../server/problem-reply.ts'
+import { Reply } from '../server/reply.ts'
+import type { AgentServices } from './agent-services.ts'
+import { afterFirstCopy } from './first-copy-gate.ts'
+import { checkStays } from './kv-routes.ts'
+import { checkMapWrite } from './map-guard.ts'
+
+const contentType = 'application/x-ndjson'
+
+/**
+ * Many keys in one call, for `hearsay kv export` and `import`. A backup is a series of such calls and
+ * not one long one, so it takes turns with other requests, and stays within their limits.
+ */
+export function backupRoutes(agent: AgentServices): Route[] {
+  return afterFirstCopy(agent.readiness.firstCopy, [
+    route({
+      call: 'GET /v1/export',
+      summary: 'A page of keys on this member, with their values',
+      query: kvExportQuery,
+      answer: {
+        description:
+          'A line for each key, as `hearsay kv export` writes it. A last line has their number (`keys`) and the `bytes` of their values. If there are more keys, give its `next` as `after`. If it has `large`, the value of that `key` did not fit: read the key. `incomplete` says why this member may lack keys, or is false, and `remedy` may say what to do. `copyOf` is set if it runs alone on a copied data directory',
+        contentType,
+      },
+      handle: ({ query }) => exportPage(agent, query.prefix ?? '', query.after),
+    }),
+    route({
+      call: 'POST /v1/import',
+      summary: 'Write many keys, each as PUT /v1/kv/{key} would; some may fail while others do not',
+      body: { json: kvImportSchema, maxBytes: httpLimits.importBytes },
+      answer: { description: 'How many were written', json: kvImportedSchema },
+      handle: ({ json }) => importKeys(agent, json),
+    }),
+  ])
+}
+
+async function exportPage(
+  agent: AgentServices,
+  prefix: string,
+  after: string | undefined,
+): Promise<Reply> {
+  const { completeness, leaving, store } = agent
+  const reason =
+    after === undefined ? await completeness.reasonAfterWaiting(leaving) : completeness.reason
+  const { batchKeys, batchBytes } = httpLimits
+  const page = listPacked(store, prefix, after, batchKeys)
+  const end: KvPageEndJson = {
+    keys: 0,
+    bytes: 0,
+    next: page.next,
+    copyOf: agent.copyOf,
+    ...(reason === undefined ? { incomplete: false } : explainLack(reason, agent.whereabouts)),
+  }
+  let lines = ''
+  for (const { key, value, expiresAt: expiry } of page.entries) {
+    const expiresAt = expiry === undefined ? undefined : new Date(expiry).toISOString()
+    if (value.length > batchBytes) end.large = { key, bytes: value.length, expiresAt }
+    else {
+      const bytes = typeof value === 'string' ? Buffer.from(value, 'latin1') : Buffer.from(value)
+      lines += entryLine({ key, value: bytes, expiresAt })
+      end.keys++
+      end.bytes += value.length
+    }
+    if (end.large === undefined && lines.length < batchBytes) continue
+    end.next = key
+    break
+  }
+  return new Reply(`${lines}${JSON.stringify(end)}\n`, {
+    'content-type': contentType,
+    'cache-control': 'no-store',
+    ...(reason !== undefined && { [incompleteHeader]: 'true' }),
+  })
+}
+
+async function importKeys(agent: AgentServices, json: KvImportJson): Promise<KvImportedJson> {
+  checkStays(agent)
+  const entries = json.entries.map((line, index) => intactEntry(line) ?? refuseDamaged(index))
+  const result: KvImportedJson = { keys: 0, bytes: 0, expired: 0 }
+  const usedMaps = new Map<string, Promise<boolean>>()
+  const writes = entries.map(async ({ key, value, expiresAt: expiry }) => {
+    const expiresAt = expiry === undefined ? undefined : Date.parse(expiry)
+    if (expiresAt !== undefined && expiresAt <= Date.now()) {
+      result.expired++
+      return
+    }
+    try {
+      const checking = checkMapWrite(agent, key, value, usedMaps)
+      if (checking !== undefined) await checking.then(() => checkStays(agent))
+      await agent.store.put(key, value, expiresAt === undefined ? {} : { expiresAt })
+      result.keys++
+      result.bytes += value.length
+    } catch (error) {
+      const { code, hint, message } = problemOf(error)
+      if (code === 'ERR_INTERNAL') throw error
+      result.failure ??= { code, detail: message, hint }
+    }
+  })
+  await Promise.all(writes)
+  return result
+}
+
+function refuseDamaged(index: number): never {
+  throw new HttpProblem('ERR_BODY', `Entry ${index} has a wrong checksum. Nothing was changed.`)
+}

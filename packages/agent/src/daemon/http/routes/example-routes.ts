@@ -1,0 +1,76 @@
+import { type KeyValueStore, KvError } from '@hearsay/kv'
+import { deleteAbsent, getPacked, type PackedEntry } from '@hearsay/kv/internal'
+import { exampleAddQuery, exampleReadQuery } from '../../../contract/kv-schemas.ts'
+import { type Route, route } from '../routing/route.ts'
+import { Reply, valueReply } from '../server/reply.ts'
+import type { AgentServices } from './agent-services.ts'
+import { afterFirstCopy, checkCopied } from './first-copy-gate.ts'
+import { checkStays } from './kv-routes.ts'
+
+const nothing = { description: 'Done; there is no text', contentType: null }
+const empty = new Reply('', { 'cache-control': 'no-store' })
+/** Always plain text. Go guesses the type, and then a value could become a page of this agent. */
+const textHeaders = { ...empty.headers, 'content-type': 'text/plain; charset=utf-8' }
+
+/**
+ * The three calls of the well-known Go example, with its status codes and texts. As there, no
+ * answer says whether the key existed. Unlike there, keys that we cannot store, such as an empty
+ * one, are refused.
+ */
+export function exampleRoutes(agent: AgentServices): Route[] {
+  const { store } = agent
+  return afterFirstCopy(agent.readiness.firstCopy, [
+    route({
+      call: 'GET /add',
+      summary: 'Write a key, as in the Go example',
+      writes: true,
+      query: exampleAddQuery,
+      answer: nothing,
+      handle: async ({ client, query: { key = '', val = '' } }) => {
+        checkStays(agent)
+        const writing = store.put(key, Buffer.from(val))
+        client.tookEffect()
+        await writing
+        return empty
+      },
+    }),
+    route({
+      call: 'GET /get',
+      summary: 'Read a key, as in the Go example: nothing where there is no such key',
+      query: exampleReadQuery,
+      answer: { description: 'The bytes of the value', contentType: 'text/plain' },
+      otherAnswers: [{ ...nothing, description: 'No such key, or an empty value' }],
+      handle: ({ query: { key = '' } }) => {
+        const value = entryOf(store, key)?.value
+        return value === undefined || value.length === 0 ? empty : valueReply(value, textHeaders)
+      },
+    }),
+    route({
+      call: 'GET /del',
+      summary: 'Delete a key, as in the Go example',
+      writes: true,
+      query: exampleReadQuery,
+      answer: nothing,
+      handle: async ({ client, query: { key = '' } }) => {
+        checkStays(agent)
+        const entry = entryOf(store, key)
+        if (!entry) checkCopied(agent)
+        if (entry === null) return empty
+        const deleting = entry === undefined ? deleteAbsent(store, key) : store.delete(key)
+        client.tookEffect()
+        await deleting
+        return empty
+      },
+    }),
+  ])
+}
+
+/** Returns null for an invalid key, which no member can have. */
+function entryOf(store: KeyValueStore, key: string): PackedEntry | undefined | null {
+  try {
+    return getPacked(store, key)
+  } catch (error) {
+    if (error instanceof KvError && error.code === 'ERR_KV_KEY') return null
+    throw error
+  }
+}

@@ -1,0 +1,129 @@
+import { type Change, type KeyValueStore, KvError, type WriteOptions } from '@hearsay/kv'
+import { getPacked } from '@hearsay/kv/internal'
+import { bytesJson } from '../../../contract/bytes-json.ts'
+import { type KvChangeJson, maxWatchedValueBytes } from '../../../contract/kv-schemas.ts'
+import { HttpProblem } from '../../../contract/problem.ts'
+import { isoTime } from '../../../output/iso-time.ts'
+import { jsonText } from '../../../output/printable.ts'
+import type { RouteInput } from '../routing/route.ts'
+import { type EventStreams, frame } from '../server/event-streams.ts'
+import type { RequestHead } from '../server/exchange.ts'
+import { entityTag, hasTag, Reply, type StreamReply, valueReply } from '../server/reply.ts'
+
+type Client = Pick<RequestHead, 'header'>
+
+/** The plain bytes of a value. The headers say everything else about it. */
+export function readAnswer(store: KeyValueStore, key: string, client: Client): Reply {
+  const entry = getPacked(store, key)
+  const ifMatch = client.header('if-match')
+  if (ifMatch !== undefined && !hasTag(ifMatch, entry?.version)) {
+    throw conditionFailed(key, entry?.version)
+  }
+  if (entry === undefined) throw unknownKey(key)
+  const { expiresAt, modifiedAt, origin, value, version } = entry
+  const headers: Record<string, string> = {
+    etag: entityTag(version),
+    'cache-control': 'no-cache',
+    'hearsay-modified-at': isoTime(modifiedAt),
+    'hearsay-origin': encodeURIComponent(origin.toWellFormed()),
+  }
+  if (expiresAt !== undefined) headers['hearsay-expires-at'] = new Date(expiresAt).toISOString()
+  const isKnown = hasTag(client.header('if-none-match'), version, 'weak too')
+  if (isKnown) return new Reply('', headers, 304)
+  headers['content-type'] = 'application/octet-stream'
+  return valueReply(value, headers)
+}
+
+export function unknownKey(key: string): HttpProblem {
+  return new HttpProblem('ERR_KV_UNKNOWN_KEY', `There is no key "${key}" on this member.`)
+}
+
+/**
+ * The condition that the headers of a write set. The store itself compares when it writes. If a
+ * header lists several versions, we read the current one here only to pick the right one.
+ */
+export function writeConditions(
+  store: KeyValueStore,
+  key: string,
+  client: Client,
+): Pick<WriteOptions, 'ifVersion' | 'ifAbsent'> {
+  const ifMatch = client.header('if-match')
+  const ifNoneMatch = client.header('if-none-match')
+  if (ifNoneMatch !== undefined && ifNoneMatch.trim() !== '*') {
+    throw new HttpProblem('ERR_HEADER', 'If-None-Match takes * on a write.')
+  }
+  if (ifMatch !== undefined && ifNoneMatch !== undefined) {
+    throw new HttpProblem('ERR_HEADER', 'If-Match and If-None-Match exclude each other.')
+  }
+  if (ifNoneMatch !== undefined) return { ifAbsent: true }
+  if (ifMatch === undefined) return {}
+  const current = store.get(key)?.version
+  if (current === undefined || !hasTag(ifMatch, current)) throw conditionFailed(key, current)
+  return { ifVersion: current }
+}
+
+function conditionFailed(key: string, version: string | undefined): KvError {
+  const now = version === undefined ? 'there is no such key' : `its version is ${version}`
+  const text = `The key "${key}" is not as the condition wants it: ${now}, on this member. Nothing was changed.`
+  return new KvError('ERR_KV_CONDITION', text, { key, version })
+}
+
+/** Changes of one key or of a prefix, from now on or from where a reader stopped. */
+export function watchStream(
+  streams: EventStreams,
+  store: KeyValueStore,
+  what: { readonly key: string } | { readonly prefix: string },
+  {
+    client,
+    query,
+  }: Pick<RouteInput<{ readonly since?: string | undefined }, unknown>, 'client' | 'query'>,
+): StreamReply {
+  return streams.reply((reader) => {
+    const gone = new AbortController()
+    // The header that a browser's EventSource sends overrides the query.
+    const since = client.header('last-event-id') ?? query.since
+    const from = since === undefined ? {} : { since }
+    const watched = store.watch({ ...what, ...from, signal: gone.signal })
+    const send = async () => {
+      try {
+        for await (const change of watched) {
+          reader.send(frameOf(change))
+          // The store keeps the changes that come in the meantime, up to its own limit.
+          await reader.room()
+        }
+      } catch {
+        // The reader is gone or the store is closed. In both cases the stream ends.
+      }
+      reader.end()
+    }
+    void send()
+    return () => gone.abort()
+  })
+}
+
+let latest: { readonly change: Change; readonly frame: Buffer } | undefined
+
+/** The watchers of a key get its change one after the other, and share one encoded copy. */
+function frameOf(change: Change): Buffer {
+  if (latest?.change !== change) {
+    latest = { change, frame: Buffer.from(frame(change.cursor, jsonText(changeJson(change)))) }
+  }
+  return latest.frame
+}
+
+function changeJson(change: Change): KvChangeJson {
+  if (change.type === 'reset') return { type: 'reset', ...(change.last && { last: true }) }
+  const { key, version, origin } = change
+  if (change.type !== 'put') return { type: change.type, key, version, origin }
+  const { value, expiresAt } = change
+  return {
+    type: 'put',
+    key,
+    version,
+    origin,
+    bytes: value.length,
+    ...(value.length <= maxWatchedValueBytes && { value: bytesJson(value) }),
+    ...(expiresAt !== undefined && { expiresAt: new Date(expiresAt).toISOString() }),
+    ...(change.last && { last: true }),
+  }
+}

@@ -1,0 +1,216 @@
+import { type EntryHead, KvError, kvLimits, type WriteOptions, type WriteResult } from '@hearsay/kv'
+import { deleteAbsent } from '@hearsay/kv/internal'
+import {
+  type KvEntryJson,
+  type KvListJson,
+  type KvWrittenJson,
+  kvChangeSchema,
+  kvDeleteQuery,
+  kvListQuery,
+  kvListSchema,
+  kvPutQuery,
+  kvReadQuery,
+  kvWrittenSchema,
+} from '../../../contract/kv-schemas.ts'
+import { httpLimits } from '../../../contract/limits.ts'
+import { HttpProblem } from '../../../contract/problem.ts'
+import { type Route, type RouteInput, route } from '../routing/route.ts'
+import { free } from '../server/body.ts'
+import { EventStreams } from '../server/event-streams.ts'
+import { entityTag, jsonReply, type Reply, type StreamReply } from '../server/reply.ts'
+import type { AgentServices } from './agent-services.ts'
+import { afterFirstCopy, checkCopied, isConditional } from './first-copy-gate.ts'
+import { readAnswer, unknownKey, watchStream, writeConditions } from './kv-read.ts'
+import { checkMapWrite } from './map-guard.ts'
+
+const defaultListLimit = 100
+
+const changes = {
+  description: 'With `watch`: a stream, each `data` of which is a change',
+  json: kvChangeSchema,
+  contentType: 'text/event-stream',
+}
+const conditionProblem = {
+  412: 'The key is not as If-Match or If-None-Match want it; nothing was changed',
+}
+const writeProblems = {
+  ...conditionProblem,
+  503: 'Too many writes are under way, or this one depends on keys that are still being copied; nothing was changed, Retry-After says when to try again',
+  504: 'Fewer members than asked for answered in time; it is written, and `holders` says who has it',
+  507: 'The store is full, or cannot be written; nothing was changed',
+}
+
+const writeAnswer = {
+  description: 'Written, durably where there is a data directory',
+  json: kvWrittenSchema,
+}
+
+export function kvRoutes(agent: AgentServices): Route[] {
+  const { store } = agent
+  const streams = new EventStreams('changes of keys', {
+    maxReaders: httpLimits.watchers,
+    warn: (text) => agent.log.warn(text),
+  })
+  return afterFirstCopy(agent.readiness.firstCopy, [
+    route({
+      call: 'GET /v1/kv/{key...}',
+      summary: 'The value of a key on this member; ETag is its version',
+      query: kvReadQuery,
+      answer: { description: 'The bytes of the value', contentType: 'application/octet-stream' },
+      otherAnswers: [
+        changes,
+        { status: 304, description: 'If-None-Match has its version', contentType: null },
+      ],
+      problems: { 404: 'There is no such key on this member', ...conditionProblem },
+      handle: (input) => {
+        const key = keyOf(input)
+        return input.query.watch
+          ? watchStream(streams, store, { key }, input)
+          : readAnswer(store, key, input.client)
+      },
+    }),
+    route({
+      call: 'PUT /v1/kv/{key...}',
+      summary: 'Write a key; If-Match and If-None-Match: * compare with this member before',
+      query: kvPutQuery,
+      body: { maxBytes: kvLimits.valueBytes },
+      answer: writeAnswer,
+      problems: {
+        409: "It would miss or erase a value of one of the application's maps; nothing was changed",
+        413: `The value is over ${kvLimits.valueBytes} bytes`,
+        ...writeProblems,
+      },
+      handle: async (input) => {
+        const key = keyOf(input)
+        const checking = checkMapWrite(agent, key, input.bytes)
+        if (checking !== undefined) await checking
+        const { ttl: ttlMs, expires } = input.query
+        const options = writeOptions(agent, key, input)
+        if (ttlMs !== undefined) options.ttlMs = ttlMs
+        if (expires !== undefined) options.expiresAt = Date.parse(expires)
+        const writing = store.put(key, input.bytes, options)
+        input.client.tookEffect()
+        // The store has its own copy by now.
+        free(input.bytes)
+        return written(key, await writing)
+      },
+    }),
+    route({
+      call: 'DELETE /v1/kv/{key...}',
+      summary: 'Delete a key; If-Match compares with this member before',
+      query: kvDeleteQuery,
+      answer: writeAnswer,
+      problems: {
+        404: 'There was no such key on this member; without a condition, an earlier write that is still on its way is deleted',
+        ...writeProblems,
+      },
+      handle: async (input) => {
+        const key = keyOf(input)
+        const options = writeOptions(agent, key, input)
+        if (store.get(key) === undefined) {
+          checkCopied(agent)
+          if (!isConditional(input.client)) {
+            const deleting = deleteAbsent(store, key, options)
+            input.client.tookEffect()
+            await deleting.catch((error: unknown) => {
+              if (!(error instanceof KvError && error.code === 'ERR_KV_ACKS')) throw error
+              const text = `${unknownKey(key).message} Its delete spreads, but too few members confirmed it in time.`
+              throw new HttpProblem('ERR_KV_UNKNOWN_KEY', text)
+            })
+          }
+          throw unknownKey(key)
+        }
+        const deleting = store.delete(key, options)
+        input.client.tookEffect()
+        return written(key, await deleting)
+      },
+    }),
+    route({
+      call: 'GET /v1/kv',
+      summary: 'Keys on this member, by their bytes, without the values',
+      query: kvListQuery,
+      answer: { description: 'So many of them', json: kvListSchema },
+      otherAnswers: [changes],
+      handle: (input): KvListJson | StreamReply => {
+        const { prefix = '', limit = defaultListLimit, after, watch } = input.query
+        if (watch) return watchStream(streams, store, { prefix }, input)
+        const from = after === undefined ? {} : { after }
+        const { entries, next } = store.list({ prefix, limit, ...from })
+        return { entries: entries.map(entryJson), ...(next !== undefined && { next }) }
+      },
+    }),
+  ])
+}
+
+export function checkStays({ isLeaving }: AgentServices): void {
+  if (!isLeaving) return
+  const text = 'This member is leaving and takes no more writes. Nothing was changed.'
+  throw new HttpProblem('ERR_CLOSED', text)
+}
+
+type KeyInput = RouteInput<{ readonly key?: string | undefined }, unknown>
+
+/**
+ * The key of a call: the rest of the path. Browsers shorten a path that ends in `.` or `..`, even
+ * if it is percent-encoded, so the key may also be in the query. A key that is not 1 to 512 bytes
+ * of UTF-8 is refused as the caller's mistake, and never looked up.
+ */
+function keyOf({ parameters, query }: KeyInput): string {
+  const key = parameters['key'] || (query.key ?? '')
+  const bytes = Buffer.byteLength(key)
+  if (bytes >= 1 && bytes <= kvLimits.keyBytes && key.isWellFormed()) return key
+  const got = key.isWellFormed() ? `${bytes} bytes` : 'bytes that are no UTF-8'
+  const takes = `1 to ${kvLimits.keyBytes} bytes of UTF-8`
+  throw new HttpProblem('ERR_KV_KEY', `The key has ${got}; expected ${takes}.`)
+}
+
+type WriteInput = RouteInput<(typeof kvDeleteQuery)['_output'], unknown>
+
+type Options = { -readonly [Name in keyof WriteOptions]: WriteOptions[Name] }
+
+/** Assigns the options one by one, because several spreads in one object are slow in Node 20. */
+function writeOptions(agent: AgentServices, key: string, input: WriteInput): Options {
+  checkStays(agent)
+  if (isConditional(input.client) && !keepsWhileFull(agent, key)) checkCopied(agent)
+  const { acks, timeout, trace } = input.query
+  const options: Options = writeConditions(agent.store, key, input.client)
+  if (acks !== undefined) {
+    options.acks = acks
+    // If the client disconnects, we stop waiting for acknowledgements. The write itself stays.
+    options.signal = input.client.connectionClosed
+  }
+  if (timeout !== undefined) options.timeoutMs = timeout
+  if (trace) options.trace = trace
+  return options
+}
+
+/** A full store cannot catch up, so its own version of the key is the only one that it will have. */
+function keepsWhileFull({ readiness, store }: AgentServices, key: string): boolean {
+  return !readiness.firstCopy.isSettled && store.stats().full && store.get(key) !== undefined
+}
+
+function written(key: string, { version, existed, holders }: WriteResult): Reply {
+  const body: KvWrittenJson = { key, version, existed, holders: [...holders] }
+  return jsonReply(body, 200, { etag: entityTag(version) })
+}
+
+function entryJson({ key, version, origin, bytes, modifiedAt, expiresAt }: EntryHead): KvEntryJson {
+  return {
+    key,
+    version,
+    origin,
+    bytes,
+    modifiedAt: new Date(modifiedAt).toISOString(),
+    ...(expiresAt !== undefined && { expiresAt: new Date(expiresAt).toISOString() }),
+  }
+}
+
+export function withoutStore(routes: readonly Route[]): Route[] {
+  const run = () => {
+    throw new HttpProblem(
+      'ERR_NO_STORE',
+      'This agent has no key/value store (--kv none or --no-links).',
+    )
+  }
+  return routes.map((route) => ({ ...route, run }))
+}

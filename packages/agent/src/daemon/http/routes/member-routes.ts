@@ -1,0 +1,115 @@
+import { limits, type Member, MemberlistError } from '@hearsay/memberlist'
+import { bytesJson } from '../../../contract/bytes-json.ts'
+import { HttpProblem } from '../../../contract/problem.ts'
+import {
+  acceptedSchema,
+  dismissedSchema,
+  memberSchema,
+  membersSchema,
+  pingSchema,
+  reliableQuery,
+  stateQuery,
+} from '../../../contract/schemas.ts'
+import { memberJson } from '../../events/member-json.ts'
+import { type Route, route } from '../routing/route.ts'
+import type { AgentServices } from './agent-services.ts'
+
+const bytes = { maxBytes: limits.userMessageBytes }
+
+export function memberRoutes(agent: AgentServices): Route[] {
+  const { list } = agent
+  return [
+    route({
+      call: 'GET /v1/members',
+      summary: 'All members that are known, also those that failed and are not dismissed',
+      query: stateQuery,
+      answer: { description: 'The members, by name', json: membersSchema },
+      handle: ({ query }) =>
+        agent.failures.members
+          .filter((member) => query.state.has(member.state))
+          .sort((a, b) => (a.name < b.name ? -1 : 1)),
+    }),
+    route({
+      call: 'GET /v1/members/{name}',
+      summary: 'One member',
+      answer: { description: 'The member', json: memberSchema },
+      handle: ({ parameters: { name = '' } }) => {
+        const member = agent.failures.find(name)
+        if (member === undefined) throw unknownMember(name)
+        return member
+      },
+    }),
+    route({
+      call: 'DELETE /v1/members/{name}',
+      summary: 'Dismiss a member that failed: no agent shows it any more, until it comes back',
+      answer: { description: 'It is dismissed here', json: dismissedSchema },
+      problems: { 409: 'It did not fail' },
+      handle: async ({ parameters: { name = '' } }) => {
+        const dismissed = await agent.dismiss(name)
+        if (dismissed !== undefined) return dismissed
+        const member = agent.failures.find(name)
+        if (member === undefined) throw unknownMember(name)
+        const detail = `"${name}" is ${member.state}; only a member that failed can be dismissed.`
+        throw new HttpProblem('ERR_NOT_FAILED', detail)
+      },
+    }),
+    route({
+      call: 'POST /v1/members/{name}/messages',
+      summary:
+        'Send a message to one member: a packet on a best-effort basis, or reliably by stream',
+      query: reliableQuery,
+      body: bytes,
+      answer: { status: 202, description: 'Sent; by stream: handed over', json: acceptedSchema },
+      handle: async ({ parameters, query, bytes, client }) => {
+        const member = known(agent, parameters['name'])
+        if (query.reliable) await list.sendReliable(member, bytes, { signal: client.gone })
+        else await list.send(member, bytes)
+        return { bytes: bytes.length }
+      },
+    }),
+    route({
+      call: 'POST /v1/members/{name}/ping',
+      summary: 'Ping one member now',
+      answer: { description: 'The round trip, and what came with the ack', json: pingSchema },
+      handle: async ({ parameters, client }) => {
+        const member = known(agent, parameters['name'])
+        client.tookEffect()
+        const { roundTripMs, payload } = await list.ping(member, { signal: client.gone })
+        return { name: member.name, roundTripMs, payload: bytesJson(payload) }
+      },
+    }),
+    route({
+      call: 'GET /v1/self',
+      summary: 'The member that answers',
+      answer: { description: 'The member', json: memberSchema },
+      handle: () => memberJson(list.local),
+    }),
+    route({
+      call: 'PUT /v1/self/meta',
+      summary: 'Replace the metadata of the member that answers',
+      body: { maxBytes: limits.metaBytes },
+      answer: { description: 'The member with its new metadata', json: memberSchema },
+      handle: async ({ bytes }) => {
+        await agent.updateMeta(bytes, 10_000).catch((error: unknown) => {
+          // It is in effect, even if not every member heard of it in time.
+          if (!(error instanceof MemberlistError) || error.code !== 'ERR_TIMEOUT') throw error
+        })
+        return memberJson(list.local)
+      },
+    }),
+  ]
+}
+
+function known(agent: AgentServices, name = ''): Member {
+  const member = agent.list.member(name)
+  if (member !== undefined) return member
+  const lost = agent.failures.find(name)
+  if (lost === undefined) throw unknownMember(name)
+  throw new HttpProblem('ERR_UNREACHABLE', `"${name}" failed and has not come back.`, {
+    hint: 'GET /v1/view (hearsay doctor) says what is wrong with it.',
+  })
+}
+
+function unknownMember(name: string): HttpProblem {
+  return new HttpProblem('ERR_UNKNOWN_MEMBER', `No member is called "${name}".`)
+}

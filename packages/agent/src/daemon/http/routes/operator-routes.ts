@@ -1,0 +1,127 @@
+import { addressText } from '../../../configuration/address.ts'
+import { HttpProblem } from '../../../contract/problem.ts'
+import {
+  type ConfigJson,
+  configSchema,
+  healthSchema,
+  keyRequestSchema,
+  keysSchema,
+  notReadySchema,
+  revealQuery,
+  statsSchema,
+} from '../../../contract/schemas.ts'
+import { version } from '../../../version.ts'
+import { rateLimited } from '../../logging/rate-limited.ts'
+import { type Route, route } from '../routing/route.ts'
+import { jsonReply, Reply } from '../server/reply.ts'
+import type { AgentServices } from './agent-services.ts'
+
+/**
+ * Calls for operators and their tools.
+ * @param hasToken whether the API requires a token: only then does it reveal keys
+ */
+export function operatorRoutes(
+  agent: AgentServices,
+  report: Pick<ConfigJson, 'values' | 'settings'>,
+  hasToken: boolean,
+): Route[] {
+  const { list, metrics } = agent
+  const body = { json: keyRequestSchema }
+  const answer = { description: 'The keys, the one that encrypts first', json: keysSchema }
+  const logCutOff = rateLimited((text) => agent.log.warn(text))
+  const logReveal = rateLimited((text) => agent.log.warn(text))
+  return [
+    route({
+      call: 'GET /v1/keys',
+      summary: 'The gossip keys, by their ids',
+      query: revealQuery,
+      answer,
+      handle: ({ client, query }) => {
+        if (query.reveal && !hasToken) {
+          const hint = 'Start the agent with HEARSAY_TOKEN, or tell keys apart by their ids.'
+          const detail = 'Keys are revealed only where the API asks for a token.'
+          throw new HttpProblem('ERR_KEY', detail, { status: 403, hint })
+        }
+        if (query.reveal) logReveal(`The gossip keys were revealed to ${client.address}.`)
+        return agent.keys.list(query.reveal)
+      },
+    }),
+    route({
+      call: 'POST /v1/keys',
+      summary: 'Add a key, or encrypt with one from now on',
+      body,
+      answer,
+      handle: ({ json }) => {
+        const before = agent.keys.list(false).keys
+        agent.keys.add(json.key, json.primary ?? false)
+        const { keys } = agent.keys.list(false)
+        if (before.some(({ id }) => id === keys[0].id)) return { keys }
+        const warning = `Key ${keys[0].id} had not been added here, and now encrypts. This agent is cut off from every member that lacks it. Run \`hearsay keys add\` on those, or go back with \`hearsay keys use ${before[0].id}\`.`
+        logCutOff(warning)
+        return { keys, warning }
+      },
+    }),
+    route({
+      call: 'DELETE /v1/keys',
+      summary: 'Remove a key that does not encrypt',
+      body,
+      answer,
+      handle: ({ json }) => {
+        agent.keys.remove(json.key)
+        return agent.keys.list(false)
+      },
+    }),
+    route({
+      call: 'GET /v1/stats',
+      summary: 'Counters and gauges of the member and of its key/value store',
+      answer: { description: 'As they are now', json: statsSchema },
+      handle: () => ({
+        ...agent.stats(),
+        kv: agent.store.stats(),
+        agent: {
+          version,
+          node: process.version,
+          startedAt: agent.startedAt.toISOString(),
+          memoryBytes: process.memoryUsage.rss(),
+        },
+      }),
+    }),
+    route({
+      call: 'GET /v1/config',
+      summary: 'The configuration in effect, each value with its source; secrets are hidden',
+      answer: { description: 'The configuration', json: configSchema },
+      handle: () => ({
+        name: list.local.name,
+        gossip: addressText(list.bound.host, list.bound.port),
+        http: agent.http,
+        version,
+        ...report,
+      }),
+    }),
+    route({
+      call: 'GET /metrics',
+      summary: 'Metrics for Prometheus',
+      answer: { description: "Prometheus' text format", contentType: 'text/plain' },
+      handle: async () => new Reply(await metrics.text(), { 'content-type': metrics.contentType }),
+    }),
+    route({
+      call: 'GET /healthz',
+      summary: 'Whether the process answers',
+      open: true,
+      answer: { description: 'It does', json: healthSchema },
+      handle: () => ({ status: 'ok' }),
+    }),
+    route({
+      call: 'GET /readyz',
+      summary: 'Whether the member is ready: it is in its cluster, and its store takes writes',
+      open: true,
+      answer: { description: 'It does', json: healthSchema },
+      otherAnswers: [{ status: 503, description: 'It does not, and why', json: notReadySchema }],
+      handle: () => {
+        const { reasons } = agent.readiness
+        if (reasons.length === 0) return { status: 'ready' }
+        return jsonReply({ status: 'not-ready', reasons }, 503, { 'retry-after': '1' })
+      },
+    }),
+  ]
+}

@@ -1,0 +1,140 @@
+import { linkLimits } from '@hearsay/memberlist/links'
+import { HttpProblem } from '../../../contract/problem.ts'
+import {
+  askQuery,
+  dataSchema,
+  linksSchema,
+  ownerQuery,
+  ownerSchema,
+  ownersSchema,
+  publishedSchema,
+  topicEventSchema,
+  topicsSchema,
+} from '../../../contract/topic-schemas.ts'
+import { requireLinks } from '../../network/no-links.ts'
+import { type Route, route } from '../routing/route.ts'
+import { EventStreams } from '../server/event-streams.ts'
+import { Reply } from '../server/reply.ts'
+import type { AgentServices } from './agent-services.ts'
+import { jsonDataText, readData, readMessages, topicStream } from './topic-stream.ts'
+
+export function topicRoutes({ census, cluster, leaving }: AgentServices): Route[] {
+  const streams = new EventStreams('topics')
+  return [
+    route({
+      call: 'GET /v1/topics',
+      summary: 'All topics, with who publishes and who subscribes',
+      answer: { description: 'The topics', json: topicsSchema },
+      handle: () => census.topics(),
+    }),
+    route({
+      call: 'POST /v1/topics/{name...}',
+      summary:
+        'Publish the body to every process that subscribes: JSON; with the type application/x-ndjson a message a line; with application/octet-stream the bytes',
+      body: { maxBytes: linkLimits.publicationBytes },
+      answer: { description: 'It is published', json: publishedSchema },
+      problems: { 400: 'The body is not JSON, or the name is none. Nothing was published' },
+      handle: async ({ parameters: { name = '' }, bytes, client }) => {
+        const topic = requireLinks(cluster).topic(name)
+        const messages = readMessages(client, bytes)
+        const published = await Promise.all(messages.map((data) => topic.publish(data)))
+        const receivers = Math.max(0, ...published.map((each) => each.receivers))
+        return { messages: messages.length, receivers }
+      },
+    }),
+    route({
+      call: 'GET /v1/topics/{name...}',
+      summary:
+        'Subscribe: each message as a server-sent event, and an event `gap` where some may be missing',
+      answer: {
+        description: 'A stream, each `data` of which is a message or a gap',
+        json: topicEventSchema,
+        contentType: 'text/event-stream',
+      },
+      handle: ({ client, parameters: { name = '' } }) =>
+        topicStream(
+          streams,
+          requireLinks(cluster).topic(name),
+          client.header('last-event-id') !== undefined,
+        ),
+    }),
+    route({
+      call: 'POST /v1/ask/{name...}',
+      summary:
+        'Ask one member, and get what its handler returns. The body is what it is asked with: JSON, nothing, or bytes with the type application/octet-stream',
+      query: askQuery,
+      body: { maxBytes: linkLimits.requestBytes },
+      answer: { description: 'What the handler returned', json: dataSchema },
+      otherAnswers: [
+        { description: 'The same, where that is bytes', contentType: 'application/octet-stream' },
+      ],
+      problems: {
+        404: 'There is no such member, or none that answers this question. Nothing ran',
+        500: 'The handler failed; `handler` has its message and code',
+        502: 'The member is gone. The handler may have run',
+        504: 'No answer in time. The handler may have run',
+      },
+      handle: async ({ bytes, client, parameters: { name = '' }, query }) => {
+        const { any, member, owner = '', timeout: timeoutMs } = query
+        const to = any ? ({ any } as const) : (member ?? { owner })
+        const data = readData(client, bytes)
+        const asking = whileHere([client.gone, leaving], (signal) =>
+          requireLinks(cluster).ask(
+            to,
+            name,
+            data,
+            timeoutMs === undefined ? { signal } : { signal, timeoutMs },
+          ),
+        )
+        client.tookEffect()
+        const result = await asking
+        const headers = (type: string) => ({ 'content-type': type, 'cache-control': 'no-store' })
+        return result instanceof Uint8Array
+          ? new Reply(result, headers('application/octet-stream'))
+          : new Reply(`${jsonDataText(result)}\n`, headers('application/json'))
+      },
+    }),
+    route({
+      call: 'GET /v1/links',
+      summary: 'The connections between members that carry topics and requests',
+      answer: { description: 'Those that are open', json: linksSchema },
+      handle: () => census.links(),
+    }),
+    route({
+      call: 'GET /v1/owners',
+      summary: 'Which members handle which requests, and where singletons run',
+      answer: { description: 'By name', json: ownersSchema },
+      handle: () => census.owners(),
+    }),
+    route({
+      call: 'GET /v1/owners/{key...}',
+      summary: 'Which member keeps a key',
+      query: ownerQuery,
+      answer: { description: 'The key and its owner', json: ownerSchema },
+      handle: ({ parameters: { key = '' }, query: { handles } }) => {
+        const owner = requireLinks(cluster).owner(key, handles === undefined ? {} : { handles })
+        return { key, ...(owner !== undefined && { owner: owner.name }) }
+      },
+    }),
+  ]
+}
+
+/** Aborts the request if the client disconnects, and reports an error if the agent leaves. */
+async function whileHere<Result>(
+  [gone, leaving]: readonly [gone: AbortSignal, leaving: AbortSignal],
+  ask: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const over = new AbortController()
+  const end = (): void => over.abort()
+  for (const signal of [gone, leaving]) signal.addEventListener('abort', end)
+  if (leaving.aborted) end()
+  try {
+    return await ask(over.signal)
+  } catch (error) {
+    if (!leaving.aborted) throw error
+    const detail = 'The agent left before the answer came. The handler may have run.'
+    throw new HttpProblem('ERR_CLOSED', detail)
+  } finally {
+    for (const signal of [gone, leaving]) signal.removeEventListener('abort', end)
+  }
+}

@@ -1,0 +1,49 @@
+import { changesSchema, viewSchema } from '../../../contract/diagnosis-schemas.ts'
+import {
+  historyQuery,
+  historySchema,
+  spreadQuery,
+  spreadSchema,
+} from '../../../contract/live-schemas.ts'
+import { HttpProblem } from '../../../contract/problem.ts'
+import { spreadJson } from '../../metrics/spread.ts'
+import { type Route, route } from '../routing/route.ts'
+import type { AgentServices } from './agent-services.ts'
+
+export function viewRoutes(agent: AgentServices): Route[] {
+  const { history, diagnosis } = agent
+  return [
+    route({
+      call: 'GET /v1/view',
+      summary: 'Who sees whom, gathered from all agents, and what is wrong',
+      answer: { description: 'As it is now', json: viewSchema },
+      handle: () => diagnosis.view(),
+    }),
+    route({
+      call: 'GET /v1/changes',
+      summary: 'The changes of state that members saw in the last hour',
+      answer: { description: 'Gathered from up to 64 agents', json: changesSchema },
+      handle: () => diagnosis.changes(),
+    }),
+    route({
+      call: 'GET /v1/history',
+      summary: 'How the member was doing in the last 15 minutes',
+      query: historyQuery,
+      answer: { description: 'A row a second, in columns', json: historySchema },
+      handle: ({ query }) => history.json(query.since),
+    }),
+    route({
+      call: 'GET /v1/spread',
+      summary: 'Which members have a write that was made here with ?trace, and after how long',
+      query: spreadQuery,
+      answer: { description: 'As far as is known now', json: spreadSchema },
+      problems: { 404: 'No write of that version was traced here, or it is forgotten' },
+      handle: ({ query }) => {
+        const spread = agent.store.spread(query.version)
+        if (spread !== undefined) return spreadJson(spread, agent)
+        const text = `No write of version "${query.version}" is followed by this member.`
+        throw new HttpProblem('ERR_UNKNOWN_VERSION', text)
+      },
+    }),
+  ]
+}

@@ -1,0 +1,147 @@
+import { textFromBytes } from '@hearsay/memberlist'
+import { z } from 'zod'
+import { HttpProblem } from '../../../contract/problem.ts'
+import { parseJson, readArrivedBody, readBody } from '../server/body.ts'
+import type { HttpExchange } from '../server/exchange.ts'
+import { parseQuery } from '../server/query.ts'
+import { jsonReply, Reply, StreamReply } from '../server/reply.ts'
+import type { Room } from '../server/room.ts'
+
+/** One call of the API: its documentation, the schemas of its input, and its handler. */
+export interface RouteDefinition<Query extends z.ZodType, Body extends z.ZodType> {
+  /** As in `GET /v1/members/{name}`. In `{key...}`, the last part, there may be slashes. */
+  readonly call: `${'GET' | 'PUT' | 'POST' | 'DELETE'} /${string}`
+  readonly summary: string
+  /** For health checks: answered without a token, and before other requests. */
+  readonly open?: boolean
+  /** A GET that changes something, so HEAD requests and prefetches are refused. */
+  readonly writes?: boolean
+  readonly query?: Query
+  /** The schema of a JSON body, or the limit for one of plain bytes. */
+  readonly body?: BodyDefinition<Body>
+  readonly answer: Answer
+  readonly otherAnswers?: readonly Answer[]
+  /** Failures by status that callers should expect, in addition to those of every call. */
+  readonly problems?: Readonly<Record<number, string>>
+  /** Returns the JSON of the answer, or a Reply. Throws an HttpProblem if it fails. */
+  readonly handle: (input: RouteInput<z.output<Query>, z.output<Body>>) => unknown
+}
+
+type BodyDefinition<Body> =
+  | { readonly json: Body; readonly maxBytes?: number }
+  | { readonly maxBytes: number }
+
+export interface Answer {
+  readonly status?: number | 'default'
+  readonly description: string
+  readonly json?: z.ZodType
+  /** The content type of any other answer, which the handler returns as a Reply. Null: no body. */
+  readonly contentType?: string | null
+}
+
+export interface RouteInput<Query, Body> {
+  /** The headers of the client, and signals that abort when it disconnects. */
+  readonly client: Pick<
+    HttpExchange,
+    'address' | 'header' | 'gone' | 'connectionClosed' | 'tookEffect'
+  >
+  /** The parts of the path that are in braces, decoded like names of members. */
+  readonly parameters: Readonly<Record<string, string>>
+  /** Requests with the same query may share this object. */
+  readonly query: Readonly<Query>
+  readonly json: Body
+  readonly bytes: Uint8Array
+}
+
+export type Replied = Reply | StreamReply
+
+export interface Route extends RouteDefinition<z.ZodType, z.ZodType> {
+  readonly method: string
+  readonly path: string
+  /** Synchronous if the handler is, because most requests to an agent read a key. */
+  readonly run: (
+    exchange: HttpExchange,
+    parameters: Readonly<Record<string, string>>,
+    room: Room,
+  ) => Replied | Promise<Replied>
+}
+
+/** Most JSON bodies only hold small things, such as addresses and keys. */
+const maxJsonBytes = 65_536
+const nothing = new Uint8Array(0)
+
+export function route<Query extends z.ZodType, Body extends z.ZodType>(
+  definition: RouteDefinition<Query, Body>,
+): Route {
+  const { answer, body, handle } = definition
+  const checkQuery = queryChecker(definition.query)
+  const replied = (result: unknown): Replied =>
+    result instanceof Reply || result instanceof StreamReply
+      ? result
+      : jsonReply(result, Number(answer.status ?? 200))
+  const run: Route['run'] = (exchange, parameters, room) => {
+    const query = checkQuery(exchange.search) as z.output<Query>
+    const answered = (bytes: Uint8Array, json: z.output<Body>) => {
+      const result = handle({ client: exchange, parameters, query, json, bytes })
+      return result instanceof Promise ? result.then(replied) : replied(result)
+    }
+    if (body === undefined) return answered(nothing, undefined as z.output<Body>)
+    return withBody(exchange, room, body, answered)
+  }
+  const [method = '', path = ''] = definition.call.split(' ')
+  return { ...(definition as unknown as RouteDefinition<z.ZodType, z.ZodType>), method, path, run }
+}
+
+async function withBody<Body extends z.ZodType>(
+  exchange: HttpExchange,
+  room: Room,
+  body: BodyDefinition<Body>,
+  answered: (bytes: Uint8Array, json: z.output<Body>) => Replied | Promise<Replied>,
+): Promise<Replied> {
+  const maxBytes = body.maxBytes ?? maxJsonBytes
+  const { bytes, release } =
+    readArrivedBody(exchange, maxBytes, room) ?? (await readBody(exchange, maxBytes, room))
+  try {
+    const json = 'json' in body ? check(body.json, parseJson(bytes), 'The body') : undefined
+    return await answered(bytes, json as z.output<Body>)
+  } finally {
+    release()
+  }
+}
+
+/** A client sends the same query with most calls, such as none or `acks=1`, so the last is kept. */
+function queryChecker(schema: z.ZodType = z.strictObject({})): (search: string) => unknown {
+  let lastSearch: string | undefined
+  let lastQuery: unknown
+  return (search) => {
+    if (search !== lastSearch) {
+      lastQuery = check(schema, parseQuery(search), 'The query')
+      lastSearch = search
+    }
+    return lastQuery
+  }
+}
+
+function check(schema: z.ZodType, value: unknown, what: string): unknown {
+  const result = schema.safeParse(value)
+  if (result.success) return result.data
+  const issues = result.error.issues.map(({ path, message }) =>
+    path.length === 0 ? message : `${path.join('.')}: ${message}`,
+  )
+  const code = what === 'The query' ? 'ERR_QUERY' : 'ERR_BODY'
+  throw new HttpProblem(code, `${what} is not what this call takes: ${issues.join('; ')}.`)
+}
+
+/** Decodes percent-encoded bytes as names of members, which need not be UTF-8. */
+export function decodePart(part: string): string {
+  if (!part.includes('%')) return part
+  const bytes = Buffer.from(part, 'utf8')
+  const decoded: number[] = []
+  for (let index = 0; index < bytes.length; index++) {
+    const hex = bytes[index] === 0x25 ? bytes.toString('latin1', index + 1, index + 3) : ''
+    const isEscape = /^[0-9a-f]{2}$/i.test(hex)
+    decoded.push(isEscape ? Number.parseInt(hex, 16) : (bytes[index] ?? 0))
+    if (isEscape) index += 2
+  }
+  return textFromBytes(Uint8Array.from(decoded))
+}

@@ -1,0 +1,99 @@
+import { HttpProblem } from '../../../contract/problem.ts'
+import { decodePart, type Route } from './route.ts'
+
+class Place {
+  /** Whether a call here needs no token, or writes by GET. */
+  open = false
+  writes = false
+  private readonly path: string
+  /** What comes before the first parameter. */
+  private readonly prefix: string
+  /** The only parameter, if it takes all that follows the prefix. Such a path needs no pattern. */
+  private readonly rest: string | undefined
+  private readonly pattern: RegExp
+  private readonly names: string[] = []
+  private readonly routes = new Map<string, Route>()
+
+  constructor(path: string) {
+    this.path = path
+    this.prefix = path.replace(/\{.*/, '')
+    this.rest = /^[^{]*\{(\w+)\.{3}\}$/.exec(path)?.[1]
+    const source = path.replace(/\{(\w+)(\.{3})?\}|\./g, (_, name?: string, rest?: string) => {
+      if (name === undefined) return '\\.'
+      this.names.push(name)
+      return rest === undefined ? '([^/]+)' : '(.*)'
+    })
+    this.pattern = new RegExp(`^${source}$`, 's')
+  }
+
+  get isFixed(): boolean {
+    return this.names.length === 0
+  }
+
+  match(path: string): Found | undefined {
+    if (!path.startsWith(this.prefix)) return undefined
+    const parameters: Record<string, string> = {}
+    if (this.rest !== undefined) {
+      parameters[this.rest] = decodePart(path.slice(this.prefix.length))
+      return { place: this, parameters }
+    }
+    const match = this.pattern.exec(path)
+    if (match === null) return undefined
+    for (const [index, name] of this.names.entries()) {
+      parameters[name] = decodePart(match[index + 1] ?? '')
+    }
+    return { place: this, parameters }
+  }
+
+  add(route: Route): void {
+    this.routes.set(route.method, route)
+    this.open ||= route.open === true
+    this.writes ||= route.writes === true
+  }
+
+  /** HEAD is answered like GET, unless that GET writes. @throws HttpProblem 405 */
+  route(method: string): Route {
+    const route = this.routes.get(method === 'HEAD' ? 'GET' : method)
+    if (route !== undefined && !(method === 'HEAD' && route.writes === true)) return route
+    const allowed = [...this.routes.keys()].join(', ')
+    const text = `${this.path} takes ${allowed}, not ${method}.`
+    throw new HttpProblem('ERR_METHOD', text, { headers: { allow: allowed } })
+  }
+}
+
+export interface Found {
+  readonly place: Place
+  readonly parameters: Readonly<Record<string, string>>
+}
+
+/**
+ * Finds the route by the raw path, because a key may contain `..`, `//` or a line feed. A path
+ * without parameters wins over one with them.
+ */
+export class Router {
+  private readonly fixed = new Map<string, Found>()
+  private readonly withParameters: Place[] = []
+
+  constructor(routes: readonly Route[]) {
+    const places = new Map<string, Place>()
+    for (const route of routes) {
+      const place = places.get(route.path) ?? new Place(route.path)
+      places.set(route.path, place)
+      place.add(route)
+    }
+    for (const [path, place] of places) {
+      if (place.isFixed) this.fixed.set(path, { place, parameters: {} })
+      else this.withParameters.push(place)
+    }
+  }
+
+  find(path: string): Found | undefined {
+    const fixed = this.fixed.get(path)
+    if (fixed !== undefined) return fixed
+    for (const place of this.withParameters) {
+      const found = place.match(path)
+      if (found !== undefined) return found
+    }
+    return undefined
+  }
+}

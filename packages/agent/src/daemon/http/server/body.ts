@@ -1,0 +1,138 @@
+import { decodeText, parseJsonInput } from '@hearsay/input'
+import { HttpProblem } from '../../../contract/problem.ts'
+import { reasonOf } from '../../../failure.ts'
+import { brokenOff, type HttpExchange } from './exchange.ts'
+import type { Claim, Room } from './room.ts'
+
+/** A body in memory. It counts against the shared memory limit until it is released. */
+export interface HeldBody {
+  readonly bytes: Uint8Array
+  readonly release: () => void
+}
+
+const nothing: HeldBody = { bytes: new Uint8Array(0), release: () => {} }
+
+/** Smaller buffers may share their memory with others. */
+const largeBytes = 65_536
+
+/**
+ * The body, if it is small, has arrived whole and there is memory for it. Most bodies come together
+ * with their head, and need no listeners then. Otherwise use `readBody`.
+ */
+export function readArrivedBody(
+  { incoming }: HttpExchange,
+  maxBytes: number,
+  room: Room,
+): HeldBody | undefined {
+  const { complete, readableLength: length } = incoming
+  if (!complete || length > maxBytes || length >= largeBytes) return undefined
+  if (length === 0) return nothing
+  const claim = room.take(length, undefined)
+  return claim && { bytes: incoming.read() as Buffer, release: claim.release }
+}
+
+/**
+ * Reads the body of a request once there is memory for it. If its announced length is too large, it
+ * is refused before any of it is read. If no length is announced, we reserve as much as the largest
+ * takes.
+ */
+export async function readBody(
+  exchange: HttpExchange,
+  maxBytes: number,
+  room: Room,
+): Promise<HeldBody> {
+  const { incoming } = exchange
+  const { 'content-length': announced, 'transfer-encoding': encoding } = incoming.headers
+  const length = encoding === undefined ? Number(announced ?? '0') : undefined
+  if (length === 0) return nothing
+  if (length !== undefined && length > maxBytes) {
+    discard(exchange)
+    throw tooLarge(maxBytes)
+  }
+  const wanted = length ?? maxBytes
+  const cutOff = () => void incoming.socket.destroy()
+  const claim = room.take(wanted, cutOff) ?? (await room.wait(wanted, cutOff, exchange.gone))
+  try {
+    const bytes = await received(exchange, length, maxBytes, claim)
+    claim.settle()
+    return { bytes, release: claim.release }
+  } catch (error) {
+    claim.release()
+    throw error
+  }
+}
+
+function received(
+  exchange: HttpExchange,
+  length: number | undefined,
+  maxBytes: number,
+  claim: Claim,
+): Promise<Uint8Array> {
+  const { incoming } = exchange
+  // The client left while the request waited for its turn, so no event will come.
+  if (incoming.destroyed) return Promise.reject(brokenOff())
+  return new Promise((resolve, reject) => {
+    const chunks: Buffer[] = []
+    // If the length is known, the bytes go straight into their final place.
+    const whole = length === undefined ? undefined : Buffer.allocUnsafeSlow(length)
+    let count = 0
+    const take = (chunk: Buffer) => {
+      claim.moved(chunk.length)
+      if (count + chunk.length > maxBytes) {
+        incoming.off('data', take)
+        discard(exchange)
+        reject(tooLarge(maxBytes))
+      } else if (whole === undefined) chunks.push(chunk)
+      else chunk.copy(whole, count)
+      count += chunk.length
+    }
+    incoming.on('data', take)
+    incoming.once('end', () => resolve(whole ?? Buffer.concat(chunks, count)))
+    incoming.once('close', () => {
+      if (!incoming.readableEnded) reject(brokenOff())
+    })
+  })
+}
+
+const discardMs = 2_000
+
+/** Many clients read the answer only after they sent everything, so they get a moment. */
+function discard({ incoming, outgoing }: HttpExchange): void {
+  // Node would close right after the answer for who wants no further one, before it is read.
+  outgoing.shouldKeepAlive = true
+  const timer = setTimeout(() => incoming.socket.destroy(), discardMs).unref()
+  incoming.once('close', () => clearTimeout(timer)).resume()
+}
+
+export function parseJson(bytes: Uint8Array): unknown {
+  return orBadBody(() => parseJsonInput(decodeText(bytes, 'The body'), 'The body'))
+}
+
+export function bodyText(bytes: Uint8Array): string {
+  return orBadBody(() => decodeText(bytes, 'The body'))
+}
+
+function orBadBody<Value>(read: () => Value): Value {
+  try {
+    return read()
+  } catch (error) {
+    throw new HttpProblem('ERR_BODY', reasonOf(error))
+  }
+}
+
+function tooLarge(maxBytes: number): HttpProblem {
+  return new HttpProblem('ERR_TOO_LARGE', `The body is over the limit of ${maxBytes} bytes.`)
+}
+
+const { port1: nowhere, port2 } = new MessageChannel()
+port2.close()
+
+/**
+ * Releases the memory of a large buffer at once. Nothing may use it any more, not even a pending
+ * write. The garbage collector is slow to free memory outside its heap. Without this, some hundred
+ * MiB gather and reach a container's limit.
+ */
+export function free({ buffer, byteLength }: Uint8Array): void {
+  // A buffer that is transferred to a closed port is freed.
+  if (byteLength >= largeBytes) nowhere.postMessage(undefined, [buffer as ArrayBuffer])
+}

@@ -1,0 +1,87 @@
+import { setMaxListeners } from 'node:events'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import { HttpProblem } from '../../../contract/problem.ts'
+import type { Pipeline } from './pipeline.ts'
+
+export interface RequestHead {
+  readonly method: string
+  readonly header: (name: string) => string | undefined
+}
+
+const closedSignals = new WeakMap<Socket, AbortSignal>()
+
+export class HttpExchange implements RequestHead {
+  readonly incoming: IncomingMessage
+  readonly outgoing: ServerResponse
+  readonly method: string
+  /** Exactly as it was sent: nothing is decoded, and no `..` is resolved. */
+  readonly path: string
+  readonly search: string
+  /** Set while later requests of the connection have to wait for this one. */
+  pipeline: Pipeline | undefined
+  private aborter: AbortController | undefined
+
+  constructor(incoming: IncomingMessage, outgoing: ServerResponse) {
+    this.incoming = incoming
+    this.outgoing = outgoing
+    const { method = '', url = '' } = incoming
+    this.method = method
+    const end = url.indexOf('?')
+    this.path = end === -1 ? url : url.slice(0, end)
+    this.search = end === -1 ? '' : url.slice(end + 1)
+  }
+
+  /** The IP address of the client, or of its proxy. */
+  get address(): string {
+    return this.incoming.socket.remoteAddress ?? 'an unknown address'
+  }
+
+  header(name: string): string | undefined {
+    const value = this.incoming.headers[name]
+    return Array.isArray(value) ? value.join(', ') : value
+  }
+
+  /** Lets the connection's next request start. A write calls this early, so that several share a sync. */
+  tookEffect(): void {
+    this.pipeline?.next()
+    this.pipeline = undefined
+  }
+
+  /** Aborts when the client disconnects early. Made on demand: most calls do not wait. */
+  get gone(): AbortSignal {
+    if (this.aborter === undefined) {
+      const gone = new AbortController()
+      this.aborter = gone
+      if (this.outgoing.destroyed) gone.abort(brokenOff())
+      this.outgoing.once('close', () => {
+        if (!this.outgoing.writableFinished) gone.abort(brokenOff())
+      })
+    }
+    return this.aborter.signal
+  }
+
+  /**
+   * Aborts when the connection closes. All its requests share this signal, which makes it much
+   * cheaper than `gone`. Use it only for calls that remove their listener when they end.
+   */
+  get connectionClosed(): AbortSignal {
+    const { socket } = this.incoming
+    return closedSignals.get(socket) ?? watchClose(socket)
+  }
+}
+
+function watchClose(socket: Socket): AbortSignal {
+  const closed = new AbortController()
+  // Each pipelined request may add a listener.
+  setMaxListeners(0, closed.signal)
+  if (socket.destroyed) closed.abort()
+  else socket.once('close', () => closed.abort())
+  closedSignals.set(socket, closed.signal)
+  return closed.signal
+}
+
+/** The client is gone, so nobody sees this error, and it does not belong in the log. */
+export function brokenOff(): HttpProblem {
+  return new HttpProblem('ERR_BODY', 'The body ended before it was complete.')
+}

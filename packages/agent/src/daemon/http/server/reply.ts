@@ -1,0 +1,138 @@
+import type { ServerResponse } from 'node:http'
+import { Readable } from 'node:stream'
+import { httpLimits } from '../../../contract/limits.ts'
+import { jsonText } from '../../../output/printable.ts'
+import { partsOf } from '../../../output/streams.ts'
+import type { Claim } from './room.ts'
+
+type Headers = Readonly<Record<string, string>>
+
+/** A few bytes as a Latin-1 string, which is how the store keeps small values. */
+class PackedBytes {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+
+  get length(): number {
+    return this.text.length
+  }
+}
+
+/** A string is sent as UTF-8. */
+type Body = Uint8Array | string | PackedBytes
+
+export class Reply {
+  readonly status: number
+  readonly headers: Headers
+  readonly body: Body
+
+  constructor(body: Body, headers: Headers = {}, status = 200) {
+    this.status = status
+    this.headers = headers
+    this.body = body
+  }
+}
+
+/** A streamed answer. `open` writes it with its head, and may throw before that. */
+export class StreamReply {
+  readonly headers: Headers
+  readonly open: (outgoing: ServerResponse, headers: Headers) => void
+
+  constructor(headers: Headers, open: StreamReply['open']) {
+    this.headers = headers
+    this.open = open
+  }
+}
+
+export function jsonReply(value: unknown, status = 200, headers: Headers = {}): Reply {
+  const all = { 'content-type': 'application/json', 'cache-control': 'no-store', ...headers }
+  return new Reply(`${jsonText(value)}\n`, all, status)
+}
+
+/** @param value as `getPacked` returns it */
+export function valueReply(value: Uint8Array | string, headers: Headers): Reply {
+  return new Reply(typeof value === 'string' ? new PackedBytes(value) : value, headers)
+}
+
+/** The version of a key as a strong ETag (RFC 9110, section 8.8.3). */
+export function entityTag(version: string): string {
+  return `"${version}"`
+}
+
+/** Whether the header, a list of entity tags or `*`, has that version. */
+export function hasTag(
+  header: string | undefined,
+  version: string | undefined,
+  weak?: 'weak too',
+): boolean {
+  if (header === undefined || version === undefined) return false
+  const tag = entityTag(version)
+  const tags = header.split(',').map((each) => each.trim())
+  return tags.some((each) => each === '*' || each === tag || (weak && each === `W/${tag}`))
+}
+
+/** On every answer: browsers must not guess the type, and no other page may embed it. */
+export const constantHeaders: Headers = {
+  'x-content-type-options': 'nosniff',
+  'cross-origin-resource-policy': 'same-origin',
+  // Asks clients to close idle connections. Node leaves it out without its own `keepAliveTimeout`.
+  'keep-alive': `timeout=${httpLimits.keepAliveMs / 1_000}`,
+}
+
+/** Bodies up to this size are sent together with the head, in one write instead of two. */
+const joinedBytes = 16_384
+/** Larger ones are sent in parts, so that we see whether the client reads them. */
+const partBytes = 262_144
+
+/** Writes it with a length, so that it is not chunked. @param claim the memory that it takes */
+export function write(
+  outgoing: ServerResponse,
+  { status, headers, body }: Reply,
+  more: Headers = {},
+  claim?: Claim,
+): void {
+  const bytes = bytesOf(body)
+  outgoing.writeHead(status, headerList([headers, more, constantHeaders], status, bytes.length))
+  if (claim !== undefined) outgoing.once('close', claim.release)
+  if (typeof bytes === 'string') endWith(outgoing, bytes)
+  else if (claim === undefined) outgoing.end(bytes)
+  else Readable.from(partsOf(bytes, partBytes, claim.moved)).pipe(outgoing)
+}
+
+/**
+ * `end(text)` would add an empty chunk, and two chunks take Node's slower path for vectored writes.
+ * Without the cork, `write` would hold the text back until the next tick, with the same result.
+ */
+function endWith(outgoing: ServerResponse, text: string): void {
+  if (text !== '') {
+    const { socket } = outgoing
+    socket?.cork()
+    outgoing.write(text, 'latin1')
+    socket?.uncork()
+  }
+  outgoing.end()
+}
+
+/** The bytes of the body. A small one comes as a Latin-1 string, which Node joins with the head. */
+function bytesOf(body: Body): Uint8Array | string {
+  if (body instanceof PackedBytes) return body.text
+  const isSmall = body.length <= joinedBytes
+  if (typeof body !== 'string') return isSmall ? latin1(body) : body
+  if (!isSmall) return Buffer.from(body)
+  return Buffer.byteLength(body) === body.length ? body : latin1(Buffer.from(body))
+}
+
+export function headerList(parts: readonly Headers[], status: number, length?: number): string[] {
+  const all: string[] = []
+  for (const headers of parts) for (const name in headers) all.push(name, headers[name] ?? '')
+  if (length !== undefined && status !== 304 && status !== 204) {
+    all.push('content-length', String(length))
+  }
+  return all
+}
+
+function latin1({ buffer, byteLength, byteOffset }: Uint8Array): string {
+  return Buffer.from(buffer, byteOffset, byteLength).toString('latin1')
+}

@@ -1,0 +1,75 @@
+import { createServer, type RequestListener, type Server } from 'node:http'
+import type { Endpoint } from '@hearsay/memberlist'
+import { listen, systemClock } from '@hearsay/memberlist/internal'
+import { beginDelay, Servers } from 'hearsay/internal'
+import { httpLimits } from '../../../contract/limits.ts'
+import { Connections } from './connections.ts'
+import { answerUnreadable } from './unreadable.ts'
+
+type Bound = 'connections' | 'headersMs' | 'requestMs' | 'stuckAnswerMs' | 'checkIntervalMs'
+
+/** `checkIntervalMs`: how often Node checks for requests that take too long. */
+const defaultBounds: Readonly<Record<Bound, number>> = { ...httpLimits, checkIntervalMs: 1_000 }
+
+export class HttpServer implements AsyncDisposable {
+  readonly bound: Endpoint
+  private readonly server: Server
+
+  private constructor(server: Server, bound: Endpoint) {
+    this.server = server
+    this.bound = bound
+  }
+
+  static async listen(
+    at: Endpoint,
+    answer: RequestListener,
+    given: Partial<typeof defaultBounds> = {},
+  ): Promise<HttpServer> {
+    const bounds = { ...defaultBounds, ...given }
+    const server = createServer({
+      headersTimeout: bounds.headersMs,
+      requestTimeout: bounds.requestMs,
+      // The listener below keeps idle connections, so this would only cost two timers per request.
+      keepAliveTimeout: 0,
+      connectionsCheckingInterval: bounds.checkIntervalMs,
+      maxHeaderSize: httpLimits.headerBytes,
+      // How much may wait in each direction of a connection.
+      highWaterMark: 16_384,
+    })
+    // Nothing was transferred for that long. A client that waits for us may go on waiting. One that
+    // we wait for is disconnected.
+    server.setTimeout(bounds.stuckAnswerMs, (socket) => {
+      if (socket.writableLength > 0) socket.destroy()
+    })
+    const port = await listen(server, at.host, at.port, bounds.connections)
+    const connections = new Connections(bounds.connections)
+    server.on('connection', (socket) => connections.opened(socket))
+    // Requests before the unreadable bytes are answered at the end of this turn, and go first.
+    server.on('clientError', (error, socket) =>
+      setImmediate(() => answerUnreadable(error, socket, connections.latest(socket))),
+    )
+    server.on('request', (incoming, outgoing) => {
+      connections.began(incoming.socket, outgoing)
+      answer(incoming, outgoing)
+    })
+    return new HttpServer(server, { host: at.host, port })
+  }
+
+  /** Goes through the same delay as an application, unless `cutShort` resolves first. */
+  async serveDuringDelay(delayMs: number, cutShort: Promise<unknown>): Promise<void> {
+    // Requests are tracked only from here on, since that costs time.
+    const servers = new Servers()
+    servers.add(this.server)
+    await Promise.race([beginDelay(servers, systemClock, delayMs), cutShort])
+    servers.stopWatching()
+    this.server.closeIdleConnections()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const closed = new Promise<void>((resolve) => this.server.close(() => resolve()))
+    this.server.closeIdleConnections()
+    const cut = setTimeout(() => this.server.closeAllConnections(), 500)
+    await closed
+    clearTimeout(cut)
+  }
+}

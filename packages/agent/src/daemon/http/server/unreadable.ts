@@ -1,0 +1,53 @@
+import { type ServerResponse, STATUS_CODES } from 'node:http'
+import type { Duplex } from 'node:stream'
+import { HttpProblem } from '../../../contract/problem.ts'
+import { systemCode } from '../../../failure.ts'
+import { problemReply } from './problem-reply.ts'
+import { constantHeaders } from './reply.ts'
+
+/**
+ * Answers requests that Node's parser refused or that never became complete, then closes the
+ * connection.
+ * @param latest the last answer on this connection. This one must not be written into it.
+ */
+export function answerUnreadable(
+  error: Error,
+  socket: Duplex,
+  latest: ServerResponse | undefined,
+): void {
+  const isMidway = latest?.headersSent === true && !latest.writableEnded
+  if (!socket.writable || isMidway) socket.destroy()
+  else socket.end(responseText(problemFor(systemCode(error))), () => socket.destroy())
+}
+
+function problemFor(code: string | undefined): HttpProblem {
+  switch (code) {
+    case 'ERR_HTTP_REQUEST_TIMEOUT': {
+      const more = { status: 408, hint: 'Send it again, faster. Nothing was changed.' }
+      return new HttpProblem('ERR_TIMEOUT', 'The request was not complete in time.', more)
+    }
+    case 'HPE_HEADER_OVERFLOW': {
+      const more = { status: 431, hint: 'Send fewer or shorter headers, and a shorter URL.' }
+      return new HttpProblem('ERR_TOO_LARGE', 'The headers of the request are too large.', more)
+    }
+    case 'HPE_INVALID_URL':
+      return new HttpProblem('ERR_REQUEST', 'The URL holds characters that none may hold.', {
+        hint: 'Percent-encode what is not ASCII; curl does it with -G --data-urlencode key=…',
+      })
+    default:
+      return new HttpProblem('ERR_REQUEST', 'What came is no HTTP request.')
+  }
+}
+
+function responseText(problem: HttpProblem): string {
+  const { status, headers, body } = problemReply(problem)
+  const text = body as string
+  const all = {
+    ...headers,
+    ...constantHeaders,
+    connection: 'close',
+    'content-length': String(Buffer.byteLength(text)),
+  }
+  const lines = Object.entries(all).map(([name, value]) => `${name}: ${value}`)
+  return [`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}`, ...lines, '', text].join('\r\n')
+}

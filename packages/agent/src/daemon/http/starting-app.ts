@@ -1,0 +1,65 @@
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
+import { httpLimits } from '../../contract/limits.ts'
+import { HttpProblem } from '../../contract/problem.ts'
+import type { ReadinessReason } from '../../contract/schemas.ts'
+import { CrossOrigin, createGuard, type Guard } from './guard.ts'
+import { HttpExchange } from './server/exchange.ts'
+import { problemOf, problemReply } from './server/problem-reply.ts'
+import { jsonReply, type Reply, write } from './server/reply.ts'
+
+/**
+ * Answers health checks while the agent loads its store, so that no liveness probe kills it. Other
+ * requests wait for the API, because a client may take an open port to mean that it can begin.
+ */
+export class StartingApp {
+  /** How much of the store is loaded, from 0 to 1. */
+  loaded = 0
+  private readonly crossOrigin: CrossOrigin
+  private readonly guard: Guard
+  private readonly waiting = new Map<IncomingMessage, ServerResponse>()
+  private api: RequestListener | undefined
+
+  constructor(token: string | undefined, corsOrigins: readonly string[]) {
+    this.crossOrigin = new CrossOrigin(corsOrigins)
+    this.guard = createGuard(token, this.crossOrigin)
+  }
+
+  readonly answer = (incoming: IncomingMessage, outgoing: ServerResponse): void => {
+    if (this.api !== undefined) {
+      this.api(incoming, outgoing)
+      return
+    }
+    const exchange = new HttpExchange(incoming, outgoing)
+    let reply: Reply | undefined
+    try {
+      reply = this.replyOrHold(exchange)
+    } catch (error) {
+      reply = problemReply(problemOf(error))
+    }
+    if (reply !== undefined) write(outgoing, reply, this.crossOrigin.headers(exchange))
+  }
+
+  /** Gives the API the waiting requests, in their order, and all further ones. */
+  handOver(api: RequestListener): void {
+    this.api = api
+    for (const [incoming, outgoing] of this.waiting) api(incoming, outgoing)
+    this.waiting.clear()
+  }
+
+  private replyOrHold(exchange: HttpExchange): Reply | undefined {
+    const { incoming, method, outgoing, path } = exchange
+    const percent = Math.floor(100 * this.loaded)
+    const text = `This member is loading its keys from disk, and has done ${percent} %. Wait a moment.`
+    if (['/healthz', '/readyz'].includes(path) && ['GET', 'HEAD'].includes(method)) {
+      this.guard(exchange, { open: true, writes: false })
+      if (path === '/healthz') return jsonReply({ status: 'ok', loadedPercent: percent })
+      const reasons: ReadinessReason[] = [{ code: 'loading', text }]
+      return jsonReply({ status: 'not-ready', reasons }, 503, { 'retry-after': '1' })
+    }
+    if (this.waiting.size >= httpLimits.heldAtStart) throw new HttpProblem('ERR_OVERLOAD', text)
+    this.waiting.set(incoming, outgoing)
+    // A write whose client has given up must not take effect much later.
+    incoming.once('close', () => this.waiting.delete(incoming))
+    return undefined
+  }
+}

@@ -1,0 +1,34 @@
+// Why an agent may lack keys, and what to tell its operator.
+import { namesText } from '../../output/names-text.ts'
+
+export type Lack = 'alone' | 'behind' | 'damaged' | 'full' | 'unreadable'
+
+export interface Whereabouts {
+  /** The members and join addresses that it has not reached. */
+  readonly missing: readonly string[]
+  readonly membersPath: string | undefined
+}
+
+/** Each continues "This agent may lack keys, because". */
+const reasons: Record<Lack, string> = {
+  alone: 'it is alone, and has not copied the keys of the other members',
+  behind: 'it has not caught up with the other members',
+  damaged: 'its files were damaged',
+  full: 'its store had no room for some keys',
+  unreadable: 'it cannot read the keys of some members',
+}
+
+export function explainLack(
+  lack: Lack,
+  { missing, membersPath }: Whereabouts,
+): { incomplete: string; remedy?: string } {
+  if (lack !== 'alone') return { incomplete: reasons[lack] }
+  const steps =
+    membersPath === undefined
+      ? 'export to a new file with --allow-incomplete, restart this agent without --join, and import the file'
+      : `stop this agent, delete ${membersPath}, and start it without --join`
+  return {
+    incomplete: missing.length > 0 ? `it cannot reach ${namesText(missing)}` : reasons.alone,
+    remedy: `If the other members still run, check the connection to them. If they are gone for good, ${steps}.`,
+  }
+}

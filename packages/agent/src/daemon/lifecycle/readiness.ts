@@ -1,0 +1,176 @@
+import type { KeyValueStore } from '@hearsay/kv'
+import type { MemberlistEvent } from '@hearsay/memberlist'
+import { isVisitor } from 'hearsay/internal'
+import type { ReadinessReason } from '../../contract/schemas.ts'
+import type { AgentMemberlist } from '../network/memberlist-port.ts'
+import { isSerf } from '../network/serf.ts'
+import { FirstCopy } from './first-copy.ts'
+import { JoinRefusal } from './join-refusal.ts'
+
+export const dataGone =
+  'The data directory was deleted, so this member loses its keys and values when it ends. ' +
+  'Restart it while other members run, so that it can copy their keys.'
+
+/**
+ * An agent of the first release looks like a Go program until it sends a message of its map. It
+ * greets a new member three times in 1.5 s, and one whose restart it has missed only every 5 s.
+ */
+const greetingMs = { newName: 1_500, knownName: 6_000 }
+
+const texts = {
+  leaving: () => 'This member is leaving its cluster. Start it again to bring it back.',
+  joining: () => 'This member is still joining its cluster. Wait a moment.',
+  'name-conflict': () =>
+    'Another running process has the same name, and the others know only that one. ' +
+    'Give each its own name, or stop one of them.',
+  'cut-off': () =>
+    'No other member answers, so this one is probably cut off from them, or they all hang. ' +
+    'Check its network. If the others are gone for good, dismiss them with `hearsay forget`.',
+  store: () =>
+    'The key/value store takes no writes, because the disk of the data directory refuses them. ' +
+    "Make room on it or repair it: the agent's log says why. Writes then go on by themselves.",
+  'data-gone': () => dataGone,
+  'store-version': (count: number) =>
+    `The first release of hearsay runs on ${count} of the other members, and this one cannot read their keys. ` +
+    'Copy the keys with `hearsay kv export` from an old agent and `hearsay kv import` into this one, ' +
+    'then upgrade all the others. With data directories, stop all agents and start the new version.',
+  'store-behind': (count: number) =>
+    `The key/value store has not yet caught up with ${count} other members. ` +
+    'Wait; if it lasts, check that this member reaches them by TCP, also at their gossip port + 1000.',
+}
+
+/**
+ * Whether this member does its part for clients, and if not, why not. One that is alone does, if it
+ * is the first or its only peer crashed: nobody else could.
+ */
+export class Readiness {
+  readonly firstCopy: FirstCopy
+  readonly joinRefusal: JoinRefusal
+  isLeaving = false
+  /** It will stop, but still serves: during `--shutdown-delay`, or after `--require-join` has failed. */
+  isAboutToLeave = false
+  /** The first attempt to join is under way. */
+  isJoining = false
+  /** Somebody is to be joined, and nobody answered yet. */
+  isSeeking = false
+  /** Somebody deleted its data directory. */
+  isDataGone = false
+  /** The flag `--ready-when-cut-off`. */
+  readyWhenCutOff = false
+  /** Nothing answers it, although nobody counts as failed yet. */
+  private isUnheard = false
+  private readonly list: AgentMemberlist
+  private readonly store: KeyValueStore
+  /** Members that failed and did not come back. Those who are forgotten go, as long as others are here. */
+  private readonly failed = new Set<string>()
+  /** With those that were there when it joined; from then on the store only ever lags a little. */
+  private hasCaughtUp = false
+  /** When the first other member appeared during a join of this one. */
+  private joinedAt: number | undefined
+
+  constructor(list: AgentMemberlist, store: KeyValueStore) {
+    this.list = list
+    this.store = store
+    this.firstCopy = new FirstCopy(store, this)
+    this.joinRefusal = new JoinRefusal(list)
+    list.on('event', (event) => this.happened(event))
+  }
+
+  dismissed(name: string): void {
+    this.failed.delete(name)
+  }
+
+  /** Records whether no other member answers. That is known long before they count as failed. */
+  foundCutOff(isCutOff: boolean): void {
+    this.isUnheard = isCutOff
+    if (isCutOff) this.hasCaughtUp = false
+  }
+
+  /** Empty when it is ready. */
+  get reasons(): ReadinessReason[] {
+    const reasons: ReadinessReason[] = []
+    const add = (code: keyof typeof texts, count = 0) =>
+      reasons.push({ code, text: texts[code](count) })
+    if (this.isLeaving || this.isAboutToLeave) add('leaving')
+    const unreadable = this.store.unreadableMembers?.length ?? 0
+    const refusal = this.joinRefusal.state
+    if (unreadable > 0) add('store-version', unreadable)
+    else if (refusal.is === 'refused') reasons.push({ code: 'wrong-key', text: refusal.text })
+    else if (this.awaitsGreetings || this.awaitsMembers) add('joining')
+    if (this.list.nameTakenBy !== undefined) add('name-conflict')
+    if (this.isCutOff && !this.keepsServing) add('cut-off')
+    if (this.store.refusal !== undefined) add('store')
+    if (this.isDataGone) add('data-gone')
+    const behind = this.membersAhead
+    if (behind > 0) add('store-behind', behind)
+    return reasons
+  }
+
+  private get awaitsMembers(): boolean {
+    if (this.joinRefusal.state.is === 'checking') return true
+    return this.firstCopy.expectsCallers || (this.isJoining && this.isAlone && !this.hasCaughtUp)
+  }
+
+  private get awaitsGreetings(): boolean {
+    if (this.joinedAt === undefined || this.store.unreadableMembers === undefined) return false
+    const waitedMs = performance.now() - this.joinedAt
+    if (waitedMs >= greetingMs.knownName) return false
+    // A member refutes what the others remember of an earlier process with its name.
+    if (waitedMs >= greetingMs.newName && this.list.stats().protocol.refutations === 0) return false
+    return this.list.members.some(
+      (member) => !member.local && member.speaks === undefined && !isSerf(member),
+    )
+  }
+
+  private get isAlone(): boolean {
+    return this.list.members.length <= 1
+  }
+
+  private get isCutOff(): boolean {
+    return this.isUnheard || (this.isAlone && this.failed.size > 1)
+  }
+
+  /**
+   * A survivor cannot tell that it is not the one that is cut off. It also stays ready when the others
+   * return, because they are not ready themselves until they have caught up with it.
+   */
+  private get keepsServing(): boolean {
+    return this.readyWhenCutOff && this.firstCopy.isSettled && this.firstCopy.state === 'complete'
+  }
+
+  private get membersAhead(): number {
+    if (this.hasCaughtUp || this.keepsServing) return 0
+    const { full, peersAhead } = this.store.stats()
+    // A full one cannot catch up, and says so otherwise.
+    if (peersAhead > 0 && !full) return peersAhead
+    this.hasCaughtUp = !this.isJoining && !this.isSeeking && !this.isCutOff
+    return 0
+  }
+
+  private happened(event: MemberlistEvent): void {
+    if ((event.type === 'join' || event.type === 'update') && !this.firstCopy.isSettled) {
+      // Having been alone at the start is not having caught up.
+      this.hasCaughtUp = false
+      this.firstCopy.update()
+    }
+    if (event.type === 'join' && !event.member.local && (this.isJoining || this.isSeeking))
+      this.joinedAt ??= performance.now()
+    switch (event.type) {
+      case 'fail':
+        if (isVisitor(event.member.name)) return
+        this.failed.add(event.member.name)
+        if (this.isCutOff) this.hasCaughtUp = false
+        return
+      case 'join':
+      case 'alive':
+      case 'leave':
+        this.failed.delete(event.member.name)
+        return
+      case 'forget':
+        if (!this.isAlone) this.failed.delete(event.member.name)
+        return
+      default:
+        return
+    }
+  }
+}

@@ -1,0 +1,113 @@
+import { HANDLES, SINGLETON, STATISTICS, TOPICS_TOLD } from 'hearsay/internal'
+import { z } from 'zod'
+import { count } from '../../contract/basic-schemas.ts'
+import {
+  type LinksJson,
+  linkSchema,
+  type OwnersJson,
+  type TopicsJson,
+} from '../../contract/topic-schemas.ts'
+import { type AgentCluster, type AgentNode, askAll, type Peers } from './links.ts'
+
+const link = linkSchema.omit({ peer: true }).strip()
+const topic = z.object({ name: z.string(), listeners: count, published: count, gaps: count })
+
+/** What a member answers; it may be of a later release, or lie. */
+const answerSchema = z.object({
+  links: link.array().max(1_024),
+  topics: topic.array().max(TOPICS_TOLD),
+})
+type Answer = z.infer<typeof answerSchema>
+
+interface Taken {
+  readonly answers: ReadonlyMap<string, Answer>
+  readonly incomplete: string[]
+}
+
+const answerMs = 1_000
+const freshMs = 1_000
+
+/** Asks all members what they publish, what they subscribe to, and with whom they are connected. */
+export class Census {
+  private readonly cluster: AgentCluster | undefined
+  private readonly node: AgentNode | undefined
+  private readonly peers: Peers
+  private latest: { readonly at: number; readonly taken: Promise<Taken> } | undefined
+
+  constructor(cluster: AgentCluster | undefined, node: AgentNode | undefined, peers: Peers) {
+    this.cluster = cluster
+    this.node = node
+    this.peers = peers
+  }
+
+  async topics(): Promise<TopicsJson> {
+    const { answers, incomplete } = await this.take()
+    const byName = new Map<string, TopicsJson['topics'][number]>()
+    for (const [member, { topics }] of answers) {
+      for (const { name, gaps, listeners, published } of topics) {
+        const topic = byName.get(name) ?? { name, publishers: [], subscribers: [], gaps: 0 }
+        byName.set(name, topic)
+        if (published > 0) topic.publishers.push({ member, messages: published })
+        if (listeners > 0) topic.subscribers.push(member)
+        topic.gaps += gaps
+      }
+    }
+    return { topics: [...byName.values()].sort(byNameOf), incomplete }
+  }
+
+  async links(): Promise<LinksJson> {
+    const { answers, incomplete } = await this.take()
+    const links = [...answers].flatMap(([member, answer]) =>
+      answer.links.map(({ member: peer, ...state }) => ({ member, peer, ...state })),
+    )
+    return { links, incomplete }
+  }
+
+  /** Every member says this of itself unasked. */
+  owners(): OwnersJson {
+    const handlers = new Map<string, string[]>()
+    for (const { id, member } of this.node?.state.list(HANDLES) ?? []) {
+      const name = id.slice(HANDLES.length)
+      handlers.set(name, [...(handlers.get(name) ?? []), member])
+    }
+    const singletons = new Map<string, OwnersJson['singletons'][number]>()
+    for (const { id, member, value } of this.node?.state.list(SINGLETON) ?? []) {
+      const name = id.slice(SINGLETON.length)
+      const singleton = singletons.get(name) ?? { name, runsAt: [], waitsAt: [] }
+      singletons.set(name, singleton)
+      const members = value === 'waits' ? singleton.waitsAt : singleton.runsAt
+      members.push(member)
+    }
+    return {
+      handlers: Array.from(handlers, ([name, members]) => ({ name, members })).sort(byNameOf),
+      singletons: [...singletons.values()].sort(byNameOf),
+    }
+  }
+
+  /** The same for all that ask within a second. */
+  private take(): Promise<Taken> {
+    const now = performance.now()
+    if (this.latest !== undefined && now - this.latest.at < freshMs) return this.latest.taken
+    const taken = this.askAll()
+    this.latest = { at: now, taken }
+    return taken
+  }
+
+  private async askAll(): Promise<Taken> {
+    const { cluster, peers } = this
+    if (cluster === undefined) return { answers: new Map(), incomplete: [] }
+    const own = [cluster.self.name, cluster.stats()] as const
+    const answers = new Map<string, Answer>()
+    const incomplete: string[] = []
+    for (const [member, told] of [own, ...(await askAll(peers, STATISTICS, undefined, answerMs))]) {
+      const { data } = answerSchema.safeParse(told)
+      if (data !== undefined) answers.set(member, data)
+      if ((data?.topics.length ?? TOPICS_TOLD) >= TOPICS_TOLD) incomplete.push(member)
+    }
+    return { answers, incomplete }
+  }
+}
+
+function byNameOf(a: { readonly name: string }, b: { readonly name: string }): number {
+  return a.name < b.name ? -1 : 1
+}

@@ -1,0 +1,79 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Memberlist } from '@hearsay/memberlist'
+import type { Coordinator, CoordinatorConnection } from 'hearsay'
+import { coordinatorFrom } from 'hearsay/internal'
+import { addressText } from '../../configuration/address.ts'
+import type { AgentConfiguration } from '../../configuration/agent-configuration.ts'
+import { reasonOf, usageFailure } from '../../failure.ts'
+import type { Log } from '../logging/log.ts'
+
+const LOOKUP_INTERVAL_MS = 5_000
+
+/** Checks the settings, and connects to nothing. */
+export async function coordinatorOf({
+  coordinator,
+  label,
+}: AgentConfiguration): Promise<Coordinator | undefined> {
+  if (coordinator === undefined) return undefined
+  if (label !== undefined) return coordinatorFrom(coordinator).catch(refuse)
+  throw usageFailure('--coordinator needs --label, with the name of the application to find.')
+}
+
+/** Finds an application's processes where they find each other: at their coordinator. */
+export class CoordinatorSearch {
+  private readonly connection: CoordinatorConnection
+  private readonly log: Log
+  private readonly closing = new AbortController()
+  private isFailing = false
+
+  static async open(
+    configuration: AgentConfiguration,
+    log: Log,
+  ): Promise<CoordinatorSearch | undefined> {
+    const coordinator = await coordinatorOf(configuration)
+    const context = { app: configuration.label ?? '', warn: (text: string) => log.warn(text) }
+    const connection = await coordinator?.connect(context).catch(refuse)
+    return connection && new CoordinatorSearch(connection, log)
+  }
+
+  private constructor(connection: CoordinatorConnection, log: Log) {
+    this.connection = connection
+    this.log = log
+  }
+
+  /** The listed addresses at which no member is known. None while the coordinator is away. */
+  async newAddresses(list: Memberlist): Promise<string[]> {
+    const { signal } = this.closing
+    const { name, host, port } = list.local
+    try {
+      const listed = await this.connection.discovery.lookup({ name, host, port, signal })
+      this.isFailing = false
+      const known = new Set(list.members.map((member) => addressText(member.host, member.port)))
+      return listed.filter((address) => !known.has(address))
+    } catch (error) {
+      if (!this.isFailing && !signal.aborted) this.log.warn(reasonOf(error))
+      this.isFailing = true
+      return []
+    }
+  }
+
+  /** Keeps looking until it is closed, because a deploy can replace all processes at once. */
+  async follow(list: Memberlist): Promise<void> {
+    const { signal } = this.closing
+    while (await delay(LOOKUP_INTERVAL_MS, true, { signal }).catch(() => false)) {
+      const addresses = await this.newAddresses(list)
+      // A process that has crashed stays listed for a while, so failures are normal.
+      if (addresses.length > 0) list.joinListed(addresses).catch(() => undefined)
+    }
+  }
+
+  async close(): Promise<void> {
+    this.closing.abort()
+    await this.connection.discovery.withdraw?.()
+    await this.connection.close()
+  }
+}
+
+function refuse(error: unknown): never {
+  throw usageFailure(reasonOf(error), undefined, 'ERR_COORDINATOR')
+}

@@ -1,0 +1,181 @@
+import { decodeText, parseJsonInput } from '@hearsay/input'
+import { Keyring } from '@hearsay/memberlist'
+import { z } from 'zod'
+import type { AgentConfiguration } from '../../configuration/agent-configuration.ts'
+import { keyId, keyText, readKey } from '../../configuration/key.ts'
+import { readGiven, readOr } from '../../configuration/refusal.ts'
+import { HttpProblem } from '../../contract/problem.ts'
+import type { KeysJson } from '../../contract/schemas.ts'
+import { asUsage, reasonOf, usageFailure } from '../../failure.ts'
+import { readIfThere, writePrivately } from '../disk/private-file.ts'
+import type { Log } from '../logging/log.ts'
+import { rateLimited } from '../logging/rate-limited.ts'
+
+/**
+ * The gossip keys at the start. If there is a keyring file, they come from there, because it has
+ * the latest rotation; otherwise from the flags. Changes are written back to the file.
+ */
+export function openKeys(
+  { key, keyringFile }: AgentConfiguration,
+  dataPath: string | undefined,
+  log: Log,
+): Keys {
+  const path = keyringFile ?? dataPath
+  const kept = readKeptKeys(keyringFile, dataPath)
+  const ignored = key.map(keyId).filter((id) => kept?.every((each) => keyId(each) !== id))
+  if (ignored.length > 0) {
+    log.warn(
+      `The given key ${ignored.join(', ')} is not used, because the keys saved in ${path} override --key and HEARSAY_KEY. That is expected after a rotation. To change the keys, use \`hearsay keys\`, or start without that file.`,
+    )
+  } else if (kept !== undefined && key.length > 0) {
+    log.info(`The keys are those of ${path}; --key counts only where there are none yet.`)
+  }
+  const initial = kept ?? key
+  if (initial.length === 0) return new Keys(undefined, () => {})
+  const logChange = changeLogger(initial, log)
+  const save = (keys: readonly Uint8Array[]) => {
+    logChange(keys)
+    if (path !== undefined) writeKeyringFile(path, keys)
+  }
+  if (kept === undefined) {
+    try {
+      save(initial)
+    } catch (error) {
+      log.warn({ error: String(error) }, 'The keys could not be kept; those of --key count again.')
+    }
+  }
+  return new Keys(new Keyring(initial), save)
+}
+
+/** Gets the keys after each operation, whether it came from the API or from a Serf cluster. */
+function changeLogger(initial: readonly Uint8Array[], log: Log): Keys['save'] {
+  const write = rateLimited((text) => log.info(text))
+  let before = initial.map(keyId).join(', ')
+  return (keys) => {
+    const ids = keys.map(keyId).join(', ')
+    if (ids === before) return
+    write(`The keyring changed from [${before}] to [${ids}]. The first key encrypts.`)
+    before = ids
+  }
+}
+
+/** Changes nothing on disk, so `agent --check` can use it too. */
+export function readKeptKeys(
+  keyringFile: string | undefined,
+  dataPath: string | undefined,
+): readonly Uint8Array[] | undefined {
+  const path = keyringFile ?? dataPath
+  const kept = path === undefined ? undefined : readKeyringFile(path)
+  if (keyringFile !== undefined && kept === undefined) {
+    throw usageFailure(
+      `The file of --keyring-file, ${keyringFile}, does not exist; expected a JSON list of keys, ["base64…", …].`,
+    )
+  }
+  return kept
+}
+
+/** The gossip keys of a running member: changes take effect at once and are kept where there is a file. */
+export class Keys {
+  readonly keyring: Keyring | undefined
+  readonly save: (keys: readonly Uint8Array[]) => void
+
+  constructor(keyring: Keyring | undefined, save: (keys: readonly Uint8Array[]) => void) {
+    this.keyring = keyring
+    this.save = save
+  }
+
+  list(reveal: boolean): KeysJson {
+    const keys = this.keyring?.keys ?? []
+    return {
+      keys: keys.map((key, index) => ({
+        id: keyId(key),
+        bytes: key.length as 16 | 24 | 32,
+        primary: index === 0,
+        ...(reveal && { key: keyText(key) }),
+      })),
+    }
+  }
+
+  add(text: string, primary: boolean): void {
+    const keyring = this.required()
+    const key = this.find(keyring, text) ?? read(text)
+    keyring.add(key)
+    if (primary) keyring.use(key)
+    this.keep(keyring.keys)
+  }
+
+  remove(text: string): void {
+    const keyring = this.required()
+    const key = this.find(keyring, text)
+    if (key === undefined) throw unknown('There is no such key.')
+    if (keyId(key) === keyId(keyring.keys[0] ?? key)) {
+      throw new HttpProblem('ERR_KEY', `Key ${keyId(key)} encrypts what is sent.`, {
+        status: 409,
+        hint: 'Use another key first, on all members; then remove this one.',
+      })
+    }
+    keyring.remove(key)
+    this.keep(keyring.keys)
+  }
+
+  /** If it fails, the change is in effect but does not survive a restart: the caller must know. */
+  private keep(keys: readonly Uint8Array[]): void {
+    try {
+      this.save(keys)
+    } catch (error) {
+      const detail = `The change is in effect, but it is lost at the next restart: ${reasonOf(error)}`
+      throw new HttpProblem('ERR_FILE', detail, {
+        hint: 'Make room on that disk or repair it. Then add a key again that is there: that keeps them all.',
+      })
+    }
+  }
+
+  private required(): Keyring {
+    if (this.keyring !== undefined) return this.keyring
+    throw new HttpProblem('ERR_KEY', 'This member does not encrypt, so it has no keys.', {
+      status: 409,
+      hint: 'Start it with --key or --keyring-file.',
+    })
+  }
+
+  private find(keyring: Keyring, text: string): Uint8Array | undefined {
+    const byId = keyring.keys.find((key) => keyId(key) === text)
+    if (byId !== undefined) return byId
+    const id = keyId(read(text))
+    return keyring.keys.find((key) => keyId(key) === id)
+  }
+}
+
+function read(text: string): Uint8Array {
+  // No key is that short in any encoding, so it was meant as an id.
+  if (/^[0-9a-f]{16}$/.test(text)) throw unknown(`No key here has the id ${text}.`)
+  return readOr(
+    () => readKey(text),
+    ({ got = 'no key', takes }) =>
+      new HttpProblem('ERR_KEY', `Got ${got}; expected ${takes}.`, { hint: listed }),
+  )
+}
+
+const listed = 'GET /v1/keys (hearsay keys list) lists the ids of the keys that there are.'
+
+function unknown(detail: string): HttpProblem {
+  return new HttpProblem('ERR_KEY', detail, { status: 404, hint: listed })
+}
+
+const schema = z.array(z.string()).min(1).max(1_024)
+
+/** Serf's and Consul's form: a JSON list of keys in base64, the first of which encrypts. */
+export function readKeyringFile(path: string): readonly Uint8Array[] | undefined {
+  const bytes = readIfThere(path)
+  if (bytes === undefined) return undefined
+  const parsed = asUsage(() => parseJsonInput(decodeText(bytes, path), path))
+  const list = schema.safeParse(parsed)
+  if (!list.success) {
+    throw usageFailure(`${path} is not a JSON list of at least one key; it must be ["base64…", …].`)
+  }
+  return list.data.map((each, index) => readGiven(`${path}: key ${index + 1}`, () => readKey(each)))
+}
+
+export function writeKeyringFile(path: string, keys: readonly Uint8Array[]): void {
+  writePrivately(path, `${JSON.stringify(keys.map(keyText), null, 2)}\n`)
+}

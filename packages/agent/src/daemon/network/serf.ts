@@ -1,0 +1,18 @@
+import type { Member } from '@hearsay/memberlist'
+import { decodeTags, serfSettings, type Tags } from '@hearsay/serf'
+
+const TAGS_MARKER = 0xff
+
+/** The tags of a member that speaks Serf. */
+export function serfTags(member: Member): Tags | undefined {
+  return hasSerfVersions(member) ? decodeTags(member.meta) : undefined
+}
+
+/** Whether this is a Serf member without links, such as an agent of Serf or Consul. */
+export function isSerf(member: Member): boolean {
+  return hasSerfVersions(member) && member.meta[0] === TAGS_MARKER && member.speaks === undefined
+}
+
+function hasSerfVersions({ delegate: { min, max } }: Member): boolean {
+  return min === serfSettings.delegateProtocolMin && max === serfSettings.delegateProtocolMax
+}

@@ -1,0 +1,118 @@
+import { allowedDelay, isHurried, senderOf } from 'hearsay/internal'
+import { addressText } from '../configuration/address.ts'
+import { eventLine } from '../contract/event-line.ts'
+import type { AgentEvent } from '../contract/schemas.ts'
+import { CommandFailure, exitCodes } from '../failure.ts'
+import type { Output } from '../output/output.ts'
+import { aborted, type Sink, type Surroundings } from '../output/streams.ts'
+import type { Agent } from './agent.ts'
+import { EventLog } from './events/event-log.ts'
+import { keepTicksFast } from './fast-ticks.ts'
+import { createLog, type Log } from './logging/log.ts'
+import { type StartOptions, withAgent } from './start.ts'
+
+interface RunOptions extends Pick<StartOptions, 'configuration' | 'report'> {
+  readonly notes: readonly string[]
+  readonly output: Output
+  readonly surroundings: Surroundings
+}
+
+/** How many events may wait while nobody reads stdout. Further ones are dropped, with a warning. */
+const maxWaitingBytes = 4_194_304
+
+const leaveTimeoutMs = 5_000
+
+export async function runAgent(options: RunOptions): Promise<undefined> {
+  const { configuration, notes, output, report, surroundings } = options
+  const { interrupted, stderr, stdout } = surroundings
+  keepTicksFast()
+  const log = createLog(stderr, configuration, output.narrationPaint)
+  for (const note of notes) log.warn(note)
+  const events = new EventLog()
+  const stopWriting = writeEvents(events, log, output, stdout)
+  const asked = new AbortController()
+  const onLeaveAsked = () => asked.abort()
+  // Otherwise the events are readable on the same terminal.
+  const narratesEvents = output.format !== 'table' || stderr.isTTY !== true
+  const parts = {
+    ...{ configuration, report, log, events },
+    ...{ narratesEvents, onLeaveAsked, interrupted },
+  }
+  await withAgent(parts, async (agent, toJoin, server) => {
+    if (narratesEvents) {
+      const { bound, local } = agent.list
+      const gossip = addressText(bound.host, bound.port)
+      log.info(`${local.name} is ready: gossip at ${gossip}, HTTP API at http://${agent.http}`)
+    }
+    const ended = AbortSignal.any([interrupted, asked.signal])
+    const joining = joinFirst(agent, toJoin, configuration)
+    if (configuration.requireJoin) await Promise.race([joining, aborted(ended)])
+    joining.catch((error: unknown) => log.error({ error: String(error) }, 'Joining failed.'))
+    await aborted(ended)
+    if (asked.signal.aborted) return
+    log.info('Leaving. A second signal ends this at once.')
+    const signal =
+      (interrupted.reason as Error | undefined)?.message === 'SIGINT' ? 'SIGINT' : 'SIGTERM'
+    const sender = senderOf(signal)
+    if (!isHurried(signal, sender) && allowedDelay(configuration.shutdownDelay, sender, log) > 0) {
+      agent.readiness.isAboutToLeave = true
+      await server.serveDuringDelay(configuration.shutdownDelay, aborted(asked.signal))
+    }
+    // A client may have asked for it during the delay.
+    await (agent.isLeaving ? aborted(asked.signal) : agent.leave(leaveTimeoutMs, false))
+  }).finally(stopWriting)
+}
+
+export async function joinFirst(
+  agent: Agent,
+  addresses: readonly string[],
+  { coordinator, joinTimeout: timeoutMs, requireJoin }: StartOptions['configuration'],
+): Promise<void> {
+  const giveUp = (text: string, hint: string): CommandFailure => {
+    // The HTTP server still answers while it closes, and one 200 lets a rolling restart go on.
+    agent.readiness.isAboutToLeave = true
+    return new CommandFailure(exitCodes.unreachable, 'ERR_JOIN', text, hint)
+  }
+  if (addresses.length === 0) {
+    if (!requireJoin || coordinator === undefined) return
+    throw giveUp('No process of this application was found at the coordinator.', 'Check --label.')
+  }
+  try {
+    if (!requireJoin) return await agent.joinCluster(addresses, timeoutMs)
+    const { reached, errors } = await agent.join(addresses, { timeoutMs, retry: false })
+    if (reached > 0) return
+    const why = errors[0] === undefined ? '.' : `: ${errors[0].detail}`
+    throw giveUp(
+      `None of ${addresses.join(', ')} could be joined${why}`,
+      'Without --require-join the agent keeps trying in the background.',
+    )
+  } catch (error) {
+    if (!agent.isLeaving) throw error
+  }
+}
+
+/** Writes every event to stdout. A reader that is gone or stuck does not stop the member. */
+function writeEvents(events: EventLog, log: Log, output: Output, stdout: Sink): () => void {
+  let dropped = 0
+  let isGone = false
+  const onError = () => {
+    if (!isGone) log.warn('Nobody reads the events on stdout any more; the agent goes on.')
+    isGone = true
+  }
+  stdout.on('error', onError)
+  return events.listen(({ json }) => {
+    if (isGone) return
+    if (stdout.writableLength > maxWaitingBytes) {
+      dropped++
+      return
+    }
+    if (dropped > 0) {
+      const text = `${dropped} events were not written to stdout: it was not read fast enough.`
+      log.warn(text)
+      queueMicrotask(() => events.append({ event: 'warning', code: 'events-missed', text }))
+    }
+    dropped = 0
+    const readable = output.format === 'table'
+    output.line(readable ? eventLine(JSON.parse(json) as AgentEvent, output.paint) : json)
+  })
+}

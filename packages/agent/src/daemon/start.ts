@@ -1,0 +1,163 @@
+import { type KeyValueStore, openGoExampleStore, openNativeStore } from '@hearsay/kv'
+import { openStorageWithProgress } from '@hearsay/kv/internal'
+import { Inspector, plaintextWarning } from 'hearsay/internal'
+import { addressText } from '../configuration/address.ts'
+import type { AgentConfiguration } from '../configuration/agent-configuration.ts'
+import { withKeysInEffect } from '../contract/configuration-report.ts'
+import type { ConfigJson } from '../contract/schemas.ts'
+import { Agent, type AgentParts } from './agent.ts'
+import { DataDirectory } from './disk/data-directory.ts'
+import { SetAside } from './disk/set-aside.ts'
+import { App } from './http/app.ts'
+import { builtPage, PageFiles } from './http/page/page-files.ts'
+import { HttpServer } from './http/server/server.ts'
+import { StartingApp } from './http/starting-app.ts'
+import { CoordinatorSearch } from './network/coordinator.ts'
+import { defaultGossipPort, openGossip } from './network/gossip.ts'
+import { openKeys } from './network/keys.ts'
+import { openCluster, peersOf, storeLinks } from './network/links.ts'
+import { noPeers } from './network/no-links.ts'
+import { place } from './network/ports.ts'
+
+const defaultHttpPort = 4_001
+/** The survivors of a cluster look for its seed twice a second. */
+const seedGraceMs = 900
+
+export interface StartOptions
+  extends Pick<AgentParts, 'events' | 'log' | 'narratesEvents' | 'onLeaveAsked'> {
+  readonly configuration: AgentConfiguration
+  readonly report: Pick<ConfigJson, 'values' | 'settings'>
+  /** Ends the start between any two steps: nobody knows the member yet. */
+  readonly interrupted: AbortSignal
+}
+
+/**
+ * Opens everything that an agent has, and closes it in reverse order when it has run, or when
+ * something cannot be opened.
+ * @param run gets the agent, the addresses to join (from `--join` and the last run), and the server
+ */
+export async function withAgent(
+  { configuration, report: given, interrupted, ...parts }: StartOptions,
+  run: (agent: Agent, toJoin: readonly string[], server: HttpServer) => Promise<void>,
+): Promise<void> {
+  const { dataDir, forgetFailed: forgetFailedMs, kv, linkPort } = configuration
+  const { log } = parts
+  const closes: (() => unknown)[] = []
+  try {
+    const data = dataDir === undefined ? undefined : await DataDirectory.open(dataDir)
+    closes.push(() => data?.release())
+    const starting = new StartingApp(configuration.token, configuration.corsOrigin)
+    // Loading a large store from disk can take longer than a liveness probe waits.
+    const early = data && (await openHttp(starting, configuration, log))
+    closes.push(() => early?.[Symbol.asyncDispose]())
+    // The store comes first: if it refuses a newer format, the keyring must stay as it is.
+    const store = await openStore(configuration, data, (share) => {
+      starting.loaded = share
+    })
+    closes.push(() => store[Symbol.asyncDispose]())
+    store.on('dropped', new SetAside(data?.path, log).save)
+    const keys = openKeys(configuration, data?.keyringPath, log)
+    const warning = keys.keyring && plaintextWarning(configuration.settings)
+    if (warning !== undefined) log.warn(warning)
+    interrupted.throwIfAborted()
+    const { list, serf } = await openGossip(configuration, keys, store.delegate)
+    closes.push(() => (serf ?? list).shutdown())
+    interrupted.throwIfAborted()
+    const { host, port } = list.bound
+    const gossip = addressText(host, port)
+    if (configuration.bind.port === undefined && port !== defaultGossipPort) {
+      log.info(
+        `Port ${defaultGossipPort} is taken, so gossip is at ${gossip}. Give --bind to choose.`,
+      )
+    }
+    const { cluster, node } = configuration.noLinks
+      ? {}
+      : await openCluster(list, linkPort, log, configuration.advertiseLinkPort || undefined)
+    closes.push(() => cluster?.leave())
+    const peers = node === undefined ? noPeers : peersOf(list, node)
+    if (kv !== 'none') await store.attach(list, storeLinks(peers))
+    const opened = { list, serf, store, keys, data, cluster, node, peers, forgetFailedMs }
+    const agent = new Agent({
+      ...parts,
+      ...opened,
+      inspector: node?.use(Inspector),
+      hidesSerfMessages: configuration.serf,
+    })
+    closes.push(() => agent[Symbol.dispose]())
+    const search = await CoordinatorSearch.open(configuration, log)
+    closes.push(() => search?.close())
+    const listed = (await search?.newAddresses(list)) ?? []
+    void search?.follow(list)
+    const saved = data?.knownMembers().filter((each) => !configuration.join.includes(each)) ?? []
+    list.restore(saved, { name: data?.knownAs(), onCopy: (original) => agent.foundCopy(original) })
+    const toJoin = [...new Set([...configuration.join, ...listed, ...saved])]
+    agent.readiness.readyWhenCutOff = configuration.readyWhenCutOff
+    agent.readiness.isJoining = toJoin.length > 0
+    if (kv !== 'none') agent.readiness.firstCopy.begin(seedGraceMs)
+    if (store.stats().keys === 0 && !configuration.requireJoin) {
+      agent.readiness.joinRefusal.begin([...configuration.join, ...listed], seedGraceMs)
+    }
+    // That join is not retried, so the member would not look for a restarted seed by itself.
+    if (configuration.requireJoin && toJoin.length > 0) {
+      list.resolve(toJoin).then(
+        (found) => list.addSeeds(found, Number.POSITIVE_INFINITY),
+        () => undefined,
+      )
+    }
+    const { corsOrigin: corsOrigins, token } = configuration
+    const page = new PageFiles(builtPage())
+    const keyringPath = configuration.keyringFile ?? data?.keyringPath
+    const report = {
+      settings: given.settings,
+      get values() {
+        return withKeysInEffect(given.values, keys.keyring?.keys ?? [], keyringPath)
+      },
+    }
+    const app = new App({ agent, corsOrigins, hasStore: kv !== 'none', page, report, token })
+    const server = early ?? (await openHttp(starting, configuration, log))
+    closes.push(() => server[Symbol.asyncDispose]())
+    interrupted.throwIfAborted()
+    agent.announceReady(gossip, addressText(server.bound.host, server.bound.port))
+    starting.handOver(app.answer)
+    await run(agent, toJoin, server)
+  } finally {
+    while (closes.length > 0) await closes.pop()?.()
+  }
+}
+
+/**
+ * The configured key/value store, on disk if there is a data directory. For `none` the store stays
+ * empty: it is never attached to the member, and the HTTP API refuses all calls to it.
+ */
+async function openStore(
+  { kv: wire, kvMaxBytes: maxBytes }: AgentConfiguration,
+  data: DataDirectory | undefined,
+  onProgress: (share: number) => void,
+): Promise<KeyValueStore> {
+  if (wire === 'none') return await openNativeStore({ maxBytes })
+  const storage = data && (await openStorageWithProgress(data.storePath(wire), onProgress))
+  const options = { maxBytes, ...(storage !== undefined && { storage }) }
+  try {
+    return wire === 'native' ? await openNativeStore(options) : await openGoExampleStore(options)
+  } catch (error) {
+    await storage?.close()
+    throw error
+  }
+}
+
+async function openHttp(
+  app: StartingApp,
+  { http }: AgentConfiguration,
+  log: StartOptions['log'],
+): Promise<HttpServer> {
+  const server = await place(http.port, defaultHttpPort, (port) =>
+    HttpServer.listen({ host: http.host, port }, app.answer),
+  )
+  if (http.port === undefined && server.bound.port !== defaultHttpPort) {
+    const taken = addressText(server.bound.host, server.bound.port)
+    log.info(
+      `Port ${defaultHttpPort} is taken, so the HTTP API is at ${taken}. Give --http to choose.`,
+    )
+  }
+  return server
+}

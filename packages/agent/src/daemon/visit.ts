@@ -1,0 +1,221 @@
+import { randomBytes } from 'node:crypto'
+import { openNativeStore } from '@hearsay/kv'
+import { Keyring, Memberlist } from '@hearsay/memberlist'
+import {
+  DEFAULT_PORT,
+  endpointText,
+  parseJoinAddress,
+  systemClock,
+  within,
+} from '@hearsay/memberlist/internal'
+import type { Discovery } from 'hearsay'
+import {
+  AddressJoiner,
+  type ClusterSettings,
+  clusterSettings,
+  connectCluster,
+  coordinatorFrom,
+  Inspector,
+  isVisitor,
+  sourcesOf,
+  visitorName,
+} from 'hearsay/internal'
+import { CommandFailure, exitCodes, reasonOf } from '../failure.ts'
+import { plain } from '../output/color.ts'
+import { aborted, type Surroundings } from '../output/streams.ts'
+import { Agent } from './agent.ts'
+import { EventLog } from './events/event-log.ts'
+import { App } from './http/app.ts'
+import { PageFiles } from './http/page/page-files.ts'
+import { HttpServer } from './http/server/server.ts'
+import { createLog } from './logging/log.ts'
+import { Keys } from './network/keys.ts'
+import { peersOf } from './network/links.ts'
+
+/** An agent that lives for one command. */
+export interface Visitor {
+  readonly name: string
+  /** The name of the cluster, and the address of one of its members. */
+  readonly label: string
+  readonly contact: string
+  /** The base URL of its API, on loopback, and the token that only this process knows. */
+  readonly http: string
+  readonly token: string
+  /** Resolves when the links to all members that answer are open, by default within two seconds. */
+  connected(waitMs?: number): Promise<unknown>
+}
+
+const connectMs = 2_000
+const leaveMs = 2_000
+/** In a larger cluster, the others learn of the visitor by gossip. */
+const maxGreeted = 64
+/** There is no agent to dismiss a failed process at, so `doctor` reports only the recent ones. */
+const recentFailuresMs = 600_000
+
+/**
+ * Joins the application's cluster by the application's own variables, runs the task, and leaves. Like
+ * any agent, the visitor is given no keys or work and does not vote. It copies neither maps nor presence.
+ * @throws CommandFailure with exit code 3 if it finds no process
+ */
+export async function visit<Result>(
+  { environment, interrupted, stderr }: Surroundings,
+  { timeoutMs, whyNoAgent }: { readonly timeoutMs: number; readonly whyNoAgent: string },
+  task: (visitor: Visitor) => Promise<Result>,
+): Promise<Result> {
+  const closes: (() => unknown)[] = []
+  const enter = async (): Promise<Visitor> => {
+    const settings = clusterSettings({ logger: false }, environment)
+    const list = await openMember(settings)
+    closes.push(() => list.shutdown())
+    closes.push(() => list.leave({ timeoutMs: leaveMs }).catch(() => undefined))
+    const { cluster, node } = await connectCluster(list, { linkPort: 0, copiesState: false })
+    closes.push(() => cluster.leave())
+    const joining = join(list, settings, interrupted, closes)
+    const hasJoined = await within(
+      systemClock,
+      timeoutMs,
+      Promise.race([joining, aborted(interrupted)]),
+    )
+    interrupted.throwIfAborted()
+    if (hasJoined !== true) throw new Error(`No process answered within ${timeoutMs} ms.`)
+    const [contact = ''] = greet(list)
+
+    const store = await openNativeStore()
+    closes.push(() => store[Symbol.asyncDispose]())
+    const peers = peersOf(list, node)
+    const agent = new Agent({
+      ...{ list, store, cluster, node, peers, inspector: node.use(Inspector) },
+      events: new EventLog(),
+      keys: new Keys(undefined, () => {}),
+      log: createLog(stderr, { logFormat: 'text', logLevel: 'error' }, plain),
+      data: undefined,
+      forgetFailedMs: recentFailuresMs,
+      isVisitor: true,
+      narratesEvents: false,
+      onLeaveAsked: () => {},
+    })
+    closes.push(() => agent[Symbol.dispose]())
+    const token = randomBytes(24).toString('base64url')
+    const report = { values: [], settings: [] }
+    const page = new PageFiles(undefined)
+    const app = new App({ agent, corsOrigins: [], hasStore: false, page, report, token })
+    const server = await HttpServer.listen({ host: '127.0.0.1', port: 0 }, app.answer)
+    closes.push(() => server[Symbol.asyncDispose]())
+    return {
+      name: list.local.name,
+      label: settings.app,
+      contact,
+      http: `http://127.0.0.1:${server.bound.port}`,
+      token,
+      // Any request opens a link, also one that nobody handles.
+      connected: (waitMs = connectMs) =>
+        Promise.all(peers.names.map((name) => peers.ask(name, 'hearsay:hello', null, waitMs))),
+    }
+  }
+  try {
+    return await task(
+      await enter().catch((error: unknown) => {
+        throw interrupted.aborted ? error : notFound(whyNoAgent, error)
+      }),
+    )
+  } finally {
+    while (closes.length > 0) await closes.pop()?.()
+  }
+}
+
+/** The name and the ports in the variables are those of the process beside it, so it has its own. */
+async function openMember(settings: ClusterSettings): Promise<Memberlist> {
+  const { advertise, app, hosts, keys } = settings
+  let failure: unknown
+  for (const host of hosts) {
+    try {
+      return await Memberlist.create({
+        ...settings.settings,
+        name: visitorName(randomBytes(4).toString('hex')),
+        label: app,
+        bind: { host, port: 0 },
+        ...(keys.length > 0 && { keyring: new Keyring(keys) }),
+        ...(advertise?.host !== undefined && { advertise: { host: advertise.host } }),
+      })
+    } catch (error) {
+      failure = error
+    }
+  }
+  throw failure
+}
+
+/** Resolves as soon as one address answers, because a listed address may be dead. */
+async function join(
+  list: Memberlist,
+  settings: ClusterSettings,
+  signal: AbortSignal,
+  closes: (() => unknown)[],
+): Promise<true> {
+  const { app, coordinator, discovery, port } = settings
+  if (discovery.by === 'nobody') throw new Error(`It looks for nobody, since ${discovery.why}.`)
+  const sources = sourcesOf(settings)
+  if (typeof coordinator === 'string') {
+    const engine = await coordinatorFrom(coordinator)
+    const connection = await engine.connect({ app, warn: () => {} })
+    closes.push(() => connection.close())
+    sources.push(connection.discovery)
+  }
+  const joiner = new AddressJoiner(list, systemClock, port !== undefined)
+  const met = new Promise<void>((resolve) =>
+    list.on('join', ({ member }) => member.local || resolve()),
+  )
+  const problemsOf = async (source: Discovery): Promise<string[]> => {
+    const addresses = await lookUp(source, list, port, signal)
+    const { outcomes } = await joiner.join(addresses)
+    return outcomes.flatMap(({ problem }) => problem ?? [])
+  }
+  const rounds = sources.map((source) =>
+    problemsOf(source).catch((error: unknown) => [reasonOf(error)]),
+  )
+  closes.push(() => Promise.allSettled(sources.map(async (source) => await source.withdraw?.())))
+  const problems = await Promise.race([met, Promise.all(rounds)])
+  // The other members come with the same answer as the first.
+  await new Promise((resolve) => setImmediate(resolve))
+  if (list.members.length > 1) return true
+  const why = (problems ?? []).flat().slice(0, 2)
+  throw new Error([`No process of "${app}" was found (${discovery.why}).`, ...why].join(' '))
+}
+
+/** @param appPort the gossip port of the application's processes, if it is set */
+async function lookUp(
+  source: Discovery,
+  { local: { name, host, port: ownPort } }: Memberlist,
+  appPort: number | undefined,
+  signal: AbortSignal,
+): Promise<string[]> {
+  // A registry writes down the port that it is given. Other sources take it for that of all processes.
+  const port = source.withdraw === undefined ? (appPort ?? DEFAULT_PORT) : ownPort
+  const addresses = await source.lookup({ name, host, port, signal })
+  await source.withdraw?.()
+  return addresses.map((address) => {
+    if (appPort === undefined) return address
+    const parsed = parseJoinAddress(address, appPort)
+    return parsed.kind === 'service' ? address : endpointText(parsed.host, parsed.port)
+  })
+}
+
+/**
+ * A member accepts a link only from one that it knows, and gossip would take a moment to tell it.
+ * @returns the addresses of those that it greets
+ */
+function greet(list: Memberlist): string[] {
+  const others = list.members.filter(({ name }) => !isVisitor(name)).slice(0, maxGreeted)
+  const addresses = others.map(({ host, port }) => endpointText(host, port))
+  list.join(addresses, { retry: false }).catch(() => undefined)
+  return addresses
+}
+
+function notFound(whyNoAgent: string, error: unknown): CommandFailure {
+  return new CommandFailure(
+    exitCodes.unreachable,
+    'ERR_UNREACHABLE',
+    `${whyNoAgent} The application could not be joined. ${reasonOf(error)}`,
+    "Run this in the application's folder and with its variables, such as HEARSAY_KEY and HEARSAY_JOIN.\n" +
+      'If the program passes `app` to joinCluster, set HEARSAY_LABEL to that name. Or name an agent with --http.',
+  )
+}

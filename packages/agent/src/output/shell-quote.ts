@@ -1,0 +1,10 @@
+import { isPrintable } from './printable.ts'
+
+export function shellQuote(name: string): string {
+  if (/^[\w./:=@%,+-]+$/.test(name)) return name
+  if (isPrintable(name)) return `'${name.replaceAll("'", "'\\''")}'`
+  // A terminal must not get control characters, and a shell reads escapes only in $'…'.
+  const bytes = Buffer.from(name).toString('latin1')
+  const escaped = (byte: string): string => `\\x${Buffer.from(byte, 'latin1').toString('hex')}`
+  return `$'${bytes.replace(/[^ -~]|['\\]/g, escaped)}'`
+}
