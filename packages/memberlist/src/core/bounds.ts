@@ -1,10 +1,12 @@
 import { limits } from '../limits.ts'
 import type { Core } from './core.ts'
 
-/** A timer outlives its suspicion when its member is forgotten; so there may be some more. */
+/** Allowance for suspicion timers that are still pending after their member was forgotten. */
 const SPARE_TIMERS = 64
 
-/** What has grown beyond its bound: nothing, unless the core has a bug. */
+/**
+ * Describes each structure that has outgrown its limit. The list is empty unless there is a bug.
+ */
 export function exceededBounds(core: Core): string[] {
   const { settings, members, membership, userMessages } = core
   const sizes: [what: string, size: number, bound: number][] = [

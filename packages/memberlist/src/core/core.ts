@@ -23,12 +23,12 @@ import { ALIVE, DEAD, LEFT, SUSPECT } from './table/state.ts'
 import { RecentReturns } from './verdicts/recent-returns.ts'
 import type { Suspicion } from './verdicts/suspicion.ts'
 
-/** Callbacks into the application, which return at once. */
+/** Synchronous callbacks into the application. */
 export interface Hooks {
   /**
-   * Go `AliveDelegate`: whether to accept an alive message. `later`: the answer follows by
-   * `Engine.aliveJudged`, with the same source. `overload`: too many answers are still open. If it
-   * is left out, all are accepted.
+   * Decides whether to accept an alive message (Go: `AliveDelegate`). `later` means that the
+   * decision follows through `Engine.aliveJudged`, with the same source. `overload` means that too
+   * many decisions are pending. Without this hook, every message is accepted.
    */
   judgeAlive?: (
     record: NodeRecord,
@@ -36,34 +36,38 @@ export interface Hooks {
     source: Source,
   ) => 'accept' | 'refuse' | 'later' | 'overload'
   choosePartners?: ChoosePartners<KnownMember>
-  /** Go `PingDelegate.AckPayload`. */
+  /** Returns the payload for our acks (Go: `PingDelegate.AckPayload`). */
   ackPayload?: () => Uint8Array | undefined
-  /** Go `Config.DisableTcpPingsForNode`. */
+  /** Whether TCP pings to this member are turned off (Go: `Config.DisableTcpPingsForNode`). */
   disableTcpPingsFor?: (name: string) => boolean
-  /** Go `Config.CIDRsAllowed`, for an address as text. */
+  /** Whether a member may have this IP address (Go: `Config.CIDRsAllowed`). */
   allowsAddress?: (host: string) => boolean
-  /** Whether this is one of the addresses between which the members of this machine move. */
+  /**
+   * Whether this is one of the local addresses that a member on this machine may switch between.
+   */
   isOwnHost?: (host: string) => boolean
 }
 
-/** What an engine is created with. `resolveSettings` has checked the settings. */
+/** The options of an engine. `resolveSettings` must have validated the settings. */
 export interface CoreOptions {
   readonly settings: Settings
-  /** Read at each use, since keys may be added and removed. */
+  /**
+   * The label and the keyring. They are read for each packet, since keys can change at any time.
+   */
   readonly security: PacketSecurity
-  /** Replaces a port that a peer left out. */
+  /** The port that we assume for a member whose message gives none. */
   readonly bindPort: number
   readonly effects: Effects
   readonly random: Random
   readonly registry: Registry
   readonly hooks: Hooks
-  /** Without them, only probes find a crash. */
+  /** The connections for crash detection. Without them, only probes detect a crash. */
   readonly watchStreams?: WatchStreams | undefined
-  /** Only for experiments. Default: `ourRules`. */
+  /** Turns off parts of the protocol, for experiments only. Default: `ourRules`. */
   readonly rules?: Rules
 }
 
-/** What all parts of the protocol share. The parts are functions and small classes on it. */
+/** The state that all parts of the protocol share. Each part is a function or a small class. */
 export class Core {
   readonly settings: Settings
   readonly security: PacketSecurity
@@ -73,27 +77,27 @@ export class Core {
   readonly registry: Registry
   readonly hooks: Hooks
   readonly rules: Rules
-  /** Undefined unless this member watches its neighbours, and lets them watch it. */
+  /** The connections for crash detection, or undefined if that is turned off in both directions. */
   readonly watchStreams: WatchStreams | undefined
-  /** How many are being repeated. Bound: `limits.provisionalVerdicts`. */
+  /** The number of running `ProvisionalVerdict`s, at most `limits.provisionalVerdicts`. */
   provisionalVerdicts = 0
   readonly members: Members
   readonly counters = new Counters()
   /**
-   * Local health (Lifeguard, section IV-A): 0 is healthy. With each point our own probes take one
-   * interval longer, so that a slow member is slower to suspect others.
+   * The local health score (Lifeguard, section IV-A), where 0 is healthy. Each point gives our
+   * probes one more interval, so that a slow member is slower to suspect others.
    */
   health = 0
-  /** News about members: at most one message for each. */
+  /** The gossip queue of alive, suspect and dead messages, with at most one message per member. */
   readonly membership: TransmitLimitedQueue
   readonly userMessages: TransmitLimitedQueue
-  /** Shares of packets that a long message in `userMessages` has saved up; see `sender.ts`. */
+  /** The packet space saved up so far for a long user message; see `keptForUser` in `sender.ts`. */
   savedUserBytes = 0
-  /** By slot. Bound: one for each member. */
+  /** The running suspicions, by the member's slot in the table. A member has at most one. */
   readonly suspicions = new Map<number, Suspicion>()
-  /** By slot: when the next timer of its suspicions fires, in monotonic ms. */
+  /** When the next suspicion timer of each member fires, in monotonic ms, by the member's slot. */
   readonly suspicionTimers = new Map<number, number>()
-  /** The slots of the members that we ping before we believe a verdict on them. */
+  /** The slots of the members that we are pinging before we believe a dead message about them. */
   readonly checkedVerdicts = new Set<number>()
   readonly recentReturns = new RecentReturns(this)
   readonly sync = new Sync(this)
@@ -105,11 +109,11 @@ export class Core {
   /** Our name, in the form that suspect and dead messages need. */
   readonly selfSpan = new Span()
   self = -1
-  /** Another process that has our name; see `OwnName`. */
+  /** The other process that currently holds our name, if there is one; see `OwnName`. */
   nameHolder: NodeRecord | undefined
-  /** The ping that asks for such a process, and what to do if we receive it ourselves. */
+  /** The pending ping to a possible holder of our name, with a callback in case it reaches us. */
   namePing: { readonly sequence: number; cameBack(): void } | undefined
-  /** Monotonic ms of the current call. */
+  /** The time of the current call to the engine, in monotonic ms. */
   now = 0
   leaving = false
 
@@ -161,18 +165,21 @@ export class Core {
     return this.membership.length + this.userMessages.length > 0
   }
 
-  /** Whether we know of anybody else who may be alive. Suspects count. */
+  /** Whether the table has another member that is alive or suspected. */
   get hasCompany(): boolean {
     const { members, leaving } = this
     return members.count(ALIVE) + members.count(SUSPECT) > (leaving ? 0 : 1)
   }
 
-  /** The size of the cluster, for what its members share, such as push/pull intervals. */
+  /** The number of members by which push/pull intervals and suspicion timeouts are scaled. */
   get clusterSize(): number {
     return this.rules.beyondGo ? this.members.present : this.members.size
   }
 
-  /** How often each broadcast is sent. Members that failed recently take some of the copies. */
+  /**
+   * How many times each broadcast is sent. Recently failed members count, since they receive some
+   * of the copies.
+   */
   get transmitLimit(): number {
     return retransmitLimit(this.settings.retransmitMultiplier, this.members.size)
   }
@@ -197,7 +204,7 @@ export class Core {
     }
   }
 
-  /** @param from who sent it, or the member that it is about */
+  /** Reports rejected input. The address is that of the sender, or of the member in the message. */
   reject(reason: RejectionReason, { host, port }: Address): void {
     this.effects.rejected(reason, host, port)
   }
@@ -210,7 +217,7 @@ export class Core {
     this.effects.emit({ type: 'health', score })
   }
 
-  /** Queues the message in `writer` as news about this member. */
+  /** Queues the message in `writer` for gossip, replacing any older one about the same member. */
   announce(subject: Name, finished?: (outcome: BroadcastOutcome) => void): void {
     const message = this.messages.copy(this.writer.bytes, 0, this.writer.position)
     this.membership.add(message, subject, finished)

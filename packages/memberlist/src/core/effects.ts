@@ -4,21 +4,24 @@ import type { NodeRecord } from './table/registry.ts'
 import type { State } from './table/state.ts'
 import type { Suspicion } from './verdicts/suspicion.ts'
 
-/** What the engine wants done. Its driver takes note, and acts once the engine has returned. */
+/**
+ * The I/O that the engine requests. The driver records each request, and acts on it once the call
+ * to the engine has returned.
+ */
 export interface Effects {
   /**
-   * Returns false if it is already known that the packet cannot arrive.
-   * @param messages how many messages the packet has
-   * @param type type byte of the first message
+   * Sends a packet. Returns false if it is already known that the packet cannot arrive.
+   * @param messages the number of messages in the packet
+   * @param type the type byte of the first message
    */
   sendPacket(bytes: Uint8Array, host: string, port: number, messages: number, type: number): boolean
-  /** Opens a stream. The outcome is passed to the `Engine` method that `StreamRequest` names. */
+  /** Opens a TCP stream. Each kind of `StreamRequest` says how to report the outcome. */
   openStream(request: StreamRequest): void
   /** Calls `Engine.timerFired` with this timer after the delay. Timers cannot be cancelled. */
   setTimer(timer: Timer, delayMs: number): void
-  /** Something happened that the application may want to know. */
+  /** Reports an event that may interest the application. */
   emit(event: CoreEvent): void
-  /** Bytes from the network were refused. Called for each of them. */
+  /** Reports invalid or unwanted input from the network, once for each packet or message. */
   rejected(reason: RejectionReason, host: string, port: number): void
 }
 
@@ -32,42 +35,45 @@ export interface DirectPing {
 }
 
 export type StreamRequest =
-  /** The fallback ping; answered by `Engine.streamPingAnswered(now, probe, ok)`. */
+  /** The fallback ping over TCP. Report the outcome with `Engine.streamPingAnswered`. */
   | {
       readonly kind: 'ping'
       readonly probe: Probed
-      /** The message to send, ready for the stream. */
+      /** The encoded ping message. */
       readonly question: Uint8Array
       readonly timeoutMs: number
     }
   /** A push/pull with one member; see `Engine.beginPushPull`. */
   | { readonly kind: 'push-pull'; readonly record: NodeRecord; readonly isMembersOnly?: boolean }
   /**
-   * Sends this ping, which only the member that it names will answer. If it is answered, joins that
-   * address. The engine does not wait for the outcome.
+   * Sends a ping that only the named member will answer, and joins the address if an ack comes. The
+   * engine does not wait for the outcome.
    */
   | { readonly kind: 'reconnect'; readonly to: Address; readonly question: Uint8Array }
   /**
-   * Joins these addresses again; call `Engine.joinTried` when that has ended or waits for silent ones.
-   * Resolve names anew. Unless `isAlone`, skip the addresses at which a member is known to be alive.
+   * Joins these addresses again, with a fresh DNS lookup. Unless `isAlone`, addresses of live
+   * members are skipped. Call `Engine.joinTried` when the attempt has ended, or is only waiting for
+   * addresses that do not respond.
    */
   | { readonly kind: 'rejoin'; readonly addresses: readonly string[]; readonly isAlone: boolean }
 
-/** A timer names its task. Nobody cancels it: after the end of its task it does nothing. */
+/**
+ * A timer as plain data. Timers are never cancelled: if the task is over, the timer does nothing.
+ */
 export type Timer =
   | { readonly kind: 'probe' }
-  /** A probe interval that began while the previous probe was still running. */
+  /** Starts the probe that became due while the previous probe was still running. */
   | { readonly kind: 'probe-again' }
   | { readonly kind: TaskTimer; readonly task: Task }
   | { readonly kind: 'own-name' }
-  /** For whichever suspicion of that slot is running when it fires. */
+  /** Checks the suspicion that is running for this member's slot when the timer fires. */
   | { readonly kind: 'suspicion'; readonly slot: number; readonly dueAt: number }
   | { readonly kind: 'gossip' }
   | { readonly kind: 'sync'; readonly dueAt: number }
 
 export interface Task {
   readonly isOver: boolean
-  /** A timer with this task has fired, and it is not over. */
+  /** Called when a timer of this task fires, unless the task is over. */
   timedOut(): void
 }
 
@@ -82,25 +88,25 @@ type TaskTimer =
   | 'crash-check'
   | 'repeat-verdict'
 
-/** Whether the timer has no effect, as most of them: the ack has arrived long before. */
+/** Whether the timer's task is over. This is the usual case, since acks arrive long before. */
 export function isOutdated(timer: Timer): boolean {
   return 'task' in timer && timer.task.isOver
 }
 
-/** What we know about a member at one moment. */
+/** A snapshot of one member's entry in the table. */
 export interface KnownMember {
   readonly record: NodeRecord
   readonly state: State
   readonly incarnation: number
-  /** Monotonic ms of the last change of state. */
+  /** When the member's state last changed, in monotonic ms. */
   readonly since: number
-  /** Of the last probe. 0: none was measured. */
+  /** The round-trip time of the last probe, or 0 if none was measured. */
   readonly roundTripMs: number
   readonly suspicion: Pick<Suspicion, 'from' | 'deadline'> | undefined
   readonly isSelf: boolean
 }
 
-/** What happened. Each member is described as it was at that moment. */
+/** An event of the protocol. Its `member` is a snapshot from the moment of the event. */
 export type CoreEvent =
   | { readonly type: 'join'; readonly member: KnownMember }
   | { readonly type: 'update'; readonly member: KnownMember; readonly previous: NodeRecord }
@@ -120,11 +126,11 @@ export type CoreEvent =
       readonly bytes: Uint8Array
       readonly host: string
       readonly port: number
-      /** The name that the message gives for its sender. */
+      /** The sender's name, as stated in the message. */
       readonly sender?: Uint8Array | undefined
     }
   | { readonly type: 'conflict'; readonly member: KnownMember; readonly other: NodeRecord }
-  /** Whether another process has our name was checked; `holder` is that process. */
+  /** The result of a name check. `holder` is the other process that has our name, if any. */
   | { readonly type: 'name'; readonly holder: NodeRecord | undefined }
   | { readonly type: 'health'; readonly score: number }
   | { readonly type: 'pause'; readonly pausedMs: number }
@@ -138,7 +144,7 @@ export type CoreEvent =
   | {
       readonly type: 'ping-done'
       readonly ping: DirectPing
-      /** Undefined when no ack came in time. */
+      /** The round-trip time, or undefined if no ack arrived in time. */
       readonly roundTripMs: number | undefined
       readonly payload: Uint8Array
     }

@@ -38,8 +38,9 @@ import { accuseAgain, suspicionTimedOut } from './verdicts/suspect.ts'
  *   user's calls   ─┘
  *
  * The engine does no I/O. Each call is synchronous and gets the time as `now`, in monotonic
- * milliseconds. Everything that follows from a call goes out through `Effects`. Nothing that peers
- * send makes it throw.
+ * milliseconds. The engine requests packets, timers and events from its driver through `Effects`.
+ * No input from a peer makes it throw. As in Go, a packet is a UDP datagram, and a stream is a TCP
+ * connection.
  */
 export class Engine {
   private readonly core: Core
@@ -79,7 +80,9 @@ export class Engine {
     this.gossip.arm()
   }
 
-  /** Adds members as alive, without telling or checking: ten thousand that know each other. */
+  /**
+   * Adds members as alive, with no events, gossip or checks, to set up a large simulated cluster.
+   */
   preload(now: number, known: readonly KnownMember[]): void {
     const { members, membership } = this.core
     this.core.now = now
@@ -93,7 +96,7 @@ export class Engine {
     membership.clear()
   }
 
-  /** Does the same as `preload`, but cheaper: with the table of another engine that knows us. */
+  /** A cheaper form of `preload`, which copies the table of another engine that lists us. */
   preloadFrom(now: number, other: Engine): void {
     const { core } = this
     core.now = now
@@ -104,7 +107,7 @@ export class Engine {
     core.membership.clear()
   }
 
-  /** Releases what this engine shares with others. Do not call it again afterwards. */
+  /** Releases the names that this engine shares with other engines. Do not use it afterwards. */
   stop(): void {
     this.alive.admission.clear()
     this.core.membership.clear()
@@ -127,8 +130,8 @@ export class Engine {
   }
 
   /**
-   * This process stood still for so long. Call this after reading the sockets, and before firing
-   * the timers that are late: what they would conclude about others is caused by our own pause.
+   * Reports that this process was paused for `pausedMs`. Call this after reading the sockets and
+   * before firing the overdue timers, which would otherwise blame other members for our own pause.
    */
   stalled(now: number, pausedMs: number): void {
     const { core } = this
@@ -136,7 +139,7 @@ export class Engine {
     core.counters.pauses++
     this.prober.abandon()
     for (const suspicion of core.suspicions.values()) {
-      // Not beyond `now`: a suspicion that was read from the sockets just before has lost no time.
+      // The start never moves past `now`, since a suspicion that arrived just now has lost no time.
       suspicion.startedAt = Math.min(now, suspicion.startedAt + pausedMs)
     }
     const missedProbes = Math.ceil(pausedMs / Math.max(1, core.settings.probeIntervalMs))
@@ -145,43 +148,45 @@ export class Engine {
     this.alive.ownName.stoodStill()
   }
 
-  /** Remembers join addresses, to try them again: see `Sync`. */
+  /** Remembers join addresses, so that `Sync` can retry them later. */
   remember(addresses: readonly string[]): void {
     this.core.sync.remember(addresses)
   }
 
-  /** An attempt to join has ended or stalls. While nobody else is known, another one is asked for. */
+  /** Reports that a join attempt has ended or stalled. If we are still alone, schedules a retry. */
   joinTried(now: number, isStalled = false): void {
     this.core.now = now
     this.core.sync.joinTried(isStalled)
   }
 
-  /** The outcome of `openStream({ kind: 'ping' })`. */
+  /** Reports the outcome of a fallback ping, which `openStream({ kind: 'ping' })` requested. */
   streamPingAnswered(now: number, probe: Probed, answered: boolean): void {
     this.core.now = now
     if (answered) probe.answeredByStream = true
   }
 
-  /** What has become of a stream that `WatchStreams.open` was asked for. */
+  /** Reports a change in the state of a connection that `WatchStreams.open` requested. */
   watchReported(now: number, stream: WatchStream, report: WatchReport): void {
     this.core.now = now
     stream.reported(report)
     this.watches?.arm()
   }
 
-  /** Whether to hold a stream on which a peer asks to watch this member. */
+  /** Whether to accept connections from peers that want to watch this member for a crash. */
   get takesWatches(): boolean {
     return this.watches?.isOver === false
   }
 
-  /** A ping for a stream. That ties the ack to the ping, so any sequence number will do. */
+  /**
+   * Encodes a TCP ping. The connection ties the ack to the ping, so any sequence number will do.
+   */
   streamPingFor(record: NodeRecord): Uint8Array {
     const writer = new Writer(128)
     encodePing(this.core, writer, 0, record.name.bytes)
     return writer.take()
   }
 
-  /** The ack for a ping that came by stream, without its type byte. Undefined: do not answer. */
+  /** Returns the ack for a TCP ping, without its type byte, or undefined if we must not reply. */
   answerStreamPing(ping: Omit<StreamMessage, 'type'>, from: Address): Uint8Array | undefined {
     return this.pingResponder.answerStream(ping, from)
   }
@@ -190,28 +195,30 @@ export class Engine {
     return new StateEncoder(this.core, { join, userState })
   }
 
-  /** A push/pull that tells the peer nothing, and that it answers with all of its members. */
+  /** Begins a push/pull that lists no members, to which the peer replies with its whole table. */
   beginEmptyState(): StateEncoder {
     return new StateEncoder(this.core, { join: false, userState: EMPTY, includes: () => false })
   }
 
-  /** @param userState undefined: neither side sends one */
+  /** Begins a push/pull. If `userState` is undefined, neither side sends its user state. */
   beginPushPull(join: boolean, userState: Uint8Array | undefined): PushPull {
     if (join) this.core.sync.joinSent()
     return new PushPull(this.core, this.digestOfTable, join, userState)
   }
 
-  /** Our answer to a peer's push/pull. Call it before applying what the peer sent. */
+  /** Begins our reply to a peer's push/pull. Call this before applying the peer's message. */
   beginAnswer(merge: StateMerge, userState: Uint8Array): StateEncoder {
     return answerTo(this.core, this.digestOfTable, merge, userState)
   }
 
-  /** Reads a peer's push/pull message, from after its type byte; see `StateMerge`. */
+  /** Begins merging a peer's push/pull message. `start` is the offset after its type byte. */
   beginMerge(bytes: Uint8Array, start: number, end: number, host: string): StateMerge {
     return new StateMerge(this.core, this.alive, this.gossip, bytes, start, end, host)
   }
 
-  /** The application has decided about an alive message for which it had answered `later`. */
+  /**
+   * Passes in the decision on an alive message for which the hook `judgeAlive` returned `later`.
+   */
   aliveJudged(
     now: number,
     record: NodeRecord,
@@ -239,14 +246,14 @@ export class Engine {
     this.gossip.arm()
   }
 
-  /** Sends queued broadcasts now, until either number is reached. */
+  /** Sends queued user broadcasts now, until `maxPackets` or `maxMessages` is reached. */
   sendBroadcasts(now: number, maxPackets: number, maxMessages: number): void {
     this.core.now = now
     this.gossip.sendBroadcasts(maxPackets, maxMessages)
   }
 
   /**
-   * Sends a message of the application in a packet. Returns false if it cannot arrive.
+   * Sends a user message in a packet. Returns false if it is known that the packet cannot arrive.
    * @param to a member's record, or any address
    */
   sendUserMessage(
@@ -278,7 +285,7 @@ export class Engine {
     return new DirectPing(this.core, record)
   }
 
-  /** Pings whichever member is at this address. `ended` must not call the engine. */
+  /** Pings an address without naming a member. The callback `ended` must not call the engine. */
   echo(now: number, to: Address, ended: (isAnswered: boolean) => void): void {
     this.core.now = now
     new Echo(this.core, to, ended)
@@ -290,13 +297,13 @@ export class Engine {
     this.describe(now, NodeRecord.of(name, address, port, meta, versions, host), finished)
   }
 
-  /** This machine has another address now: gossips it as `updateMeta` does. */
+  /** Changes our advertised address and gossips it with the next incarnation. */
   move(now: number, address: Uint8Array, host: string): void {
     const { name, port, meta, versions } = this.core.selfRecord
     this.describe(now, NodeRecord.of(name, address, port, meta, versions, host), () => undefined)
   }
 
-  /** Gossips that we leave. Probing and gossip continue until `stop`. */
+  /** Announces by gossip that this member is leaving. Probing and gossip continue until `stop`. */
   leave(now: number, finished: (outcome: BroadcastOutcome) => void): void {
     const { core } = this
     core.now = now
@@ -307,7 +314,7 @@ export class Engine {
     this.gossip.arm()
   }
 
-  // Queries.
+  // The methods below only read the state.
 
   get self(): KnownMember {
     return this.core.known(this.core.self)
@@ -318,7 +325,7 @@ export class Engine {
     return slot < 0 ? undefined : this.core.known(slot)
   }
 
-  /** All members that are not forgotten, including those that failed or left. */
+  /** All members in the table, including failed and departed members that it still lists. */
   members(): KnownMember[] {
     const { core } = this
     const known: KnownMember[] = []
@@ -333,7 +340,7 @@ export class Engine {
     return this.core.members.size
   }
 
-  /** Changes whenever the result of `members` changes, except for round-trip times. */
+  /** A number that changes whenever the result of `members()` does, apart from round-trip times. */
   get version(): number {
     return this.core.members.version
   }
@@ -342,13 +349,13 @@ export class Engine {
     return this.core.hasCompany
   }
 
-  /** The application's broadcasts that wait, and how many of them were not sent even once. */
+  /** How many user broadcasts are queued, and how many of them have never been sent. */
   get broadcasts(): { readonly queued: number; readonly unsent: number } {
     const { length, unsent } = this.core.userMessages
     return { queued: length, unsent }
   }
 
-  /** Whether we are checking if another process has our name. The event `name` tells the result. */
+  /** Whether we are checking if another process has our name. The event `name` has the result. */
   get isCheckingName(): boolean {
     return this.alive.ownName.isChecking
   }

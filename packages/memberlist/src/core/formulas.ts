@@ -1,11 +1,14 @@
-/** The pure formulas of the protocol, each pinned by a table in its test. All times in ms. */
+/**
+ * The formulas of the protocol, as pure functions. Their tests have tables of expected values. All
+ * times are in milliseconds.
+ */
 
-/** How often each broadcast is sent: multiplier × ⌈log10(n + 1)⌉. Go: `retransmitLimit`. */
+/** How many times each broadcast is sent: multiplier × ⌈log10(n + 1)⌉. Go: `retransmitLimit`. */
 export function retransmitLimit(multiplier: number, members: number): number {
   return multiplier * Math.ceil(Math.log10(members + 1))
 }
 
-/** How many rounds of gossip send everything in the queue as often as it should be sent. */
+/** How many gossip rounds it takes to send `bytes` of queued messages `transmits` times each. */
 export function roundsToTell(
   bytes: number,
   transmits: number,
@@ -16,8 +19,8 @@ export function roundsToTell(
 }
 
 /**
- * The shortest suspicion: multiplier × max(1, log10 n) × probe interval, with the logarithm cut to
- * three decimals. Go: `suspicionTimeout`.
+ * The minimum suspicion timeout: multiplier × max(1, log10 n) × probe interval, with the logarithm
+ * truncated to three decimals. Go: `suspicionTimeout`.
  */
 export function suspicionTimeoutMs(
   multiplier: number,
@@ -29,10 +32,10 @@ export function suspicionTimeoutMs(
 }
 
 /**
- * How many other members must confirm a suspicion until its time-out is as short as possible:
- * multiplier - 2, but at least `least` if there are so many others. The accuser and the accused
- * cannot confirm. If fewer others than that exist, we do not wait for any. Go, where `least` is 0:
- * `suspectNode`.
+ * How many confirmations bring a suspicion's timeout down to its minimum. The number is multiplier
+ * - 2, raised to `least` if enough members can confirm. The accuser and the suspect cannot confirm.
+ * If too few other members exist, no confirmation is expected. Go's `suspectNode` uses the same
+ * rule with a `least` of 0.
  */
 export function expectedConfirmations(multiplier: number, members: number, least: number): number {
   const others = Math.max(0, members - 2)
@@ -41,9 +44,9 @@ export function expectedConfirmations(multiplier: number, members: number, least
 }
 
 /**
- * The whole length of a suspicion that has some of its expected confirmations. It falls from max to
- * min by log(c + 1) / log(k + 1) (Lifeguard, section IV-B). Go: `remainingSuspicionTime`, plus the
- * elapsed time.
+ * The total timeout of a suspicion, given its confirmations so far. It falls from max to min by
+ * log(c + 1) / log(k + 1) (Lifeguard, section IV-B). This equals Go's `remainingSuspicionTime` plus
+ * the elapsed time.
  */
 export function suspicionLengthMs(
   confirmations: number,
@@ -53,35 +56,39 @@ export function suspicionLengthMs(
 ): number {
   if (expected < 1) return minMs
   const share = Math.log(confirmations + 1) / Math.log(expected + 1)
-  // In seconds, as Go has it: where the result is a whole millisecond, that decides the rounding.
+  // Calculate in seconds, as Go does, so that results near a whole millisecond round the same way.
   const seconds = maxMs / 1_000 - share * (maxMs / 1_000 - minMs / 1_000)
   return Math.max(minMs, Math.floor(1_000 * seconds))
 }
 
-/** Longer with more than 32 members, to bound the cluster's load. Go: `pushPullScale`. */
+/** Stretches the push/pull interval above 32 members, to limit the load. Go: `pushPullScale`. */
 export function pushPullIntervalMs(intervalMs: number, members: number): number {
   if (members <= 32) return intervalMs
   return intervalMs * (Math.ceil(Math.log2(members) - 5) + 1)
 }
 
-/** Half of the range. Members start below it (seconds since 2020), so all up to here is honest. */
+/**
+ * Every incarnation up to this value, half of the 32-bit range, is plausible. Members start below
+ * it, with the number of seconds since 2020.
+ */
 const HONEST_INCARNATION = 2 ** 31
 
 /**
- * By stream we accept higher incarnations than by packet, because a stream's source cannot be
- * forged. Otherwise an honest member could be locked out: a forged accusation at the limit of
- * `isPlausibleIncarnation` makes it refute with an incarnation just above the limit, and members
- * that missed the accusation would not follow. By stream, we accept any incarnation that a member
- * claims for itself, and up to this value anything that is said about ourselves or about a new
- * member.
+ * The highest incarnation that we accept over TCP in a message about ourselves or about a new
+ * member. An incarnation that a member reports for itself over TCP has no limit.
+ *
+ * The limit is higher than for UDP, because the source of a TCP connection cannot be forged.
+ * Without it, an honest member could be locked out: a forged accusation at the limit of
+ * `isPlausibleIncarnation` makes the member refute with an incarnation just above that limit, which
+ * members that missed the accusation would reject.
  */
 export const MAX_STREAM_INCARNATION = 3 * 2 ** 30
 
 /**
- * Whether an honest member can have this incarnation, given the one that we know. The lower half of
- * the range is always plausible, the upper half only in steps. Go accepts any value: one forged
- * message with the highest incarnation makes a member dead for good, because it cannot refute any
- * more.
+ * Whether an honest member could have reached the claimed incarnation from the known one. The lower
+ * half of the range is always plausible, and the upper half only in steps of `maxJump`. Go accepts
+ * any value, so there one forged message with the highest incarnation leaves a member dead forever,
+ * unable to refute.
  */
 export function isPlausibleIncarnation(claimed: number, known: number, maxJump: number): boolean {
   return claimed <= Math.max(known, HONEST_INCARNATION) + maxJump
@@ -90,9 +97,9 @@ export function isPlausibleIncarnation(claimed: number, known: number, maxJump: 
 const EPOCH_2020_SECONDS = 1_577_836_800
 
 /**
- * The incarnation of a member that starts now: seconds since 2020. So each instance of a member has a
- * higher one than the previous instance (until 2088). Go starts at 1, and a restarted member must
- * first hear of its own death.
+ * The incarnation of a member that starts now, which is the number of seconds since 2020. A
+ * restarted member thus has a higher incarnation than its previous instance (until 2088). Go starts
+ * at 1, so a restarted Go member must first receive and refute the news of its own death.
  * @param wallClockMs milliseconds since the epoch
  */
 export function initialIncarnation(wallClockMs: number): number {
@@ -100,15 +107,16 @@ export function initialIncarnation(wallClockMs: number): number {
   return Math.min(Math.max(1, seconds), HONEST_INCARNATION - 1)
 }
 
-/** If a timer is later than this, read the sockets before you trust it. */
+/** If a timer fires later than this, the sockets are read before the timer is handled. */
 const DRAIN_AFTER_MS = 50
 
 /**
- * What to do with a timer that fires this late:
+ * Decides how the driver handles a timer that is `latenessMs` overdue:
  *
- *   fire      nothing special
- *   drain     read the sockets first: the ack that it waited for may be there
- *   stalled   the process stood still. Read the sockets, call `Engine.stalled`, then fire all late timers
+ * - `fire`: handle the timer as usual.
+ * - `drain`: read the sockets first, since the ack that the timer waits for may have arrived.
+ * - `stalled`: the process was paused. Read the sockets, call `Engine.stalled`, and then fire all
+ *   overdue timers.
  */
 export function judgeLateness(
   latenessMs: number,

@@ -1,5 +1,5 @@
-// The protocol's entry point: its `Engine`, and the types that its methods use. Nothing else in this
-// folder is imported from outside of it.
+// The entry point of the protocol: `Engine`, and the types that its methods use. Code outside this
+// folder imports the protocol only through this file.
 
 export type { CoreOptions, Hooks } from './core.ts'
 export {

@@ -1,20 +1,23 @@
 /**
- * Parts of the protocol that experiments can turn off. The simulator uses this to run the published
- * protocols, and Go's rules, on the same core. Applications have no reason to.
+ * The parts of the protocol that an experiment can turn off. The simulator uses these switches to
+ * run the published protocols, and Go's rules, on the same core. Applications do not need them.
  *
- * What a setting controls is not repeated here: `indirectChecks`, `disableTcpPings`,
- * `userMessageShare`, `reconnectIntervalMs`, the multipliers.
+ * There is no switch for behaviour that a setting already controls, such as `indirectChecks`,
+ * `disableTcpPings`, `userMessageShare`, `reconnectIntervalMs` and the multipliers.
  */
 export interface Rules {
-  /** Suspect a member first (SWIM, section 4.2). Off: a failed probe means dead. */
+  /**
+   * Suspect a member before declaring it dead (SWIM, section 4.2). If off, one failed probe is
+   * enough.
+   */
   readonly suspicion: boolean
-  /** Probe more slowly while our own health is bad, and ask helpers for nacks (Lifeguard, IV-A). */
+  /** Probe more slowly while our own health is bad, and request nacks (Lifeguard, section IV-A). */
   readonly localHealthProbe: boolean
   /** Start suspicions with a long time-out that each confirmation shortens (Lifeguard, IV-B). */
   readonly localHealthSuspicion: boolean
   /** Tell a suspected member about the suspicion when pinging it (Lifeguard, IV-C). */
   readonly buddySystem: boolean
-  /** Everything that `docs/internals/protocol.md` lists as different from Go's memberlist. */
+  /** Turns on all differences from Go's memberlist that `docs/internals/protocol.md` lists. */
   readonly beyondGo: boolean
 }
 

@@ -9,18 +9,24 @@ const HIGHEST = 0xffffffff
 
 export interface SelfDescription {
   readonly name: Uint8Array
-  /** The advertised address: 4 or 16 bytes, as others will see them. */
+  /** The advertised IP address, as 4 or 16 bytes. */
   readonly address: Uint8Array
   readonly host: string
   readonly port: number
-  /** The user has chosen that address, so the member never takes another one that the others list. */
+  /**
+   * Whether the user chose the address. If so, the member never switches to another of its
+   * addresses, even if its peers list it there.
+   */
   readonly isAddressGiven?: boolean
   readonly meta: Uint8Array | undefined
-  /** Higher than that of any earlier instance; see `initialIncarnation`. */
+  /**
+   * The first incarnation, which must exceed that of any earlier instance; see
+   * `initialIncarnation`.
+   */
   readonly incarnation: number
 }
 
-/** Adds the local member as alive, and gossips it. */
+/** Adds the local member to the table as alive, and gossips its alive message. */
 export function startSelf(core: Core, self: SelfDescription): void {
   const { registry, settings, members, now } = core
   const { address, port, meta, host, incarnation } = self
@@ -48,7 +54,7 @@ export function announceSelf(core: Core, finished?: (outcome: BroadcastOutcome) 
   } else finished?.('shed')
 }
 
-/** Gossips our own alive message with an incarnation above this one. */
+/** Sets our incarnation to one above the given one, and gossips our alive message. */
 export function outdo(
   core: Core,
   incarnation: number,
@@ -60,18 +66,18 @@ export function outdo(
 }
 
 /**
- * Refutes an accusation: gossips that we are alive, with an incarnation above the accusation's.
- * Also lowers our local health, since we may have been too slow to answer (Lifeguard). Go:
- * `refute`.
+ * Refutes a suspect or dead message about us, by gossiping an alive message with a higher
+ * incarnation (Go: `refute`). This also worsens our health score, since we may have been too slow
+ * to answer (Lifeguard).
  *
- * If the accusation is not plausible, we do not follow its incarnation. Go does: after a forged
- * 0xffffffff it wraps around to 0 and stays dead for good. We answer with our next incarnation
- * instead, and the others believe it, because they refuse the forgery as well.
+ * If the accusation's incarnation is implausible, we only increment our own. That is enough,
+ * because the other members reject the forgery too. Go follows any incarnation, so after a forged
+ * 0xffffffff it wraps around to 0 and stays dead forever.
  */
 export function refute(core: Core, accused: number, source: Source): void {
   const own = core.members.incarnation(core.self)
-  // By stream we accept a little more than others do: an earlier instance of this member may have
-  // refuted an accusation at the limit, with an incarnation just above it.
+  // Over TCP we accept a slightly higher incarnation than other members do. An earlier instance of
+  // this member may have refuted an accusation at the limit, with an incarnation just above it.
   const highest = MAX_STREAM_INCARNATION + core.settings.maxIncarnationJump
   const plausible = isPlausible(core, accused, own) || (isProven(source) && accused <= highest)
   if (!plausible) core.reject('incarnation-jump', source)
@@ -80,7 +86,7 @@ export function refute(core: Core, accused: number, source: Source): void {
   outdo(core, plausible ? Math.max(own, accused) : own)
 }
 
-/** Whether an honest member can have the claimed incarnation, given the one that we know. */
+/** Whether an honest member could have reached the claimed incarnation from the known one. */
 export function isPlausible({ rules, settings }: Core, claimed: number, known: number): boolean {
   return !rules.beyondGo || isPlausibleIncarnation(claimed, known, settings.maxIncarnationJump)
 }

@@ -1,16 +1,16 @@
-/** What the engine counts. The numbers only grow; the shell adds those of the transport. */
+/** The engine's counters, which only increase. The shell adds the transport's counters. */
 export class Counters {
   packetsReceived = 0
   bytesReceived = 0
   packetsSent = 0
   bytesSent = 0
   sendFailures = 0
-  /** State changes that we gossiped: `memberlist.msg.alive`, `.suspect`, `.dead`. */
+  /** The state changes that we gossiped (Go: `memberlist.msg.alive`, `.suspect` and `.dead`). */
   aliveMessages = 0
   suspectMessages = 0
   deadMessages = 0
   userMessages = 0
-  /** Messages about members that told nothing new. */
+  /** The number of membership messages that contained nothing new. */
   known = 0
   refutations = 0
   probes = 0
@@ -21,14 +21,14 @@ export class Counters {
   streamPings = 0
   /** Probes made longer by bad local health: Go's `memberlist.degraded.probe`. */
   degradedProbes = 0
-  /** Suspicions with too few confirmations: `memberlist.degraded.timeout`. */
+  /** Suspicions that timed out with too few confirmations: Go's `memberlist.degraded.timeout`. */
   degradedTimeouts = 0
   pauses = 0
   conflicts = 0
   gossipRounds = 0
 }
 
-/** `protocol` has counters that only grow; the rest is of this moment. */
+/** The engine's statistics. `protocol` has cumulative counters, and the rest are current values. */
 export interface ProtocolStats {
   readonly members: {
     readonly alive: number
@@ -36,15 +36,15 @@ export interface ProtocolStats {
     readonly failed: number
     readonly left: number
   }
-  /** Local health: 0 is healthy. */
+  /** The local health score, where 0 is healthy. */
   readonly health: number
   readonly queue: {
-    /** News about members that waits to be gossiped. */
+    /** The number of membership messages in the gossip queue. */
     readonly membership: number
-    /** Broadcasts of the application that wait to be gossiped. */
+    /** The number of user broadcasts in the gossip queue. */
     readonly user: number
     readonly userBytes: number
-    /** Broadcasts of the application that were dropped because the queue was full. */
+    /** The number of user broadcasts that were dropped because the queue was full. */
     readonly shed: number
   }
   readonly protocol: Readonly<Record<keyof Counters, number>>

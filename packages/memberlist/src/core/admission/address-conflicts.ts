@@ -6,19 +6,21 @@ import { applyAlive, reportConflict, sameAddress } from '../verdicts/apply-alive
 import { LivenessCheck } from './liveness-check.ts'
 
 /**
- * Somebody says that a member we know has another address. The member may have crashed and come back
- * elsewhere, a second process may use its name, or the message may be old. Go refuses the new address
- * until it has forgotten the member, a minute later. We ping both addresses:
+ * Handles alive messages that give a new address for a known member. The member may have crashed
+ * and restarted elsewhere, a second process may be using its name, or the message may be old. Go
+ * refuses the new address until it has forgotten the member, a minute later. We ping both addresses
+ * instead:
  *
- *   the known address answers       -> the member stays there; the claim is reported as a conflict
- *   only the new address answers    -> the member has moved
- *   neither answers                 -> nothing changes
+ * - If the known address answers, the member stays there, and we report a name conflict.
+ * - If only the new address answers, the member has moved.
+ * - If neither answers, nothing changes.
  *
- * If the known address does not answer the first ping, we gossip the claim before we have decided, so
- * that all members check it at the same time instead of one after the other. If the known address answers
- * after all, we gossip that instead.
+ * If the known address misses the first ping, we gossip the new address before we have decided, so
+ * that all members check it at the same time instead of one after the other. If the known address
+ * answers after all, we gossip that address again.
  *
- * Bound: `limits.conflicts`; the oldest is dropped. The same claim is checked again only after a while.
+ * At most `limits.conflicts` conflicts are kept, and the oldest is dropped first. A repeated alive
+ * message is checked again only after `gossipToTheDeadMs`.
  */
 export class AddressConflicts {
   private readonly core: Core
@@ -28,7 +30,7 @@ export class AddressConflicts {
     this.core = core
   }
 
-  /** @param slot of the member that the claim is about */
+  /** Starts checking both addresses of the member in `slot`. `claimant` has the new address. */
   check(slot: number, claimant: NodeRecord, incarnation: number): void {
     const { core, byName } = this
     const { name } = claimant
@@ -46,9 +48,9 @@ export class AddressConflicts {
 
 class AddressConflict {
   private readonly core: Core
-  /** The member at the address that we know. */
+  /** The member's record with the address that is in our table. */
   private readonly holder: NodeRecord
-  /** The same name at the address that is new to us. */
+  /** The record with the same name and the new address. */
   readonly claimant: NodeRecord
   private readonly incarnation: number
   private readonly endsAt: number
@@ -85,7 +87,7 @@ class AddressConflict {
     ]
   }
 
-  /** Whether a claim with this incarnation, or a newer one, was checked recently. */
+  /** Whether this check is recent, and was started for the given incarnation or a newer one. */
   covers(incarnation: number): boolean {
     return incarnation <= this.incarnation && this.core.now < this.endsAt
   }
@@ -98,7 +100,7 @@ class AddressConflict {
     const { core, holder, claimant, incarnation, isHolderAlive, isClaimantAlive } = this
     const { members } = core
     const slot = members.slotOf(holder.name)
-    // Meanwhile another claim was accepted, or the member was forgotten.
+    // During the check, the member was forgotten or another address was accepted for it.
     if (slot < 0 || !sameAddress(members.record(slot), holder)) this.cancel()
     else if (isHolderAlive === true) {
       this.cancel()

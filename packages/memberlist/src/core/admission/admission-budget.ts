@@ -1,14 +1,15 @@
-/** New members that are admitted before the first liveness check. */
+/** How many new members are admitted before the first liveness check. */
 const FIRST = 16
-/** How much larger the budget gets with each successful check. */
+/** The factor by which each successful liveness check multiplies the budget. */
 const GROWTH = 8
 const LASTS_MS = 30_000
 
 /**
- * How many new members are admitted without a liveness check. If a thousand members start at once, they
- * cannot ping each other a million times. So the first few are admitted unchecked, then a few are
- * checked, and each success multiplies the budget. A single failure empties it for a while: somebody who
- * invents members gets only a few past us, and real members are still admitted one by one.
+ * Limits how many new members are admitted without a liveness check. If a thousand members start at
+ * once, they cannot ping each other a million times. So the first few are admitted unchecked, then
+ * a few are checked, and each successful check multiplies the budget. A single failed check empties
+ * the budget for a while. An attacker who invents members therefore gets only a few of them
+ * admitted, and real members are still admitted one by one.
  */
 export class AdmissionBudget {
   private granted = FIRST

@@ -8,7 +8,7 @@ import { AdmissionBudget } from './admission-budget.ts'
 import { LateAnswers } from './late-answers.ts'
 import { LivenessCheck } from './liveness-check.ts'
 
-/** A new member that we have heard of but not admitted yet. */
+/** A new member whose alive message has arrived, but that is not in the member table yet. */
 interface Candidate {
   readonly record: NodeRecord
   readonly incarnation: number
@@ -18,47 +18,50 @@ interface Candidate {
 }
 
 class CandidateQueue {
-  /** Those that are not being checked yet, the oldest first. */
+  /** The candidates whose liveness check has not started yet, oldest first. */
   readonly waiting = new Set<Candidate>()
   checking = 0
 }
 
-/** How many members that have just started are checked at a time: each stands for many others. */
+/** How many recently started members are pinged at a time, as a sample of all that are waiting. */
 const SAMPLES = 2
 const HOSTS_LAST_MS = 30_000
 
 /**
  * Decides when a new member enters our table. An alive message proves little: without a gossip key
- * anybody can invent members, and with one an old message can still be replayed. So, unlike Go:
+ * anyone can invent members, and with a key an old message can still be replayed. Go admits every
+ * new member at once. We apply these rules:
  *
- *   a member told us in answer to our own push/pull   -> admitted: the message cannot be a replay
- *   the new member has just started                   -> admitted while the budget lasts
- *   anything else                                     -> admitted once it has answered a ping, even late
+ * - A member listed in the reply to our own push/pull is admitted, since that cannot be a replay.
+ * - A recently started member is admitted while the `AdmissionBudget` lasts.
+ * - Any other member is admitted once it has answered a ping, even if the ack comes late.
  *
- * A member has just started if its incarnation says so, since that is the time of its start. This also
- * rules out a replay about a member that we have forgotten: that one started long ago. Go's members
- * start with incarnation 1, so they are always pinged.
+ * A member's first incarnation is its start time, so the incarnation shows whether it started
+ * recently. This also rules out a replay about a member that we have forgotten, which must have
+ * started long ago. Go members start with incarnation 1, so they never count as recently started.
  *
- * Bound: `limits.candidates` of each kind wait. The oldest is dropped; gossip or the next push/pull
- * brings it back if it exists.
+ * Each queue holds at most `limits.candidates` candidates, and drops the oldest. If a dropped
+ * member exists, gossip or the next push/pull announces it again.
  */
 export class Admission {
   private readonly core: Core
   private readonly byName = new Map<Name, Candidate>()
-  /** Members that told us about themselves by stream. Nobody else may know them yet. */
+  /** Candidates that announced themselves to us over TCP. No other member may know them yet. */
   private readonly joiners = new CandidateQueue()
   private readonly recent = new CandidateQueue()
   private readonly old = new CandidateQueue()
   private readonly budget = new AdmissionBudget()
   private readonly late: LateAnswers
-  /** Whether members that have just started were dropped unchecked, because another one failed. */
+  /**
+   * Whether we dropped recently started candidates unchecked, because another one failed its check.
+   */
   private hasDropped = false
-  /** The last members that were admitted without a check. Bound: `limits.candidatesPinged`. */
+  /** The members most recently admitted without a check, at most `limits.candidatesPinged`. */
   private readonly unchecked = new Set<NodeRecord>()
-  /** Hosts from which a joiner was admitted without a check. Bound: `limits.candidates`. */
+  /** The hosts from which a joining member was admitted unchecked, at most `limits.candidates`. */
   private readonly hosts = new Set<string>()
   private hostsUntil = Number.NEGATIVE_INFINITY
-  /** The incarnation of a member that had started at monotonic time 0. */
+  /** The incarnation that a member would have if it had started at monotonic time 0. */
   private epoch = 0
 
   constructor(core: Core) {
@@ -70,12 +73,15 @@ export class Admission {
     return this.byName.size
   }
 
-  /** @param incarnation that a member has which starts now */
+  /** Relates incarnations to our clock. `incarnation` is that of a member that starts now. */
   start(incarnation: number): void {
     this.epoch = incarnation - this.core.now / 1_000
   }
 
-  /** Whether the caller may add this new member now. If not, it waits here and is added later. */
+  /**
+   * Returns whether the caller may add this new member to the table now. Otherwise the member is
+   * usually queued here, and added once it is admitted.
+   */
   admits(record: NodeRecord, incarnation: number, source: Source): boolean {
     const isRecent = this.isRecent(incarnation)
     const isJoiner = source.via === 'stream' && source.host === record.host
@@ -116,7 +122,10 @@ export class Admission {
     return Math.abs(age) <= settings.gossipToTheDeadMs / 1_000
   }
 
-  /** One joiner from each host needs no check: it opened a stream, and could answer any ping. */
+  /**
+   * Records the host, and returns whether it is new. The first member that joins from a host needs
+   * no liveness check: it has opened a TCP connection, so it could also answer a ping.
+   */
   private isNewHost(host: string): boolean {
     const { hosts, core } = this
     if (core.now >= this.hostsUntil) {
@@ -148,7 +157,10 @@ export class Admission {
     this.core.registry.release(record.name)
   }
 
-  /** A check has failed recently: somebody invents members, or members crash as they start. */
+  /**
+   * Whether a liveness check failed recently, which suggests invented members or crashes at
+   * startup.
+   */
   private get isSuspended(): boolean {
     return this.budget.isSuspended(this.core.now)
   }
@@ -189,7 +201,8 @@ export class Admission {
   private answeredLate(candidate: Candidate): void {
     const { members, sync } = this.core
     const { record, incarnation, isRecent } = candidate
-    // It was only slow, so those that were dropped because of it probably exist, too.
+    // The candidate was only slow, so the candidates that we dropped because of its failed check
+    // probably exist too. A push/pull fetches them.
     if (isRecent && this.hasDropped) {
       this.hasDropped = false
       sync.askAnybody(true)
@@ -211,7 +224,10 @@ export class Admission {
     return true
   }
 
-  /** One of them may not exist: check some that wait, drop the rest, and ping those admitted unchecked. */
+  /**
+   * Reacts to the failed check of a recently started member, which may be invented. Checks some of
+   * the waiting candidates, drops the rest, and pings the members that were admitted unchecked.
+   */
   private distrustRecent(): void {
     const { core, recent, unchecked } = this
     this.checkNext(recent)

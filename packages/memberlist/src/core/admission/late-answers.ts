@@ -4,18 +4,20 @@ import { AckHandler } from '../probe/ack-handlers.ts'
 import { sendPing } from '../probe/ping.ts'
 import type { Name, NodeRecord } from '../table/registry.ts'
 
-/** The pauses between further pings, and after the last, in probe time-outs: 32 s on a LAN. */
+/**
+ * The wait before each further ping and after the last, in probe timeouts: 32 s in all on a LAN.
+ */
 const PAUSES = [4, 4, 4, 8, 44]
 
 /**
- * Keeps listening for new members that have failed their liveness check. A process often stands
- * still just after its start, and answers its pings when it continues. By then the gossip about it
- * has ended, so nothing else would tell us of it before the next push/pull.
+ * Keeps waiting for acks from new members that have failed their liveness check. A process often
+ * blocks just after it starts, and answers its pings when it resumes. By then the gossip about it
+ * has ended, so we would not learn of it again before the next push/pull.
  *
- * Listening costs no traffic. The pings may have been lost, too, so a few more follow, unless so
- * many names are unanswered that somebody is probably inventing them.
+ * Waiting costs no traffic. Since the pings may also have been lost, we send a few more, unless so
+ * many members are unanswered that they are probably invented.
  *
- * Bound: `limits.candidates`; the oldest is given up.
+ * We wait for at most `limits.candidates` members, and give up on the oldest first.
  */
 export class LateAnswers {
   private readonly core: Core
@@ -25,7 +27,7 @@ export class LateAnswers {
     this.core = core
   }
 
-  /** @param sequence of the pings that it has not answered */
+  /** Calls `answered` if the member still acks the pings that had this sequence number. */
   expect(record: NodeRecord, sequence: number, answered: () => void): void {
     const { core, byName } = this
     const { name } = record

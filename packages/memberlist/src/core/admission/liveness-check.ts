@@ -3,12 +3,13 @@ import { AckHandler } from '../probe/ack-handlers.ts'
 import { sendPing } from '../probe/ping.ts'
 import type { NodeRecord } from '../table/registry.ts'
 
-/** A ping every half probe time-out. Even if 30 % of the packets are lost, one of four gets through. */
+/** The number of pings, half a probe timeout apart. Four are usually enough at 30% packet loss. */
 const PINGS = 4
 
 /**
- * Pings an address to find out whether a certain member is there, before we believe what others say
- * about it. The ping names the member, and only that member answers; this holds for Go's members, too.
+ * Pings an address to find out whether a certain member runs there, before we believe what other
+ * members report about it. The ping contains the member's name, and only a member with that name
+ * answers. Go members behave the same way.
  */
 export class LivenessCheck extends AckHandler {
   private readonly core: Core

@@ -5,38 +5,45 @@ import { NodeRecord } from '../table/registry.ts'
 import { reportConflict, sameAddress } from '../verdicts/apply-alive.ts'
 import { LivenessCheck } from './liveness-check.ts'
 
-/** How often, at most, we ask another member who has our name. */
+/** The minimum time between two push/pulls that look for another process with our name. */
 const LOOK_EVERY_MS = 5_000
-/** How often we check whether the process with our name is still there. */
+/** How often we check whether the other process with our name is still running. */
 const CHECK_EVERY_MS = 5_000
-/** After this many probe time-outs, the others have long checked a move of ours. */
+/** The time, in probe timeouts, that the other members get to verify a new address of ours. */
 const MOVE_TIMEOUTS = 10
 
 /**
- * Another process may have our name: one with the same configuration, or one that was started in
- * our place while we stood still. The others can know only one of us. So we ask one of them for its
- * state, to see whom it knows by our name, and ping that process. If it answers, it keeps the name:
- * we no longer answer pings for that name, and stop announcing ourselves. When it is gone, we take
- * the name back.
+ * Resolves conflicts over our own name. Another process may have the same name, because it has the
+ * same configuration or was started as our replacement while we were paused. The other members can
+ * list only one of the two. So we fetch one member's table to see which address it has for our
+ * name, and ping that address. If a process answers, it keeps the name: we stop answering pings for
+ * the name and stop announcing ourselves. When that process is gone, we take the name back.
  *
- * On a machine with several addresses, the others may know us or our predecessor at one that we do not
- * advertise. The ping then comes back to us, and the name is ours.
+ * On a machine with several addresses, the other members may list us, or our predecessor, at an
+ * address that we do not advertise. We then receive our own ping, and keep the name.
  */
 export class OwnName {
-  /** If not, our other address counts as another process's: the others drop it only once it is silent. */
+  /**
+   * Whether we may switch to another address of ours at which the other members list us. If false,
+   * that address is treated as another process's, since the members drop it only once it stops
+   * answering.
+   */
   mayMove = true
   private readonly core: Core
   private check: LivenessCheck | undefined
   private nextLookAt = Number.NEGATIVE_INFINITY
   private incarnation = 0
-  /** Another address of ours at which the others know us, and until when they may still drop it. */
+  /**
+   * Another address of ours at which the other members list us. They have `until` then to replace
+   * it with the address that we advertise.
+   */
   private alias: { readonly record: NodeRecord; readonly until: number } | undefined
 
   constructor(core: Core) {
     this.core = core
   }
 
-  /** Whether a check is running. The event `name` tells its result. */
+  /** Whether we are pinging another holder of our name. The event `name` reports the result. */
   get isChecking(): boolean {
     return this.check !== undefined
   }
@@ -54,12 +61,14 @@ export class OwnName {
     core.sync.askAnybody()
   }
 
-  /** Another process may have been started in our place, and nobody would tell us. */
+  /**
+   * Schedules a name check after a pause, during which a replacement may have started unnoticed.
+   */
   stoodStill(): void {
     this.core.effects.setTimer({ kind: 'own-name' }, LOOK_EVERY_MS)
   }
 
-  /** The timer fired: look whether another process has our name, or whether it still has it. */
+  /** Runs on the timer, and checks whether another process has our name, or still has it. */
   look(): void {
     const { nameHolder, sync } = this.core
     if (nameHolder !== undefined) this.checkHolder(nameHolder, this.incarnation)
@@ -74,7 +83,11 @@ export class OwnName {
     this.core.namePing = { sequence: this.check.sequence, cameBack: () => this.foundSelf(record) }
   }
 
-  /** The others keep an address for as long as we answer there. So if they reach it, we advertise it. */
+  /**
+   * Handles a name check that reached ourselves at another address. The other members keep an
+   * address for as long as we answer there. So if they still list it after a while, we advertise it
+   * too.
+   */
   private foundSelf(record: NodeRecord): void {
     const { core, alias } = this
     this.check?.end()

@@ -2,23 +2,25 @@ import type { Core } from '../core.ts'
 import { roundsToTell } from '../formulas.ts'
 import { isProven, type Source } from '../packets/source.ts'
 
-/** The queue is congested if gossip needs more rounds than this: five seconds with Go's LAN settings. */
+/** The queue is congested if emptying it takes more gossip rounds than this (5 s on a LAN). */
 const CONGESTED_ROUNDS = 25
 
 /**
- * Whether more news about members is queued than gossip can soon deliver, as when a thousand members
- * join at once or two partitions meet. Each of a thousand members would then send each of a thousand
- * alive messages twelve times, mostly to members that already know. A push/pull carries the same news in
- * fewer messages. So, unlike Go, while the queue is congested:
+ * Whether more membership messages are queued than gossip can deliver soon, as when a thousand
+ * members join at once or a partition heals. Each of a thousand members would then send each of a
+ * thousand alive messages twelve times, mostly to members that already have them. A push/pull
+ * carries the same information in fewer messages. So while the queue is congested, we differ from
+ * Go:
  *
- *   - each round gossips news about members to one member only. The application's messages still go to
- *     the usual number.
- *   - an alive message that we hear from others counts as sent by us (see below).
- *   - a new member that we learn of by stream is not queued at all, unless push/pulls are off.
- *   - there are extra push/pulls (`Sync.hurry`). The last one follows after the congestion, and
- *     brings whatever the fewer copies have missed.
+ * - Each round sends membership messages to only one member. User messages still go to the usual
+ *   number of members.
+ * - A duplicate alive message from another member counts as a transmission of ours.
+ * - A new member that we learn of over TCP is not queued at all, unless push/pulls are off.
+ * - We make extra push/pulls (`Sync.hurry`). The last of them follows the congestion, and delivers
+ *   whatever the reduced gossip has missed.
  *
- * Without congestion every message gets all its copies, so that it reaches everybody.
+ * Without congestion, every message is sent the full number of times, so that it reaches every
+ * member.
  */
 export function isCongested({
   membership,
@@ -39,12 +41,18 @@ export function spreadsByPushPull(core: Core): boolean {
   return core.settings.pushPullIntervalMs > 0 && isCongested(core)
 }
 
-/** Transmissions that those of others save us: more by push/pull, from a random peer. */
+/**
+ * How many of our transmissions we skip, under congestion, for each duplicate of a queued message.
+ * A duplicate in a push/pull counts for more, because it comes from a random peer.
+ */
 export function transmitsSavedByDuplicate(core: Core, source: Source): number {
   return isProven(source) ? core.transmitLimit >> 2 : 1
 }
 
-/** The same for news that we learn by stream: the peer gossips it as well. */
+/**
+ * How many transmissions we skip, under congestion, for an update that arrived over TCP. The peer
+ * that sent it gossips it too.
+ */
 export function transmitsSavedByStream(core: Core): number {
   return core.transmitLimit >> 1
 }

@@ -5,11 +5,11 @@ import { isCongested } from './congestion.ts'
 import { partnersFor } from './partners.ts'
 
 /**
- * Sends queued news to some random members at each interval (Go: `gossip`). News also travels on
- * pings and acks: see `sender.ts`, which fills every packet.
+ * Sends the queued messages to a few random members in each gossip interval (Go: `gossip`). Queued
+ * messages are also piggybacked on pings and acks; see `sender.ts`.
  *
- * The timer runs only while something is queued. It keeps its phase, so that a message waits as
- * long as it would if the timer always ran.
+ * The timer runs only while a message is queued. It keeps its phase, so that a message waits
+ * exactly as long as it would if the timer always ran.
  */
 export class Gossip {
   private readonly core: Core
@@ -29,7 +29,9 @@ export class Gossip {
     }
   }
 
-  /** Starts the timer if something is queued. Ends each call of the engine. */
+  /**
+   * Starts the gossip timer if a message is queued. The engine calls this at the end of its calls.
+   */
   arm(): void {
     const { hasNews, settings, effects, now } = this.core
     if (!hasNews || this.armed) return
@@ -57,7 +59,7 @@ export class Gossip {
     }
   }
 
-  /** Extra rounds of the application's broadcasts, until so many packets or messages are sent. */
+  /** Sends extra rounds of user broadcasts, until `maxPackets` or `maxMessages` is reached. */
   sendBroadcasts(maxPackets: number, maxMessages: number): void {
     const { core, targets } = this
     const gossipNodes = Math.max(1, core.settings.gossipNodes)
@@ -87,7 +89,9 @@ export class Gossip {
   private readonly isPresent = (slot: number): boolean =>
     slot !== this.core.self && !this.core.members.isGone(slot)
 
-  /** Members that are alive, suspected, or dead so recently that they may still refute. */
+  /**
+   * We gossip to members that are alive, suspected, or so recently dead that they may still refute.
+   */
   private readonly isTarget = (slot: number): boolean => {
     const { members, now, settings, self } = this.core
     const state = members.state(slot)

@@ -1,29 +1,30 @@
 import type { Draw, Random } from '../random.ts'
 
-/** What a member needs partners for. Probes are not among them: everybody must be probed. */
+/** The activity for which partners are chosen. Probing is excluded: every member must be probed. */
 export type PartnerPurpose = 'gossip' | 'push-pull'
 
-/** One decision about whom to talk to. */
+/** The input for one choice of the members to gossip or push/pull with. */
 export interface PartnerChoice<Member> {
   readonly purpose: PartnerPurpose
   readonly local: Member
   /**
-   * For a push/pull, the other members that are alive. For gossip, also the suspected ones and those
-   * that failed so recently that they may still refute. Never empty, and in no particular order.
+   * The members to choose from. For a push/pull, these are the other live members. For gossip, they
+   * include suspected members, and members that failed so recently that they may still refute. The
+   * list is never empty, and has no particular order.
    */
   readonly candidates: readonly Member[]
-  /** How many of them would be drawn at random otherwise. */
+  /** How many candidates the default random choice would pick. */
   readonly count: number
-  /** A whole number from 0 to `below` - 1, from the member's own source of randomness. */
+  /** Returns an integer from 0 to `below` - 1, using the member's own random number generator. */
   readonly randomInt: (below: number) => number
 }
 
-/** Returns some of the candidates, or undefined to have them drawn at random. */
+/** Returns the chosen candidates, or undefined to use the default random choice. */
 export type ChoosePartners<Member> = (
   choice: PartnerChoice<Member>,
 ) => readonly Member[] | undefined
 
-/** The part of `Core` that a choice needs. */
+/** The part of `Core` that `partnersFor` needs. */
 export interface Choosing<Member> {
   readonly hooks: { readonly choosePartners?: ChoosePartners<Member> }
   readonly members: { forEach(visit: (slot: number) => void): void }
@@ -32,12 +33,15 @@ export interface Choosing<Member> {
   known(slot: number): Member
 }
 
-/** Writes the slots of the chosen members to `into`. Returns false if the choice is left to us. */
+/**
+ * Writes the slots of the chosen members to `into`. Returns false if the application made no
+ * choice.
+ */
 export type AskForPartners = (count: number, into: number[]) => boolean
 
 /**
- * Lets the application choose among the members for which `fits` holds. The candidates are collected
- * once, so the result serves many choices for as long as the table does not change.
+ * Returns a function that lets the application choose partners among the members that pass `fits`.
+ * The candidates are collected once, so the function can be reused until the table changes.
  */
 export function partnersFor<Member>(
   core: Choosing<Member>,

@@ -1,31 +1,35 @@
 import type { PacketBuilder } from '../../wire/packet-builder.ts'
 import type { Name } from '../table/registry.ts'
 
-/** Sent as often as it should be, replaced by a newer one, or dropped. */
+/** How a broadcast ended: sent the full number of times, replaced by a newer one, or dropped. */
 export type BroadcastOutcome = 'sent' | 'replaced' | 'shed'
 
 type Finished = (outcome: BroadcastOutcome) => void
 
 interface Broadcast {
   readonly id: number
-  /** What it is about, or its id. A newer broadcast with the same key replaces this one. */
+  /**
+   * The broadcast's subject, or else its id. A newer broadcast with the same key replaces this one.
+   */
   readonly key: Name | string | number
   readonly message: Uint8Array
   readonly finished: Finished | undefined
   transmits: number
-  /** Transmissions that others save us, since they send the same. Counted while congested. */
+  /**
+   * How many transmissions we may skip under congestion, since other members send the same message.
+   */
   heard: number
 }
 
 /**
- * The queue of broadcasts (Go: `TransmitLimitedQueue`). What was sent least often goes first; then
- * the longest message that still fits, then the newest.
+ * The queue of broadcasts (Go: `TransmitLimitedQueue`). The broadcasts that were sent least often
+ * go first. Among those, the longest message that still fits goes first, and then the newest. Each
+ * tier holds the broadcasts with one number of transmissions:
  *
  *   tiers[0]  [ 61 B #2 ][ 61 B #9 ][ 90 B #7 ]     never sent; the last one goes first
  *   tiers[1]  [ 88 B #1 ]                           sent once
  *
- * Bound: `maxCount` and `maxBytes`. When the queue is full, the oldest broadcast is dropped
- * (`shed`).
+ * When the queue exceeds `maxCount` or `maxBytes`, the oldest broadcast is dropped (`shed`).
  */
 export class TransmitLimitedQueue {
   private readonly tiers: Broadcast[][] = []
@@ -50,7 +54,7 @@ export class TransmitLimitedQueue {
     return this.totalBytes
   }
 
-  /** How many broadcasts were not sent even once. */
+  /** The number of queued broadcasts that have never been sent. */
   get unsent(): number {
     return this.tiers.at(0)?.length ?? 0
   }
@@ -66,7 +70,7 @@ export class TransmitLimitedQueue {
     return this.all.has(subject)
   }
 
-  /** @param subject a newer message with the same subject replaces this one */
+  /** Queues a message. A later message with the same `subject` replaces it. */
   add(message: Uint8Array, subject?: Name | string, finished?: Finished): void {
     const id = this.nextId++
     const broadcast = { id, key: subject ?? id, message, finished, transmits: 0, heard: 0 }
@@ -81,16 +85,16 @@ export class TransmitLimitedQueue {
     }
   }
 
-  /** Other members send the same news, which saves us this many transmissions. */
+  /** Records that other members gossip the same message, so that we may skip some transmissions. */
   heard(subject: Name | string, sendings: number): void {
     const broadcast = this.all.get(subject)
     if (broadcast !== undefined) broadcast.heard += sendings
   }
 
   /**
-   * Adds broadcasts to a packet until nothing more fits, but leaves `keep` bytes free. Each one
-   * counts as sent once more, and leaves the queue after `limit` times.
-   * @param countHeard whether transmissions of other members count as ours
+   * Adds as many broadcasts to a packet as fit, while leaving `keep` bytes free. Each added
+   * broadcast counts as transmitted, and leaves the queue after `limit` transmissions.
+   * @param countHeard whether transmissions by other members count as ours
    */
   fill(builder: PacketBuilder, limit: number, keep: number, countHeard = false): void {
     if (this.length === 0) return
@@ -124,14 +128,16 @@ export class TransmitLimitedQueue {
     for (const { finished } of all) finished?.('shed')
   }
 
-  /** Drops broadcasts that fit into no packet. Otherwise they would stay forever. */
+  /** Drops the broadcasts that are too long for any packet, which would otherwise stay forever. */
   shedLongerThan(maxBytes: number): void {
     for (const broadcast of this.all.values()) {
       if (broadcast.message.length > maxBytes) this.remove(broadcast, 'shed')
     }
   }
 
-  /** Counts transmissions of a broadcast that is in no tier at the moment. */
+  /**
+   * Counts transmissions of a broadcast that was taken out of its tier, and requeues or ends it.
+   */
   private moveOn(broadcast: Broadcast, sendings: number, limit: number): void {
     broadcast.transmits += sendings
     broadcast.heard = 0
@@ -159,7 +165,7 @@ export class TransmitLimitedQueue {
   }
 }
 
-/** The place of a broadcast in its tier: shortest first, then oldest first. */
+/** The index of a broadcast in its tier, which is sorted by length and then from old to new. */
 function placeOf(tier: readonly Broadcast[], broadcast: Broadcast): number {
   let low = 0
   let high = tier.length
@@ -174,7 +180,9 @@ function placeOf(tier: readonly Broadcast[], broadcast: Broadcast): number {
   return low
 }
 
-/** The longest broadcast that fits, the newest of several. -1: none fits. */
+/**
+ * The index of the longest broadcast that fits (the newest, if several tie), or -1 if none fits.
+ */
 function lastThatFits(tier: readonly Broadcast[], room: number): number {
   if (tier[tier.length - 1].message.length <= room) return tier.length - 1
   let low = 0
@@ -187,7 +195,8 @@ function lastThatFits(tier: readonly Broadcast[], room: number): number {
   return low - 1
 }
 
-// Written by hand, since `splice` allocates an array. Most changes are near the end of a tier.
+// These two functions avoid `splice`, which allocates an array. Most changes are near the end of a
+// tier, so few elements move.
 
 function insertAt(tier: Broadcast[], place: number, broadcast: Broadcast): void {
   tier.push(broadcast)

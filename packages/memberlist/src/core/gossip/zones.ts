@@ -3,11 +3,12 @@ import type { PartnerChoice } from './partners.ts'
 const RESOLUTION = 2 ** 30
 
 /**
- * Chooses partners mostly in our own zone. Its live members together send each other zone as much as
- * one member sends in all, so news crosses equally often whatever the zone's size. No member has a
- * special role, and a zone stays connected for as long as any of its members is alive.
+ * Chooses gossip and push/pull partners mostly in our own zone. Together, the live members of a
+ * zone send each other zone as much as one member sends in total, so updates cross between zones at
+ * the same rate whatever the zone's size. No member has a special role, and a zone stays connected
+ * as long as any of its members is alive.
  *
- * Members without a zone count as members of ours, so that everybody keeps talking to them.
+ * Members without a zone are treated as part of our zone, so that all members keep talking to them.
  */
 export function chooseByZone<Member>(
   { local, candidates, count, randomInt }: PartnerChoice<Member>,
@@ -33,7 +34,7 @@ export function chooseByZone<Member>(
   while (chosen.length < Math.min(count, candidates.length)) {
     const isFar =
       far.length > 0 && (near.length === 0 || randomInt(RESOLUTION) < chance * RESOLUTION)
-    // The zone is drawn first, so that a small one hears as much as a large one.
+    // Pick the zone before the member, so that a small zone is contacted as often as a large one.
     const group = isFar ? far[randomInt(far.length)] : near
     chosen.push(...group.splice(randomInt(group.length), 1))
     if (isFar) far = far.filter((members) => members.length > 0)

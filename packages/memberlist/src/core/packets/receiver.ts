@@ -25,12 +25,12 @@ import { suspectMember } from '../verdicts/suspect.ts'
 import type { Address } from './source.ts'
 
 /**
- * Handles packets (Go: `ingestPacket`, `handleCommand`). Takes the layers off, decodes one message
- * after the other, and passes each to its part of the protocol. A message that cannot be read is
- * counted by reason, and the rest of the packet still counts.
+ * Handles incoming packets (Go: `ingestPacket`, `handleCommand`). It unwraps the packet, decodes
+ * the messages one by one, and passes each to its handler. An invalid message is counted, with the
+ * reason, and the rest of the packet is still processed.
  *
- * Go puts alive, suspect, dead and user messages into a queue first. Here one thread handles
- * everything in order of arrival, so the socket's buffer is that queue.
+ * Go first puts alive, suspect, dead and user messages into a queue. Here one thread handles all
+ * messages in order of arrival, so the socket's receive buffer serves as that queue.
  */
 export class Receiver {
   private readonly core: Core
@@ -67,7 +67,9 @@ export class Receiver {
     }
   }
 
-  /** Returns false if the message cannot be read, or does not belong into a packet. */
+  /**
+   * Handles one message. Returns false if it cannot be decoded, or its type is invalid in a packet.
+   */
   private dispatch(type: number, encrypted: boolean, messageBytes: number): boolean {
     const { core } = this
     switch (type) {
@@ -104,7 +106,8 @@ export class Receiver {
   private accused(handle: typeof suspectMember): void {
     const { core } = this
     const { node, from, incarnation } = accusation
-    // With a longer name, a message that passes the accusation on would not fit into a packet.
+    // If the accuser's name is too long, we could not fit the accusation into a packet to gossip
+    // it.
     if (from.length > limits.nameBytes) {
       core.reject('bad-member', source)
       return
@@ -124,8 +127,8 @@ export function userMessage(
   effects.emit({ type: 'message', via, bytes, host, port, sender })
 }
 
-// All engines of the process share these. That is safe, since the core is synchronous and never
-// calls itself: each view is used up before the next message is decoded.
+// All engines of the process share these decoding objects. That is safe because the core is
+// synchronous and not reentrant: each message is fully handled before the next is decoded.
 const opener = new PacketOpener()
 const reader = new Reader()
 const cursor = new MessageCursor()

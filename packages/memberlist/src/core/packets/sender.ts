@@ -8,21 +8,22 @@ import type { Address } from './source.ts'
 /** The lowest protocol version whose members understand checksums. */
 export const CHECKSUM_VERSION = 5
 
-// All packets leave through here, and most of them carry gossip: besides the rounds of `Gossip`,
-// pings, acks and nacks are filled up with queued news (Go: `sendMsg`). `addGossip` decides what
-// each of them carries. A packet with all its layers is never larger than `udpBufferSize`.
+// Every outgoing packet is built here. Most packets carry gossip: besides the rounds of `Gossip`,
+// pings, acks and nacks are filled up with queued messages (Go: `sendMsg`). `addGossip` selects
+// those messages. A packet, including its label and encryption, never exceeds `udpBufferSize`.
 
-/** Begins a packet. Write its first message to the result, then call one of the functions below. */
+/** Begins a packet, and returns the writer for its first message. `send` or `flush` sends it. */
 export function beginPacket(core: Core): Writer {
   const { builder, settings } = core
   builder.begin(settings.udpBufferSize)
   return builder.writer
 }
 
-/** Sends what was written, filled up with queued news. Returns false if it cannot arrive. */
+/** Sends the written message with piggybacked gossip. Returns false if the packet cannot arrive. */
 export function send(core: Core, to: Address, withGossip = true): boolean {
   if (!core.builder.addWritten()) {
-    // The name is so long that the message fits into no packet. Such members are never admitted.
+    // A name is so long that the message does not fit into a packet. Members with such names are
+    // never admitted.
     core.counters.sendFailures++
     return false
   }
@@ -31,14 +32,15 @@ export function send(core: Core, to: Address, withGossip = true): boolean {
 }
 
 /**
- * Sends a packet of queued news. Returns false if nothing is queued.
- * @param aboutMembers whether to include news about members, or only messages of the application
+ * Sends a packet of queued gossip. Returns false if there was nothing to send, or sending failed.
+ * @param aboutMembers whether to include membership messages, or only user messages
  */
 export function sendGossip(core: Core, to: NodeRecord, aboutMembers: boolean): boolean {
   beginPacket(core)
   addGossip(core, aboutMembers)
   if (core.builder.count > 0) return flush(core, to, to.protocolMax >= CHECKSUM_VERSION)
-  // What does not fit into an empty packet never will: the packet size is small, or a key was added.
+  // Drop messages that do not fit into an empty packet, since they never will. This happens if the
+  // packet size is small, or if encryption was turned on after they were queued.
   core.membership.shedLongerThan(core.builder.room)
   core.userMessages.shedLongerThan(core.builder.room)
   return false
@@ -55,7 +57,7 @@ export function flush(core: Core, { host, port }: Address, checksum: boolean): b
   return false
 }
 
-/** Fills a packet with queued news. News about members goes first, as in Go. */
+/** Fills the packet with queued messages. Membership messages go first, as in Go. */
 function addGossip(core: Core, aboutMembers: boolean): void {
   if (!core.hasNews) return
   const { builder, transmitLimit, membership, userMessages } = core
@@ -64,9 +66,10 @@ function addGossip(core: Core, aboutMembers: boolean): void {
 }
 
 /**
- * While messages of the application wait, `userMessageShare` per cent of the packet belong to them,
- * so that many changes in the cluster cannot hold them up. A message that is longer than this share
- * gets its room each time that the shares of several packets add up to its length.
+ * Returns how many bytes of the packet to reserve for user messages. While any are queued, they get
+ * `userMessageShare` percent, so that a flood of membership changes cannot hold them up. A message
+ * longer than that share gets its space whenever the shares of several packets add up to its
+ * length.
  */
 function keptForUser(core: Core): number {
   const { builder, settings, userMessages } = core

@@ -1,18 +1,18 @@
-/** Where a packet goes or comes from. If it goes to a member we know, this is its `NodeRecord`. */
+/** The source or destination of a packet. For a known member, this is its `NodeRecord`. */
 export interface Address {
   readonly host: string
   readonly port: number
 }
 
 /**
- * Where a statement came from. This decides how much of it we believe.
+ * The origin of a message, which decides how far we trust it. `via` is one of these:
  *
- *   packet   anybody can send it, with any source address
- *   stream   the host is genuine: nobody can open a connection with somebody else's address
- *   answer   like `stream`, and we asked for it: so it is not a replay, and the peer exists
- *   self     our own conclusion
+ * - `packet`: anyone can send a packet, with any source address.
+ * - `stream`: the host is genuine, since a TCP connection cannot come from a forged address.
+ * - `answer`: the reply on a stream that we opened, so it is no replay, and the peer exists.
+ * - `self`: our own conclusion.
  *
- * The port of a stream means nothing. The object is reused after the call: make a copy to keep it.
+ * The port of a stream is meaningless. The object is reused after the call, so copy it to keep it.
  */
 export interface Source extends Address {
   readonly via: 'packet' | 'stream' | 'answer' | 'self'

@@ -1,40 +1,41 @@
 import type { AckView } from '../../wire/ack.ts'
 import type { Random } from '../random.ts'
 
-/** A ping that we sent, and who waits for its ack. */
+/** Waits for the ack to a ping that we sent. */
 export abstract class AckHandler {
   readonly sequence: number
-  /** Nobody waits any more: neither an ack nor a timer has an effect. */
+  /** Whether the handler has ended. Acks and timers then have no effect. */
   isOver = false
   private readonly handlers: AckHandlers
 
-  /** @param sequence that of a handler which has just ended, to take over its pings */
+  /** Pass the `sequence` of a handler that has just ended to receive the acks for its pings. */
   constructor(handlers: AckHandlers, sequence?: number) {
     this.handlers = handlers
     this.sequence = handlers.add(this, sequence)
   }
 
-  /** Called when it is over already. */
+  /** Called when the ack arrives. The handler has already ended by then. */
   abstract acked(ack: AckView): void
 
   nacked(): void {
-    // Only helpers send nacks, and only a probe asks them.
+    // Only `Probe` asks for nacks, so the other handlers ignore them.
   }
 
   end(): void {
-    // Once it is over, its sequence number may be another handler's.
+    // Remove the handler only once, since another handler may have reused its sequence number.
     if (!this.isOver) this.handlers.remove(this.sequence)
     this.isOver = true
   }
 }
 
 /**
- * Who waits for which ack, by sequence number (Go: `ackHandlers`). Bound: one probe,
- * `limits.relayedPings`, the liveness checks, and the application's own pings.
+ * The pending ack handlers, by sequence number (Go: `ackHandlers`). There is one for the running
+ * probe, for each liveness check and for each ping of the application, and at most
+ * `limits.relayedPings` for indirect pings.
  *
- * Sequence numbers are random, so that only somebody who can read our pings can answer them. The
- * address that an ack comes from proves nothing more: a host with several addresses may answer from any
- * of them, and a packet's source can be forged.
+ * Sequence numbers are random, so that only someone who can read our pings can answer them.
+ * Checking an ack's source address would add nothing: a host with several addresses may reply from
+ * any of them, and the source of a packet can be forged.
  */
 export class AckHandlers {
   private readonly random: Random
@@ -62,7 +63,9 @@ export class AckHandlers {
     return handler !== undefined
   }
 
-  /** Returns false if nobody waits for it. The handler stays: the ack may still come. */
+  /**
+   * Passes a nack to its handler, which keeps waiting for the ack. Returns false if there is none.
+   */
   nack(sequence: number): boolean {
     const handler = this.waiting.get(sequence)
     handler?.nacked()

@@ -9,14 +9,16 @@ const ROUNDS = 3
 const ROUND_MS = 50
 
 /**
- * Finds out whether a member has crashed, after its watch has ended. Three times, 50 ms apart, it
- * dials the member, pings it, and asks helpers to ping it. It pings the helpers too.
+ * Finds out whether a member has crashed, after our idle connection to it (see `Watch`) has closed.
+ * In three rounds, 50 ms apart, the check connects to the member, pings it, and asks other members
+ * (the helpers) to ping it. It also pings the helpers themselves.
  *
- *   any answer of the member                            -> it lives
- *   a dial is refused, and a helper answers for itself  -> it has crashed
- *   neither within the probe time-out                   -> the probes decide
+ * - If the member answers in any way, it is alive.
+ * - If a connection is refused and a helper acks its own ping, the member has crashed.
+ * - If neither happens within the probe timeout, the normal probes decide.
  *
- * The helper's answer shows that we are not the one who is cut off. Two members have no helper.
+ * The helper's ack shows that we are not the member that is cut off. A cluster of two has no
+ * helper, so there the refused connection is enough.
  */
 export class CrashCheck implements Task {
   isOver = false
@@ -28,13 +30,13 @@ export class CrashCheck implements Task {
   private readonly dials: WatchStream[] = []
   private readonly answer: AwaitedAck
   private readonly helpersAnswer: AwaitedAck
-  /** How much longer than on a local network an ack may take. */
+  /** The extra time that we wait for an ack, to allow for the round trip to the member. */
   private readonly allowanceMs: number
   private readonly givesUpAt: number
   private rounds = 0
   private isRefused = false
   private isWitnessed: boolean
-  /** Until then an ack may be on its way. */
+  /** An ack may still be in flight until this time. */
   private waitsUntil = 0
 
   constructor(
@@ -60,7 +62,7 @@ export class CrashCheck implements Task {
     this.answer = new AwaitedAck(core, () => this.finish(false))
     this.helpersAnswer = new AwaitedAck(core, () => {
       this.isWitnessed = true
-      // The helper has only now pinged the member for us.
+      // The helper may only just have pinged the member for us, so wait for that ack too.
       this.waitForAcks()
     })
     this.timedOut()
@@ -76,7 +78,7 @@ export class CrashCheck implements Task {
     effects.setTimer({ kind: 'crash-check', task: this }, Math.ceil(leftMs))
   }
 
-  /** Ends without an outcome. */
+  /** Cancels the check without calling `ended`. */
   end(): void {
     this.isOver = true
     this.answer.end()
@@ -86,7 +88,7 @@ export class CrashCheck implements Task {
 
   private ask(): void {
     const { core, record, answer, helpersAnswer } = this
-    // First of all: the address of a stopped container refuses only for a moment.
+    // Connect before pinging: a stopped container's address refuses connections only for a moment.
     const dial = { record, reported: this.dialled }
     this.dials.push(dial)
     this.streams.open(dial)

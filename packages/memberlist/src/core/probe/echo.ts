@@ -6,8 +6,8 @@ import { AckHandler } from './ack-handlers.ts'
 import { encodePing } from './ping.ts'
 
 /**
- * Tests the path to an address, and back to the one that we advertise. The ping names no member, so
- * any member answers it. It carries no gossip, because it is likely to be lost.
+ * Tests the network path to an address, and back to our advertised address. The ping contains no
+ * member name, so any member answers it. It carries no gossip, because it is likely to be lost.
  */
 export class Echo extends AckHandler {
   private readonly ended: (isAnswered: boolean) => void

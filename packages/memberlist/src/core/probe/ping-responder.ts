@@ -14,18 +14,20 @@ import { AckHandler } from './ack-handlers.ts'
 import { encodePing } from './ping.ts'
 
 /**
- * A helper sends its nack after this share of the probe time-out (Lifeguard, section IV-A). Go
- * waits for the whole time-out. With Go's default settings the nack then arrives just after the
- * asker has given up, and the asker's health gets worse because of a target that really failed.
+ * The fraction of the probe timeout after which we send the nack for an indirect ping (Lifeguard,
+ * section IV-A). Go waits for the whole timeout. With Go's default settings, the nack then arrives
+ * just after the requester has given up, so the requester's health score worsens although the
+ * target has really failed.
  */
 const NACK_AFTER = 0.8
 
 /**
- * Answers pings, and pings members for others (Go: `handlePing`, `handleIndirectPing`).
+ * Answers pings, and pings members on behalf of other members (Go: `handlePing`,
+ * `handleIndirectPing`).
  *
- * A ping says which address to answer. If that is neither the address it came from nor that of the
- * member it names, our answer is never larger than the ping. So nobody can use us to amplify
- * traffic to a forged address.
+ * A ping contains the address to reply to. If the ping is unencrypted, and that address is neither
+ * its source nor the known address of its sender, our reply is never larger than the ping. An
+ * attacker therefore cannot use us to amplify traffic to a forged address.
  */
 export class PingResponder {
   relayed = 0
@@ -36,8 +38,9 @@ export class PingResponder {
   }
 
   /**
+   * Answers a ping that arrived in a packet.
    * @param authentic whether the ping was encrypted
-   * @param questionBytes length of the ping message
+   * @param questionBytes the length of the ping message
    */
   answer(ping: PingView, from: Address, authentic: boolean, questionBytes: number): void {
     const { core } = this
@@ -65,7 +68,7 @@ export class PingResponder {
     if (isTrusted && ping.node.length > 0) core.sync.pingedBy(to, ping.sourceNode)
   }
 
-  /** The ack for a ping that came by stream, without its type byte. Undefined: do not answer. */
+  /** Returns the ack for a TCP ping, without its type byte, or undefined if we must not reply. */
   answerStream(message: Omit<StreamMessage, 'type'>, from: Address): Uint8Array | undefined {
     const reader = readerOf(message)
     const ping = new PingView()
@@ -108,7 +111,7 @@ export class PingResponder {
     return isForUs
   }
 
-  /** Where to send the answer. Undefined: the ping names an address that is none. */
+  /** Returns the address to reply to, or undefined if the ping contains an invalid address. */
   private askerOf(
     { sourceAddress, sourcePort, sourceNode }: PingView,
     from: Address,
@@ -161,7 +164,10 @@ class RelayedPing extends AckHandler {
     this.reply()
   }
 
-  /** No ack in time: send a nack if the asker wants one. A late ack is still forwarded. */
+  /**
+   * Sends a nack, if one was requested, when the target's ack is overdue. A late ack is still
+   * forwarded.
+   */
   timedOut(): void {
     if (this.isLate) {
       this.end()
@@ -186,7 +192,9 @@ class RelayedPing extends AckHandler {
   }
 }
 
-/** Whether the asker is there, and not only said to be: we know it, or the ping came from there. */
+/**
+ * Whether the reply address is trustworthy: it is a known member's, or the ping came from there.
+ */
 function isVerified(asker: Address, from: Address): boolean {
   return asker instanceof NodeRecord || (asker.host === from.host && asker.port === from.port)
 }

@@ -7,7 +7,7 @@ import { beginPacket, send } from '../packets/sender.ts'
 import type { NodeRecord } from '../table/registry.ts'
 import { AckHandler } from './ack-handlers.ts'
 
-/** Writes a ping for the member with this name. It names us as the one to answer. */
+/** Writes a ping for the member named `node`, with our own address as the address to reply to. */
 export function encodePing(core: Core, writer: Writer, sequence: number, node: Uint8Array): void {
   const { address, port, name } = core.selfRecord
   writePing(writer, sequence, node, address, port, name.bytes)
@@ -18,7 +18,7 @@ export function sendPing(core: Core, to: NodeRecord, sequence: number, withGossi
   return send(core, to, withGossip)
 }
 
-/** Sends an indirect ping. @param nack whether the helper is to say that no ack has come */
+/** Asks `helper` to ping `target` for us. With `nack`, the helper also reports a missing ack. */
 export function askToPing(
   core: Core,
   helper: NodeRecord,
@@ -41,7 +41,9 @@ export function askToPing(
   send(core, helper)
 }
 
-/** Waits for the first ack of some pings. It has no timer: whoever creates it ends it. */
+/**
+ * Waits for the first ack with its sequence number. It has no timer, so its creator must end it.
+ */
 export class AwaitedAck extends AckHandler {
   readonly acked: () => void
 

@@ -9,7 +9,7 @@ import { accuse, suspectMember } from '../verdicts/suspect.ts'
 import { AckHandler } from './ack-handlers.ts'
 import { askToPing, encodePing, sendPing } from './ping.ts'
 
-/** The lowest protocol versions whose members answer stream pings, and send nacks. */
+/** The lowest protocol versions that support TCP pings and nacks, respectively. */
 const STREAM_PING_VERSION = 3
 const NACK_VERSION = 4
 
@@ -31,14 +31,14 @@ class Probe extends AckHandler {
   private readonly byStreamAlone: WeakSet<NodeRecord>
   private readonly finished: () => void
   private readonly sentAt: number
-  /** When the probe fails: after one probe interval, or more if our own health is bad. */
+  /** When the probe fails: after one probe interval, or later if our own health is bad. */
   private readonly deadline: number
   private isIndirect = false
   private sendFailed = false
   private nacksExpected = 0
   private nacks = 0
 
-  /** @param byStreamAlone those that answered their last probe by stream, and not by packet */
+  /** @param byStreamAlone the members that answered their last probe over TCP, but not over UDP */
   constructor(core: Core, slot: number, byStreamAlone: WeakSet<NodeRecord>, finished: () => void) {
     super(core.ackHandlers)
     this.byStreamAlone = byStreamAlone
@@ -75,7 +75,7 @@ class Probe extends AckHandler {
     this.nacks = Math.min(this.nacks + 1, this.nacksExpected)
   }
 
-  /** Called first when the ping has timed out, and again when the whole probe has. */
+  /** Called twice: when the direct ping times out, and when the whole probe times out. */
   timedOut(): void {
     const { core, record, slot, nacksExpected } = this
     if (!this.isIndirect) {
@@ -94,7 +94,10 @@ class Probe extends AckHandler {
     }
   }
 
-  /** The target answered by stream alone. Once, that is more likely overload than a blocked port. */
+  /**
+   * Notes that the target answered only over TCP. The first time, that suggests overload. The
+   * second time in a row, we report that UDP is blocked.
+   */
   private missedByPacket(): void {
     const { byStreamAlone, core, record } = this
     if (byStreamAlone.has(record)) core.effects.emit({ type: 'udp-blocked', record })
@@ -108,7 +111,9 @@ class Probe extends AckHandler {
     return sendPing(core, record, sequence)
   }
 
-  /** The ping timed out: ask other members to ping the target, and ping it by stream. */
+  /**
+   * Asks other members to ping the target, and pings it over TCP, after the direct ping has failed.
+   */
   private askOthers(): void {
     const { core, record, slot: target } = this
     const { members, settings, hooks, self } = core
@@ -151,9 +156,9 @@ class Probe extends AckHandler {
 const helpers: number[] = []
 
 /**
- * Failure detection: probes one member at a time, round robin (SWIM, section 4.3). If a tick comes
- * while a probe is running, the next probe starts right after it. Go: `probe`, `probeNode`, and the
- * ticker's channel of one.
+ * The failure detector, which probes one member at a time, round robin (SWIM, section 4.3). If a
+ * tick comes while a probe is running, the next probe starts right after that one. Go does the same
+ * in `probe` and `probeNode`, because its ticker's channel buffers one tick.
  */
 export class Prober {
   private readonly core: Core
@@ -173,7 +178,9 @@ export class Prober {
     if (slot >= 0) this.current = new Probe(core, slot, this.byStreamAlone, this.finished)
   }
 
-  /** This process stood still, so the running probe would only measure that. */
+  /**
+   * Cancels the running probe after this process was paused, since it would only measure the pause.
+   */
   abandon(): void {
     this.current?.end()
     this.tickWaits = false
@@ -185,7 +192,7 @@ export class Prober {
     this.core.effects.setTimer({ kind: 'probe-again' }, 0)
   }
 
-  /** Forgets members that are gone for long; never ourselves, who may be leaving. */
+  /** Removes members that failed or left long ago. Our own entry stays, even after we have left. */
   private readonly forgetTheDead = (): void => {
     const { core } = this
     const { members, settings, now, effects, self } = core

@@ -1,32 +1,39 @@
 import type { NodeRecord } from '../table/registry.ts'
 
 /**
- * What becomes of the stream of a watch. Each report but `held` is the last one.
+ * What happened to a watch stream, the idle TCP connection that detects a member's crash. Every
+ * report except `held` is final.
  *
- *   held       the member has agreed, and the stream is silent from now on
- *   ended      a held stream was closed or reset, without a word
- *   refused    nobody listens on the port
- *   declined   the member answered, but does not take watches
- *   failed     anything else, also that the member has released a held stream
+ * - `held`: the member has accepted the watch, and the stream is idle from now on.
+ * - `ended`: an accepted stream was closed or reset without a release message.
+ * - `refused`: nothing listens on the port.
+ * - `declined`: the member replied, but does not accept watches.
+ * - `failed`: any other outcome, including the member's orderly release of the stream.
  */
 export type WatchReport = 'held' | 'ended' | 'refused' | 'declined' | 'failed'
 
 export interface WatchStream {
   readonly record: NodeRecord
-  /** Only the engine calls this: pass reports to `Engine.watchReported`. */
+  /** Only the engine calls this method. A driver passes reports to `Engine.watchReported`. */
   reported(report: WatchReport): void
 }
 
-/** What a driver offers if its network tells a dead process from a dead host. */
+/**
+ * The connections for crash detection. A driver provides them if its network can distinguish a dead
+ * process from an unreachable host.
+ */
 export interface WatchStreams {
-  /** False while packets to this member travel on streams, so that an ack is no second opinion. */
+  /**
+   * Whether packets to this member go over UDP. If they are tunnelled over TCP, a missing ack is no
+   * independent evidence of a crash.
+   */
   usesDatagrams(record: NodeRecord): boolean
   open(stream: WatchStream): void
-  /** Nothing more is reported of it. It may have ended already. */
+  /** Closes the stream, which may have ended already, and stops its reports. */
   close(stream: WatchStream): void
-  /** Releases the watches that others hold on this member. */
+  /** Releases the streams on which other members watch this member, so that they see no crash. */
   release(): void
 }
 
-/** A watch is replaced after this time, before a NAT forgets the idle connection. */
+/** A watch stream is replaced after this time, before a NAT forgets the idle connection. */
 export const WATCH_RENEWAL_MS = 180_000

@@ -11,13 +11,13 @@ import { AwaitedAck, sendPing } from './ping.ts'
 import type { WatchReport, WatchStream, WatchStreams } from './watch-streams.ts'
 
 /**
- * One silent stream to one member. The kernel ends it when the member's process dies.
+ * Detects a member's crash early, through an idle TCP connection to it. The member's kernel closes
+ * the connection when the process dies, and a `CrashCheck` then confirms the crash.
  *
  *   ping ── ack ──▶ dial ── held ──▶ silence ── ended ──▶ `CrashCheck` ── crashed ──▶ dead
  *
- * The ping shows that the member answers by packet, so that a missing ack means something later.
- * The stream is silent because a firewall rule can only answer segments: it cannot end a stream that
- * carries none.
+ * The first ping proves that the member answers over UDP, so that a missing ack is meaningful later.
+ * The connection stays idle because a firewall can only reset a connection in reply to a segment.
  */
 export class Watch implements Task, WatchStream {
   readonly record: NodeRecord
@@ -31,7 +31,7 @@ export class Watch implements Task, WatchStream {
   private check: CrashCheck | undefined
   private roundTripMs = 0
 
-  /** @param ended is not called after `end` */
+  /** @param ended called when the watch ends by itself, but not after a call to `end` */
   constructor(
     core: Core,
     streams: WatchStreams,
@@ -88,9 +88,10 @@ export class Watch implements Task, WatchStream {
       this.finish(false)
       return
     }
-    // A process that takes the name meanwhile has a higher incarnation, and is not affected.
+    // Read the incarnation before the check. A process that takes over the name during the check
+    // has a higher incarnation, so it is not declared dead.
     const incarnation = members.incarnation(slot)
-    // The first ping may have met a process that was busy starting.
+    // Use the shorter round trip, since our first ping may have reached a process busy starting up.
     const roundTripMs = Math.min(this.roundTripMs, members.roundTripMs(slot) || this.roundTripMs)
     this.check = new CrashCheck(core, streams, slot, roundTripMs, (hasCrashed) => {
       if (hasCrashed && members.holds(slot, record.name) && this.isAllowed && !hasOldVoter(core)) {
@@ -106,7 +107,10 @@ export class Watch implements Task, WatchStream {
   }
 }
 
-/** One that has failed counts too, because it may be running behind a split. */
+/**
+ * Whether any member runs an old release whose lease vote treats a failure as proof that the
+ * process has ended. Failed members count too, since they may be running behind a partition.
+ */
 function hasOldVoter({ members }: Core): boolean {
   let found = false
   members.forEach((slot, record) => {

@@ -7,15 +7,28 @@ import { Watch } from './watch.ts'
 import { WATCH_RENEWAL_MS, type WatchStreams } from './watch-streams.ts'
 
 const WATCHED_BY_HASH = 4
-/** Ours start from the clock and Go's from 1. A Go member would log the stream, and decline. */
+/**
+ * A member with a lower incarnation is assumed to be a Go member, since Go starts at 1 and we start
+ * from the clock. We do not watch it, because it would log an error and decline.
+ */
 const LOWEST_INCARNATION = 2 ** 24
-/** Choosing reads the whole table, so it waits for 1 ms for each member, and at least this long. */
+/**
+ * The minimum delay before choosing which members to watch. Choosing scans the whole table, so a
+ * large cluster waits longer: 1 ms per member.
+ */
 const CHOICE_MS = 20
-/** A watch that lasted so long was sound, so the next one follows at once. */
+/**
+ * A watch that lasted this long counts as successful, so the next one is opened without a pause.
+ */
 const SOUND_MS = 10_000
-/** After watches that were not. A proxy that accepts and hangs up must not cause a flood. */
+/**
+ * The backoff after short-lived watches, so that a proxy that hangs up causes no connection flood.
+ */
 const pauseMs = backoff(500, WATCH_RENEWAL_MS)
-/** A member that declines is of an earlier release, has the setting off, or is overloaded. */
+/**
+ * The pause after a member declines a watch, which it does if it runs an earlier release, has
+ * `crashWatch` off, or is overloaded.
+ */
 const DECLINED_MS = 10 * WATCH_RENEWAL_MS
 
 interface Pause {
@@ -25,18 +38,21 @@ interface Pause {
 }
 
 /**
- * Keeps a `Watch` on the next four members by the hash of their names, and on the next one by name.
- * Unlike Go. Similar names tend to share a host and to crash together, and the hash separates them.
- * Releases before 0.8 watch by name alone, so without the fifth watch a rolling upgrade would leave
- * some members with no watcher.
+ * Chooses the members that we watch for a crash, and keeps a `Watch` on each. Go has no such
+ * mechanism. We watch the next four members in the order of their names' hashes, and the next
+ * member in the order of the names themselves. Members with similar names tend to share a host and
+ * to crash together, and the hash separates them. Releases before 0.8 use only the order of names,
+ * so without the fifth watch a rolling upgrade would leave some members unwatched.
  */
 export class Watches implements Task {
   isOver = false
   private readonly core: Core
   private readonly streams: WatchStreams
-  /** Bound: five, and those whose check is running. */
+  /** The open watches: at most five, plus any whose crash check is still running. */
   private readonly watches = new Map<Name, Watch>()
-  /** Members that are passed over for now. */
+  /**
+   * The members that we do not watch for a while, because earlier watches failed or were declined.
+   */
   private readonly pauses = new WeakMap<Name, Pause>()
   private isArmed = false
   private chosenVersion = -1
@@ -47,7 +63,10 @@ export class Watches implements Task {
     this.streams = streams
   }
 
-  /** Plans the next choice if one is due. The engine calls it at least once a probe interval. */
+  /**
+   * Schedules a new choice of members to watch, if one is due. The engine calls this at least once
+   * per probe interval.
+   */
   arm(): void {
     const { members, effects, now } = this.core
     if (this.isArmed || (members.version === this.chosenVersion && now < this.choosesAt)) return
@@ -73,7 +92,7 @@ export class Watches implements Task {
     }
   }
 
-  /** This member ends in good order, which nobody may take for a crash. */
+  /** Ends all watches in both directions, so that no member mistakes our shutdown for a crash. */
   end(): void {
     this.isOver = true
     for (const watch of this.watches.values()) watch.end()
@@ -99,14 +118,19 @@ export class Watches implements Task {
     this.choosesAt = now
   }
 
-  /** A host that lost power has not ended the stream, and its next process has a new incarnation. */
+  /**
+   * When to replace a watch. A new incarnation brings this forward, because the host may have lost
+   * power and restarted without ever closing the old stream.
+   */
   private renewsAt({ record, incarnation, startedAt }: Watch, slot: number): number {
     const { members } = this.core
     if (!sameAddress(record, members.record(slot))) return startedAt
     return startedAt + (incarnation === members.incarnation(slot) ? WATCH_RENEWAL_MS : SOUND_MS)
   }
 
-  /** The slots of the members that follow us most closely on either ring. One may occur twice. */
+  /**
+   * The slots of the members to watch: our successors by name and by hash. A slot may occur twice.
+   */
   private choose(): number[] {
     const { members, self, selfRecord } = this.core
     const ownHash = selfRecord.name.ringHash
@@ -136,7 +160,9 @@ export class Watches implements Task {
   }
 }
 
-/** Whether `one` comes before `other` on the way round the ring from `own`. */
+/**
+ * Whether `one` comes before `other` when the sorted names are read as a ring, starting at `own`.
+ */
 function isNearer(own: Name, one: Name, other: Name): boolean {
   const wraps = one.isBefore(own)
   return wraps === other.isBefore(own) ? one.isBefore(other) : !wraps

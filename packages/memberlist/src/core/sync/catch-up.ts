@@ -11,13 +11,17 @@ interface Cluster {
   readonly health: number
 }
 
-/** Fewer new members than this fit into one packet, so gossip spreads them quickly. */
+/**
+ * This many new members trigger a catch-up. Fewer fit into one packet, so gossip is fast enough.
+ */
 const MANY_MEMBERS = 16
-/** They count as many if they come within this many of the shortest pauses. */
+/** The window in which new members are counted, as a multiple of the shortest pause. */
 const WINDOW_PAUSES = 4
-/** The shortest pause, as a share of the push/pull interval: half a second with LAN settings. */
+/**
+ * The shortest pause before a catch-up, as a fraction of the push/pull interval (0.5 s on a LAN).
+ */
 const PAUSE_SHARE = 1 / 60
-/** After any push/pull, we rest this many times as long as it took. */
+/** After any push/pull, the next catch-up waits for this multiple of that push/pull's duration. */
 const REST_PER_DURATION = 2
 const REMEMBERED_PARTNERS = 32
 
@@ -25,27 +29,28 @@ const NEVER = Number.POSITIVE_INFINITY
 const LONG_AGO = Number.NEGATIVE_INFINITY
 
 /**
- * Schedules extra push/pulls while many members join at once. Each of them learns from the seed only
- * those that came before it, and gossip needs many seconds for the rest. So when our table grows
- * quickly, we ask another member soon, and repeat that for as long as the table grows.
+ * Schedules extra push/pulls, called repeats, while many members join at once. From the seed, each
+ * new member learns only of the members that joined before it, and gossip takes many seconds to
+ * deliver the rest. So when our table grows quickly, we soon make a push/pull with another member,
+ * and repeat that as long as the table keeps growing.
  *
- * A member that is behind must not get more work from this:
+ * These rules keep the repeats from adding load to a member that is already behind:
  *
- * - A repeat sends a digest instead of the table, and leaves out the user state in both directions.
- * - It does not go to a member that we have just asked, such as the seed.
- * - One repeat runs at a time, and a slow answer delays the next.
- * - A member whose own health is bad does not repeat.
+ * - A repeat sends a digest instead of the table, and omits the user state in both directions.
+ * - A repeat does not go to a member that we have recently synced with, such as the seed.
+ * - Only one repeat runs at a time, and a slow reply delays the next.
+ * - A member whose own health is bad makes no repeats.
  */
 export class CatchUp {
   dueAt = NEVER
   private readonly core: Cluster
-  /** Who has answered our last push/pulls, the oldest first. */
+  /** The addresses of the members that answered our latest push/pulls, oldest first. */
   private readonly partners = new Set<string>()
-  /** New members in the current window. */
+  /** The number of members added in the current window. */
   private added = 0
   private windowEndsAt = LONG_AGO
   private hasGrownSinceRepeat = false
-  /** A repeat is under way until it is answered, or until this time. */
+  /** The running extra push/pull counts as pending until its reply arrives, or until this time. */
   private answerDueAt = LONG_AGO
   private repeatedWith: string | undefined
   private restsUntil = LONG_AGO
@@ -79,7 +84,7 @@ export class CatchUp {
     this.dueAt = Math.max(this.dueAt, this.restsUntil)
   }
 
-  /** Call this at `dueAt`. Returns whether to make the repeat. */
+  /** Call this at `dueAt`. Returns whether the caller should make the extra push/pull. */
   begin(): boolean {
     const { now, settings, health } = this.core
     this.dueAt = NEVER

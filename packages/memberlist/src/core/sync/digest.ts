@@ -4,29 +4,33 @@ import type { Core } from '../core.ts'
 import type { NodeRecord } from '../table/registry.ts'
 import { belongsInState } from './state-encoder.ts'
 
-/** Two sums of 32 bits for each part, little endian. */
+/** Each part of a digest consists of two 32-bit sums, in little-endian order. */
 const PART_BYTES = 8
-/** Few are sent for a part that differs, and the digest stays short. */
+/**
+ * The target size of a part. Smaller parts lengthen the digest, and larger ones cost more to
+ * resend.
+ */
 const MEMBERS_IN_PART = 16
 
 /**
- * A short summary of the member table, by which two members find out where their tables differ:
+ * A short summary of the member table, with which two members find out where their tables differ.
  *
- *   part     the members whose name hash has the same low bits; the number of parts is a power of two
- *   digest   for each part two sums over its members, of a hash of everything that a push/pull says about them
+ * The table is divided into parts by the low bits of each name's hash, so the number of parts is a
+ * power of two. For each part, the digest has two sums. They add up a hash of each member, which
+ * covers all the fields that a push/pull would send.
  *
- * The order of the members does not matter. A single difference within a part always shows, since a
- * member's hash is a permutation of its incarnation and of its state. Dead and left members are
- * left out: each table forgets them at another time. If a peer holds one of them for alive, the
- * digests differ anyway.
+ * The order of the members does not matter. A single differing incarnation or state in a part
+ * always changes the sums, because the hash is a permutation of both. Members that are dead or have
+ * left are omitted, since each table forgets them at a different time. If a peer considers one of
+ * them alive, the digests differ anyway.
  *
- * The digest does not protect against a peer that lies: such a peer can lie in its messages as
- * well.
+ * The digest is no protection against a dishonest peer, which could just as well lie in its
+ * messages.
  */
 export class Digest {
   private readonly core: Core
   private bytes: Uint8Array = EMPTY
-  /** Version of the table that `bytes` was made from. */
+  /** The version of the table from which `bytes` was computed. */
   private version = -1
 
   constructor(core: Core) {
@@ -40,7 +44,10 @@ export class Digest {
     return wanted <= 1 ? 1 : Math.min(limits.digestParts, 2 ** Math.round(Math.log2(wanted)))
   }
 
-  /** The digest of the current table. Do not change it; it may be kept. */
+  /**
+   * Returns the digest of the current table. The caller may keep the bytes, but must not modify
+   * them.
+   */
   of(parts: number): Uint8Array {
     const { core, bytes } = this
     const { members } = core
@@ -61,14 +68,14 @@ export class Digest {
     return this.bytes
   }
 
-  /** Takes over the digest of a table that ours is now a copy of. */
+  /** Reuses another engine's digest, after our table was copied from that engine's. */
   copyFrom(other: Digest): void {
     this.bytes = other.of(other.parts)
     this.version = this.core.members.version
   }
 }
 
-/** The number of parts in a peer's digest. 0: it sent none, or one that we cannot compare. */
+/** The number of parts in a peer's digest, or 0 if the digest is missing or malformed. */
 export function partsOf({ length }: Span | Uint8Array): number {
   const parts = length / PART_BYTES
   const isWellFormed = Number.isInteger(parts) && parts <= limits.digestParts
@@ -82,7 +89,7 @@ export function isSamePart(ours: Uint8Array, theirs: Uint8Array, part: number): 
   return true
 }
 
-/** @param parts a power of two */
+/** The index of the digest part that this member belongs to. `parts` must be a power of two. */
 export function partOf(record: NodeRecord, parts: number): number {
   hashRecord(record)
   return record.nameHash & (parts - 1)
@@ -110,7 +117,10 @@ function hashBytes(start: number, bytes: Uint8Array): number {
   return Math.imul(hash ^ bytes.length, 0x01000193)
 }
 
-/** A permutation of 32 bits for each state: every bit of the result depends on all of them. */
+/**
+ * Scrambles 32 bits, with a different permutation for each state. Each input bit affects all output
+ * bits.
+ */
 function mix(value: number, state: number): number {
   let hash = Math.imul(value ^ Math.imul(state + 1, 0x9e3779b1), 0x21f0aaad)
   hash = Math.imul(hash ^ (hash >>> 15), 0x735a2d97)

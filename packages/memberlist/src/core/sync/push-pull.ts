@@ -10,24 +10,26 @@ import { StateEncoder } from './state-encoder.ts'
 import type { StateMerge } from './state-merge.ts'
 
 /**
- * A push/pull that we begin. When joining, it works as in Go: both sides send everything they know.
- * Otherwise both usually know the same, and with a thousand members that would be 14 KB each way.
- * So:
+ * A push/pull that we initiate. A join works as in Go: both sides send their whole table. At other
+ * times the two tables are usually equal, and sending them would take 14 KB each way with a
+ * thousand members. So a periodic push/pull has these steps:
  *
- *   1. we send       a push/pull without members, but with a digest of our table
- *   2. the peer      sends the parts of its table that differ, and its own digest. A Go member ignores the
- *                    digest and sends everything.
- *   3. we send       only if we know something that the peer does not: a second push/pull with just that, and
- *                    with the peer's own digest, so that it sends nothing back, not even its user state again
+ * 1. We send a digest of our table, and no members.
+ * 2. The peer replies with its own digest and the parts of its table that differ. A Go member
+ *    ignores the digest and sends its whole table.
+ * 3. If we know something that the peer does not, we send just those members in a second push/pull.
+ *    It carries the peer's own digest, so that the peer sends back no members, and it asks for no
+ *    user state.
  *
- * Each of these is a valid push/pull for Go. The result is the same as if both had sent everything.
+ * Each of these messages is a valid push/pull for Go. The result is the same as if both sides had
+ * sent their whole table.
  */
 export class PushPull {
   readonly request: StateEncoder
   private readonly core: Core
-  /** The digest that we sent. Undefined: the next answer is the last one. */
+  /** The digest that we sent, or undefined if no follow-up will be sent after the next reply. */
   private asked: Uint8Array | undefined
-  /** For each member that the peer sent, by slot: whether we know more about it than the peer. */
+  /** Whether our entry is newer than the peer's, for each member that the peer sent, by slot. */
   private readonly isNews = new Map<number, boolean>()
 
   constructor(core: Core, own: Digest, join: boolean, given: Uint8Array | undefined) {
@@ -52,7 +54,7 @@ export class PushPull {
     merge.answersUs(this.asked === undefined ? undefined : this.hear)
   }
 
-  /** What to send next, after the merge. Undefined: the peer knows all that we know. */
+  /** Returns the follow-up to send after the merge, or undefined if the peer is missing nothing. */
   followUp(merge: StateMerge): StateEncoder | undefined {
     const { core, asked, isNews } = this
     if (asked === undefined) return undefined
@@ -77,13 +79,17 @@ export class PushPull {
     })
   }
 
-  /** Call this when the last answer is merged. */
+  /** Reports that the push/pull has succeeded. Call this after merging the last reply. */
   ended(now: number, by: Address, durationMs: number): void {
     this.core.now = now
     this.core.sync.answered(by, durationMs)
   }
 
-  /** Contradictions count, too: if one was forged, the member itself must hear of it. */
+  /**
+   * Records whether our entry is newer than the one that the peer sent. Different contents with the
+   * same incarnation count as newer too: one version is forged, and the member itself must find
+   * out.
+   */
   private readonly hear = (node: AliveView): void => {
     const { members } = this.core
     const slot = members.find(node.node.bytes, node.node.start, node.node.end)
@@ -92,13 +98,13 @@ export class PushPull {
     const isWorse = gravity(members.state(slot)) > gravity(node.state)
     const isOther = isWorse || !hasSameContents(members.record(slot), node)
     const isAhead = ours > node.incarnation || (ours === node.incarnation && isOther)
-    // If both think that it is gone, how it went does not matter.
+    // If both tables list the member as gone, it does not matter whether it failed or left.
     const areBothGone = members.isGone(slot) && gravity(node.state) === DEAD
     this.isNews.set(slot, isAhead && !areBothGone)
   }
 }
 
-/** Our answer to a push/pull, without what the peer knows according to its digest. */
+/** Builds our reply to a push/pull, omitting the parts in which the peer's digest matches ours. */
 export function answerTo(
   core: Core,
   own: Digest,
@@ -117,7 +123,9 @@ export function answerTo(
   return new StateEncoder(core, { join, userState, digest, includes })
 }
 
-/** Returns a function that includes whether a record belongs to a part in which both tables agree. */
+/**
+ * Returns a function that tests whether a record is in a digest part on which both tables agree.
+ */
 function comparison(ours: Uint8Array, { digest }: StateMerge): (record: NodeRecord) => boolean {
   const parts = partsOf(digest)
   if (parts !== partsOf(ours)) return () => false
@@ -125,7 +133,9 @@ function comparison(ours: Uint8Array, { digest }: StateMerge): (record: NodeReco
   return (record) => isSamePart(ours, theirs, partOf(record, parts))
 }
 
-/** Of two statements with the same incarnation, the one with the higher value wins. */
+/**
+ * Ranks the states. Of two entries with the same incarnation, the one with the higher rank wins.
+ */
 function gravity(state: number): number {
   return state === DEAD || state === LEFT ? DEAD : state
 }

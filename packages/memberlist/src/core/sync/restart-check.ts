@@ -6,15 +6,19 @@ interface Cluster {
   readonly hasCompany: boolean
 }
 
-/** Others that still list us probe us within a few intervals, even with WAN settings. */
+/**
+ * How long after startup a probe can indicate a restart. Members that still list us probe us within
+ * a few intervals, even with WAN settings.
+ */
 const AFTER_START_MS = 60_000
 
 const LONG_AGO = Number.NEGATIVE_INFINITY
 
 /**
- * Tells whether a probe from an unknown member means that this process has restarted into a cluster
- * that still lists it. That holds from the start until we have fetched another member's table, but
- * not while we wait for one: the seed may tell others of us before we have its answer.
+ * Decides whether a probe from an unknown member means that this process has restarted in a cluster
+ * that still lists it. We assume so from startup until we have fetched another member's table. The
+ * exception is while a join is waiting for its reply, because the seed may announce us to other
+ * members before that reply reaches us.
  */
 export class RestartCheck {
   private readonly core: Cluster
@@ -38,7 +42,9 @@ export class RestartCheck {
     this.answerDueAt = this.core.now + this.core.settings.tcpTimeoutMs
   }
 
-  /** A push/pull of ours was answered. If we are still alone, we have only reached ourselves. */
+  /**
+   * Records the reply to one of our push/pulls. If we are still alone, we only reached ourselves.
+   */
   answered(): void {
     this.answerDueAt = LONG_AGO
     if (this.core.hasCompany) this.endsAt = LONG_AGO

@@ -11,15 +11,19 @@ const ENTRY_BYTES = 96
 export interface StateContents {
   readonly join: boolean
   readonly userState: Uint8Array
-  /** The peer compares this with its own table. Left out: the peer sends everything, as in Go. */
+  /**
+   * A digest for the peer to compare with its table. Without one, the peer sends all its members.
+   */
   readonly digest?: Uint8Array
   /** Asks the peer to leave out its user state. */
   readonly isMembersOnly?: boolean
-  /** Which members to include. Left out: all that we know, dead and left ones included. */
+  /**
+   * Selects the members to include. The default is all members, even if they are dead or have left.
+   */
   readonly includes?: (slot: number, record: NodeRecord) => boolean
 }
 
-/** Encodes our side of a push/pull, when it is sent. */
+/** Encodes our side of a push/pull. The table is read only when the message is about to be sent. */
 export class StateEncoder {
   private readonly core: Core
   private readonly contents: StateContents
@@ -42,8 +46,8 @@ export class StateEncoder {
   }
 
   /**
-   * Pauses after each slice of entries, so that ten thousand do not block the event loop. The
-   * message has the table as it was at the first step, even if that changes during a pause.
+   * Encodes the message, and yields after every `entries` members so that a large table does not
+   * block the event loop. The message contains the table as it was at the first step.
    */
   *inSlices(entries: number): Generator<undefined, Uint8Array> {
     const { members } = this.core
@@ -92,9 +96,9 @@ export class StateEncoder {
 }
 
 /**
- * Whether push/pulls mention this member. Unlike Go, we leave out members that never sent their
- * versions. A push/pull would give them version 0, for which every member refuses the whole
- * message. So one forged alive message could stop all push/pulls until that member is forgotten.
+ * Whether push/pulls include this member. Unlike Go, we omit members that never sent their protocol
+ * versions. A push/pull would list them with version 0, which makes every receiver reject the whole
+ * message. One forged alive message could then stop all push/pulls until that member is forgotten.
  */
 export function belongsInState({ rules }: Core, record: NodeRecord): boolean {
   return record.versionsOnWire !== undefined || !rules.beyondGo

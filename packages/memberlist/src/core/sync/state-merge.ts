@@ -22,30 +22,32 @@ export interface PeerEntry {
 }
 
 /**
- * Applies a peer's side of a push/pull, in steps, so that ten thousand entries do not block the
- * event loop (Go: `mergeRemoteState`, `verifyProtocol`, `mergeState`).
+ * Merges a peer's side of a push/pull into our table (Go: `mergeRemoteState`, `verifyProtocol`,
+ * `mergeState`). It works in steps, so that ten thousand entries do not block the event loop:
  *
- *   verify   checks that every entry can be read and that the versions of both clusters are compatible
- *   peers    what the application sees if it wants to refuse the merge
- *   apply    entry by entry: alive like a gossip message; left as the member's own farewell; dead and suspect
- *            as a suspicion of our own, never directly as dead
+ * 1. `verify` checks that every entry can be decoded, and that the protocol versions of both
+ *    clusters are compatible.
+ * 2. `peers` lists the entries for the application, which may refuse the merge.
+ * 3. `apply` merges the entries. An alive entry is handled like an alive message, and a left entry
+ *    like the member's own leave message. A dead or suspect entry only starts a suspicion of our
+ *    own.
  *
- * We gossip what is new to us, even if we learn it while joining, until gossip is congested: the
- * early members hear of the later ones because everybody passes on what it learns.
+ * Unless gossip is congested, we gossip every entry that is new to us, even while joining. That is
+ * how the early members learn of the later ones.
  *
- * Nothing is applied before everything was verified. The table may change between two steps, since
- * each entry is compared with the table at that moment.
+ * No entry is applied before all are verified. The table may change between two steps, which is
+ * safe because each entry is compared with the table as it is at that moment.
  */
 export class StateMerge {
   failure: RejectionReason | undefined
-  /** Which member and which versions are the problem, for people. */
+  /** A readable description of the incompatible versions, if they made the merge fail. */
   detail = ''
   readonly join: boolean
-  /** Whether the peer wants no user state in our answer. */
+  /** Whether the peer asked us to omit the user state from our reply. */
   readonly isMembersOnly: boolean
-  /** The peer's user state. It is a part of the bytes that the merge was given. */
+  /** The peer's user state, as a range of the bytes that were passed to the constructor. */
   readonly userState = new Span()
-  /** The peer's digest of its table. Nil if it sent none, as Go does. */
+  /** The digest of the peer's table. It is nil if the peer sent none, as Go members never do. */
   readonly digest: Span
   private taken: ((node: AliveView) => void) | undefined
   private readonly core: Core
@@ -60,7 +62,7 @@ export class StateMerge {
   private verified = 0
   private applied = 0
 
-  /** @param start where the message begins, after its type byte */
+  /** @param start the offset of the message, after its type byte */
   constructor(
     core: Core,
     alive: AliveMessages,
@@ -89,15 +91,17 @@ export class StateMerge {
   }
 
   /**
-   * Call this before the merge is applied, if it answers a request of ours.
-   * @param taken called for each entry, after it was applied
+   * Marks the peer's message as the reply to a push/pull of ours. Call this before `apply`.
+   * @param taken called for each entry after it was applied
    */
   answersUs(taken: ((node: AliveView) => void) | undefined): void {
     this.source.via = 'answer'
     this.taken = taken
   }
 
-  /** Checks some more entries. Returns true when all are checked, or when it has failed. */
+  /**
+   * Verifies up to `maxEntries` more entries. Returns true once all are verified or one is invalid.
+   */
   verify(maxEntries: number): boolean {
     const until = Math.min(this.nodes, this.verified + maxEntries)
     while (this.failure === undefined && this.verified < until) {
@@ -111,14 +115,16 @@ export class StateMerge {
     return true
   }
 
-  /** The peer's members. Only for the application's veto, since this creates an object for each. */
+  /**
+   * Lists the peer's members for the application's merge hook. This allocates objects for each one.
+   */
   peers(): PeerEntry[] {
     this.rewind()
     const entries: PeerEntry[] = []
     for (let index = 0; index < this.nodes; index++) {
       this.readNode()
       const { node, address, port, meta, incarnation, state, versions } = this.node
-      // Not interned, since nothing of it is accepted yet.
+      // The name is not added to the registry, since the entry has not been accepted yet.
       const unknown = new Name(-1, 0, node.copy())
       const record = recordOf(this.core.registry.bytes, unknown, address, port, meta, versions)
       entries.push({ record, incarnation, state: state as State })
@@ -127,7 +133,7 @@ export class StateMerge {
     return entries
   }
 
-  /** Applies some more entries, after `verify`. Returns true when all are applied. */
+  /** Applies up to `maxEntries` more entries, after `verify`. Returns true once all are applied. */
   apply(now: number, maxEntries: number): boolean {
     this.core.now = now
     if (this.applied === 0) {
@@ -145,7 +151,10 @@ export class StateMerge {
     return this.applied === this.nodes || this.failure !== undefined
   }
 
-  /** After applying: whether the peer is ourselves. Others also send an entry of their own. */
+  /**
+   * Whether we have connected to ourselves; valid after `apply`. Any other peer would have sent its
+   * own entry too.
+   */
   get isFromSelf(): boolean {
     const { nodes, node } = this
     const { selfRecord } = this.core

@@ -34,71 +34,74 @@ interface FailedMember {
   nextAt: number
 }
 
-/** Attempts to reach a failed member become rarer, down to one in this many intervals. */
+/** The longest wait between two attempts to reach a failed member, in reconnect intervals. */
 const MAX_BACKOFF = 8
 
-/** How many join addresses one attempt tries while other members are known. The rest follow in turn. */
+/**
+ * How many join addresses one attempt tries while we know other members. The addresses take turns.
+ */
 const ADDRESSES_PER_REJOIN = 3
 
-/** The pause between two attempts to join. It doubles each time, up to the longest. */
+/** The first pause between two join attempts. It doubles with each attempt, up to 5 s. */
 const FIRST_PAUSE_MS = 1_000
 const joinPauseMs = backoff(FIRST_PAUSE_MS, 5_000)
 
 const NEVER = Number.POSITIVE_INFINITY
 
 /**
- * Decides whom we ask for news, and when. Gossip delivers most news. A push/pull brings what gossip
- * has missed, and finds members that gossip does not reach. One timer serves whatever is due next:
+ * Schedules push/pulls and reconnection attempts. Gossip delivers most updates. A push/pull repairs
+ * what gossip has missed, and finds members that gossip does not reach. One timer serves three
+ * schedules:
  *
- *   whom we ask                                  interval               sooner
- *   any member that is alive                     `pushPullIntervalMs`
- *   any such member, for its members only        none                   while gossip is congested, and
- *                                                                       while many join (`CatchUp`)
- *   a member that may be missing: one that we    `reconnectIntervalMs`  while we are alone
- *   must verify, one that failed, or a join
- *   address
+ * 1. A push/pull with a random live member, every `pushPullIntervalMs`.
+ * 2. Extra push/pulls without user state, while gossip is congested or many members are joining
+ *    (see `CatchUp`).
+ * 3. An attempt to reach a failed member, a member that needs verification, or a join address,
+ *    every `reconnectIntervalMs`. This happens sooner while we are alone.
  *
- * What this has to achieve:
+ * The schedules have these goals:
  *
- * - News that gossip has missed arrives. Failed members have an interval of their own: otherwise,
- *   if half of the cluster has failed for good, half of the push/pulls would go nowhere.
- * - A cluster that was split in two heals by itself. Go leaves that to the application. We remember
- *   failed members even after the member table has forgotten them. We also try join addresses when
- *   nobody has failed: if both halves were restarted, neither misses the other.
- * - Healing merges no clusters that Go would keep apart. Another cluster may have got the address of
- *   a failed member, so we first ping the member by name. What follows is a join, which the merge
- *   delegates of both sides can refuse.
- * - The whole cluster makes about one attempt per interval for each failed member, however large it
- *   is: each member tries with a chance of failed / alive.
- * - Members that start at the same time find each other, even if each found only itself at first. A
- *   member that is alone tries again after 1, 2, 4 and then every 5 s. Each pause varies by half,
- *   so that members that were turned away together do not come back together.
- * - A member that restarts before anybody misses it finds the others, even if it knows no address:
- *   it joins whoever probes it, just after its start (`RestartCheck`) and while its joins find nobody.
- * - Forgery does not last. If others say something about a member that only the member itself could
- *   say (an incarnation that is too high, see `isPlausible`, or different contents for the same
- *   incarnation), we ask that member.
+ * - Updates that gossip has missed still arrive. Failed members have a separate schedule, or else
+ *   half of the push/pulls would be wasted once half of the cluster has failed for good.
+ * - A partitioned cluster heals by itself, which Go leaves to the application. We remember failed
+ *   members even after the table has forgotten them. We also try the join addresses when no member
+ *   has failed, because two halves that were both restarted do not know of each other.
+ * - Healing never merges clusters that Go would keep apart. A failed member's address may now
+ *   belong to another cluster, so we first ping the member by name. Then we make a normal join,
+ *   which the merge delegate on either side can refuse.
+ * - The whole cluster, whatever its size, makes about one attempt per interval for each failed
+ *   member, since each member tries with a probability of failed / alive.
+ * - Members that start at the same time find each other, even if each first found only itself. A
+ *   member that is alone retries after 1, 2 and 4 s, and then every 5 s. Each pause varies by ±50%,
+ *   so that members that were refused together do not retry together.
+ * - A member that restarts before its failure is detected finds the cluster without any join
+ *   address. It joins the member that probes it, shortly after its start (see `RestartCheck`) or
+ *   while its own joins find no member.
+ * - A forged message has no lasting effect. If a peer reports an implausibly high incarnation for a
+ *   member (see `isPlausible`), or different contents for the same incarnation, we verify that with
+ *   the member itself.
  *
- * Bound: `limits.reconnectTargets` failed members, each for `reconnectTimeoutMs`, as many to
- * verify, and as many join addresses. The newest are kept.
+ * The failed members, the members to verify and the join addresses are each limited to
+ * `limits.reconnectTargets`. The newest failed members and join addresses are kept, and a failed
+ * member is dropped after `reconnectTimeoutMs`.
  */
 export class Sync {
   private readonly core: Cluster
-  /** The addresses that we were told to join, in the order in which we try them. */
+  /** The addresses that the application asked us to join, in the order in which we try them. */
   private joinAddresses: readonly string[] = []
   private readonly failed = new Map<string, FailedMember>()
-  /** Members that we must ask themselves. By name. */
+  /** The members that we contact directly to verify a doubtful report about them, by name. */
   private readonly toVerify = new Map<string, NodeRecord>()
   private readonly catchUp: CatchUp
   private readonly restart: RestartCheck
   private anybodyAt = NEVER
   private hurriedAt = NEVER
   private missingAt = NEVER
-  /** When the current timer fires. Earlier timers are ignored. */
+  /** When the current timer fires. A timer that was set for any other time is ignored. */
   private dueAt = NEVER
-  /** The attempts to join that have been planned. 0 unless we are alone. */
+  /** The number of join retries scheduled so far. It is 0 unless we are alone. */
   private joinAttempts = 0
-  /** Until then, no further ping makes us join its sender. */
+  /** Until this time, a ping does not make us join its sender. */
   private followPingAt = Number.NEGATIVE_INFINITY
 
   constructor(core: Cluster) {
@@ -121,8 +124,9 @@ export class Sync {
   }
 
   /**
-   * Gossip is congested: ask any member after a twelfth to a quarter of the usual interval. The user
-   * state may be large and has no part in that, so it waits for the usual push/pull.
+   * Schedules an extra push/pull, after a twelfth to a quarter of the usual interval, because
+   * gossip is congested. It omits the user state, which may be large and can wait for the regular
+   * push/pull.
    */
   hurry(): void {
     const { settings, random, now } = this.core
@@ -133,12 +137,12 @@ export class Sync {
     this.arm()
   }
 
-  /** A peer has accepted the connection for a join of ours. */
+  /** Records that a peer has accepted the connection for one of our joins. */
   joinSent(): void {
     this.restart.joinSent()
   }
 
-  /** A push/pull of ours has ended well. */
+  /** Records that one of our push/pulls has succeeded. */
   answered(by: Address, durationMs: number): void {
     this.restart.answered()
     this.catchUp.answered(by, durationMs)
@@ -158,7 +162,8 @@ export class Sync {
   joinTried(isStalled: boolean): void {
     if (!this.isAlone()) return
     const { now, random, settings } = this.core
-    // A slow seed may have told others of us before we have its answer. Their pings mean no restart.
+    // A slow seed may announce us before its reply arrives. Pings from the members that it informed
+    // do not mean that we have restarted.
     if (isStalled && this.joinAttempts === 0) this.followPingAt = now + settings.tcpTimeoutMs
     const pauseMs = joinPauseMs(this.joinAttempts++)
     const drawnMs = Math.floor(pauseMs / 2) + random('stagger', pauseMs)
@@ -166,7 +171,10 @@ export class Sync {
     this.arm()
   }
 
-  /** This member has pinged us by name, so it takes us for a member of its cluster. */
+  /**
+   * Handles a ping with our name, whose sender must list us as a member. We join the sender if we
+   * have just restarted, or if our own joins find no member.
+   */
   pingedBy({ host, port }: Address, name: Span): void {
     const { now, members, leaving } = this.core
     if (this.reconnectIntervalMs === 0 || name.length === 0 || now < this.followPingAt) return
@@ -189,17 +197,17 @@ export class Sync {
     this.failed.delete(oldest)
   }
 
-  /** Whether a member of this name has failed and is not back, even if the table has forgotten it. */
+  /** Whether the member with this name has failed and not returned, even if the table forgot it. */
   misses(name: string): boolean {
     return this.failed.has(name)
   }
 
   memberIsBackOrLeft(record: NodeRecord): void {
-    // Check the size first: the text of a name takes memory once it was read.
+    // Check the size first, because reading `name.text` allocates a string that stays cached.
     if (this.failed.size > 0) this.failed.delete(record.name.text)
   }
 
-  /** Somebody said of this member what only the member itself could say. Ask it. */
+  /** Schedules a direct contact with a member, to verify a doubtful report about it. */
   verify(record: NodeRecord): void {
     const hasRoom = this.toVerify.size < limits.reconnectTargets
     if (hasRoom && this.reconnectIntervalMs > 0) this.toVerify.set(record.name.text, record)
@@ -227,7 +235,9 @@ export class Sync {
     this.arm()
   }
 
-  /** Asks a random member that is alive, preferably one that has answered us before. */
+  /**
+   * Starts a push/pull with a random live member, preferably one that has answered a probe of ours.
+   */
   askAnybody(isMembersOnly = false): void {
     const { members, self } = this.core
     const isAliveOther = (slot: number): boolean => slot !== self && members.state(slot) === ALIVE
@@ -263,7 +273,7 @@ export class Sync {
 
   private askMissing(): void {
     const isAlone = this.isAlone()
-    // Without an interval, we get here only to try joining again.
+    // If reconnecting is turned off, this timer only retries the join of a member that is alone.
     if (this.core.leaving || (!isAlone && this.reconnectIntervalMs === 0)) return
     for (const [name, record] of this.toVerify) {
       this.toVerify.delete(name)
@@ -304,7 +314,10 @@ export class Sync {
     return this.core.random('reconnect-target', others) < Math.max(1, this.failed.size)
   }
 
-  /** Also resets the pause between attempts to join, once we are not alone. */
+  /**
+   * Whether we know no other member and are not leaving. Otherwise, this also resets the join
+   * backoff.
+   */
   private isAlone(): boolean {
     const isAlone = !this.core.leaving && !this.core.hasCompany
     if (!isAlone) this.joinAttempts = 0
@@ -319,7 +332,7 @@ export class Sync {
     const { members, self, effects } = this.core
     const own = members.record(self)
     const question = new Writer(128)
-    // The stream ties the ack to the ping, so any sequence number will do.
+    // The TCP connection ties the ack to the ping, so any sequence number will do.
     writePing(question, 0, name, own.address, own.port, own.name.bytes)
     effects.openStream({ kind: 'reconnect', to, question: question.take() })
   }

@@ -3,38 +3,43 @@ import type { Name, NodeRecord, Registry } from './registry.ts'
 import { DEAD, isGone, LEFT, type State } from './state.ts'
 
 /**
- * The member table: a slot for each member, in columns of some 40 bytes per member. The records
- * themselves are shared with the other tables of the process.
+ * The member table. Each member has a slot, which is its index into several arrays (the columns),
+ * about 40 bytes per member in all. The records are shared with the other tables of the process.
  *
  *   slot          0        1        2        …
  *   records       web-1    db-3     (free)        shared, immutable
  *   incarnations  7        219…     0             likewise: states, changedAt, roundTrips
  *   order         [1, 0]                          the probe list: each used slot once
  *
- * A slot is reused after its member was forgotten. So nobody may keep a slot from one call to the
- * next, except for suspicions, which end when their member is forgotten.
+ * A slot is reused after its member is forgotten, so code that keeps a slot between calls must
+ * check it with `holds`. Suspicions need no check, since they end before that can happen.
  */
 export class Members {
   private readonly registry: Registry
   private readonly random: Random
   private records: (NodeRecord | undefined)[] = []
-  /** Whether other tables use the same `records` and `slotByName`: copy them before a change. */
+  /**
+   * Whether other tables share `records` and `slotByName`, which must then be copied before a
+   * write.
+   */
   private isShared = false
   private states = new Uint8Array(INITIAL)
   private incarnations = new Uint32Array(INITIAL)
   private changedAt = new Float64Array(INITIAL)
   private roundTrips = new Float32Array(INITIAL)
   private order = new Uint32Array(INITIAL)
-  /** The used slots once more, in any order: `pick` draws random members from them. */
+  /** A second list of the used slots, in any order, from which `pick` draws random members. */
   private urn = new Uint32Array(INITIAL)
   private used = 0
-  /** By the id of the name: slot + 1, or 0 if we do not know the member. */
+  /** Maps the id of a name to the member's slot + 1, or to 0 if the member is not in this table. */
   private slotByName = new Uint32Array(INITIAL)
   private readonly freeSlots: number[] = []
   private nextSlot = 0
   private readonly countByState = [0, 0, 0, 0]
   private cursor = 0
-  /** Changes with every change of the table, so that snapshots know if they are valid. */
+  /**
+   * Increases with every change to the table, so that a cached result can be checked for staleness.
+   */
   version = 0
 
   constructor(registry: Registry, random: Random) {
@@ -42,7 +47,7 @@ export class Members {
     this.random = random
   }
 
-  /** All members, including the dead and left ones that are not forgotten yet. */
+  /** The number of members, including dead and departed members that are not forgotten yet. */
   get size(): number {
     return this.used
   }
@@ -87,7 +92,7 @@ export class Members {
     return this.incarnations[slot]
   }
 
-  /** Monotonic ms of the last change of state. */
+  /** When the member's state last changed, in monotonic ms. */
   since(slot: number): number {
     return this.changedAt[slot]
   }
@@ -101,7 +106,10 @@ export class Members {
     this.roundTrips[slot] = roundTripMs
   }
 
-  /** Visits every member by slot: about the order in memory, which is several times faster. */
+  /**
+   * Visits every member in slot order, which roughly follows memory and so is several times faster
+   * than probe order.
+   */
   forEach(visit: (slot: number, record: NodeRecord) => void): void {
     for (let slot = 0; slot < this.nextSlot; slot++) {
       const record = this.records[slot]
@@ -143,7 +151,10 @@ export class Members {
     this.version++
   }
 
-  /** Adds a member, at first as dead with incarnation 0, at a random place of the probe list. */
+  /**
+   * Adds a member as dead with incarnation 0, at a random place in the probe list. Returns its
+   * slot.
+   */
   add(record: NodeRecord, now: number): number {
     const slot = this.freeSlots.pop() ?? this.nextSlot++
     this.own()
@@ -185,9 +196,9 @@ export class Members {
   }
 
   /**
-   * The next member to probe, round robin (SWIM, section 4.3). Skips `self` and members that are
-   * gone. At the end of the list it calls `wrapped` (which forgets members), shuffles the list and
-   * starts again. -1: nobody.
+   * Returns the slot of the next member to probe, round robin (SWIM, section 4.3), or -1 if there
+   * is none. Skips `self` and members that are dead or have left. At the end of the list it calls
+   * `wrapped`, which may remove members, then shuffles the list and starts again.
    */
   nextToProbe(self: number, wrapped: () => void): number {
     for (let looked = 0; looked <= this.used; looked++) {
@@ -204,7 +215,7 @@ export class Members {
   }
 
   /**
-   * Draws up to `count` different members for which `fits` holds, and writes their slots to `into`.
+   * Picks up to `count` distinct random members that pass `fits`, and writes their slots to `into`.
    * This is a partial Fisher-Yates shuffle of `urn`.
    */
   pick(draw: Draw, count: number, into: number[], fits: (slot: number) => boolean): void {
@@ -218,7 +229,7 @@ export class Members {
     }
   }
 
-  /** Removes the members for which `expired` holds, each after a call of `forgotten`. */
+  /** Removes the members that `expired` selects, and calls `forgotten` just before each removal. */
   forget(expired: (slot: number) => boolean, forgotten: (slot: number) => void): void {
     let kept = 0
     for (let place = 0; place < this.used; place++) {
@@ -236,7 +247,7 @@ export class Members {
     this.version++
   }
 
-  /** Removes everybody, which releases the shared names. */
+  /** Removes all members, which releases their names in the shared registry. */
   clear(): void {
     this.forget(
       () => true,
@@ -290,7 +301,10 @@ export class Members {
 
 const INITIAL = 16
 
-/** A join sizes the columns exactly, so doubling them for the next member would leave half unused. */
+/**
+ * Grows the capacity by a quarter. A join sizes the columns exactly, so doubling them for the next
+ * member would leave half unused.
+ */
 function capacityAbove(index: number): number {
   return index + (index >> 2) + INITIAL
 }

@@ -4,11 +4,12 @@ import { textFromBytes } from '../../wire/text.ts'
 import { Slab } from './slab.ts'
 
 /**
- * The names and records that all members of a process share: a thousand members that know each
- * other store each name once. A member table holds references to them, and columns of numbers.
+ * Interns the member names and records for all engines in a process, so that a thousand simulated
+ * members that know each other store each name once. A member table holds only references to them,
+ * and columns of numbers.
  *
- * Bound: a name stays while a table holds it (`retain`, `release`), and a table has at most
- * `maxMembers`.
+ * Names are reference counted (`retain`, `release`), and each table holds at most `maxMembers` of
+ * them, which limits the registry's size.
  */
 export class Registry {
   private buckets: (Name | undefined)[] = new Array<Name | undefined>(INITIAL_BUCKETS)
@@ -19,10 +20,7 @@ export class Registry {
   private nextId = 0
   readonly bytes = new Slab()
 
-  /**
-   * @param seed 32 random bits that peers do not know, so that they cannot choose names with equal
-   * hashes
-   */
+  /** @param seed 32 secret random bits, so that peers cannot choose names whose hashes collide */
   constructor(seed: number) {
     this.seed = seed
     this.buckets.fill(undefined)
@@ -42,7 +40,9 @@ export class Registry {
     return undefined
   }
 
-  /** Returns the shared name. It stays until `release` was called as often as `retain`. */
+  /**
+   * Returns the shared `Name` for these bytes. It stays registered until each `retain` is released.
+   */
   intern(bytes: Uint8Array, start: number, end: number): Name {
     const known = this.find(bytes, start, end)
     if (known !== undefined) return known
@@ -98,11 +98,14 @@ export class Registry {
 }
 
 /**
- * A member's name. Its bytes are the identity; the text is for people. Names and records keep offsets
- * into a shared block, because a view of its own would take a hundred bytes of heap.
+ * A member's name. The bytes identify the member, and the text is for display. Names and records
+ * store offsets into a shared block, because a separate typed array would take a hundred bytes of
+ * heap.
  */
 export class Name {
-  /** Small and dense, to index tables with. Negative once the name was released. */
+  /**
+   * A small, dense number that tables use as an index. It is negative once the name is released.
+   */
   id: number
   readonly hash: number
   private readonly block: Uint8Array
@@ -110,7 +113,7 @@ export class Name {
   private readonly end: number
   references = 0
   next: Name | undefined
-  /** The last record with this name. It is reused if the same values arrive again. */
+  /** The most recent record with this name. It is reused if the same values arrive again. */
   latest: NodeRecord | undefined
   private cachedText: string | undefined
 
@@ -135,15 +138,16 @@ export class Name {
   }
 
   /**
-   * Unlike `hash`, this is the same on every member, and must stay so between releases. The last byte
-   * moves it by the golden ratio, which spreads numbered names more evenly than chance would.
+   * The name's position on the ring that decides which members watch each other. Unlike `hash`, it
+   * is the same on every member, and must not change between releases. The last byte is multiplied
+   * by the golden ratio, which spreads numbered names more evenly than a random hash would.
    */
   get ringHash(): number {
     const { block, start, end } = this
     return (hashOf(0, block, start, end - 1) + Math.imul(block[end - 1], 0x9e3779b1)) | 0
   }
 
-  /** In the order of their bytes. */
+  /** Whether this name sorts before the other one, comparing bytes. */
   isBefore({ block, start, end }: Name): boolean {
     const length = Math.min(this.end - this.start, end - start)
     for (let index = 0; index < length; index++) {
@@ -159,21 +163,27 @@ export class Name {
   }
 }
 
-/** What a member says about itself. Immutable, and shared by all tables that know the same. */
+/**
+ * A member's name, address, metadata and versions. Records are immutable, and shared between
+ * tables.
+ */
 export class NodeRecord {
   readonly name: Name
   readonly port: number
-  /** pmin, pmax, pcur, dmin, dmax, dcur. All zero if the member sent none. */
+  /**
+   * The minimum, maximum and current version of the protocol, and then of the delegate protocol.
+   * All six are zero if the member sent none.
+   */
   readonly versions: Uint8Array
   /** Hashes of the name and of the whole record. 0 until a digest needs them (`digest.ts`). */
   nameHash = 0
   contentsHash = 0
   private cachedHost: string | undefined
-  /** Has the address, followed by the metadata. */
+  /** The memory block that holds the address, followed by the metadata. */
   private readonly block: Uint8Array
   private readonly start: number
   private readonly metaStart: number
-  /** `NIL` if there is no metadata. */
+  /** The end of the metadata in `block`, or `NIL` if there is no metadata. */
   private readonly metaEnd: number
 
   constructor(
@@ -197,7 +207,7 @@ export class NodeRecord {
     copyInto(this.block, this.metaStart, meta.bytes, meta.start, meta.end)
   }
 
-  /** A record that was not read from a message, such as our own. */
+  /** Creates a record that does not come from a message, such as our own. */
   static of(
     name: Name,
     address: Uint8Array,
@@ -215,12 +225,16 @@ export class NodeRecord {
     return this.cachedHost
   }
 
-  /** 4 or 16 bytes, as received: Go compares the bytes. */
+  /**
+   * The IP address in the form received, 4 or 16 bytes, because Go compares addresses byte by byte.
+   */
   get address(): Uint8Array {
     return this.block.subarray(this.start, this.metaStart)
   }
 
-  /** Undefined stands for nil in Go, which is passed on differently from an empty value. */
+  /**
+   * The metadata. Undefined stands for Go's nil, which is encoded differently from an empty value.
+   */
   get meta(): Uint8Array | undefined {
     return this.metaEnd === NIL ? undefined : this.block.subarray(this.metaStart, this.metaEnd)
   }
@@ -229,7 +243,7 @@ export class NodeRecord {
     return this.versions[1]
   }
 
-  /** Undefined if the member never sent its versions. */
+  /** The versions to send for this member, or undefined if it never sent any. */
   get versionsOnWire(): Uint8Array | undefined {
     return this.versions === NO_VERSIONS ? undefined : this.versions
   }
@@ -254,7 +268,7 @@ function spanOf(bytes: Uint8Array | undefined): Span {
   return span
 }
 
-/** A record with these values. Reuses the latest one of that name if nothing differs. */
+/** Returns a record with these values, reusing the name's latest record if it is identical. */
 export function recordOf(
   slab: Slab,
   name: Name,
@@ -281,8 +295,9 @@ export function recordOf(
 const NO_VERSIONS = new Uint8Array(6)
 
 /**
- * Versions depend only on release and settings, so a cluster has few different ones. Each is stored
- * once. Bound: after `MAX_KNOWN_VERSIONS`, records store their own.
+ * The distinct version arrays, which records share. A cluster has few, since they depend only on
+ * the release and the settings. Once `MAX_KNOWN_VERSIONS` are stored, each further record gets its
+ * own copy.
  */
 const knownVersions = new Map<number, Uint8Array>()
 const MAX_KNOWN_VERSIONS = 256

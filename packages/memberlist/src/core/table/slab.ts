@@ -1,25 +1,25 @@
 import { copyInto, EMPTY } from '../../wire/span.ts'
 
-/** Room for about ten gossip messages, or the names and addresses of thirty members. */
+/** The size of a block: about ten gossip messages, or the names and addresses of thirty members. */
 const SLAB_BYTES = 1_024
-/** Anything longer gets memory of its own. */
+/** An array longer than this gets a block of its own. */
 const MAX_SHARED_BYTES = SLAB_BYTES / 4
 
 /**
- * Stores many short byte arrays in a few blocks of memory. In V8 an array of its own takes two
- * objects, and above 64 bytes an allocation outside of the heap: more than a name and an address
- * need.
+ * Packs many short byte arrays into a few blocks of memory. In V8, a separate typed array takes two
+ * objects, and above 64 bytes also an allocation outside the heap. That overhead is larger than a
+ * name and an address.
  *
- * A block is freed together with the last array in it, so an array keeps at most one kilobyte
- * alive.
+ * A block is garbage collected together with the last array in it, so one array keeps at most a
+ * kilobyte alive.
  */
 export class Slab {
-  /** Where the last `reserve` has found room. */
+  /** The block in which the last call to `reserve` allocated its bytes. */
   block: Uint8Array = EMPTY
   private shared: Uint8Array = EMPTY
   private used = 0
 
-  /** Sets aside this many bytes, and returns where they begin in `block`. */
+  /** Allocates `length` bytes, and returns their offset in `block`. */
   reserve(length: number): number {
     if (length > MAX_SHARED_BYTES) {
       this.block = new Uint8Array(length)

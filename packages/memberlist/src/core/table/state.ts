@@ -1,4 +1,4 @@
-/** A member's state as the wire has it (Go's `NodeStateType`). */
+/** The states of a member, with their values on the wire (Go's `NodeStateType`). */
 export const ALIVE = 0
 export const SUSPECT = 1
 export const DEAD = 2

@@ -3,7 +3,10 @@ import { ALIVE, DEAD } from './state.ts'
 
 const ZEROS = new Uint8Array(6)
 
-/** What all members understand, and what they speak. A range needs less memory than a list. */
+/**
+ * Tracks the range of versions that every member understands, and the range of versions in use. Two
+ * ranges need less memory than a list of members.
+ */
 class Versions {
   private min = 0
   private max = 255
@@ -30,15 +33,19 @@ class Versions {
 }
 
 /**
- * Whether all members of two clusters that meet understand each other (Go: `verifyProtocol`). Each
- * alive member understands a range of versions. The version that each member speaks, alive or not,
- * must be within all these ranges. This holds for protocol and delegate versions alike.
+ * Checks that all members of two merging clusters understand each other (Go: `verifyProtocol`).
+ * Each live member understands a range of versions. The version that each member uses, whether it
+ * is alive or not, must lie within all these ranges. The rule applies to both protocol and delegate
+ * versions.
  */
 export class VersionOverlap {
   private readonly protocol = new Versions()
   private readonly delegate = new Versions()
 
-  /** Adds an entry of the peer. With less than six bytes it speaks version 0, which nobody accepts. */
+  /**
+   * Adds one of the peer's entries. Fewer than six bytes count as version 0, which no member
+   * accepts.
+   */
   add(state: number, { bytes, start, length }: Span): void {
     if (length >= 6) this.addKnown(state, bytes, start)
     else this.addKnown(DEAD, ZEROS)

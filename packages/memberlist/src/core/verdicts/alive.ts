@@ -20,15 +20,14 @@ import {
 } from './apply-alive.ts'
 
 /**
- * Handles alive(name, incarnation, address, meta, versions), from a packet or from an entry of a
- * push/pull. Go: `aliveNode`.
+ * Handles an alive message, from a packet or from an entry of a push/pull (Go: `aliveNode`).
  *
- *   nothing new: same member, same address, no higher incarnation  -> ignored without decoding it
- *   malformed, incompatible, vetoed, not allowed, implausible      -> refused
- *   about ourselves                                                -> refuted (`OwnName`: at another address)
- *   a new member                                                   -> `Admission` decides when it is added
- *   a known member at another address                              -> `AddressConflicts` pings both
- *   anything else                                                  -> accepted, gossiped, emitted as an event
+ * - A message with a known name and address, and no higher incarnation, is ignored early.
+ * - A malformed, incompatible, vetoed, disallowed or implausible message is rejected.
+ * - A message about us is refuted if it is wrong. If it has another address, `OwnName` handles it.
+ * - For a new member, `Admission` decides when to add it.
+ * - For a known member at a new address, `AddressConflicts` pings both addresses.
+ * - Any other message is applied to the table, gossiped, and emitted as an event.
  */
 export class AliveMessages {
   readonly admission: Admission
@@ -67,7 +66,7 @@ export class AliveMessages {
       core.reject('version', source)
       return
     }
-    // Interned for this call. The member table keeps the name if it adds the member.
+    // The name is retained only during this call. The table retains it again if it adds the member.
     const name = registry.intern(node.bytes, node.start, node.end)
     registry.retain(name)
     if (versions.length < 6 && slot >= 0) {
@@ -85,14 +84,14 @@ export class AliveMessages {
   private heardAgain(slot: number, claim: AliveView, source: Source): void {
     const { members, membership, sync } = this.core
     const record = members.record(slot)
-    // What is queued about a member that is alive can only be an alive message.
+    // Any message queued about a live member is an alive message, so this one is a duplicate of it.
     if (members.state(slot) === ALIVE && membership.length > 0) {
       membership.heard(record.name, transmitsSavedByDuplicate(this.core, source))
     }
     if (isProven(source) && !hasSameContents(record, claim)) sync.verify(record)
   }
 
-  /** Nobody objects to this message any more; perhaps the application answered later. */
+  /** Continues with an alive message that has passed validation and the application's hook. */
   accept(record: NodeRecord, incarnation: number, source: Source): void {
     const { core } = this
     const { members } = core
@@ -121,7 +120,7 @@ export class AliveMessages {
     if (incarnation === 0) core.reject('bad-member', source)
     else if (!isCredible) {
       core.reject('incarnation-jump', source)
-      // Anybody can send a packet, so it is not worth opening a stream.
+      // A packet is too easy to forge to be worth opening a connection, so verify only TCP reports.
       if (isProven(source)) core.sync.verify(record)
     } else if (members.size >= settings.maxMembers) core.reject('overload', source)
     else if (!rules.beyondGo || admission.admits(record, incarnation, source)) {
@@ -145,7 +144,10 @@ export class AliveMessages {
   }
 }
 
-/** Our own message that came back; or one from an earlier instance, or forged: then refute it. */
+/**
+ * Handles an alive message about us. Ignores it if it is outdated or our own. Otherwise it is
+ * forged or from an earlier instance, and we refute it.
+ */
 function acceptAboutSelf(
   core: Core,
   record: NodeRecord,
@@ -158,7 +160,10 @@ function acceptAboutSelf(
   refute(core, incarnation, source)
 }
 
-/** Such a member may answer at both addresses, which would look like two with the same name. */
+/**
+ * Whether both records have the same port on addresses of this machine. One member may answer at
+ * both addresses, which would otherwise look like a name conflict.
+ */
 function isSameSocket({ hooks }: Core, one: NodeRecord, other: NodeRecord): boolean {
   return one.port === other.port && [one, other].every(({ host }) => hooks.isOwnHost?.(host))
 }
@@ -183,10 +188,10 @@ function areVersionsValid({ bytes, start, length }: Span): boolean {
 }
 
 /**
- * Whether that member and we speak incompatible versions. Go accepts such a member by gossip, and then
- * refuses every push/pull because of it: one forged or damaged message about one member stops all
- * push/pulls until that member is forgotten. So we refuse it, unless the message is about ourselves:
- * then we accept it in order to refute it.
+ * Whether the member's protocol versions are incompatible with ours. Go accepts such a member by
+ * gossip, and then rejects every push/pull because of it, so one forged or damaged message stops
+ * all push/pulls until that member is forgotten. We reject the message instead, unless it is about
+ * us and has to be refuted.
  */
 function isIncompatible({ rules, selfRecord }: Core, { bytes, start, length }: Span): boolean {
   if (length < 6 || !rules.beyondGo) return false
@@ -207,7 +212,7 @@ function isSelfReported(record: NodeRecord, source: Source): boolean {
   return isProven(source) && source.host === record.host
 }
 
-/** Whether an honest member can have this incarnation, given the one that we know. */
+/** Whether to believe a known member's new incarnation. If not, we ask the member itself later. */
 function isCredible(
   core: Core,
   slot: number,
@@ -222,7 +227,9 @@ function isCredible(
   return false
 }
 
-/** Whether a newer instance may take the name without a check: the member left, or died long ago. */
+/**
+ * Whether a newer instance may take the name without a check, as the member left or died long ago.
+ */
 function isNameFree({ members, settings, now }: Core, slot: number): boolean {
   const state = members.state(slot)
   const { deadNodeReclaimMs } = settings

@@ -5,7 +5,9 @@ import { spreadsByPushPull, transmitsSavedByStream } from '../gossip/congestion.
 import type { NodeRecord } from '../table/registry.ts'
 import { ALIVE, DEAD, LEFT, SUSPECT } from '../table/state.ts'
 
-/** Takes a member for alive, with this record: updates the table, gossips and emits it. */
+/**
+ * Marks a member as alive with this record: updates the table, gossips the change and emits events.
+ */
 export function applyAlive(
   core: Core,
   slot: number,
@@ -40,7 +42,9 @@ export function applyAlive(
   }
 }
 
-/** Whether this alive message answers a suspicion or a verdict, even one that we have not heard. */
+/**
+ * Whether this alive message refutes a suspect or dead message, even one that we never received.
+ */
 function isBack({ members, sync }: Core, slot: number, record: NodeRecord): boolean {
   if (members.incarnation(slot) === 0) return sync.failedCount > 0 && sync.misses(record.name.text)
   const state = members.state(slot)
@@ -65,7 +69,9 @@ export function isSameRecord(one: NodeRecord, other: NodeRecord): boolean {
   )
 }
 
-/** Metadata and versions never change within an incarnation: if they differ, one is forged. */
+/**
+ * Whether metadata and versions match. They never change within an incarnation, except by forgery.
+ */
 export function hasSameContents(
   record: NodeRecord,
   { meta, versions }: Pick<AliveView, 'meta' | 'versions'>,

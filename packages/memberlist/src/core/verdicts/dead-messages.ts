@@ -10,9 +10,10 @@ import { provisionalMs } from './provisional.ts'
 import { accuse } from './suspect.ts'
 
 /**
- * Handles a dead message from the network. A member that was cut off suspects everybody on our
- * side, and its verdicts still arrive after the split has healed. So if the accuser was suspected or
- * failed lately, we ping the accused first, and believe the verdict only if no ack comes. Unlike Go.
+ * Handles a dead message from the network. A member that was cut off suspects every member on our
+ * side, and its dead messages still arrive after the partition has healed. So if the accuser was
+ * itself recently suspected or dead, we ping the accused member first, and believe the message only
+ * if no ack comes. Go believes it at once.
  */
 export function receiveDead(
   core: Core,
@@ -32,9 +33,10 @@ export function receiveDead(
   const accuser = new Span()
   accuser.set(from.copy(), 0, from.length)
   const sender = { ...source }
-  // Taken now: a push/pull during the check starts a suspicion, which would make it final too soon.
+  // Compute now when the failure becomes final. A push/pull during the check may start a suspicion,
+  // from which we would compute too early a time.
   const finalAt = core.now + provisionalMs(core, slot)
-  // Only a refutation changes the accuser's mind.
+  // Send the accusation to the member, because only its refutation can correct the accuser.
   accuse(core, { record, incarnation })
   new LivenessCheck(core, record, (isAlive) => {
     checkedVerdicts.delete(slot)

@@ -9,19 +9,18 @@ import { DEAD, LEFT } from '../table/state.ts'
 import { ProvisionalVerdict, provisionalMs } from './provisional.ts'
 
 interface VerdictOptions {
-  /** Called when its gossip has ended. */
+  /** Called when the dead message leaves the gossip queue. */
   readonly finished?: (outcome: BroadcastOutcome) => void
   readonly provisionalForMs?: number
 }
 
 /**
- * Handles dead(name, incarnation, from), and our own conclusion that a member is dead. Go:
- * `deadNode`.
+ * Handles a dead message, or our own conclusion that a member is dead (Go: `deadNode`).
  *
- *   out of date, or gone already   -> ignored
- *   about ourselves                -> refuted, unless we are leaving
- *   from the member itself         -> it has left; gossiped
- *   from anybody else              -> it is dead; gossiped
+ * - A message that is outdated, or about a member that is already gone, is ignored.
+ * - A message about us is refuted, unless we are leaving.
+ * - If the member itself is the accuser, it is marked as left, and we gossip the message.
+ * - Otherwise the member is marked as dead, and we gossip the message.
  */
 export function declareDead(
   core: Core,
@@ -41,7 +40,7 @@ export function declareDead(
   const { name } = record
   core.suspicions.delete(slot)
   if (slot === core.self && core.nameHolder !== undefined) {
-    // For the others our name belongs to another process, which stays.
+    // Another process holds our name and is staying, so do not announce that the name is leaving.
     finished?.('shed')
   } else {
     core.writer.reset()
@@ -69,7 +68,7 @@ export function declareDead(
   }
 }
 
-/** Whether an accusation is up to date, and an honest member can have that incarnation. */
+/** Whether a suspect or dead message is up to date, and has a plausible incarnation. */
 export function isCurrent(core: Core, slot: number, incarnation: number, source: Source): boolean {
   const { members, self } = core
   const known = members.incarnation(slot)
@@ -83,7 +82,10 @@ export function isCurrent(core: Core, slot: number, incarnation: number, source:
   return false
 }
 
-/** Somebody repeats what we have refuted, so not all have heard: gossip it again. Unlike Go. */
+/**
+ * Gossips our alive message again when an accusation that we already refuted arrives, since some
+ * member has missed the refutation. Go does not do this.
+ */
 function refuteAgain(core: Core): void {
   if (core.rules.beyondGo && !core.leaving && !core.membership.has(core.selfRecord.name)) {
     announceSelf(core)

@@ -10,12 +10,16 @@ import { AwaitedAck, encodePing } from '../probe/ping.ts'
 import type { NodeRecord } from '../table/registry.ts'
 import { ALIVE, DEAD } from '../table/state.ts'
 
-/** How often the member that gave a verdict repeats it. All others do that once a probe interval. */
+/**
+ * How often the member that declared another member dead resends the dead message to it. All other
+ * members resend it once per probe interval.
+ */
 const REPEAT_MS = 250
 
 /**
- * For how long a verdict on this member, given now, is provisional: until probes and suspicion could
- * have led to it. Only our own table can tell, because Go passes on no field that it does not know.
+ * How long it stays provisional if we declare this member dead now, which is until probing and
+ * suspicion could have reached the same result. We compute this from our own table. The dead
+ * message cannot carry it, because Go members drop unknown fields when they forward a message.
  */
 export function provisionalMs(core: Core, slot: number): number {
   const { settings, suspicions, clusterSize, now } = core
@@ -27,9 +31,10 @@ export function provisionalMs(core: Core, slot: number): number {
 }
 
 /**
- * A verdict that came before the member had its time to refute. Until that is over, we repeat it to
- * the member, with a ping whose ack brings the refutation. If the verdict is ours, we also send it
- * straight to the others, and the refutation too: gossip takes longer, and can miss a member.
+ * Follows up on a member that was declared dead before it had the usual time to refute. Until that
+ * time is over, we keep sending the dead message to the member, with a ping whose ack would carry
+ * the refutation. If we declared the member dead ourselves, we also send the dead message and any
+ * refutation directly to the other members, since gossip is slower and can miss a member.
  */
 export class ProvisionalVerdict implements Task {
   isOver = false
@@ -39,10 +44,13 @@ export class ProvisionalVerdict implements Task {
   private readonly intervalMs: number
   private readonly told: readonly NodeRecord[] = []
   private ack: AwaitedAck | undefined
-  /** Counted down, so that a pause of this process does not use it up. */
+  /**
+   * The remaining time. It is counted down per repeat, so a pause of this process does not use it
+   * up.
+   */
   private leftMs: number
 
-  /** Call it when the table has the verdict. */
+  /** Starts the repeats. Call this after the member has been marked as dead in the table. */
   static start(core: Core, slot: number, forMs: number, isOurs: boolean): void {
     if (core.provisionalVerdicts >= limits.provisionalVerdicts) return
     core.provisionalVerdicts++

@@ -9,12 +9,13 @@ interface Cluster {
 }
 
 /**
- * The members that have refuted a suspicion or a verdict. Each is kept for as long as a suspicion
- * that it formed before can still be running. Bound: `limits.reconnectTargets`; the newest are kept.
+ * The members that recently refuted a suspect or dead message, and so may have been cut off. Each
+ * is kept as long as a suspicion that it started before its return could still be running. Only the
+ * newest `limits.reconnectTargets` are kept.
  */
 export class RecentReturns {
   private readonly core: Cluster
-  /** By name, oldest first. */
+  /** When each member returned, by name, oldest first. */
   private readonly returnedAt = new Map<string, number>()
 
   constructor(core: Cluster) {

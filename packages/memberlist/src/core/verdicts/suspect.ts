@@ -14,15 +14,15 @@ import { declareDead, isCurrent } from './dead.ts'
 import { Suspicion } from './suspicion.ts'
 
 /**
- * Handles suspect(name, incarnation, from), and our own suspicions. Go: `suspectNode`.
+ * Handles a suspect message, or our own suspicion of a member (Go: `suspectNode`).
  *
- *   out of date, or gone already          -> ignored
- *   a suspicion is running                -> a new accuser shortens it; gossiped
- *   about ourselves                       -> refuted
- *   anything else                         -> a suspicion starts; gossiped
+ * - A message that is outdated, or about a member that is already gone, is ignored.
+ * - If the member is already suspected, a new accuser shortens the timeout, and we gossip that.
+ * - A message about us is refuted.
+ * - Otherwise a suspicion starts, and we gossip the message.
  *
- * Unlike Go, an accusation with a higher incarnation than that of the running suspicion starts a
- * new one (SWIM, section 4.2): the member must have refuted in between.
+ * Unlike in Go, a message with a higher incarnation than the running suspicion starts a new
+ * suspicion (SWIM, section 4.2), because the member must have refuted in between.
  */
 export function suspectMember(
   core: Core,
@@ -50,7 +50,7 @@ function confirm(core: Core, suspicion: Suspicion, from: Span): void {
   armSuspicion(core, suspicion)
 }
 
-/** As many as Go expects with its LAN settings. */
+/** We expect at least as many confirmations of a suspicion as Go does with its LAN settings. */
 const LEAST_CONFIRMATIONS = 2
 
 function startSuspicion(core: Core, slot: number, incarnation: number, from: Span): void {
@@ -66,7 +66,7 @@ function startSuspicion(core: Core, slot: number, incarnation: number, from: Spa
   const wasAlive = members.state(slot) === ALIVE
   members.setIncarnation(slot, incarnation)
   if (wasAlive) members.setState(slot, SUSPECT, core.now)
-  // At the end of the map, whose order `accuseAgain` follows.
+  // Deleting first moves the suspicion to the end of the map, whose order `accuseAgain` follows.
   core.suspicions.delete(slot)
   core.suspicions.set(slot, suspicion)
   announceSuspect(core, suspicion, from)
@@ -98,9 +98,10 @@ export function accuse(
 }
 
 /**
- * Tells the members that we were the first to suspect once more, so that they can refute in time:
- * gossip can miss them. A confirmation does not show that they are down, because a push/pull turns
- * one member's suspicion into another's. Called at each probe interval. Unlike Go.
+ * Resends the suspect message to each member that we were the first to suspect, so that it can
+ * refute in time even if gossip missed it. This continues after a confirmation, which is no proof
+ * of failure because a push/pull turns one member's suspicion into another's. The engine calls this
+ * in every probe interval. Go has no equivalent.
  */
 export function accuseAgain(core: Core): void {
   if (!core.rules.beyondGo || core.suspicions.size === 0) return
@@ -119,7 +120,10 @@ function announceSuspect(core: Core, suspicion: Suspicion, from: Span): void {
   core.announce(name)
 }
 
-/** Sets a timer unless an earlier one is pending: that looks again, so timers never pile up. */
+/**
+ * Sets the suspicion's timer, unless an earlier one is pending. That timer checks the deadline
+ * again when it fires, so timers never pile up.
+ */
 function armSuspicion(core: Core, { slot, deadline }: Suspicion): void {
   const pending = core.suspicionTimers.get(slot)
   if (pending !== undefined && pending <= deadline) return
@@ -128,14 +132,14 @@ function armSuspicion(core: Core, { slot, deadline }: Suspicion): void {
   core.effects.setTimer({ kind: 'suspicion', slot, dueAt: deadline }, delay)
 }
 
-/** A timer of this slot has fired. If nobody refuted in time, we declare the member dead. */
+/** Handles a suspicion timer, and declares the member dead if it has not refuted in time. */
 export function suspicionTimedOut(core: Core, slot: number, dueAt: number): void {
   if (core.suspicionTimers.get(slot) !== dueAt) return
   core.suspicionTimers.delete(slot)
   const suspicion = core.suspicions.get(slot)
   if (suspicion === undefined) return
   if (core.now < suspicion.deadline) {
-    // The suspicion was extended, or is a later one, or the timer fired a little early.
+    // The deadline has moved, a newer suspicion has started, or the timer fired a little early.
     armSuspicion(core, suspicion)
     return
   }

@@ -14,7 +14,9 @@ export class Suspicion {
   readonly expected: number
   readonly minMs: number
   readonly maxMs: number
-  /** Monotonic ms. Moved forward by the time that this process stood still. */
+  /**
+   * When the suspicion started, in monotonic ms. A pause of this process moves the time forward.
+   */
   startedAt: number
   private readonly accusers: Uint8Array[]
 
@@ -46,12 +48,12 @@ export class Suspicion {
     return accuser.equals(this.accusers[0])
   }
 
-  /** The names of the accusers, the first one first. */
+  /** The names of the accusers, starting with the member that began the suspicion. */
   get from(): readonly Uint8Array[] {
     return this.accusers
   }
 
-  /** When it ends, in monotonic ms, unless more confirmations come. */
+  /** When the suspicion times out, in monotonic ms, unless more confirmations arrive. */
   get deadline(): number {
     return (
       this.startedAt + suspicionLengthMs(this.confirmations, this.expected, this.minMs, this.maxMs)
