@@ -28,5 +28,6 @@ export {
   listPacked,
   onSourceLost,
 } from './stores/native-store.ts'
+export { cursorOf } from './watching/watcher.ts'
 export { decodeMessage, encodeMessage } from './wire/message.ts'
 export { decodeRecord, encodeRecord } from './wire/write.ts'

@@ -49,6 +49,11 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
     return this.closed
   }
 
+  /** The cursor from which a new watcher would continue exactly where this one is. */
+  get cursor(): string {
+    return this.isReset ? this.source.log.cursor(-1) : this.snapshotPlace().cursor
+  }
+
   next(): Promise<Result> {
     return new Promise((resolve) => {
       this.asking.push(resolve)
@@ -138,4 +143,12 @@ export class Watcher implements AsyncIterableIterator<Change, undefined> {
     this.page = entries
     this.nextPage = next
   }
+}
+
+/**
+ * The current cursor of an iterator that `store.watch()` returned, even before its first change.
+ * Any other iterator gets `0`, which resumes with the whole state.
+ */
+export function cursorOf(watch: AsyncIterator<Change>): string {
+  return watch instanceof Watcher ? watch.cursor : '0'
 }

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { kvLimits } from '../../src/limits.ts'
 import type { Change } from '../../src/store.ts'
 import { openNativeStore } from '../../src/stores/native-store.ts'
+import { cursorOf } from '../../src/watching/watcher.ts'
 
 const bytes = (value: string): Uint8Array => new TextEncoder().encode(value)
 
@@ -115,5 +116,25 @@ describe('watching', () => {
       { done: true, value: undefined },
     ])
     expect(await store.watch().next()).toEqual({ done: true, value: undefined })
+  })
+})
+
+describe('the cursor of a watch that has returned no change yet', () => {
+  it('resumes with the first change after the watch began', async () => {
+    await using store = await openNativeStore()
+    await store.put('before', bytes('v'))
+    const since = cursorOf(store.watch())
+    await store.put('after', bytes('v'))
+    for (const cursor of [since, cursorOf(store.watch({ since }))]) {
+      expect((await take(store.watch({ since: cursor }), 1)).map(brief)).toEqual(['put after'])
+    }
+  })
+
+  it('resumes with a reset if the watch was about to begin with one', async () => {
+    await using store = await openNativeStore()
+    await store.put('a', bytes('v'))
+    const since = cursorOf(store.watch({ since: '0' }))
+    await store.put('b', bytes('v'))
+    expect((await take(store.watch({ since }), 1)).map(brief)).toEqual(['reset'])
   })
 })
