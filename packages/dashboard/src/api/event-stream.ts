@@ -104,6 +104,9 @@ export class EventStream {
     if (reader === undefined) return
     const decoder = new TextDecoder()
     const parser = this.newParser()
+    // A stream opens with its position: an id without data. The parser reports an id only together
+    // with data, so we give that first block an empty data line.
+    parser.feed('data:\n')
     for (;;) {
       this.watchSilence()
       const { done, value } = await reader.read()
@@ -117,7 +120,7 @@ export class EventStream {
       maxBufferSize: MAX_EVENT_LENGTH,
       onEvent: ({ id, data }) => {
         this.lastId = id ?? this.lastId
-        this.options.onMessage(data)
+        if (data !== '') this.options.onMessage(data.trimStart())
       },
       onRetry: (retryMs) => {
         this.retryMs = retryMs

@@ -65,13 +65,24 @@ describe('an event stream', () => {
     const { stream, send, end, phases, data, asked, clock } = setUp()
     stream.start()
     await settled()
-    await send('id: 7\ndata: a\n\n')
+    await send('retry: 1000\nid: 6\n\nid: 7\ndata: a\n\n')
     await end()
     expect(phases()).toEqual(['connecting', 'open', 'waiting'])
     await clock.advance(1_000)
     expect(phases().slice(3)).toEqual(['connecting', 'open'])
     expect(asked).toEqual([{}, { 'last-event-id': '7' }])
     expect(data).toEqual(['a'])
+  })
+
+  it('resumes from its opening position if it ends before the first event', async () => {
+    const { stream, send, end, data, asked, clock } = setUp()
+    stream.start()
+    await settled()
+    await send('retry: 1000\nid: 6\n\n')
+    await end()
+    await clock.advance(1_000)
+    expect(asked).toEqual([{}, { 'last-event-id': '6' }])
+    expect(data).toEqual([])
   })
 
   it('waits twice as long after each failure, up to 15 s, and is quick again after a success', async () => {
